@@ -42,8 +42,6 @@ export class ShmWire extends LibqbWire {
   private readonly parts: Uint8Array[] = [];
   /** Of the event that lies there. */
   private readonly view = new MessageView();
-  /** A thread waits for the response. */
-  private waiting = false;
   private look: NodeJS.Immediate | undefined;
 
   /** Throws the system's Error if the rings cannot be opened. */
@@ -109,7 +107,6 @@ export class ShmWire extends LibqbWire {
         this.takeResponse();
         return;
       }
-      this.waiting = true;
       this.poller.native.awaitSemaphore(this.offered.socket);
     });
   }
@@ -141,13 +138,11 @@ export class ShmWire extends LibqbWire {
   }
 
   private ready(ready: number): void {
-    if ((ready & IPC_READY.WAITED) !== 0) {
-      this.waiting = false;
-      this.takeResponse();
-    }
+    if ((ready & IPC_READY.WAITED) !== 0) this.takeResponse();
     if (this.closed) return;
     if (isHungUp(ready)) {
-      if (!this.waiting && this.responseReader.tryWait()) this.takeResponse();
+      // Not by the semaphore: the thread that waits may have taken its unit, and not told yet.
+      if (this.responseReader.hasUnread) this.takeResponse();
       this.hungUp();
       this.removeWhatIsLeft();
     } else if ((ready & IPC_READY.READABLE) !== 0) {

@@ -126,6 +126,7 @@ export class SocketWire extends LibqbWire {
   }
 
   private peerGone(): void {
+    this.takeResponse();
     if (!this.closed) this.hungUp();
   }
 }

@@ -213,6 +213,12 @@ export class RingReader extends Ring {
     return this.taken + Math.max(0, Atomics.load(this.header, HeaderWord.SEMAPHORE));
   }
 
+  /** Whether a peer that writes no more has left a message, whoever has its unit of the semaphore. */
+  get hasUnread(): boolean {
+    const { header, words, at } = this;
+    return Atomics.load(header, HeaderWord.WRITE) !== at && Atomics.load(words, this.magicAt(at)) === Magic.COMPLETE;
+  }
+
   /** Whether a message is there. Units of the semaphore are taken all at once; its value is the low half of the C library's `sem_t`. */
   tryWait(): boolean {
     while (this.taken === 0) {

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { CsError } from '../../../core/base/errors.js';
-import { requestMessage } from '../../../core/protocol/client-message.js';
+import { requestMessage, responseMessage } from '../../../core/protocol/client-message.js';
 import type { ServiceConnection } from '../../../core/protocol/service-connection.js';
 import { connectLibqb } from '../../../core/client/libqb/connect.js';
 import { clientPoller } from '../../../core/client/libqb/poller.js';
@@ -216,6 +216,18 @@ for (const type of ['shm', 'socket'] as const) {
       expect(await waiting).to.equal('CS_ERR_LIBRARY');
       expect(await refusal(echo(connection, u32s(1)))).to.equal('CS_ERR_LIBRARY');
       expect(seen).to.have.length(50);
+    });
+
+    it('has the answer that came late, just before the service ended', async () => {
+      const connection = await connect();
+      const asked = new Promise<void>((resolve) => (fixture.cpg.request = () => resolve()));
+      const answer = echo(connection, u32s(1));
+      await asked;
+      // The client has looked for a quick answer by then, and waits.
+      await new Promise((resolve) => setImmediate(resolve));
+      fixture.cpg.clients[0]!.respond([responseMessage(Request.ECHO, u32s(7))]);
+      fixture.server.close();
+      expect(await answer).to.deep.equal(u32s(7));
     });
 
     it('closes from inside a listener, and leaves nothing behind', async () => {
