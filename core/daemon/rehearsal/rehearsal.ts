@@ -118,10 +118,11 @@ export class Rehearsal {
       daemons.push(daemon);
       return daemon;
     };
-    const first = await add(NODE_IDS[0]!);
-    const formed = hasAll(first);
-    for (const id of NODE_IDS.slice(1)) await add(id);
-    await formed;
+    // A node lets clients in when it is synchronized itself, which is not at the same moment on all.
+    const formed: Promise<void>[] = [];
+    for (const id of NODE_IDS) formed.push(hasAll(await add(id)));
+    await Promise.all(formed);
+    const first = daemons[0]!;
     for (let i = 1; i <= clients; i++) {
       const daemon = daemons[i % daemons.length]!;
       client = new RehearsedClient(await connect('cpg', { path: daemon.socketPath }), i);
@@ -151,7 +152,7 @@ function compileAfter(bytes: number): void {
   if (process.versions.v8.startsWith('11.')) setFlagsFromString(`--interrupt-budget=${bytes}`);
 }
 
-/** Resolves when all nodes are on one ring and synchronized. */
+/** Resolves when the node is on a ring of all, and synchronized. */
 function hasAll({ node }: Daemon): Promise<void> {
   return new Promise((resolve) => {
     node.onSynchronized(() => {
