@@ -1,5 +1,5 @@
 /**
- * The container library. The build puts its 200 files into the one that this becomes (`npm run build:libraries`): loading them took a fifth
+ * The container library. The build puts its 200 files into the one that this becomes (esbuild.config.js): loading them took a fifth
  * of the time in which a daemon starts.
  */
 export { Container, ContainerModule, inject, injectable } from 'inversify';

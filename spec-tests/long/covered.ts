@@ -8,6 +8,7 @@ const SOURCES = {
     'package.json',
     'package-lock.json',
     'tsconfig.json',
+    'esbuild.config.js',
     'native/binding.gyp',
     'native/build.js',
     '.ci/package',
