@@ -29,6 +29,8 @@ export class LinkHealth {
   private pingedAt = -Infinity;
   /** When the first PING left that has got no answer yet; Infinity: all have. */
   private askedAt = Infinity;
+  /** When a PING of the host last brought one of this node forward. */
+  private askedBackAt = -Infinity;
   private caution = CAUTION;
   private cautionFrom = -Infinity;
   private limitMs = 0;
@@ -77,6 +79,13 @@ export class LinkHealth {
     if (this.isUp || latency.average >= this.limitMs) return false;
     if (this.pongs++ < timing.pongCount) return false;
     return (this.isUp = true);
+  }
+
+  /** The host has sent a PING. True: it has not answered yet and is to be asked at once, as it may just have started. */
+  pinged(now: number): boolean {
+    if (this.isUp || this.pongs > 0 || now - this.askedBackAt < this.timing.pingIntervalMs) return false;
+    this.askedBackAt = this.nextPingAt = now;
+    return true;
   }
 
   /** A message came. True: the link is up with it, because its host has answered before. */

@@ -152,7 +152,11 @@ export class Links {
     else if (over.isDoubtful) {
       over.isDoubtful = false;
       this.choose();
-    }
+    } else if (over.health.isComing && !this.isComing) this.hurry();
+  }
+
+  pinged(over: HostLink, now: number): void {
+    if (over.health.pinged(now)) this.hurry();
   }
 
   mtuAnswer(over: HostLink, size: number, bytes: number): void {

@@ -60,6 +60,8 @@ export interface KnetSurroundings {
   readonly beforeFrames?: () => void;
   /** Called after each look at the links. */
   readonly looked?: () => void;
+  /** Milliseconds until the ring may begin; missing: as with Corosync. */
+  readonly firstFramesMs?: number;
   /** The number of the last message before the first; 0 but in tests of what happens where the numbers go round. */
   readonly lastSeq?: number;
 }
@@ -128,7 +130,7 @@ export class KnetTransport implements Transport {
   open(receiver: FrameReceiver): void {
     this.receiver = receiver;
     for (const link of this.links.own) this.listen(link);
-    this.beginning.start(FIRST_FRAMES_MS);
+    this.beginning.start(this.surroundings.firstFramesMs ?? FIRST_FRAMES_MS);
     this.tick();
   }
 
@@ -411,7 +413,10 @@ export class KnetTransport implements Transport {
     switch (packet.type) {
       case PacketType.PING:
       case PacketType.PMTUD: {
-        if (packet.type === PacketType.PING) over.host.window.ping(packet.seq, packet.timed);
+        if (packet.type === PacketType.PING) {
+          over.host.window.ping(packet.seq, packet.timed);
+          links.pinged(over, this.surroundings.clock.now());
+        }
         const bytes = answerInPlace(frames.view, offset, this.options.nodeId);
         links.answer(over, packet.type, frame, length, bytes);
         return;

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { routeTo } from '../../core/knet/link-choice.js';
 import type { LinkMode } from '../../core/knet/link-choice.js';
 import { LinkHealth } from '../../core/knet/link-health.js';
+import { PacketType } from '../../core/knet/packet.js';
 import type { LinkChange } from '../../core/knet/status.js';
 import { bringUp, listener } from './listener.js';
 
@@ -53,6 +54,33 @@ describe('knet: the state of a link (knet.md 3.2)', () => {
       for (let i = 0; i < 5; i++) expect(link.pong(2000, sentAt)).to.equal(false);
     }
     expect(link.latency.samples).to.equal(0);
+  });
+});
+
+describe('knet: a host that has just started', () => {
+  /** A node that has asked host 2 in vain, and would not ask again for 350 ms. */
+  function waiting() {
+    const { node, clock, take } = listener();
+    clock.advance(50);
+    const pings = (): number => node.links.hosts.get(2)!.links[0]!.traffic.sent.ping.packets;
+    const pingsUpon = (type: number): number => {
+      const before = pings();
+      const packet = new Uint8Array(26);
+      packet.set([1, type, 0, 2]);
+      take(packet, 0);
+      clock.advance(1);
+      return pings() - before;
+    };
+    return pingsUpon;
+  }
+
+  it('is asked as soon as it asks, but not each time', () => {
+    const pingsUpon = waiting();
+    expect([pingsUpon(PacketType.PING), pingsUpon(PacketType.PING)]).to.deep.equal([1, 0]);
+  });
+
+  it('is asked again as soon as it has answered for the first time', () => {
+    expect(waiting()(PacketType.PONG)).to.equal(1);
   });
 });
 

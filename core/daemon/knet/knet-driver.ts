@@ -20,6 +20,7 @@ const MTU_OF_A_SLOT = 2000;
 export interface KnetExtras {
   readonly slots: number;
   readonly largeSlots: number;
+  readonly firstCheck?: number;
   readonly bindAttempts?: number;
   readonly segmentation?: boolean;
   readonly beforeFrames?: () => void;
@@ -42,7 +43,7 @@ export class KnetDriver {
   ) {
     const frames = new FrameMemory(arena);
     const native = loadNative();
-    const { beforeFrames } = extras;
+    const { beforeFrames, firstCheck } = extras;
     this.transport = new KnetTransport(
       {
         frames,
@@ -57,6 +58,7 @@ export class KnetDriver {
             `install the library of ${compressionName(method)}, or set "knet_compression_model: none" on every node`,
         },
         ...(beforeFrames !== undefined && { beforeFrames }),
+        ...(firstCheck !== undefined && { firstFramesMs: firstCheck }),
         looked: () => {
           for (const { socket } of this.transport.links.own) keys.tellOf((socket as UdpLinkSocket).notOpened());
         },
