@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { thisHost } from '../../config/host.js';
 import { loadConfig } from '../../config/load.js';
 import { connect } from '../../client/connect.js';
-import type { TransportName } from '../../config/model.js';
+import type { ClusterConfig, TransportName } from '../../config/model.js';
 import { createLogging } from '../../log/logging.js';
 import { createDaemonNode } from '../compose.js';
 import type { Daemon } from '../compose.js';
@@ -20,8 +20,8 @@ import { goRoundRing } from './ring-rounds.js';
 export interface Scene {
   readonly clients: number;
   readonly exchanges: number;
-  /** How long nobody sends, before the last client's second half and at the end; missing: until the ring is idle. */
-  readonly quietMs?: number;
+  /** The ring is formed anew while the first client is there. */
+  readonly reforms?: boolean;
 }
 
 /** Long enough for the ring to become idle, and to look for others. */
@@ -31,11 +31,11 @@ const QUIET_MS = 35;
  * formed and ended before the one that brings the code to its last form, and clients come and go on all nodes.
  */
 const SCENES: readonly Scene[] = [
-  { clients: 3, exchanges: 20, quietMs: 5 },
-  { clients: 3, exchanges: 400 },
+  { clients: 3, exchanges: 32, reforms: true },
+  { clients: 3, exchanges: 256 },
 ];
 /** Bytes of bytecode after which V8 looks whether a function is to be compiled: fewer than usual, and the usual ones (V8 11). */
-const EAGER = 20_000;
+const EAGER = 10_000;
 const USUAL = 132 * 1024;
 const DEADLINE_MS = 4000;
 /**
@@ -43,8 +43,10 @@ const DEADLINE_MS = 4000;
  * datagrams of strangers, is rehearsed too.
  */
 const TOTEM = ['token: 300', 'merge: 30', 'block_unlisted_ips: no'];
+/** On the loopback interface no frame would be cut into packets. */
+const KNET = ['knet_mtu: 1500'];
 /** The nodes are there by the time that a ring is begun. Much memory would have V8 collect garbage all the time. */
-const TRANSPORT = { firstCheck: 15, slots: 4096, largeSlots: 32 };
+const TRANSPORT = { firstCheck: 0, slots: 4096, largeSlots: 32 };
 const NOWHERE = { toStderr: false, toSyslog: false, toLogfile: false, subsystems: new Map(), blackbox: false };
 
 /**
@@ -103,38 +105,43 @@ export class Rehearsal {
   }
 
   private async exchanges(
-    { clients, exchanges, quietMs = QUIET_MS }: Scene,
+    { clients, exchanges, reforms = false }: Scene,
     daemons: Daemon[],
     over: AbortSignal,
   ): Promise<void> {
     // Broadcasts of a rehearsal would reach others: to this node's own code they are like what goes to each.
     const transport = this.transport === 'knet' ? 'knet' : 'udpu';
-    const places = await makePlaces(this.directory, [`transport: ${transport}`, ...TOTEM]);
+    const places = await makePlaces(this.directory, [
+      `transport: ${transport}`,
+      ...TOTEM,
+      ...(transport === 'knet' ? KNET : []),
+    ]);
     let client: RehearsedClient | undefined;
-    const add = async (id: number): Promise<Daemon> => {
-      const daemon = await daemonOf(places, id, () => client?.answer());
+    // Read ahead: the nodes are made in one turn then, and none begins a ring of its own or sends to a port that is not open yet.
+    const configs = await Promise.all(NODE_IDS.map((id) => configOf(places, id)));
+    // A node lets clients in when it is synchronized itself, which is not at the same moment on all.
+    const formed: Promise<void>[] = [];
+    for (const config of configs) {
+      const daemon = await daemonOf(places, config, () => client?.answer());
       if (over.aborted) await end(daemon);
       over.throwIfAborted();
       daemons.push(daemon);
-      return daemon;
-    };
-    // A node lets clients in when it is synchronized itself, which is not at the same moment on all.
-    const formed: Promise<void>[] = [];
-    for (const id of NODE_IDS) formed.push(hasAll(await add(id)));
+      formed.push(hasAll(daemon));
+    }
     await Promise.all(formed);
-    const first = daemons[0]!;
-    for (let i = 1; i <= clients; i++) {
+    for (let i = 0; i < clients; i++) {
       const daemon = daemons[i % daemons.length]!;
-      client = new RehearsedClient(await connect('cpg', { path: daemon.socketPath }), i);
+      client = new RehearsedClient(await connect('cpg', { path: daemon.socketPath }), i + 1, i % 2 === 1);
       await client.join();
-      this.messages += await client.exchange(exchanges / 2);
+      // What is rare comes early: code that was compiled without it is thrown away.
+      if (i === 0 && reforms) await reform(daemons);
+      const half = (): Promise<number> => client!.exchange(exchanges / 2);
+      this.messages += await (i === 0 ? withLosses(daemon, half) : half());
       // The representative holds the token then, and has to be asked for it.
-      if (i === clients) await delay(quietMs);
-      const again = (): Promise<number> => client!.exchange(exchanges / 2);
-      this.messages += await (daemon === first ? withLosses(first, again) : again());
+      if (i === 0) await delay(QUIET_MS);
+      this.messages += await half();
       client.close();
     }
-    await delay(quietMs);
   }
 }
 
@@ -146,6 +153,12 @@ async function withLosses<T>({ node, config }: Daemon, does: () => Promise<T>): 
   const result = await does();
   node.reconfigure(peers, parameters);
   return result;
+}
+
+async function reform(daemons: readonly Daemon[]): Promise<void> {
+  const formed = daemons.map(hasAll);
+  daemons[0]!.node.reform();
+  await Promise.all(formed);
 }
 
 function compileAfter(bytes: number): void {
@@ -166,9 +179,12 @@ async function end(daemon: Daemon): Promise<void> {
   await daemon.leave();
 }
 
-async function daemonOf(places: Places, id: number, answer: () => void): Promise<Daemon> {
-  const { config } = await loadConfig(configFile(places, id), thisHost(instanceOf(id)));
+async function configOf(places: Places, id: number): Promise<ClusterConfig> {
+  return (await loadConfig(configFile(places, id), thisHost(instanceOf(id)))).config;
+}
+
+function daemonOf(places: Places, config: ClusterConfig, answer: () => void): Promise<Daemon> {
   const logging = createLogging({ ...config.logging, ...NOWHERE }, { program: 'rehearsal', hostname: '', pid: 0 });
-  const socketPath = join(places.runDirectory, `${id}.sock`);
+  const socketPath = join(places.runDirectory, `${config.localNode.nodeId}.sock`);
   return createDaemonNode({ config, logging, socketPath, transport: TRANSPORT, clientsWoken: [answer] });
 }

@@ -1,38 +1,57 @@
-import { requestMessage } from '../../protocol/client-message.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
+import { CsErrorCode } from '../../base/errors.js';
+import { MessageView } from '../../base/message-view.js';
+import { MessageReader } from '../../client/cpg/events.js';
+import { MulticastEntry } from '../../client/cpg/multicast-entry.js';
 import { clientPoller } from '../../client/libqb/poller.js';
-import { RequestId } from '../../protocol/cpg.js';
+import { CpgGuarantee, LISTS, nameField, RequestId, ResponseId, Size } from '../../protocol/cpg.js';
+import { request } from '../../protocol/packet.js';
+import type { ServiceConnection } from '../../protocol/service-connection.js';
 
-const GROUP = new TextEncoder().encode('rehearsal');
-const PAYLOAD_BYTES = 64;
-/** One exchange in so many is one of as many messages. */
+const GROUP = nameField(new TextEncoder().encode('rehearsal'));
+const SHORT = messageOf(64);
+/** More than a frame or a packet holds. */
+const LONG = messageOf(3000);
+/** One exchange in so many is one of as many messages, of which the last is long. */
 const BURST = 16;
 /** One answer in so many does not come in time. */
 const SILENT = 4;
 
-/** A client of cpg that sends messages to its own group, as libcpg's programs do. */
+/** What is multicast, and the request with which libcpg does that. */
+interface Message {
+  readonly data: Uint8Array;
+  readonly request: Uint8Array;
+}
+
+/** A client of cpg that sends messages to its own group. */
 export class RehearsedClient {
-  private heard: () => void = () => undefined;
-  private readonly message = multicastMessage();
+  private heard: (messages: number) => void = () => undefined;
+  private readonly entry = new MulticastEntry(CpgGuarantee.AGREED);
+  private readonly reader = new MessageReader();
   /** Messages that have not come back yet. */
   private awaited = 0;
   /** Chances to answer, and answers of this exchange. */
   private chances = 0;
   private answers = 0;
 
-  /** `pid` is what the group knows it by. */
+  /**
+   * @param pid what the group knows it by
+   * @param usesLists as `chorale/cpg` does; false: each message goes by itself, as with libcpg
+   */
   constructor(
     private readonly connection: ServiceConnection,
     private readonly pid: number,
+    private readonly usesLists: boolean,
   ) {
-    connection.onEvent(() => this.heard());
+    connection.onEvent((event) => this.heard(this.messagesIn(event)));
   }
 
-  /** Resolves with the group's first event. */
+  /** Resolves when the daemon takes its messages. */
   async join(): Promise<void> {
-    const joined = new Promise<void>((resolve) => (this.heard = resolve));
-    await this.connection.request(joinMessage(this.pid));
-    await joined;
+    const local = request(RequestId.LOCAL_GET, Size.LOCAL_GET_WITH_LISTS).u32(16, this.usesLists ? LISTS : 0);
+    await this.connection.request(local.bytes);
+    const join = request(RequestId.JOIN, 168).put(16, GROUP).u32(152, this.pid).bytes;
+    // On a busy machine the ring may just be formed anew.
+    while (MessageView.over(await this.connection.request(join)).i32(16) === CsErrorCode.ERR_TRY_AGAIN);
   }
 
   /**
@@ -47,14 +66,15 @@ export class RehearsedClient {
       const next = (): void => {
         this.awaited = turn++ % BURST === BURST - 1 ? BURST : 1;
         try {
-          for (let i = 0; i < this.awaited; i++) this.connection.send(this.message);
+          for (let i = 1; i <= this.awaited; i++) this.send(i === BURST ? LONG : SHORT);
         } catch (error) {
           reject(error as Error);
         }
       };
-      this.heard = () => {
-        came++;
-        if (--this.awaited > 0) return;
+      this.heard = (messages) => {
+        came += messages;
+        this.awaited -= messages;
+        if (this.awaited > 0) return;
         if (turn < times) next();
         else resolve(came - this.answers);
       };
@@ -67,7 +87,7 @@ export class RehearsedClient {
     if (this.awaited === 0 || this.chances++ % SILENT === 0) return;
     this.answers++;
     this.awaited++;
-    this.connection.send(this.message);
+    this.send(SHORT);
     // The daemon is not told at the end of this turn: it is waiting in it.
     clientPoller().wakeups.flush();
   }
@@ -75,21 +95,23 @@ export class RehearsedClient {
   close(): void {
     this.connection.close();
   }
+
+  private send(message: Message): void {
+    const isSent = this.usesLists && this.connection.sendEntry?.(this.entry.of(message.data)) === true;
+    if (!isSent) this.connection.send(message.request);
+  }
+
+  /** None in what tells of the group or the ring. */
+  private messagesIn(event: Uint8Array): number {
+    if (event[0] !== ResponseId.DELIVERIES) return event[0] === ResponseId.DELIVER_EVENT ? 1 : 0;
+    const messages = this.reader.read(MessageView.over(event));
+    return Array.isArray(messages) ? messages.length : 1;
+  }
 }
 
-function joinMessage(pid: number): Uint8Array {
-  const body = new Uint8Array(152);
-  const view = new DataView(body.buffer);
-  view.setUint32(0, GROUP.length, true);
-  body.set(GROUP, 8);
-  view.setUint32(136, pid, true);
-  return requestMessage(RequestId.JOIN, body);
-}
-
-function multicastMessage(): Uint8Array {
-  const body = new Uint8Array(24 + PAYLOAD_BYTES);
-  const view = new DataView(body.buffer);
-  view.setUint32(8, 2, true);
-  view.setUint32(16, PAYLOAD_BYTES, true);
-  return requestMessage(RequestId.MCAST, body);
+function messageOf(bytes: number): Message {
+  const packet = request(RequestId.MCAST, Size.REQUEST_MCAST + bytes)
+    .u32(24, CpgGuarantee.AGREED)
+    .u32(32, bytes);
+  return { data: new Uint8Array(bytes), request: packet.bytes };
 }
