@@ -315,6 +315,7 @@ class RunningDaemon implements Daemon {
   }
 
   serveClientsEarly(): void {
+    this.libqb?.recent.gather();
     this.libqb?.recent.serve();
   }
 

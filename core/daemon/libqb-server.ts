@@ -4,6 +4,7 @@ import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
 import type { ChoraleNode } from '../host/node.js';
+import { processors } from '../platform/processors.js';
 import { CONTROL_SERVICE } from '../protocol/control.js';
 import { socketName } from '../protocol/libqb/names.js';
 import { LibqbServer, TAKEN } from './libqb/server.js';
@@ -25,7 +26,7 @@ export interface LibqbSurroundings {
  * are loaded later, as long as they are loaded. Throws an Error that says what to do if a name is taken.
  */
 export function openLibqbServer({ node, map, config, log, path }: LibqbSurroundings): LibqbServer {
-  const { qbIpcType, ipcQueueBytes, ipcAllQueuesBytes } = config.system;
+  const { qbIpcType, ipcQueueBytes, ipcAllQueuesBytes, schedRr } = config.system;
   prepareDirectory(path);
   const server = new LibqbServer({
     gate: node.clients,
@@ -38,6 +39,7 @@ export function openLibqbServer({ node, map, config, log, path }: LibqbSurroundi
       const { available, waiting } = node.ringCounters;
       return (waiting * 100) / Math.max(1, waiting + available);
     },
+    ...(schedRr && { processors }),
     type: qbIpcType,
     queueBytes: ipcQueueBytes,
     allQueuesBytes: ipcAllQueuesBytes,

@@ -24,6 +24,8 @@ export interface Carrier {
   done(): void;
   /** There may be a `next`. */
   readonly more: boolean;
+  /** How many, where that can be known. */
+  readonly unread?: number;
   /** What the poller told of is not taken now; it will not be told again. */
   postpone(): void;
   /** False, and nothing is sent: there is no room now. */

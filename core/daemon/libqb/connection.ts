@@ -144,6 +144,11 @@ export class Connection implements ClientChannel {
     return this.open && !this.blocked && this.carrier?.more === true;
   }
 
+  /** Requests that wait in shared memory. */
+  get unread(): number {
+    return this.carrier?.unread ?? 0;
+  }
+
   private get blocked(): boolean {
     return this.cut || this.flowControl !== FlowControl.OPEN || (this.held >= 0 && !this.resumed);
   }

@@ -1,5 +1,7 @@
+import type { Processors } from '../../platform/processors.js';
 import type { Answers } from '../../totem/srp/token-stay.js';
 import type { Connection } from './connection.js';
+import { FloodPauses } from './flood-pauses.js';
 
 /** What serves clients and wakes them. */
 export interface RecentClientsHost {
@@ -16,6 +18,9 @@ const SILENT_LOOKS = 64;
 const RECENT_MOST = 64;
 /** A program that waits for a message wakes up, reads it and sends the next one in less; milliseconds. */
 const ANSWER_MS = 0.1;
+/** One that has a processor mostly answers within the first; one that has none is given this one for the second. */
+const PROMPT_MS = 0.02;
+const TURN_MS = 0.04;
 /** Times that nobody is waited for after nobody has answered: twice as many each time, so many at most. */
 const BACKOFF_MOST = 64;
 
@@ -29,8 +34,20 @@ export class RecentClients implements Answers {
   /** How often nobody is to be waited for, and how often it will be next. */
   private backoff = 0;
   private nextBackoff = 1;
+  private readonly pauses: FloodPauses | undefined;
 
-  constructor(private readonly host: RecentClientsHost) {}
+  /** `processors`: given where the daemon has them ahead of its clients. */
+  constructor(
+    private readonly host: RecentClientsHost,
+    private readonly processors?: Processors,
+  ) {
+    this.pauses = processors && new FloodPauses(processors, () => this.mostUnread);
+  }
+
+  /** Before they are served: lets the requests of one that floods gather, if that is worth it. */
+  gather(): void {
+    if (this.looks.size > 0) this.pauses?.pauseIfWorthIt();
+  }
 
   /** It has just sent something. */
   note(connection: Connection): void {
@@ -72,13 +89,18 @@ export class RecentClients implements Answers {
   }
 
   within(ms: number): boolean {
-    const until = performance.now() + Math.min(ms, ANSWER_MS);
+    const { processors } = this;
+    const began = performance.now();
+    const most = Math.min(ms, ANSWER_MS);
+    let waited = 0;
     do {
+      // The program may be waiting for this very processor.
+      if (waited > PROMPT_MS && processors?.areAllBusy() === true) processors.leaveFor(TURN_MS);
       if (!this.someoneAsks) continue;
       this.nextBackoff = 1;
       this.serve();
       return true;
-    } while (performance.now() < until);
+    } while ((waited = performance.now() - began) < most);
     this.backOff();
     return false;
   }
@@ -86,6 +108,12 @@ export class RecentClients implements Answers {
   private get someoneAsks(): boolean {
     for (const connection of this.looks.keys()) if (connection.hasRequest) return true;
     return false;
+  }
+
+  private get mostUnread(): number {
+    let most = 0;
+    for (const connection of this.looks.keys()) most = Math.max(most, connection.unread);
+    return most;
   }
 
   private backOff(): void {

@@ -17,6 +17,7 @@ import { Connection } from './connection.js';
 import type { ConnectionHost, ConnectionStatus } from './connection.js';
 import { makeDirectory, removeDirectory, removeLeftovers } from './directories.js';
 import { CONNECTION_RESPONSE_BYTES, ConnectionType, writeConnectionResponse } from '../../protocol/libqb/handshake.js';
+import type { Processors } from '../../platform/processors.js';
 import { Handshakes } from './handshakes.js';
 import type { Greeting } from './handshakes.js';
 import { RecentClients } from './recent-clients.js';
@@ -39,6 +40,8 @@ export interface LibqbServerOptions {
   readonly isReady: (service: string) => boolean;
   /** Fill of the ring's queue, in percent. */
   readonly queueUsed: () => number;
+  /** Given where the daemon has them ahead of its clients: see FloodPauses. */
+  readonly processors?: Processors;
   readonly type?: 'native' | 'shm' | 'socket';
   /** Bytes that may wait for one client, and for all together; then a client is cut off. */
   readonly queueBytes?: number;
@@ -134,11 +137,14 @@ export class LibqbServer implements ConnectionHost {
     this.scratch = { bytes, data: new DataView(bytes.buffer) };
     this.poller = new this.native.IpcPoller((count) => this.wake(count));
     this.wakeups = new Wakeups(this.poller);
-    this.recent = new RecentClients({
-      serve: (connection) => this.serve(connection),
-      served: () => this.updateLevel(),
-      wake: this.wakeups.flush,
-    });
+    this.recent = new RecentClients(
+      {
+        serve: (connection) => this.serve(connection),
+        served: () => this.updateLevel(),
+        wake: this.wakeups.flush,
+      },
+      options.processors,
+    );
     this.handshakes = new Handshakes(this.poller, (text) => this.options.log.log('warning', text));
     const removed = removeLeftovers();
     if (removed > 0) options.log.log('info', `removed ${removed} client directories of daemons that are gone`);
@@ -268,6 +274,7 @@ export class LibqbServer implements ConnectionHost {
   }
 
   private wake(count: number): void {
+    this.recent.gather();
     const { ready } = this.poller;
     for (let i = 0; i < count && !this.closed; i++) {
       const socket = ready[i * READY_FIELDS]!;

@@ -105,6 +105,10 @@ export class ShmCarrier implements Carrier {
     return this.reader.waiting > 0;
   }
 
+  get unread(): number {
+    return this.reader.waiting;
+  }
+
   postpone(): void {
     // `more` still tells.
   }

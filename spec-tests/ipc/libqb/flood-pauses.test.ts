@@ -1,0 +1,57 @@
+import { expect } from 'chai';
+import { FloodPauses } from '../../../core/daemon/libqb/flood-pauses.js';
+
+/** A daemon beside a client that sends so many requests whenever it has a processor. */
+class Machine {
+  isBusy = true;
+  /** Requests that are there at each look. */
+  unread = 1;
+  private paused = 0;
+  private waiting = 0;
+  private readonly pauses: FloodPauses;
+
+  constructor(public sends: number) {
+    const leaveFor = (): void => {
+      this.paused++;
+      this.waiting += this.sends;
+    };
+    this.pauses = new FloodPauses({ areAllBusy: () => this.isBusy, leaveFor }, () => this.waiting);
+  }
+
+  pausesIn(looks: number): number {
+    this.paused = 0;
+    for (let i = 0; i < looks; i++) {
+      this.waiting = this.unread;
+      this.pauses.pauseIfWorthIt();
+    }
+    return this.paused;
+  }
+}
+
+describe('pauses of a daemon with real-time priority (docs/flow-control.md)', () => {
+  it('let the requests of a flood gather, and end with it', () => {
+    const machine = new Machine(100);
+    expect(machine.pausesIn(1000)).to.be.above(900);
+    machine.sends = 0;
+    expect(machine.pausesIn(1000)).to.be.below(15);
+  });
+
+  it('hardly ever delay a program that waits for its answers, and begin when it floods', () => {
+    const machine = new Machine(1);
+    expect(machine.pausesIn(100_000)).to.be.below(25);
+    machine.sends = 100;
+    expect(machine.pausesIn(20_000)).to.be.above(10_000);
+  });
+
+  it('are not made while a processor is free', () => {
+    const machine = new Machine(100);
+    machine.isBusy = false;
+    expect(machine.pausesIn(10_000)).to.equal(0);
+  });
+
+  it('are not made while the daemon is behind', () => {
+    const machine = new Machine(100);
+    machine.unread = 200;
+    expect(machine.pausesIn(10_000)).to.equal(0);
+  });
+});
