@@ -16,6 +16,12 @@ const SHORT_BURST_TIMES = 8;
 const VISITS_AHEAD = 2;
 /** Visits after which nobody else is counted on to send: a client that waits for its answers misses a token now and then. */
 const ALONE_VISITS = 8;
+/** Frames that are longer than any network's packets, as knet's are: a window of them is megabytes. */
+const LONG_FRAME_BYTES = 16 * 1024;
+/** Half of what a program's shared memory holds. What finds no room there is copied twice more. */
+const ROTATION_BYTES = 512 * 1024;
+/** A slow rotation carries more, so that a long line of a gigabit is kept full. */
+const BYTES_A_MILLISECOND = 125_000;
 
 /**
  * Totem's flow control, with Corosync's arithmetic (u32, wrapping): the token counts what was sent in the last rotation
@@ -53,6 +59,13 @@ export class FlowControl {
   worthQueueing({ maxMessages }: RingParameters): number {
     if (this.isAlone) return VISITS_AHEAD * (this.agreed?.maxMessages ?? maxMessages);
     return SHORT_BURST + VISITS_AHEAD * this.sentBefore;
+  }
+
+  /** The same by their bytes; Infinity where frames are short. */
+  longFramesWorthQueueing(frameBytes: number, members: number, rotationMs: number): number {
+    if (frameBytes < LONG_FRAME_BYTES) return Infinity;
+    const frames = Math.max(ROTATION_BYTES, rotationMs * BYTES_A_MILLISECOND) / frameBytes;
+    return Math.max(LEAST_ALLOWED, Math.floor(this.isAlone ? frames : frames / members));
   }
 
   /** Nobody else has sent anything for some visits. */

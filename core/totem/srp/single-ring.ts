@@ -155,7 +155,9 @@ export class SingleRing implements RingPort, FrameReceiver {
 
   /** Whether another frame in the queue would only make messages wait longer. */
   get isSated(): boolean {
-    return this.waiting >= this.ring.flow.worthQueueing(this.ring.parameters);
+    const { flow, parameters, payloadBytes, members, statistics } = this.ring;
+    const byLength = flow.longFramesWorthQueueing(payloadBytes, members.length, statistics.rotationMs);
+    return this.waiting >= Math.min(flow.worthQueueing(parameters), byLength);
   }
 
   get statistics(): Readonly<RingStatistics> {
