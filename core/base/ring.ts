@@ -110,10 +110,10 @@ export interface Totem {
   /** Of the last regular configuration's ring. Missing: nothing can be said of it. */
   readonly position?: Position;
   /**
-   * Others speak in these names now: what this node was still to send in them is forgotten. Call it while the services are being
+   * What this node was still to send in other names than its own is forgotten. Call it while the services are being
    * synchronized, when nothing of it can leave.
    */
-  withdraw?(isWithdrawn: (name: number) => boolean): void;
+  withdraw?(): void;
   start(): void;
   /** Sends the leave message, so that the others form a ring without this node at once, and stops. */
   leave(): void;

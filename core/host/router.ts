@@ -195,8 +195,8 @@ class RoutedRing implements ServiceRing {
     return this.router.servicesOf(nodeId);
   }
 
-  withdraw(isWithdrawn: (name: number) => boolean): void {
-    this.totem.withdraw?.(isWithdrawn);
+  withdraw(): void {
+    this.totem.withdraw?.();
   }
 
   multicastAs(name: number, fn: number, parts: readonly Uint8Array[], guarantee?: Guarantee): boolean {

@@ -151,7 +151,7 @@ export interface ServiceRing {
    */
   lengthen?(message: number, parts: readonly Uint8Array[]): boolean;
   /** See `Totem.withdraw`. */
-  withdraw?(isWithdrawn: (name: number) => boolean): void;
+  withdraw?(): void;
   /** How far the order of the last configuration's ring is known. */
   readonly position?: Position;
   /** Services that a member of the ring synchronizes, by their ids; undefined: it is no member, or has not said so yet. */

@@ -136,7 +136,7 @@ export class SatelliteGroups implements OutsideNodes {
   close(): void {
     this.openings.clear();
     this.voice.stop();
-    this.outside.ring.withdraw!(() => true);
+    this.outside.ring.withdraw!();
     const { nodeId } = this.outside.ring;
     const speeches = this.options.speeches();
     this.buried = this.buried.filter((process) => isThere(process) && speeches.get(process.nodeId)?.speaker === nodeId);

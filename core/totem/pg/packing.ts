@@ -93,9 +93,9 @@ export class Packing implements Totem, RingPortListener {
     return true;
   }
 
-  withdraw(isWithdrawn: (name: number) => boolean): void {
-    this.receiver.withdraw(this.port.nodeId, isWithdrawn);
-    this.port.withdraw(isWithdrawn);
+  withdraw(): void {
+    this.receiver.withdraw(this.port.nodeId);
+    this.port.withdraw();
   }
 
   /** As if sent to the group with the longest name joined here. */

@@ -82,10 +82,9 @@ export class Receiver {
     return message !== undefined && message.assembly.length > 0 ? message : undefined;
   }
 
-  /** Nothing follows of a message that this member has begun in one of these names: its beginning is not to be sent again. */
-  withdraw(sender: number, isWithdrawn: (name: number) => boolean): void {
-    const message = this.normalOutside.unfinishedOf(sender);
-    if (message !== undefined && isWithdrawn(message.name)) message.assembly.reset();
+  /** Nothing follows of a message that this member has begun in another's name: its beginning is not to be sent again. */
+  withdraw(sender: number): void {
+    this.normalOutside.unfinishedOf(sender)?.assembly.reset();
   }
 
   /** Senders with an unfinished message, for dumps and tests. */

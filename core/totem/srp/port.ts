@@ -22,8 +22,8 @@ export interface RingPort {
   enqueue(frame: number, length: number, guarantee: Guarantee, name?: number): void;
   /** As `enqueue`, but in front of everything in the queue in use, which takes it also when it is full. */
   prepend(frame: number, length: number, guarantee: Guarantee, name?: number): void;
-  /** Forgets the frames of the normal queue in these names. */
-  withdraw(isWithdrawn: (name: number) => boolean): void;
+  /** Forgets the frames of the normal queue that are in other names than this node's. */
+  withdraw(): void;
   /** While `paused`, the token is passed on without frames of the queues; everything else goes on. */
   pauseSending(paused: boolean): void;
   /** Something is waiting that has not been enqueued yet (a partly filled frame): a held token must be released. */

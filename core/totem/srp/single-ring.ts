@@ -319,13 +319,13 @@ export class SingleRing implements RingPort, FrameReceiver {
     );
   }
 
-  withdraw(isWithdrawn: (name: number) => boolean): void {
+  withdraw(): void {
     const { normalQueue, frames, view, littleEndian, nodeId } = this.ring;
     for (let left = normalQueue.length; left > 0; left--) {
       const bytes = normalQueue.firstBytes;
       const frame = normalQueue.shift();
       const name = senderOf(view, frames.offsetOf(frame), littleEndian);
-      if (name !== nodeId && isWithdrawn(name)) frames.release(frame);
+      if (name !== nodeId) frames.release(frame);
       else normalQueue.push(frame, bytes);
     }
   }
