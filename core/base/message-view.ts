@@ -87,6 +87,11 @@ export class MessageView {
     return this.bytes.subarray(start, start + length);
   }
 
+  /** `length` bytes from `at` as a message of their own, in place. */
+  inner(at: number, length: number): MessageView {
+    return new MessageView().set(this.bytes, this.data, this.check(at, length), length, this.littleEndian);
+  }
+
   /**
    * `length` bytes from `at`, for whoever passes them on at once: valid until the next call, of any view. It leaves no garbage
    * if they are few, as a view of its own for each message would.

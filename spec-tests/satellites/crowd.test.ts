@@ -1,7 +1,9 @@
 import { expect } from 'chai';
+import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { times } from '../support/effort.js';
 import { SatelliteCluster } from './cluster.js';
 import { Member } from './member.js';
+import { PORT, hostOf } from './world.js';
 
 const COUNT = times(240);
 const ROUNDS = 6;
@@ -43,5 +45,39 @@ describe('satellites: many', function () {
       ]);
       expect(member.changes.slice(before[i]), member.name).to.deep.equal([]);
     }
+  });
+
+  it('in the same groups get what is sealed once, and others theirs, on the links that they have (scale.md 1.14)', async () => {
+    const around = new SatelliteCluster();
+    const { cluster } = around;
+    await around.formed();
+    const parents = () => [{ host: hostOf(1), port: PORT }];
+    const satellites = Array.from({ length: 40 }, (_, i) => around.satellite(1001 + i, { parents }));
+    await cluster.run(3000);
+    const near = [await Member.on(cluster, 1, 10), await Member.on(cluster, 2, 20)];
+    const all = [...near, ...satellites.map((satellite, i) => new Member(`${1001 + i}.1`, satellite.program()))];
+    const joined = Promise.all(all.map(({ client }, i) => client.join(`group ${i % 2}`)));
+    await cluster.run(3000);
+    await joined;
+    const links = satellites.map(({ satellite }) => satellite['link']);
+    const long = 'x'.repeat(10_000);
+    const { seal } = sodiumCipher;
+    let sealed = 0;
+    sodiumCipher.seal = (key, count, head, message) => {
+      if (message.length > long.length) sealed++;
+      return seal(key, count, head, message);
+    };
+    try {
+      for (let round = 0; round < ROUNDS; round++) {
+        for (const member of near) member.say(`${member.name} ${round} ${long}`);
+        await cluster.run(700);
+      }
+    } finally {
+      sodiumCipher.seal = seal;
+    }
+    for (const { heard } of near) expect(heard).to.have.length(ROUNDS);
+    for (const [i, { heard, name }] of all.entries()) expect(heard, name).to.deep.equal(near[i % 2]!.heard);
+    expect(satellites.every(({ satellite }, i) => satellite['link'] === links[i])).to.equal(true);
+    expect(sealed / ROUNDS).to.be.within(2, satellites.length / 3);
   });
 });

@@ -119,6 +119,19 @@ describe('the link of a satellite: frames', () => {
     expect([textOf(reader), textOf(reader)]).to.deep.equal(['two', 'three']);
   });
 
+  it('of a batch cannot be left out between those of the link', () => {
+    const [before, , behind] = frames() as [Uint8Array, Uint8Array, Uint8Array];
+    const feed = new FrameSealer(cipher, cipher.random(32), true);
+    const batch = feed.seal(Buffer.from('batch'), true);
+    const textsOf = (...sent: Uint8Array[]): (string | undefined)[] => {
+      const reader = new FrameReader(cipher, queueOf(...sent), key);
+      reader.follow(feed.key, 0);
+      return sent.map(() => textOf(reader));
+    };
+    expect(textsOf(before, batch, behind)).to.deep.equal(['one', 'batch', 'three']);
+    expect(textsOf(before, behind).at(-1)).to.contain('not sealed with the key');
+  });
+
   it('have a most length, which is known from their first four bytes', () => {
     const reader = new FrameReader(cipher, queueOf(Uint8Array.of(0, 0, 1, 0)), key, 65_535);
     expect(textOf(reader)).to.equal('a frame would have 65536 bytes');

@@ -1,4 +1,5 @@
-import { MalformedMessage, MessageView } from '../../base/message-view.js';
+import { MalformedMessage } from '../../base/message-view.js';
+import type { MessageView } from '../../base/message-view.js';
 import { PLACE_BYTES, readPlace, writePlace } from '../place.js';
 import type { Place } from '../place.js';
 import { Writer } from './writer.js';
@@ -126,8 +127,7 @@ export function readUnitHead(frame: MessageView): UnitHead {
 export function* entriesOf(frame: MessageView, at: number): Generator<Entry> {
   while (at < frame.length) {
     const length = frame.u32(at + 4);
-    const body = frame.subarray(at + ENTRY_HEAD, length);
-    yield { type: frame.u8(at), fn: frame.u8(at + 1), body: MessageView.over(body) };
+    yield { type: frame.u8(at), fn: frame.u8(at + 1), body: frame.inner(at + ENTRY_HEAD, length) };
     at += ENTRY_HEAD + length;
   }
 }

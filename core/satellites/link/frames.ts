@@ -6,13 +6,15 @@ import { Writer } from './writer.js';
 
 /*
  * A frame: u32 with the length of what follows in bits 0 to 23, and bit 31 if it is of a feed; then the sealed body. Each frame of a
- * key is sealed with its number, so that none can be left out, repeated or put elsewhere.
+ * key is sealed with its number, so that none can be left out, repeated or put elsewhere. A feed's frame with bit 30, a batch of
+ * groups' messages, takes a number of the link's own key too: else whoever is on the path could leave it out between two of those.
  */
 
 /** Bytes of a frame at most. */
 export const FRAME_MOST = 1_114_112;
 const WORD_BYTES = 4;
 const OF_FEED = 0x8000_0000;
+const BATCH = 0x4000_0000;
 const LENGTH = 0x00ff_ffff;
 
 /** Seals frames with one key. */
@@ -26,10 +28,10 @@ export class FrameSealer {
     private readonly isFeed = false,
   ) {}
 
-  seal(body: Uint8Array): Uint8Array {
+  seal(body: Uint8Array, isBatch = false): Uint8Array {
     const length = body.length + TAG_BYTES;
     if (length > FRAME_MOST) throw new RangeError(`a frame of ${length} bytes is too long`);
-    const word = new Writer().u32(this.isFeed ? length + OF_FEED : length);
+    const word = new Writer().u32(length + (this.isFeed ? OF_FEED : 0) + (isBatch ? BATCH : 0));
     return this.cipher.seal(this.key, this.count++, word.bytes, body);
   }
 }
@@ -71,6 +73,7 @@ export class FrameReader {
     const frame = this.queue.take(WORD_BYTES + length);
     if (frame === undefined) return undefined;
     const body = this.cipher.unseal(opener.key, opener.count++, frame, WORD_BYTES);
+    if ((word & BATCH) !== 0) this.own.count++;
     return body === undefined ? 'a frame was not sealed with the key of the link' : MessageView.over(body);
   }
 }

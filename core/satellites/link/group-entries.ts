@@ -40,7 +40,7 @@ export interface GroupMessage extends GroupProcess {
   /** These name it among those of the satellite that sent it. */
   readonly run: number;
   readonly number: number;
-  readonly part?: { readonly messageLength: number; readonly type: number };
+  readonly part?: { readonly messageLength: number; readonly type: number } | undefined;
 }
 
 /** CPG's functions on the ring. */
@@ -60,12 +60,16 @@ export function functionOf({ part }: GroupMessage): number {
 }
 
 export function readMessage(body: MessageView, fn: number): GroupMessage & { readonly data: Uint8Array } {
-  let at = 1 + body.u8(0);
-  const message = { nodeId: body.u32(at), pid: body.u32(at + 4), run: body.u32(at + 8), number: body.u32(at + 12) };
-  at += 16;
-  const part = fn === PART ? { messageLength: body.u32(at), type: body.u32(at + 4) } : undefined;
-  if (part !== undefined) at += 8;
-  return { ...message, ...(part && { part }), data: body.subarray(at, body.length - at) };
+  const at = 1 + body.u8(0);
+  const dataAt = at + (fn === PART ? 24 : 16);
+  return {
+    nodeId: body.u32(at),
+    pid: body.u32(at + 4),
+    run: body.u32(at + 8),
+    number: body.u32(at + 12),
+    part: fn === PART ? { messageLength: body.u32(at + 16), type: body.u32(at + 20) } : undefined,
+    data: body.subarray(dataAt, body.length - dataAt),
+  };
 }
 
 /** CHANGE: who came and who went. */

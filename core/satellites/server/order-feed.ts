@@ -2,6 +2,8 @@ import type { MessageView } from '../../base/message-view.js';
 import { nameText } from '../link/group-entries.js';
 import { PLACE_BYTES, isNowhere, readPlace } from '../place.js';
 import type { Place } from '../place.js';
+import { Batches } from './batches.js';
+import type { Feed } from './feed.js';
 import { OrderLog } from './order-log.js';
 import type { OrderChunk } from './order-log.js';
 import { OrderReader } from './order-reader.js';
@@ -14,7 +16,10 @@ export class OrderFeed {
   isHeld = false;
 
   /** @param tail bytes of the order that are kept for satellites that come or are slow */
-  constructor(tail: number) {
+  constructor(
+    tail: number,
+    private readonly feed: Feed,
+  ) {
     this.log = new OrderLog(tail);
   }
 
@@ -55,14 +60,12 @@ export class OrderFeed {
   }
 
   /** Gives a satellite what it can take. False: what it lacks is not known here. */
-  tell(session: Session): boolean {
+  tell(session: Session, batches = new Batches(this.feed)): boolean {
     const { order } = session;
     if (order === undefined || this.isHeld) return true;
     while (session.keepsUp) {
       if (order.isLost) return false;
-      const unit = order.read();
-      if (unit === undefined) return true;
-      for (const body of unit) session.sendBody(body);
+      if (!batches.sendNext(session, order)) return true;
     }
     return true;
   }

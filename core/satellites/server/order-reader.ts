@@ -1,14 +1,26 @@
-import { sameRing } from '../../base/ring.js';
+import { formatRingId, sameRing } from '../../base/ring.js';
 import { EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
 import { isAfter, isNowhere } from '../place.js';
 import type { Place } from '../place.js';
 import { firstBehind } from './order-log.js';
 import type { LoggedChunk, OrderLog } from './order-log.js';
 
+/** A unit that was read, and where its reader is behind it. */
+export interface Reading {
+  /** Frames to send; none if there was nothing for the satellite. */
+  readonly bodies: readonly Uint8Array[];
+  readonly next: number;
+  readonly place: Place;
+  /** Satellites that have entries of their own in this part of the log. */
+  readonly named: ReadonlySet<number>;
+}
+
 /** What one satellite reads of the order: the changes and messages of the groups that it is in, from its place on. */
 export class OrderReader {
   /** What the satellite was told last. */
   private told: Place | undefined;
+  /** Missing when the groups have changed. */
+  private groupsText: string | undefined;
 
   /**
    * @param next number of the chunk to read
@@ -28,9 +40,27 @@ export class OrderReader {
     return !this.log.has(this.satellite, this.next);
   }
 
-  /** The next unit, as frames to send; undefined: there is nothing for the satellite. */
-  read(): Uint8Array[] | undefined {
+  get isAtEnd(): boolean {
+    return this.next === this.log.end;
+  }
+
+  /** Readers with the same start read the same, but for those that are named in it. */
+  get start(): string {
+    this.groupsText ??= JSON.stringify([...this.groups].sort());
+    return `${this.next} ${formatRingId(this.place.ringId)} ${this.place.frame} ${this.groupsText}`;
+  }
+
+  /** Goes on behind what another one with the same start has read. */
+  skip({ bodies, next, place }: Reading): void {
+    this.next = next;
+    this.place = place;
+    if (bodies.length > 0) this.told = place;
+  }
+
+  /** The next unit. */
+  read(): Reading {
     const { log } = this;
+    const named = new Set<number>();
     const frames: EntryWriter[] = [];
     let frame = new EntryWriter(this.place, true);
     const empty = frame.length;
@@ -46,6 +76,7 @@ export class OrderReader {
           frames.push(frame.goesOn());
           frame = new EntryWriter(this.place, true);
         }
+        if (chunk.satellites[i] !== 0) named.add(chunk.satellites[i]!);
         if (this.wants(chunk, i)) frame.put(entryAt(chunk, i));
       }
       const isWhole = i === chunk.frames.length;
@@ -55,15 +86,16 @@ export class OrderReader {
       this.next++;
       if (chunk.isStep || frame.length > FRAME_BYTES) break;
     }
-    if (frames.length === 0 && frame.length === empty) return undefined;
-    this.told = this.place;
-    return [...frames, frame].map((one) => one.endAt(this.place).bytes);
+    const { next, place } = this;
+    if (frames.length === 0 && frame.length === empty) return { bodies: [], next, place, named };
+    this.told = place;
+    return { bodies: [...frames, frame].map((one) => one.endAt(place).bytes), next, place, named };
   }
 
   /** A unit without entries that says how far the satellite has everything; undefined: it knows. */
   tellPlace(): Uint8Array | undefined {
     const { log } = this;
-    if (this.next === log.end && log.place !== undefined) this.moveTo(log.place);
+    if (this.isAtEnd && log.place !== undefined) this.moveTo(log.place);
     const { place, told } = this;
     if (isNowhere(place)) return undefined;
     if (told !== undefined && sameRing(told.ringId, place.ringId) && told.frame === place.frame) return undefined;
@@ -85,6 +117,7 @@ export class OrderReader {
     const type = typeAt(chunk, i);
     if (type === EntryType.GROUP) this.groups.add(group);
     else if (type === EntryType.LEFT) this.groups.delete(group);
+    this.groupsText = undefined;
     return true;
   }
 }

@@ -11,6 +11,7 @@ import type { Hello, ParentInfo, Welcome } from '../link/greeting.js';
 import { readTunnel, writeTunnel } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
 import { beginOf, isNowhere } from '../place.js';
+import { Batches } from './batches.js';
 import { Feed } from './feed.js';
 import { Greeter } from './greeter.js';
 import { OrderFeed } from './order-feed.js';
@@ -88,8 +89,8 @@ export class SatelliteServer {
   constructor(private readonly options: ServerOptions) {
     const { clock, cipher } = options;
     this.rules = options.rules;
-    this.feed = new Feed(cipher);
-    this.groups = new OrderFeed(options.rules.tail ?? USUAL_TAIL);
+    this.feed = new Feed(cipher, () => new Unit(this.picture!));
+    this.groups = new OrderFeed(options.rules.tail ?? USUAL_TAIL, this.feed);
     this.greeter = new Greeter({
       clock,
       cipher,
@@ -131,7 +132,8 @@ export class SatelliteServer {
     this.rules = rules;
     const refused = [...this.sessions.values()].filter(({ link }) => !this.isAllowed(link.nodeId));
     for (const session of refused) this.end(session, 'it is refused now');
-    if (refused.length > 0) this.changeKey();
+    // Also who has been here before knows it.
+    this.changeKey();
   }
 
   order(order: ServerOrder): void {
@@ -285,12 +287,11 @@ export class SatelliteServer {
     // What is about to be told to all is in it.
     this.tellNews();
     const unit = new Unit(this.picture!).cluster().keys(this.keys.values(), true);
-    session.send(this.feed.announce(unit));
-    this.feed.readers.add(session);
+    this.feed.admit(session, unit);
   }
 
-  private tellOrder(session: Session): void {
-    if (this.groups.tell(session)) return;
+  private tellOrder(session: Session, batches?: Batches): void {
+    if (this.groups.tell(session, batches)) return;
     this.end(
       session,
       'what it lacks of its groups is not known here: it reads too slowly, or was heard elsewhere meanwhile',
@@ -446,7 +447,8 @@ export class SatelliteServer {
   }
 
   private tellGroups(): void {
-    for (const session of [...this.sessions.values()]) this.tellOrder(session);
+    const batches = new Batches(this.feed);
+    for (const session of [...this.sessions.values()]) this.tellOrder(session, batches);
   }
 
   private tellNews(): void {
@@ -461,8 +463,7 @@ export class SatelliteServer {
 
   private changeKey(): void {
     this.rekey.start(REKEY_MS);
-    const { picture } = this;
-    if (picture !== undefined) this.feed.rekey(() => new Unit(picture));
+    this.feed.rekey();
   }
 
   private lookForSilent(): void {

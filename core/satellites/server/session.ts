@@ -4,7 +4,6 @@ import type { ByteQueue } from '../link/byte-queue.js';
 import { FrameReader, FrameSealer } from '../link/frames.js';
 import type { LinkKeys } from '../link/greeting.js';
 import type { LinkName } from './messages.js';
-import type { Unit } from './news.js';
 import type { OrderReader } from './order-reader.js';
 
 /** Bytes that may wait in a satellite's socket before it gets no more. */
@@ -41,8 +40,13 @@ export class Session {
   }
 
   /** Tells this satellite alone. */
-  send(unit: Unit): void {
+  send(unit: { readonly bodies: readonly Uint8Array[] }): void {
     for (const body of unit.bodies) this.sendBody(body);
+  }
+
+  /** Frames of a batch were written: see frames.ts. */
+  countAsOwn(frames: number): void {
+    this.sealer.count += frames;
   }
 
   sendBody(body: Uint8Array): void {
