@@ -36,7 +36,10 @@ const LOADS = [
   { bytes: 1000, most: 1000 },
 ];
 const LOAD_MS = 5000;
+/** How far a flood may be ahead of the slowest satellite. */
+const AHEAD_SECONDS = 0.1;
 const PINGS = 2000;
+const PATIENCE_MS = 120_000;
 
 const count = Number(process.argv[2] ?? 1000);
 const directory = mkdtempSync(join(tmpdir(), 'chorale-satellites-'));
@@ -76,6 +79,7 @@ async function measure(): Promise<void> {
   print('memory of the ring nodes a satellite', `${Math.round(grown / count)} kB`);
   print('all in one group', await taking(joinAll));
   for (const load of LOADS) await measureLoad(load);
+  for (const load of LOADS) await measureFlood(load);
   const beside = await ping();
   print('ping between ring nodes', `${alone.toFixed(0)} us without satellites, ${beside.toFixed(0)} us with them`);
   await measureDeath();
@@ -117,6 +121,31 @@ async function measureLoad({ bytes, most }: (typeof LOADS)[number]): Promise<voi
   await watching;
 }
 
+/** The same as fast as the slowest satellite reads, up to the load's rate. */
+async function measureFlood({ bytes, most }: (typeof LOADS)[number]): Promise<void> {
+  const sender = await programOn(1);
+  sender.listen(() => undefined);
+  for (const receiver of satellites) receiver.expect(new Float64Array(0));
+  const slowest = (): number => Math.min(...satellites.map(({ received }) => received));
+  const used = (): number => daemons.reduce((sum, daemon) => sum + processorOf(daemon), 0);
+  const [began, usedBefore] = [performance.now(), used()];
+  const data = new Uint8Array(bytes);
+  let sent = 0;
+  for (let passed = 0; passed < LOAD_MS; passed = performance.now() - began) {
+    const due = Math.min((passed * most) / 1000, slowest() + AHEAD_SECONDS * most);
+    for (; sent < due; sent++) void sender.multicast(data);
+    await sleep(1);
+  }
+  await until(() => slowest() >= sent);
+  const took = performance.now() - began;
+  const share = ((100 * (used() - usedBefore)) / took).toFixed(0);
+  print(
+    `${bytes} B, up to ${most}/s to all`,
+    `${((1000 * sent) / took).toFixed(0)}/s arrive, ring nodes together ${share} % of a processor`,
+  );
+  sender.close();
+}
+
 /** Microseconds until a program on a ring node has its own message back. */
 async function ping(): Promise<number> {
   const program = await programOn(3, 'ping');
@@ -138,31 +167,36 @@ async function programOn(nodeId: number, group = 'bench'): Promise<CpgClient> {
   return client;
 }
 
+/** All send just before a parent is killed, and again when its satellites are elsewhere. Throws if they do not get the same. */
 async function measureDeath(): Promise<void> {
   const victim = satellites[0]!.satellite.whereabouts.parent;
   const orphans = satellites.filter(({ satellite }) => satellite.whereabouts.parent === victim);
   const elsewhere = (): boolean =>
     orphans.every(({ satellite: { whereabouts } }) => whereabouts.state === 'live' && whereabouts.parent !== victim);
   let lost = 0;
-  const watch = setInterval(() => (lost += orphans.filter(({ satellite }) => !satellite.quorate).length), TICK_MS);
-  const before = satellites[0]!.own;
-  const again = until(() => satellites[0]!.own > before);
-  print(
-    `${orphans.length} of a killed parent elsewhere`,
-    await taking(() => {
-      daemons[victim - 1]!.kill('SIGKILL');
-      return until(elsewhere);
-    }),
-  );
-  const began = performance.now();
-  satellites[0]!.say();
-  await again;
-  print('until one of them has sent to its group', `${((performance.now() - began) / 1000).toFixed(2)} s more`);
+  const watch = setInterval(
+    () => (lost += orphans.filter(({ satellite }) => !satellite.quorate).length),
+    TICK_MS,
+  ).unref();
+  for (const receiver of satellites) {
+    receiver.expect(new Float64Array(0));
+    receiver.say();
+  }
+  await sleep(0);
+  daemons[victim - 1]!.kill('SIGKILL');
+  print(`${orphans.length} of a killed parent elsewhere`, await taking(() => until(elsewhere)));
+  for (const receiver of satellites) receiver.say();
+  print('until all of them have sent again', await taking(() => until(() => orphans.every(({ own }) => own >= 2))));
   await sleep(QUIET_MS);
   clearInterval(watch);
   const restarts = satellites.reduce((sum, { restarts: some }) => sum + some, 0);
   print('programs that had to begin anew', `${restarts}`);
   print('of them, quorum lost meanwhile', lost === 0 ? 'none' : `some (${lost} looks)`);
+  const total = 2 * satellites.length;
+  await until(() => satellites.every(({ received }) => received >= total));
+  const others = satellites.filter(({ received, digest }) => received !== total || digest !== satellites[0]!.digest);
+  if (others.length > 0) throw new Error(`${others.length} satellites did not get the ${total} messages in one order`);
+  print('histories of all satellites', `equal, ${total} messages`);
 }
 
 function begin(nodeId: number): Receiver {
@@ -216,7 +250,10 @@ async function taking(work: () => Promise<void>): Promise<string> {
 }
 
 async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await sleep(TICK_MS);
+  for (const deadline = performance.now() + PATIENCE_MS; !holds(); await sleep(TICK_MS)) {
+    if (performance.now() > deadline)
+      throw new Error('this step does not end: try fewer satellites, or a quieter machine');
+  }
 }
 
 function sleep(ms: number): Promise<void> {

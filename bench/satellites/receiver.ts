@@ -18,6 +18,8 @@ export class Receiver {
   received = 0;
   own = 0;
   restarts = 0;
+  /** Of whose messages came in which order. */
+  digest = 0;
   private delivered: Float64Array = new Float64Array(0);
 
   constructor(private readonly nodeId: number) {}
@@ -25,7 +27,7 @@ export class Receiver {
   /** Of the messages that come from now on, when the ring delivered each. */
   expect(delivered: Float64Array): void {
     this.delivered = delivered;
-    this.received = this.lateness.length = 0;
+    this.digest = this.received = this.lateness.length = 0;
   }
 
   say(): void {
@@ -38,7 +40,12 @@ export class Receiver {
     for (const { type, fn, body } of entries) {
       if (type === EntryType.GROUP) this.isMember = true;
       if (type !== EntryType.MESSAGE) continue;
-      if (readMessage(body, fn).nodeId === this.nodeId) this.own++;
+      const { nodeId, run, number } = readMessage(body, fn);
+      this.digest = (Math.imul(this.digest ^ nodeId, 16_777_619) + number) | 0;
+      if (nodeId === this.nodeId) {
+        this.own++;
+        this.outgoing.cameBack(run, number);
+      }
       // Of some, so that looking at them costs little.
       const delivered = this.delivered[this.received++] ?? 0;
       if (this.received % 100 === 1) this.lateness.push(delivered === 0 ? 0 : now - delivered);

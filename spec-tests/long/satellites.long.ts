@@ -1,5 +1,8 @@
 import { availableParallelism, freemem } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
 import { expect } from 'chai';
+import { usageOf } from '../../bench/ring/proc.js';
+import type { Usage } from '../../bench/ring/proc.js';
 import { openCpg } from '../../core/client/cpg/index.js';
 import type { CpgClient } from '../../core/client/cpg/index.js';
 import { eventually, needsLab } from '../interop/lab.js';
@@ -16,31 +19,36 @@ const COUNT = Number(
 );
 /** Those on one host have one address, from which ten a second are let in. */
 const ON_A_HOST = 10;
+/** With Corosync on the ring a group has 128 processes at most. */
+const IN_A_GROUP = 100;
+const GROUPS = Array.from({ length: Math.ceil(COUNT / IN_A_GROUP) }, (_, i) => `group-${i + 1}`);
 const RING_NODES = 3;
 const FIRST_ID = 1001;
 /** Daemons that start at a time. */
 const STARTING = 8;
 /** Messages of each satellite's program before a fault, and behind it. */
 const MESSAGES = 5;
+const REST_SECONDS = 10;
 const TOKEN_MS = 3000;
 const PATIENCE_MS = 300_000;
 /** What the lab's programs have at the start of a message: sender, number, length. */
 const HEAD_BYTES = 12;
 
-/** A program on a satellite, in the group of all. */
+/** A program on a satellite, in one of the groups. */
 class Program {
   readonly heard: string[] = [];
   readonly gone: string[] = [];
-  private said = 0;
+  said = 0;
   private client!: CpgClient;
   lost: string | undefined;
 
   constructor(
     readonly nodeId: number,
     readonly satellite: Daemon,
+    readonly group: string,
   ) {}
 
-  async join(group: string): Promise<void> {
+  async join(): Promise<void> {
     const { socket: path } = this.satellite;
     this.client = await eventually(
       `satellite ${this.nodeId}`,
@@ -53,7 +61,7 @@ class Program {
       else if (event.kind === 'membership')
         this.gone.push(...event.left.map(({ nodeId, reason }) => `${nodeId} (${reason})`));
     });
-    await this.client.join(group);
+    await this.client.join(this.group);
   }
 
   async say(messages: number): Promise<void> {
@@ -80,22 +88,23 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
 
   let lab: SatelliteLab;
   let nodes: Daemon[];
-  let witness: Client;
+  /** Programs on the Corosync node, by their groups. */
+  const witnesses = new Map<string, Client>();
   const programs: Program[] = [];
 
   before(async () => {
     lab = new SatelliteLab(RING_NODES + Math.ceil(COUNT / ON_A_HOST), TOKEN_MS, true);
     nodes = lab.start('chorale', 'chorale', 'corosync');
     await formed();
-    witness = await nodes[2]!.client('all');
+    for (const group of GROUPS) witnesses.set(group, await nodes[2]!.client(group));
     const next = Array.from({ length: COUNT }, (_, i) => i).values();
     await Promise.all(
       Array.from({ length: STARTING }, async () => {
         for (const i of next) {
           const nodeId = FIRST_ID + i;
           const host = RING_NODES + 1 + Math.floor(i / ON_A_HOST);
-          const program = new Program(nodeId, lab.satellite(host, [1, 2], nodeId).start());
-          await program.join('all');
+          const program = new Program(nodeId, lab.satellite(host, [1, 2], nodeId).start(), GROUPS[i % GROUPS.length]!);
+          await program.join();
           programs.push(program);
           if (programs.length % 50 === 0) console.log(`      ${programs.length} satellites are there`);
         }
@@ -110,24 +119,26 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
   const formed = (): Promise<unknown> =>
     Promise.all(nodes.map((node) => node.on([1, 2, 3], PATIENCE_MS).then(() => undefined)));
 
-  /** All programs send, and every one gets everything, the one on the Corosync node too, in one order. */
+  /** All programs send, and every one gets everything of its group, the one on the Corosync node too, in one order. */
   async function talk(meanwhile?: () => Promise<void>): Promise<void> {
-    const before = programs.map(({ heard }) => heard.length);
-    const known = witness.deliveries().length;
     const say = (): Promise<unknown> => Promise.all(programs.map((program) => program.say(MESSAGES)));
     const first = say();
     await meanwhile?.();
     await Promise.all([first, say()]);
-    const total = 2 * COUNT * MESSAGES;
-    await witness.delivered(known + total, PATIENCE_MS);
-    await eventually(
-      'all messages on all satellites',
-      () => programs.every(({ heard }, i) => heard.length >= before[i]! + total),
-      PATIENCE_MS,
-    );
-    const order = witness.deliveries().slice(known).join(' ');
-    for (const [i, { heard, nodeId }] of programs.entries()) {
-      expect(heard.slice(before[i]).join(' ') === order, `the order on satellite ${nodeId}`).to.equal(true);
+    for (const [group, witness] of witnesses) {
+      const members = programs.filter((program) => program.group === group);
+      const total = members.reduce((sum, { said }) => sum + said, 0);
+      await witness.delivered(total, PATIENCE_MS);
+      await eventually(
+        `all messages of ${group}`,
+        () => members.every(({ heard }) => heard.length >= total),
+        PATIENCE_MS,
+      );
+      const order = witness.deliveries();
+      expect([order.length, new Set(order).size], 'each message once').to.deep.equal([total, total]);
+      for (const { heard, nodeId } of members) {
+        expect(heard.join(' ') === order.join(' '), `the order on satellite ${nodeId}`).to.equal(true);
+      }
     }
   }
 
@@ -136,7 +147,7 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
       [],
     );
     expect([...new Set(programs.flatMap(({ gone }) => gone))]).to.deep.equal([]);
-    expect(witness.changes().flatMap(({ left }) => left)).to.deep.equal([]);
+    for (const witness of witnesses.values()) expect(witness.changes().flatMap(({ left }) => left)).to.deep.equal([]);
   }
 
   it('get all messages in the one order', async () => {
@@ -153,4 +164,16 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
       nobodyNoticed();
     });
   }
+
+  it('take no more memory than a ring node (scale.md 1.19), and little of a processor at rest', async () => {
+    const mean = (of: keyof Usage): number =>
+      programs.reduce((sum, { satellite }) => sum + usageOf(satellite.pid)[of], 0) / COUNT;
+    const before = mean('cpuSeconds');
+    await delay(1000 * REST_SECONDS);
+    const percent = (100 * (mean('cpuSeconds') - before)) / REST_SECONDS;
+    const resident = mean('residentBytes');
+    console.log(`      a satellite has ${(resident / 1e6).toFixed(0)} MB, and ${percent.toFixed(2)} % of a processor`);
+    expect(resident).to.be.below(usageOf(nodes[0]!.pid).residentBytes);
+    expect(percent).to.be.below(2);
+  });
 });
