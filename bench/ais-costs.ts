@@ -1,6 +1,6 @@
 /**
- * What one usual call of each SA Forum service costs in processor time and wake-ups, while so many are under way, on three daemons on
- * loopback addresses. Prints a JSON line a service and run. See README.md here.
+ * What one usual call of each SA Forum service costs in requests, messages of the ring, processor time and wake-ups, while so many are
+ * under way, on three daemons on loopback addresses. Prints a JSON line a call and run. See README.md here.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import type { LibraryBindings } from 'chorale/sdk';
@@ -8,14 +8,17 @@ import { CkptLibrary, CreationFlags, OpenFlags as CheckpointFlags, SA_CKPT_DEFAU
 import { ChannelOpenFlags, EvtLibrary } from 'chorale/evt';
 import { LckLibrary, LockMode, ResourceOpenFlags } from 'chorale/lck';
 import { MsgLibrary, OpenFlags } from 'chorale/msg';
-import { benchCommand, numbers } from './ais/command.js';
+import { Option } from 'commander';
+import { benchCommand, numbers, ratio } from './ais/command.js';
+import { CALLS } from './ais/least-costs.js';
+import type { Call } from './ais/least-costs.js';
 import { LoopbackRing } from './ais/loopback.js';
 import { rateOfLines } from './ais/measure.js';
 
 const data = new Uint8Array(100);
 
 /** What is done over and over, for each of so many lines. */
-type Calls = Record<string, readonly (() => Promise<unknown>)[]>;
+type Calls = Partial<Record<Call, readonly (() => Promise<unknown>)[]>>;
 type On = (node: number) => LibraryBindings;
 
 const same = (lines: number, once: () => Promise<unknown>) => Array.from({ length: lines }, () => once);
@@ -33,7 +36,7 @@ const services: Record<string, (on: On, lines: number) => Promise<Calls>> = {
       await sender.messageSend('bench', { data }, SA_TIME_END);
       await got;
     };
-    return { message: same(lines, message) };
+    return { 'queue message': same(lines, message) };
   },
   async ckpt(on, lines) {
     const ckpt = await new CkptLibrary(on(1)).initialize({}, B_01_01);
@@ -43,8 +46,8 @@ const services: Record<string, (on: On, lines: number) => Promise<Calls>> = {
     const checkpoint = await ckpt.checkpointOpen('bench', attributes, READ | WRITE | CREATE, SA_TIME_END);
     const section = { sectionId: SA_CKPT_DEFAULT_SECTION_ID };
     return {
-      write: same(lines, () => checkpoint.write([{ ...section, dataBuffer: data }])),
-      read: same(lines, () => checkpoint.read([section])),
+      'checkpoint write': same(lines, () => checkpoint.write([{ ...section, dataBuffer: data }])),
+      'checkpoint read': same(lines, () => checkpoint.read([section])),
     };
   },
   async evt(on, lines) {
@@ -78,27 +81,68 @@ const services: Record<string, (on: On, lines: number) => Promise<Calls>> = {
   },
 };
 
+const SERVICE_OF: Record<Call, string> = {
+  'queue message': 'msg',
+  'checkpoint write': 'ckpt',
+  'checkpoint read': 'ckpt',
+  event: 'evt',
+  'lock and unlock': 'lck',
+};
+
+interface Options {
+  readonly call?: Call;
+  readonly lines: readonly number[];
+  readonly seconds: number;
+  readonly runs: number;
+  readonly encrypted: boolean;
+}
+
+/** Bindings that tell of each request. */
+function counting(bindings: LibraryBindings, sent: () => void): LibraryBindings {
+  const connect: LibraryBindings['connect'] = async (service) => {
+    const connection = await bindings.connect(service);
+    const send = connection.send.bind(connection);
+    connection.send = (message) => {
+      send(message);
+      sent();
+    };
+    return connection;
+  };
+  return { ...bindings, connect };
+}
+
+/** On a fresh ring, after as long a time that does not count. */
+async function measure(call: Call, lines: number, { seconds, encrypted }: Options): Promise<object> {
+  const ring = await LoopbackRing.of(`chorale/${SERVICE_OF[call]}`, encrypted);
+  try {
+    let requests = 0;
+    const on: On = (node) => counting(daemonBindings({ path: ring.path(node) }), () => requests++);
+    const each = (await services[SERVICE_OF[call]]!(on, lines))[call]!;
+    await rateOfLines(ring, each, seconds);
+    const before = { requests, ringMessages: await ring.messagesSent(), wakeups: ring.wakeups };
+    const { count, ...rate } = await rateOfLines(ring, each, seconds);
+    return {
+      ...rate,
+      wakeups: ratio(ring.wakeups - before.wakeups, count),
+      requests: ratio(requests - before.requests, count),
+      ringMessages: ratio((await ring.messagesSent()) - before.ringMessages, count),
+    };
+  } finally {
+    await ring.close();
+  }
+}
+
 const command = benchCommand('ais-costs', 'Measure what calls of the SA Forum services cost.')
+  .addOption(new Option('--call <name>', 'only this one').choices(CALLS))
   .option('--lines <n,...>', 'calls under way at once', numbers, [32])
-  .action(async (options: { lines: number[]; seconds: number; runs: number }) => {
-    for (const [service, prepare] of Object.entries(services)) {
+  .option('--encrypted', 'on knet with aes256 and sha256, not on udpu', false)
+  .action(async (options: Options) => {
+    for (const call of options.call === undefined ? CALLS : [options.call]) {
       for (let run = 1; run <= options.runs; run++) {
         for (const lines of options.lines) {
-          const ring = await LoopbackRing.of(`chorale/${service}`);
-          try {
-            const calls = await prepare((node) => daemonBindings({ path: ring.path(node) }), lines);
-            for (const [call, each] of Object.entries(calls)) {
-              await rateOfLines(ring, each, options.seconds / 2);
-              const before = ring.wakeups;
-              const { perSecond, cpuMicroseconds } = await rateOfLines(ring, each, options.seconds);
-              const wakeups = Number(((ring.wakeups - before) / (perSecond * options.seconds)).toFixed(2));
-              console.log(
-                JSON.stringify({ bench: 'ais-costs', run, call, lines, perSecond, cpuMicroseconds, wakeups }),
-              );
-            }
-          } finally {
-            await ring.close();
-          }
+          console.log(
+            JSON.stringify({ bench: 'ais-costs', run, call, lines, ...(await measure(call, lines, options)) }),
+          );
         }
       }
     }

@@ -23,6 +23,7 @@ interface Options {
   readonly runs: number;
   readonly system: System;
   readonly transport: Transport;
+  readonly realTime: boolean;
   readonly program?: string;
 }
 
@@ -32,11 +33,11 @@ const MEMBER = fileURLToPath(new URL('cpg/member.js', import.meta.url));
 const WARM_SECONDS = 1;
 
 async function run(hosts: NetlabHosts, number: number, options: Options): Promise<void> {
-  const { system, transport, program } = options;
+  const { system, transport, program, realTime } = options;
   const directory = mkdtempSync(join(tmpdir(), 'chorale-bench-'));
   const configuration = join(directory, 'corosync.conf');
   const addressOf = (id: number): string => hosts.addressOf(id);
-  const settings = { nodes: MEMBERS.length, transport, addressOf, network: hosts.network, spinning: false };
+  const settings = { nodes: MEMBERS.length, transport, addressOf, network: hosts.network, spinning: false, realTime };
   writeFileSync(configuration, configurationOf(settings));
   const daemons = MEMBERS.map(
     (host) => new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`)),
@@ -86,6 +87,7 @@ const command = new Command('members')
   .option('--runs <n>', 'runs, each on a fresh ring', wholeNumber(1, 1000), 3)
   .addOption(new Option('--system <name>').choices(['chorale', 'corosync']).default('chorale'))
   .addOption(new Option('--transport <name>').choices(['udpu', 'udp', 'knet', 'sealed knet']).default('udpu'))
+  .option('--real-time', 'daemons have real-time priority, as when they are installed', false)
   .option('--program <file>', 'another member than that of chorale/cpg');
 
 main(command.parse().opts<Options>()).catch((error: Error) => {

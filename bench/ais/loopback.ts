@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { ControlClient } from '../../core/client/control-client.js';
 import {
   NODE_IDS,
   configFile,
@@ -12,6 +13,7 @@ import {
   temporaryDirectory,
 } from '../../core/platform/loopback-places.js';
 import type { Places } from '../../core/platform/loopback-places.js';
+import { SEALING } from '../ring/cluster-config.js';
 
 const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));
 const FORMING_MS = 60_000;
@@ -26,8 +28,9 @@ export class LoopbackRing {
   ) {}
 
   /** Starts them, and waits until they are on one ring. */
-  static async of(service: string): Promise<LoopbackRing> {
-    const places = await makePlaces(await temporaryDirectory('chorale-bench-'));
+  static async of(service: string, isEncrypted = false): Promise<LoopbackRing> {
+    const totem = isEncrypted ? ['transport: knet', ...SEALING.sealed] : [];
+    const places = await makePlaces(await temporaryDirectory('chorale-bench-'), totem);
     const daemons = NODE_IDS.map((node) => {
       appendFileSync(
         configFile(places, node),
@@ -61,6 +64,17 @@ export class LoopbackRing {
   /** How often the daemons' event loops have slept and were woken so far. */
   get wakeups(): number {
     return this.daemons.reduce((sum, { pid }) => sum + sleepsOf(pid!), 0);
+  }
+
+  /** What the services of all daemons have multicast so far. */
+  async messagesSent(): Promise<number> {
+    let sent = 0;
+    for (const node of NODE_IDS) {
+      const control = await ControlClient.connect({ path: this.path(node) });
+      sent += ((await control.dump()) as { packing: { sent: number } }).packing.sent;
+      control.close();
+    }
+    return sent;
   }
 
   async close(): Promise<void> {

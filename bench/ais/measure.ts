@@ -2,6 +2,7 @@ import type { LoopbackRing } from './loopback.js';
 
 /** How fast something went. */
 export interface Rate {
+  readonly count: number;
   readonly perSecond: number;
   /** Processor time of one, of this program and the daemons together. */
   readonly cpuMicroseconds: number;
@@ -69,6 +70,7 @@ function start(ring: LoopbackRing): (count: number) => Rate {
   const began = performance.now();
   const used = ring.processorMicroseconds;
   return (count) => ({
+    count,
     perSecond: Math.round(count / ((performance.now() - began) / 1000)),
     cpuMicroseconds: Number(((ring.processorMicroseconds - used) / Math.max(1, count)).toFixed(1)),
   });

@@ -31,6 +31,10 @@ export class ClientWorker implements Worker {
     switch (work.kind) {
       case 'idle':
         return this.idle(work.seconds);
+      case 'start':
+        return this.ring.restart();
+      case 'first pings':
+        return latencies(await this.run(this.first, 'ping', work.size, work.count));
       case 'flood':
         return this.counted(() => this.flood(work.size, work.seconds));
       case 'ping':

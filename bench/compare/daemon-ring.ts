@@ -9,6 +9,8 @@ import { forgetPeak, readScheduling, readUdpOverflows, schedulingText, usageOf }
 import type { Usage } from '../ring/proc.js';
 import type { Ring } from './plan.js';
 
+const STARTING_MS = 30_000;
+
 /** What all daemons have counted until now. */
 export interface Counters {
   readonly cpuSeconds: number;
@@ -18,9 +20,11 @@ export interface Counters {
 
 /** A ring of fresh daemons of one system. */
 export class DaemonRing {
+  readonly daemons: DaemonProcess[] = [];
+
   private constructor(
     private readonly directory: string,
-    readonly daemons: readonly DaemonProcess[],
+    private readonly start: (host: number) => DaemonProcess,
   ) {}
 
   /** Starts the daemons and waits until all are on one ring. */
@@ -30,18 +34,32 @@ export class DaemonRing {
     const addressOf = (id: number): string => hosts.addressOf(id);
     const { network } = hosts;
     writeFileSync(configuration, configurationOf({ nodes, transport, addressOf, network, spinning: false }));
-    const daemons: DaemonProcess[] = [];
-    const ring = new DaemonRing(directory, daemons);
+    const start = (host: number) => new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`));
+    const ring = new DaemonRing(directory, start);
     try {
-      for (let host = 1; host <= nodes; host++) {
-        daemons.push(new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`)));
-      }
-      for (const daemon of daemons) await daemon.onRingOf(nodes);
+      for (let host = 1; host <= nodes; host++) ring.daemons.push(start(host));
+      for (const daemon of ring.daemons) await daemon.onRingOf(nodes);
       return ring;
     } catch (error) {
       await ring.close();
       throw error;
     }
+  }
+
+  /** Has the last node leave and starts it again: seconds from then until it lets clients in, and until it is on the ring of all. */
+  async restart(): Promise<{ secondsToServe: number; secondsToJoin: number }> {
+    const nodes = this.daemons.length;
+    await this.daemons.pop()!.end('SIGTERM');
+    await this.daemons[0]!.onRingOf(nodes - 1);
+    const began = performance.now();
+    const daemon = this.start(nodes);
+    this.daemons.push(daemon);
+    const secondsUntil = async (said: RegExp): Promise<number> => {
+      await daemon.says(said, 0, STARTING_MS);
+      return (performance.now() - began) / 1000;
+    };
+    const secondsToServe = await secondsUntil(/ready to provide service/);
+    return { secondsToServe, secondsToJoin: await secondsUntil(new RegExp(`Members\\[${nodes}\\]`)) };
   }
 
   /** Resolves when no daemon is left. */

@@ -1,3 +1,4 @@
+import { LEAST_COSTS } from '../ais/least-costs.js';
 import { LARGE_RING, MAIN_RING, SEALED_RING } from './plan.js';
 import type { Job, Ring, Work } from './plan.js';
 
@@ -31,6 +32,13 @@ export interface Values {
   readonly wakeupsPerSecond?: number;
   /** Resident memory of the largest daemon. */
   readonly residentMegabytes?: number;
+  /** From the start of a daemon's process until it lets clients in, and until it is on the ring of all. */
+  readonly secondsToServe?: number;
+  readonly secondsToJoin?: number;
+  readonly callsPerSecond?: number;
+  /** For one call: what programs say to their daemons, and these to each other. */
+  readonly requests?: number;
+  readonly ringMessages?: number;
 }
 
 export interface Figure {
@@ -47,6 +55,11 @@ const P99 = figure('microsecondsP99', 'p99 µs', 'less');
 const CPU_PERCENT = figure('cpuPercent', 'CPU %', 'less');
 const WAKEUPS = figure('wakeupsPerSecond', 'wake-ups/s', 'less');
 const RESIDENT = figure('residentMegabytes', 'RSS MB', 'less');
+const TO_SERVE = figure('secondsToServe', 's until it serves', 'less');
+const TO_JOIN = figure('secondsToJoin', 's until it has joined', 'less');
+const CALLS = figure('callsPerSecond', 'calls/s', 'more');
+const REQUESTS = figure('requests', 'requests', 'less');
+const RING_MESSAGES = figure('ringMessages', 'ring messages', 'less');
 
 /** From this size on megabytes tell more than messages. */
 const LARGE = 4096;
@@ -58,6 +71,11 @@ export function headlinesOf(work: Work): readonly Figure[] {
     case 'load':
     case 'group flood':
       return [work.size < LARGE ? MESSAGES : MEGABYTES];
+    case 'start':
+      return [TO_SERVE, TO_JOIN];
+    case 'call':
+      return [CALLS, REQUESTS, RING_MESSAGES];
+    case 'first pings':
     case 'ping':
     case 'loaded ping':
     case 'group ping':
@@ -95,9 +113,18 @@ const MAIN_LOADS: ReadonlyMap<number, number> = new Map([
   [1000, 6],
 ]);
 
+/** What a daemon stays below. */
+const WEIGHT: Values = { cpuPercent: 0.5, residentMegabytes: 80, secondsToServe: 1 };
+
+const below = (limit?: number): Goal | undefined => (limit === undefined ? undefined : { of: 'chorale', below: limit });
+
 /** Undefined for what is only reported. */
 export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better }: Figure): Goal | undefined {
-  if (work.kind === 'idle') return key === 'cpuPercent' ? { of: 'chorale', below: 1 } : undefined;
+  if (work.kind === 'idle' || work.kind === 'start') return below(WEIGHT[key]);
+  if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
+  if (work.kind === 'call') {
+    return key === 'requests' || key === 'ringMessages' ? below(2 * LEAST_COSTS[work.call][key]) : undefined;
+  }
   if (work.kind === 'loaded ping') return undefined;
   if (work.kind === 'group flood') return { of: 'ratio', atLeast: 5 };
   if (work.kind === 'group ping') return { of: 'ratio', atMost: 0.5 };

@@ -16,9 +16,10 @@ import { ClientWorker } from './client-work.js';
 import { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
 import { GroupWorker } from './group-work.js';
-import { groupWarmUpSeconds, isMembersRing, nameOf } from './plan.js';
+import { groupWarmUpSeconds, isMembersRing, isServicesRing, nameOf, needsWarmUp } from './plan.js';
 import type { Job, Step } from './plan.js';
 import type { Measurement } from './results.js';
+import { ServiceWorker } from './service-work.js';
 import type { Worker } from './worker.js';
 
 /**
@@ -83,8 +84,8 @@ export class Laboratory {
               worker = await this.form(step);
               warm = false;
             }
-            if (job.work.kind !== 'idle' && !warm) {
-              await worker.warmUp();
+            if (needsWarmUp(job.work) && !warm) {
+              await worker.warmUp?.();
               warm = true;
             }
             values = await worker.measure(job.work);
@@ -93,17 +94,18 @@ export class Laboratory {
         } catch (error) {
           if (this.closed) throw error;
           tell({ ...what, error: (error as Error).message });
-          await worker?.close();
+          await worker?.close?.();
           worker = undefined;
         }
       }
     } finally {
-      await worker?.close();
+      await worker?.close?.();
     }
   }
 
   private async form({ ring, system: peer }: Step): Promise<Worker> {
     const hosts = this.hostsOf(ring.nodes);
+    if (isServicesRing(ring)) return new ServiceWorker(hosts, ring.transport === 'sealed knet');
     const warmUp = groupWarmUpSeconds(peer);
     if (peer === 'jgroups') {
       needMemory(ring.nodes, JVM_BYTES);

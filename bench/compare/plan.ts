@@ -1,10 +1,12 @@
+import { CALLS } from '../ais/least-costs.js';
+import type { Call } from '../ais/least-costs.js';
 import type { Senders } from '../cpg/member-group.js';
 import type { Transport } from '../ring/cluster-config.js';
 import type { System } from '../ring/daemon-process.js';
 
 /**
  * What can be asked for by name. The first four are of three nodes on udpu, the others do the same on other rings; `members` is about programs
- * that talk to each other.
+ * that talk to each other, `start` about fresh daemons, `services` about those of the SA Forum.
  */
 export const SECTIONS = [
   'flood',
@@ -17,6 +19,8 @@ export const SECTIONS = [
   'sealed',
   'large-ring',
   'members',
+  'start',
+  'services',
 ] as const;
 export type Section = (typeof SECTIONS)[number];
 
@@ -37,6 +41,12 @@ export interface Ring {
 export type Work =
   /** Nothing is asked of the daemons. */
   | { readonly kind: 'idle'; readonly seconds: number }
+  /** One daemon is started, while the others have a ring. */
+  | { readonly kind: 'start' }
+  /** Pings that are the first messages of all daemons. */
+  | { readonly kind: 'first pings'; readonly size: number; readonly count: number }
+  /** A program makes a call of a service of the SA Forum, many at a time. */
+  | { readonly kind: 'call'; readonly call: Call; readonly seconds: number }
   /** A libcpg program sends as fast as its daemon takes it. */
   | { readonly kind: 'flood'; readonly size: number; readonly seconds: number }
   /** A libcpg program sends one message at a time, and waits for its own delivery. */
@@ -77,7 +87,7 @@ export interface PlanOptions {
   readonly idleSeconds: number;
 }
 
-/** What is measured unless somebody asks for something else: about a quarter of an hour, and in some minutes that everything works. */
+/** What is measured unless somebody asks for something else: about twenty minutes, and in some minutes that everything works. */
 export const USUAL: Omit<PlanOptions, 'sections'> = { mainRuns: 3, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
 export const QUICK: typeof USUAL = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
 
@@ -98,12 +108,17 @@ export const MEMBER_RINGS = [
   ring('3 members, knet', 3, 'knet'),
   ring('3 members, knet, encrypted', 3, 'sealed knet'),
 ] as const;
+export const SERVICE_RINGS = [
+  ring("The SA Forum's services, udpu", 3, 'udpu'),
+  ring("The SA Forum's services, knet, encrypted", 3, 'sealed knet'),
+] as const;
 const FLOOD_SIZES = [64, 1000, 8192, 65_536, 500_000];
 const PING_SIZES = [64, 1000, 8192];
 const LOAD_SIZES = [64, 1000];
 const MEMBER_FLOOD_SIZES = [64, 1000, 8192, 65_536];
 const MEMBER_PINGS = 1000;
 const PINGS = 2000;
+const FIRST_PINGS = 3000;
 const LOADED_PING_SECONDS = 3;
 /** Four peers take turns, on three rings: what they do is shorter than a flood by this. */
 export const MEMBERS_SHORTER = 0.5;
@@ -133,7 +148,10 @@ export function planOf(options: PlanOptions): Job[] {
     add(section, other, otherRuns, { kind: 'ping', size: 64, count: PINGS });
     add(section, other, otherRuns, ...loads(shorter));
     // What an idle node costs differs by transport, not by the number of nodes.
-    if (section === 'knet') add(section, other, 1, { kind: 'idle', seconds: idleSeconds });
+    if (section === 'knet' || section === 'sealed') add(section, other, 1, { kind: 'idle', seconds: idleSeconds });
+  }
+  for (const on of [MAIN_RING, SEALED_RING]) {
+    add('start', on, mainRuns, { kind: 'first pings', size: 64, count: FIRST_PINGS }, { kind: 'start' });
   }
   add('large-ring', LARGE_RING, otherRuns, { kind: 'load', size: 64, seconds: seconds * LARGE_LOAD_LONGER });
   const groupFloods = (['one', 'all'] as const).flatMap((senders) =>
@@ -146,11 +164,14 @@ export function planOf(options: PlanOptions): Job[] {
   );
   const groupPings = PING_SIZES.map((size): Work => ({ kind: 'group ping', size, count: MEMBER_PINGS }));
   for (const on of MEMBER_RINGS) add('members', on, otherRuns, ...groupFloods, ...groupPings);
+  const calls = CALLS.map((call): Work => ({ kind: 'call', call, seconds: Math.ceil(shorter) }));
+  for (const on of SERVICE_RINGS) add('services', on, otherRuns, ...calls);
   return jobs;
 }
 
 /** Who takes turns on a ring. */
 export function peersOf(on: Ring): readonly Peer[] {
+  if (isServicesRing(on)) return ['chorale'];
   if (!isMembersRing(on)) return SYSTEMS;
   return MEMBER_PEERS.filter((peer) => ringFor(peer, on) === on);
 }
@@ -161,9 +182,14 @@ export function ringFor(peer: Peer, on: Ring): Ring {
 }
 
 export const isMembersRing = (on: Ring): boolean => (MEMBER_RINGS as readonly Ring[]).includes(on);
+export const isServicesRing = (on: Ring): boolean => (SERVICE_RINGS as readonly Ring[]).includes(on);
+
+/** Works that are about fresh daemons, or have daemons of their own. */
+const COLD: readonly Work['kind'][] = ['idle', 'start', 'first pings', 'load', 'call'];
+export const needsWarmUp = ({ kind }: Work): boolean => !COLD.includes(kind);
 
 /** What happens on a fresh ring is done in this order: idle before anything has been allocated, floods last. */
-const ORDER: readonly Work['kind'][] = ['idle', 'ping', 'flood', 'loaded ping', 'group flood', 'group ping'];
+const ORDER: readonly Work['kind'][] = ['idle', 'ping', 'flood', 'loaded ping', 'group flood', 'group ping', 'call'];
 
 /**
  * The steps of all jobs. Each run goes through all rings before the next one begins, so that what is measured until an
@@ -179,7 +205,8 @@ export function stepsOf(jobs: readonly Job[]): Step[] {
       const due = jobs.filter((job) => job.ring === on && job.runs >= run);
       const clients = ORDER.flatMap((kind) => due.filter(({ work }) => work.kind === kind));
       const loads = due.filter(({ work }) => work.kind === 'load').map((job) => [job]);
-      for (const together of [clients, ...loads]) {
+      const fresh = due.filter(({ section }) => section === 'start');
+      for (const together of [clients, fresh, ...loads]) {
         if (together.length === 0) continue;
         for (const system of peers) steps.push({ ring: on, system, run, jobs: together });
       }
@@ -193,7 +220,7 @@ export function secondsOf(step: Step): number {
   const forming = 0.8 + 0.2 * step.ring.nodes;
   // At its end a load is accepted by every node for some time ahead, and that has to be delivered.
   const draining = step.jobs.some(({ work }) => work.kind === 'load') ? 0.008 * step.ring.nodes ** 2 : 0;
-  const warms = step.jobs.some(({ work }) => work.kind !== 'load' && work.kind !== 'idle');
+  const warms = step.jobs.some(({ work }) => needsWarmUp(work));
   const warming = !warms ? 0 : isMembersRing(step.ring) ? groupWarmUpSeconds(step.system) : WARM_UP.seconds;
   return step.jobs.reduce((sum, { work }) => sum + secondsOfWork(work), forming + draining + warming);
 }
@@ -206,6 +233,11 @@ export const groupWarmUpSeconds = (peer: Peer): number => (peer === 'jgroups' ? 
 
 function secondsOfWork(work: Work): number {
   switch (work.kind) {
+    case 'start':
+      return 2;
+    case 'call':
+      return 3 + 2 * work.seconds;
+    case 'first pings':
     case 'ping':
     case 'group ping':
       return 0.3 + work.count * 0.0003;
@@ -220,7 +252,10 @@ function secondsOfWork(work: Work): number {
 export function nameOf(work: Work): string {
   switch (work.kind) {
     case 'idle':
-      return 'idle';
+    case 'start':
+      return work.kind;
+    case 'call':
+      return work.call;
     case 'loaded ping':
       return `ping ${sizeText(work.size)} beside a flood of ${sizeText(work.floodSize)}`;
     case 'load':

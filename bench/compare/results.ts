@@ -1,8 +1,8 @@
 import { median } from '../ring/result.js';
 import { COSTS, goalOf, goalText, headlinesOf, isAhead, isMet } from './figures.js';
 import type { Figure, Values } from './figures.js';
-import { isMembersRing, MEMBER_PEERS, nameOf, ringFor } from './plan.js';
-import type { Job, Peer } from './plan.js';
+import { MEMBER_PEERS, nameOf, ringFor } from './plan.js';
+import type { Job, Peer, Work } from './plan.js';
 
 /** One run of a job by one peer. */
 export interface Measurement {
@@ -123,10 +123,12 @@ function ratioOf(ours: Spread | undefined, theirs: Spread | undefined): number |
   return ours === undefined || theirs === undefined || theirs.median === 0 ? undefined : ours.median / theirs.median;
 }
 
-/** The works that send, but for those of groups: who reads these compares programs. */
+/** Not those of groups: who reads these compares programs. */
+const WITH_COSTS: readonly Work['kind'][] = ['flood', 'ping', 'loaded ping', 'load'];
+
 export function costsOf(jobs: readonly Job[], measurements: readonly Measurement[]): CostRow[] {
   return jobs.flatMap((job) => {
-    if (job.work.kind === 'idle' || isMembersRing(job.ring)) return [];
+    if (!WITH_COSTS.includes(job.work.kind)) return [];
     const own = measurements.filter((one) => sameJob(job, one));
     if (own.length === 0) return [];
     return [

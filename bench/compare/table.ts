@@ -1,7 +1,7 @@
 import Table from 'cli-table3';
 import type { System } from '../ring/daemon-process.js';
-import { MEMBER_PEERS, MEMBER_RINGS, MEMBERS_SHORTER, SYSTEMS } from './plan.js';
-import type { Peer } from './plan.js';
+import { MEMBER_PEERS, MEMBER_RINGS, MEMBERS_SHORTER, SERVICE_RINGS, SYSTEMS } from './plan.js';
+import type { Peer, Ring } from './plan.js';
 import type { Report } from './report.js';
 import type { BySystem, CostRow, Row, Spread } from './results.js';
 
@@ -78,8 +78,9 @@ function tablesOf(report: Report): Cells[] {
   const tables: Cells[] = [];
   for (const ring of new Set(report.rows.map((row) => row.ring))) {
     const rows = report.rows.filter((row) => row.ring === ring);
-    const ofMembers = MEMBER_RINGS.some(({ name }) => name === ring);
-    tables.push({ title: ring, ...(ofMembers ? memberCells(rows) : headlineCells(rows)) });
+    const isOneOf = (rings: readonly Ring[]): boolean => rings.some(({ name }) => name === ring);
+    const cellsOf = isOneOf(MEMBER_RINGS) ? memberCells : isOneOf(SERVICE_RINGS) ? serviceCells : headlineCells;
+    tables.push({ title: ring, ...cellsOf(rows) });
   }
   if (report.costs.length === 0) return tables;
   const head = ['ring', 'work', 'CPU µs/delivery', 'peak RSS MB', 'frames sent again', 'datagrams dropped'];
@@ -111,6 +112,18 @@ function memberCells(rows: readonly Row[]): Omit<Cells, 'title'> {
       const medians = MEMBER_PEERS.map((peer) => medianText(row, peer));
       const ahead = [besideJGroups?.ratio.toFixed(2) ?? NONE, yesOrNo(besideJGroups?.met)];
       return [work, figure, ...medians.slice(0, 2), ...ahead, ...medians.slice(2), ...goalCells(row)];
+    }),
+  };
+}
+
+/** A line a call: Corosync has none of these services. */
+function serviceCells(rows: readonly Row[]): Omit<Cells, 'title'> {
+  return {
+    head: ['call', 'calls/s', 'requests', 'goal', 'ring messages', 'goal', 'met'],
+    rows: [...new Set(rows.map(({ work }) => work))].map((call) => {
+      const [rate, ...costs] = rows.filter(({ work }) => work === call);
+      const cells = costs.flatMap((cost) => [medianText(cost, 'chorale'), cost.goal]);
+      return [call, spreadText(rate!.systems.chorale), ...cells, yesOrNo(costs.every(({ met }) => met))];
     }),
   };
 }

@@ -2,7 +2,7 @@
 export type Transport = 'udpu' | 'udp' | 'iba' | 'knet' | 'sealed knet' | 'gcm knet' | 'gcm udpu' | 'gcm iba';
 
 const KEY = `  key: ${'k'.repeat(255)}`;
-const SEALING = { sealed: ['  secauth: on', KEY], gcm: ['  crypto_cipher: aes256-gcm', KEY] } as const;
+export const SEALING = { sealed: ['  secauth: on', KEY], gcm: ['  crypto_cipher: aes256-gcm', KEY] } as const;
 
 /** What all nodes of a benchmarked cluster have in common, whoever's they are. */
 export interface ClusterSettings {
@@ -14,11 +14,13 @@ export interface ClusterSettings {
   readonly network: string;
   /** The representative never holds the token: an idle ring turns as fast as it can. */
   readonly spinning: boolean;
+  /** Daemons have real-time priority, as when they are installed. */
+  readonly realTime?: boolean;
 }
 
 /** The corosync.conf that every node of a run reads. */
 export function configurationOf(settings: ClusterSettings): string {
-  const { nodes, transport, addressOf, network, spinning } = settings;
+  const { nodes, transport, addressOf, network, spinning, realTime = false } = settings;
   const link = [
     '  interface {',
     `    bindnetaddr: ${network}`,
@@ -56,7 +58,7 @@ export function configurationOf(settings: ClusterSettings): string {
     '  to_syslog: no',
     '}',
     'system {',
-    '  sched_rr: no',
+    `  sched_rr: ${realTime ? 'yes' : 'no'}`,
     // Inside a container knet may not have the socket buffers it asks for.
     ...(carrier === 'knet' ? ['  allow_knet_handle_fallback: yes'] : []),
     '}',

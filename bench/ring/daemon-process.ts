@@ -35,7 +35,7 @@ export class DaemonProcess {
     const runDirectory = join(directory, 'run');
     const state = join(directory, 'state');
     mkdirSync(runDirectory, { recursive: true });
-    mkdirSync(state);
+    mkdirSync(state, { recursive: true });
     const program = system === 'corosync' ? 'corosync' : `${process.execPath} ${CHORALED}`;
     const script = [
       `hostname n${host}`,
@@ -136,8 +136,8 @@ export class DaemonProcess {
     return this.child.exitCode;
   }
 
-  async end(): Promise<void> {
-    if (!this.ended) this.child.kill('SIGKILL');
+  async end(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+    if (!this.ended) this.child.kill(signal);
     await this.exitCode();
   }
 }

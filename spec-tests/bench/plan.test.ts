@@ -59,10 +59,10 @@ describe('the plan of a comparison', () => {
     expect(done('jgroups', '3 members, knet, encrypted')).to.have.members(works);
   });
 
-  it('takes about a quarter of an hour as it is', () => {
+  it('takes about twenty minutes as it is', () => {
     const all = stepsOf(planOf({ ...USUAL, sections: new Set(SECTIONS) }));
     const minutes = all.reduce((sum, step) => sum + secondsOf(step), 0) / 60;
-    expect(minutes).to.be.within(13, 17);
+    expect(minutes).to.be.within(17, 23);
   });
 
   it('measures an idle node for ten seconds or more', () => {
@@ -107,6 +107,15 @@ describe('the plan of a comparison', () => {
     const idle = stepsOf(jobsOf(...SECTIONS)).filter(({ jobs }) => jobs.some(({ work }) => work.kind === 'idle'));
     expect(idle).to.be.not.empty;
     for (const { jobs } of idle) expect(jobs[0]!.work.kind).to.equal('idle');
+  });
+
+  it('has the weight of a daemon and the calls of services in clear text and encrypted, and first pings first', () => {
+    const steps = stepsOf(jobsOf(...SECTIONS));
+    const transportsOf = (kind: string): string[] =>
+      steps.filter(({ jobs }) => jobs[0]!.work.kind === kind).map(({ ring }) => ring.transport);
+    for (const kind of ['idle', 'first pings', 'call']) {
+      expect(transportsOf(kind), kind).to.include.members(['udpu', 'sealed knet']);
+    }
   });
 
   it('writes sizes as people say them', () => {

@@ -79,6 +79,18 @@ describe('npm run bench', function () {
     expectNothingLeft();
   }).timeout(600_000);
 
+  it('measures fresh daemons, and what calls of the services cost', async () => {
+    const { child, said } = start('--only', 'start,services', '--quick');
+    const [code] = (await once(child, 'close')) as [number];
+    expect(code, said.progress).to.equal(0);
+    const { rows } = JSON.parse(readFileSync(json, 'utf8')) as Report;
+    for (const { systems } of rows) expect(systems.chorale?.median, said.progress).to.be.above(0);
+    const counts = rows.filter(({ figure }) => figure === 'requests' || figure === 'ring messages');
+    expect(counts.map(({ met }) => met)).to.deep.equal(Array<boolean>(20).fill(true));
+    for (const text of ['first pings 64 B', 'until it serves', 'queue message']) expect(said.out).to.include(text);
+    expectNothingLeft();
+  }).timeout(600_000);
+
   it('ends on Ctrl-C with what it has, leaves nothing behind, and goes on from there', async () => {
     const { child, said } = start('--only', 'ping', '--quick');
     while (!said.progress.includes('  ping 64 B:')) await once(child.stderr!, 'data');

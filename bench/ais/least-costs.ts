@@ -1,0 +1,11 @@
+/** The calls that are measured, and what no service could do without that keeps the same promises (docs/performance.md). */
+export const LEAST_COSTS = {
+  'queue message': { requests: 2, ringMessages: 2 },
+  'checkpoint write': { requests: 1, ringMessages: 1 },
+  'checkpoint read': { requests: 1, ringMessages: 1 },
+  event: { requests: 1, ringMessages: 1 },
+  'lock and unlock': { requests: 2, ringMessages: 2 },
+} as const;
+
+export type Call = keyof typeof LEAST_COSTS;
+export const CALLS = Object.keys(LEAST_COSTS) as Call[];
