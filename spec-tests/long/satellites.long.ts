@@ -39,6 +39,8 @@ class Program {
   readonly heard: string[] = [];
   readonly gone: string[] = [];
   said = 0;
+  /** Members of the ring that it was told of last. */
+  ring: readonly number[] = [];
   private client!: CpgClient;
   lost: string | undefined;
 
@@ -58,6 +60,7 @@ class Program {
     void this.client.ended.then((why) => (this.lost = why?.message ?? 'closed'));
     this.client.listen((event) => {
       if (event.kind === 'message') this.hear(event.data);
+      else if (event.kind === 'ring') this.ring = event.members;
       else if (event.kind === 'membership')
         this.gone.push(...event.left.map(({ nodeId, reason }) => `${nodeId} (${reason})`));
     });
@@ -161,6 +164,9 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
       await talk(() => node.kill());
       node.start();
       await formed();
+      // Only from here on can they go on at that node: it knows nothing of the ring before.
+      const haveHeard = (): boolean => programs.every(({ ring }) => ring.length === RING_NODES);
+      await eventually('the new ring on all satellites', haveHeard, PATIENCE_MS);
       nobodyNoticed();
     });
   }
