@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -38,13 +39,15 @@ class ArbitratedPair {
   }
 
   /** corosync-qdevice reads its part of the configuration from the daemon's cmap. */
-  startDevice(daemon: Daemon): void {
+  startDevice(daemon: Daemon): ChildProcess {
     const script = 'mkdir -p /run/corosync-qdevice && exec corosync-qdevice -f';
-    this.run('nsenter', '-t', `${daemon.pid}`, '-m', '-n', '--uts', 'bash', '-ec', script);
+    return this.run('nsenter', '-t', `${daemon.pid}`, '-m', '-n', '--uts', 'bash', '-ec', script);
   }
 
-  private run(program: string, ...args: string[]): void {
-    this.programs.push(spawn(program, args, { stdio: ['ignore', 'ignore', 'ignore'] }));
+  private run(program: string, ...args: string[]): ChildProcess {
+    const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'ignore'] });
+    this.programs.push(child);
+    return child;
   }
 
   async close(): Promise<void> {
@@ -88,7 +91,8 @@ describe('interop: corosync-qdevice', function () {
       const [one, two] = pair.lab.start(...kinds) as [Daemon, Daemon];
       await pair.lab.oneRing();
       pair.startArbiter();
-      for (const daemon of [one, two]) pair.startDevice(daemon);
+      pair.startDevice(one);
+      const deviceEnded = once(pair.startDevice(two), 'exit');
       for (const daemon of [one, two]) await voting(daemon, 3, true);
       expect(one.exec('corosync-quorumtool', '-s')).to.match(
         /^\s*1\s+1\s+A,V,NMW\s+10\.77\.0\.1|^\s*1\s+1\s+A,V,NMW\s+n1/m,
@@ -97,6 +101,8 @@ describe('interop: corosync-qdevice', function () {
       await two.kill();
       await voting(one, 2, true);
 
+      // It may take seconds to notice that its daemon is gone, and until then its lock file lets no other one start.
+      await deviceEnded;
       two.start();
       await pair.lab.oneRing();
       pair.startDevice(two);
