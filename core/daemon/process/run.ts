@@ -5,7 +5,7 @@ import type { Logger } from '../../base/logger.js';
 import { ConfigError } from '../../config/errors.js';
 import { thisHost } from '../../config/host.js';
 import { loadConfig } from '../../config/load.js';
-import type { ClusterConfig, TransportName } from '../../config/model.js';
+import type { ClusterConfig } from '../../config/model.js';
 import { runningHost } from '../../config/running-host.js';
 import { sourceOf } from '../../config/sources/choose.js';
 import { StartError } from '../../host/errors.js';
@@ -92,7 +92,7 @@ class DaemonProcess {
     // Nobody waits for a satellite's answers.
     const isOnRing = config.satellite === undefined;
     if (config.system.rehearsal && isOnRing) {
-      this.rehearsal = await this.rehearse(socket.replace(/sock$/, 'rehearsal'), config.totem.transport, log);
+      this.rehearsal = await this.rehearse(socket.replace(/sock$/, 'rehearsal'), config, log);
     }
     const { plainPriority } = this.options;
     if (isOnRing) raisePriority({ ...config.system, ...(plainPriority && { schedRr: false }) }, native, log);
@@ -116,8 +116,8 @@ class DaemonProcess {
   }
 
   /** What it returns is kept until the node is made: see Rehearsal. */
-  private async rehearse(directory: string, transport: TransportName, log: Logger): Promise<Rehearsal> {
-    const rehearsal = new Rehearsal(directory, undefined, undefined, transport);
+  private async rehearse(directory: string, { totem, system }: ClusterConfig, log: Logger): Promise<Rehearsal> {
+    const rehearsal = new Rehearsal(directory, undefined, undefined, totem.transport, system.schedRr);
     try {
       await rehearsal.run();
       const { messages, milliseconds } = rehearsal;

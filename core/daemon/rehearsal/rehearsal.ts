@@ -68,6 +68,8 @@ export class Rehearsal {
     private readonly scenes: readonly Scene[] = SCENES,
     private readonly deadlineMs = DEADLINE_MS,
     private readonly transport: TransportName = 'udpu',
+    /** Clients are served as with `sched_rr`; the priority stays what it is. */
+    private readonly schedRr = false,
   ) {}
 
   /** Nothing of it goes on when this has settled. Rejects with an Error that says what is missing here. */
@@ -118,7 +120,7 @@ export class Rehearsal {
     ]);
     let client: RehearsedClient | undefined;
     // Read ahead: the nodes are made in one turn then, and none begins a ring of its own or sends to a port that is not open yet.
-    const configs = await Promise.all(NODE_IDS.map((id) => configOf(places, id)));
+    const configs = await Promise.all(NODE_IDS.map((id) => configOf(places, id, this.schedRr)));
     // A node lets clients in when it is synchronized itself, which is not at the same moment on all.
     const formed: Promise<void>[] = [];
     for (const config of configs) {
@@ -179,8 +181,9 @@ async function end(daemon: Daemon): Promise<void> {
   await daemon.leave();
 }
 
-async function configOf(places: Places, id: number): Promise<ClusterConfig> {
-  return (await loadConfig(configFile(places, id), thisHost(instanceOf(id)))).config;
+async function configOf(places: Places, id: number, schedRr: boolean): Promise<ClusterConfig> {
+  const { config } = await loadConfig(configFile(places, id), thisHost(instanceOf(id)));
+  return { ...config, system: { ...config.system, schedRr } };
 }
 
 function daemonOf(places: Places, config: ClusterConfig, answer: () => void): Promise<Daemon> {
