@@ -9,7 +9,10 @@ module.exports = {
   reporter: 'project',
   parallel: true,
   jobs: availableParallelism(),
-  spec: ['spec-tests/{sim,ais,services,sync,totem-pg,totem-srp}/*.test.ts', 'spec-tests/direct/peers.test.ts'],
+  spec: [
+    'spec-tests/{sim,ais,satellites,services,sync,totem-pg,totem-srp}/*.test.ts',
+    'spec-tests/direct/peers.test.ts',
+  ],
   timeout: 1_800_000,
   'forbid-only': true,
 };

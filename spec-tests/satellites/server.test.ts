@@ -135,6 +135,19 @@ describe('the server of satellites', () => {
     expect(third.satellite.whereabouts.state).to.equal('live');
   });
 
+  it("has the others give up the feed's key at once when one is refused, also without news (scale.md 1.14)", () => {
+    const world = new World();
+    const { server } = world.parent(1);
+    world.satellite(1001, [1]);
+    const other = world.satellite(1002, [1]);
+    world.run(100);
+    const trusted = (): Uint8Array => other.satellite['link']!['reader']!['feed']!.key;
+    const known = trusted();
+    server.setRules({ master: MASTER, nodeIds: [[1000, 1999]], refused: [[1001, 1001]], limit: 1000 });
+    world.run(100);
+    expect(trusted()).to.not.deep.equal(known);
+  });
+
   it('takes the machine that began later of two with one node id, and tells the other why', () => {
     const world = new World();
     world.parent(1);

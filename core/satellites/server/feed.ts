@@ -33,6 +33,8 @@ export class Feed {
     this.number++;
     this.sealer = this.newSealer();
     this.expected = new WeakMap();
+    // At once: until then they take what is sealed with the old one.
+    for (const reader of this.readers) this.announce(reader, this.emptyUnit(), this.sealer.count);
   }
 
   /** Sends the whole picture; news follow. */
