@@ -93,9 +93,10 @@ export class RecentClients implements Answers {
     const began = performance.now();
     const most = Math.min(ms, ANSWER_MS);
     let waited = 0;
+    let areAllBusy: boolean | undefined;
     do {
       // The program may be waiting for this very processor.
-      if (waited > PROMPT_MS && processors?.areAllBusy() === true) processors.leaveFor(TURN_MS);
+      if (processors && waited > PROMPT_MS && (areAllBusy ??= processors.areAllBusy())) processors.leaveFor(TURN_MS);
       if (!this.someoneAsks) continue;
       this.nextBackoff = 1;
       this.serve();
