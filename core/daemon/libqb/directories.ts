@@ -4,6 +4,8 @@ import { join } from 'node:path';
 const SHARED_MEMORY = '/dev/shm';
 /** `qb-`, the daemon's pid, the client's, the socket's number, and that it is Chorale's. */
 const OURS = /^qb-(\d+)-\d+-\d+-chorale-/;
+/** Those in use in this process, which may have several servers; others with its pid are an earlier process's. */
+const made = new Set<string>();
 
 /**
  * Makes the directory of one connection. Whoever knows a file's name may reach it there, and the files are their client's alone:
@@ -13,11 +15,13 @@ const OURS = /^qb-(\d+)-\d+-\d+-chorale-/;
  */
 export function makeDirectory(clientPid: number, descriptor: number): string {
   const path = mkdtempSync(join(SHARED_MEMORY, `qb-${process.pid}-${clientPid}-${descriptor}-chorale-`));
+  made.add(path);
   chmodSync(path, 0o711);
   return path;
 }
 
 export function removeDirectory(path: string): void {
+  made.delete(path);
   rmSync(path, { recursive: true, force: true });
 }
 
@@ -28,6 +32,7 @@ export function removeLeftovers(): number {
     const pid = OURS.exec(name)?.[1];
     if (pid === undefined || (Number(pid) !== process.pid && isRunning(Number(pid)))) continue;
     const path = join(SHARED_MEMORY, name);
+    if (made.has(path)) continue;
     try {
       // Anybody can make a directory of that name, and change it under the hands of who removes it.
       if (lstatSync(path).uid !== process.getuid!()) continue;

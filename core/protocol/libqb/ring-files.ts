@@ -104,8 +104,9 @@ export class RingFiles implements RingMemory {
       file = openSync(this.paths[1]!, constants.O_WRONLY | constants.O_NOFOLLOW);
       while (this.backed < upTo)
         this.backed += writeSync(file, ZEROS, 0, Math.min(upTo - this.backed, ZEROS.length), this.backed);
-    } catch {
-      // No memory, or no file any more: its client waits, or is gone.
+    } catch (error) {
+      // Without memory its client waits. A file that was removed is still mapped: it gets memory where it is touched, or is `faulted`.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') this.backed = this.data.byteLength;
     }
     if (file !== undefined) closeSync(file);
     return this.backed;

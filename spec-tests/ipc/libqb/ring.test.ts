@@ -206,6 +206,17 @@ describe('libqb ring (ipc.md 3.2, 3.3; captures/shm-rings.txt)', () => {
       files.close();
     });
 
+    it('goes on when somebody removes its files, as logind does with those of a user who logs out', () => {
+      const server = newRing(1048576, false);
+      const client = RingFiles.open(native, join(directory, 'r'), 1048576, false);
+      rmSync(directory, { recursive: true });
+      const message = new Uint8Array(900_000).fill(7);
+      expect(new RingWriter(server).write([message])).to.equal(true);
+      expect(Buffer.from(client.data, 8, message.length).equals(message)).to.equal(true);
+      client.close();
+      server.close();
+    });
+
     it('carries messages of any length over its end, in order and unchanged', () => {
       const server = newRing(8000);
       const client = RingFiles.open(native, join(directory, 'r'), 8000, true);

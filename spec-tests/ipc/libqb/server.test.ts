@@ -343,6 +343,13 @@ describe("libqb's server (ipc.md)", function () {
     }
   });
 
+  it("takes nothing of this process for a killed daemon's, but what an earlier one with its pid left", async () => {
+    const { answer } = await connect();
+    const earlier = mkdtempSync(`/dev/shm/qb-${process.pid}-1-5-chorale-`);
+    removeLeftovers();
+    expect([existsSync(`${answer!.event}-data`), existsSync(earlier)]).to.deep.equal([true, false]);
+  });
+
   it("leaves alone what is called like a killed daemon's and belongs to somebody else", function () {
     if (process.getuid!() !== 0) this.skip();
     const path = mkdtempSync(`/dev/shm/qb-${spawnSync('true').pid}-1-5-chorale-`);
