@@ -17,6 +17,7 @@
           'direct/peer.cc',
           'direct/sockets.cc',
           'src/address.cc',
+          'src/alarm.cc',
           'src/arena.cc',
           'src/busy_poll.cc',
           'src/callback.cc',

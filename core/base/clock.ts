@@ -11,8 +11,11 @@ export interface Clock {
 
 /** A one-shot timer that can be started again and again. */
 export interface Timer {
-  /** Expires once, `delayMs` from now; a running timer is moved. */
-  start(delayMs: number): void;
+  /**
+   * Expires once, `delayMs` from now; a running timer is moved.
+   * @param earlyMs so much sooner it may expire, if the node is awake then anyway: for routine work, which need not wake an idle one
+   */
+  start(delayMs: number, earlyMs?: number): void;
   /** A stopped timer does not expire. Stopping it twice is harmless. */
   stop(): void;
   readonly running: boolean;

@@ -51,10 +51,10 @@ class ScopedTimer implements Timer {
     return this.inner.running;
   }
 
-  start(delayMs: number): void {
+  start(delayMs: number, earlyMs?: number): void {
     if (!this.open()) return;
     if (!this.inner.running) this.runningTimers.add(this);
-    this.inner.start(delayMs);
+    this.inner.start(delayMs, earlyMs);
   }
 
   stop(): void {

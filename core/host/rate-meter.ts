@@ -1,8 +1,9 @@
 import type { Clock, Timer } from '../base/clock.js';
 
 const INTERVAL_MS = 1000;
+const EARLY_MS = 350;
 
-/** How fast counters grow: looks at them once a second and keeps the difference. */
+/** How fast counters grow: looks at them about once a second and keeps the difference. */
 export class RateMeter {
   private readonly timer: Timer;
   private last: Readonly<Record<string, number>>;
@@ -25,7 +26,7 @@ export class RateMeter {
   }
 
   start(): void {
-    this.timer.start(INTERVAL_MS);
+    this.timer.start(INTERVAL_MS, EARLY_MS);
   }
 
   stop(): void {
@@ -43,6 +44,6 @@ export class RateMeter {
     }
     this.last = counts;
     this.lastMs = now;
-    this.timer.start(INTERVAL_MS);
+    this.timer.start(INTERVAL_MS, EARLY_MS);
   }
 }

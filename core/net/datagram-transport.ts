@@ -1,5 +1,6 @@
 import type { Carrier, MakeCarrier, NativeEndpoints } from './carrier.js';
 import { FrameMemory } from './frame-memory.js';
+import { nodeClock } from '../platform/node-clock.js';
 import { InterfaceWatch } from './interface-watch.js';
 import { loadNative, TRANSMIT_FIELDS } from '../platform/native.js';
 import type { TransportOptions } from './options.js';
@@ -59,6 +60,7 @@ export class DatagramTransport implements Transport {
     this.received = { count: 0, frames: this.endpoints.frames, lengths: this.endpoints.lengths };
     this.selfLoop = new SelfLoop(this.frames, (batch) => this.handOver(batch));
     this.watch = new InterfaceWatch(
+      nodeClock,
       options.downcheck,
       () => this.carrier.isUp(),
       (up) => this.receiver!.interfaceChanged(up),

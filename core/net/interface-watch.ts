@@ -1,3 +1,5 @@
+import type { Clock, Timer } from '../base/clock.js';
+
 /** Milliseconds from the opening of a transport to the first look at its interface (Corosync's). */
 export const FIRST_CHECK = 100;
 
@@ -9,11 +11,12 @@ export class InterfaceWatch {
   private readonly check: () => boolean;
   private readonly changed: (up: boolean) => void;
   private readonly downcheck: number;
-  private timer: NodeJS.Timeout | undefined;
+  private readonly timer: Timer;
   private state: boolean | undefined;
   failures = 0;
 
-  constructor(downcheck: number, check: () => boolean, changed: (up: boolean) => void) {
+  constructor(clock: Clock, downcheck: number, check: () => boolean, changed: (up: boolean) => void) {
+    this.timer = clock.timer(() => this.look());
     this.downcheck = downcheck;
     this.check = check;
     this.changed = changed;
@@ -25,24 +28,21 @@ export class InterfaceWatch {
   }
 
   start(firstCheck = FIRST_CHECK): void {
-    this.timer = setTimeout(() => this.look(), firstCheck);
+    this.timer.start(firstCheck);
   }
 
   /** Something has changed: the next look is not waited for. Not before the first. */
   lookNow(): void {
-    if (this.state === undefined || this.timer === undefined) return;
-    clearTimeout(this.timer);
-    this.look();
+    if (this.state !== undefined && this.timer.running) this.look();
   }
 
   stop(): void {
-    clearTimeout(this.timer);
-    this.timer = undefined;
+    this.timer.stop();
   }
 
   private look(): void {
     // First the timer: `changed` may stop the watch.
-    this.timer = setTimeout(() => this.look(), this.downcheck);
+    this.timer.start(this.downcheck, this.downcheck / 3);
     let up: boolean;
     try {
       up = this.check();

@@ -8,6 +8,8 @@ const BUFFER = 8 * 1024 * 1024;
 const PRIORITY = 6;
 const LOW_DELAY = 0x10;
 const SEGMENT_MOST = 65_507;
+/** To find the interface, the kernel lists all that there are, with all their addresses. */
+const MTU_KEPT_MS = 1000;
 
 export interface LinkSocketOptions extends LinkAddress {
   readonly arena: FrameBuffers;
@@ -31,6 +33,8 @@ export class UdpLinkSocket implements LinkSocket {
   private readonly batch: { count: number; frames: Int32Array; lengths: Int32Array; sources: Int32Array };
   private receive: ((batch: PacketBatch) => void) | undefined;
   private queued = 0;
+  private mtu = 0;
+  private mtuReadAt = -Infinity;
   private closed = false;
 
   private constructor(private readonly options: LinkSocketOptions) {
@@ -120,8 +124,11 @@ export class UdpLinkSocket implements LinkSocket {
   }
 
   interfaceMtu(): number {
+    const now = performance.now();
+    if (this.mtu > 0 && now - this.mtuReadAt < MTU_KEPT_MS) return this.mtu;
     const found = this.native.interfaceOf(this.options.localAddress);
-    return found?.up === true ? found.mtu : 0;
+    this.mtuReadAt = now;
+    return (this.mtu = found?.up === true ? found.mtu : 0);
   }
 
   expect(members: number): void {

@@ -175,8 +175,18 @@ export interface NativeEchoSocket {
   close(): void;
 }
 
+/** A timer of the event loop that can be put off: one of Node's wakes the process at its first time all the same. */
+export interface NativeAlarm {
+  /** Rings once, so many whole milliseconds after the last whole one, and not when it would have until now. */
+  set(milliseconds: number): void;
+  /** For how many it keeps the process alive while it is set; 0: it does not. */
+  keepAlive(users: number): void;
+}
+
 /** The native addon. It knows no protocol. */
 export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
+  /** It lasts as long as its thread. */
+  readonly Alarm: new (onRing: () => void) => NativeAlarm;
   readonly Arena: new (slotBytes: number, slots: number, largeSlots: number) => FrameBuffers;
   readonly UdpEndpoints: new (arena: FrameBuffers, onReceive: (count: number) => void) => NativeUdpEndpoints;
   readonly Sealer: new () => NativeSealer;

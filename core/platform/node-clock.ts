@@ -1,77 +1,118 @@
 import { performance } from 'node:perf_hooks';
 import type { Clock, Timer } from '../base/clock.js';
+import { loadNative } from './native.js';
+import type { NativeAlarm } from './native.js';
 
 /** Milliseconds behind its time at which an alarm tells that the process did not run. */
 const PAUSE = 20;
+/** Milliseconds. Timers that are moved by more belong to a process that sleeps between their moves. */
+const FAR = 20;
+const LONGEST = 2 ** 31;
 
 /**
- * The Clock of a running node: monotonic, on Node's event loop. All its timers share one of Node's, set for the earliest: most
- * timers of a ring are moved long before they expire, and none of those wakes an idle node.
+ * The Clock of a running node: monotonic, on Node's event loop. All its timers share one alarm, set for the earliest: most
+ * timers of a ring are moved long before they expire, and none of those wakes an idle node. Nor do those that may expire early: who
+ * starts a timer is awake, and they expire when it is done.
  */
 export class NodeClock implements Clock {
   private readonly running = new Set<NodeTimer>();
-  private alarm: NodeJS.Timeout | undefined;
+  /** Made with the first timer. */
+  private alarm!: NativeAlarm;
   private alarmAt = Infinity;
+  /** No timer may expire early before this. */
+  private earliest = Infinity;
+  /** All timers are about to be looked at, and the alarm to be set anew. */
+  private isLookDue = false;
+
+  constructor(private readonly makeAlarm = (ring: () => void): NativeAlarm => new (loadNative().Alarm)(ring)) {}
 
   now(): number {
     return performance.now();
   }
 
   timer(onExpiry: () => void): Timer {
+    this.alarm ??= this.makeAlarm(this.wake);
     return new NodeTimer(this, onExpiry);
   }
 
-  /** The timer runs, or has been moved, as most are at every visit of the token. */
-  started(timer: NodeTimer): void {
+  /** The timer runs, or has been moved from `before`, as most are at every visit of the token. */
+  started(timer: NodeTimer, now: number, before: number): void {
     if (!timer.awaited) {
-      if (this.running.size === 0) this.alarm?.ref();
       this.running.add(timer);
+      this.alarm.keepAlive(this.running.size);
       timer.awaited = true;
     }
-    if (timer.deadline < this.alarmAt) this.setAlarm(timer.deadline);
+    if (this.isLookDue) return;
+    if (timer.mayBeEarly) this.earliest = Math.min(this.earliest, timer.earliest);
+    const isAlarmInVain = timer.deadline - before > FAR && before === this.alarmAt;
+    if (now >= this.earliest || isAlarmInVain) {
+      this.isLookDue = true;
+      process.nextTick(this.expireEarly);
+    } else if (timer.deadline < this.alarmAt) this.setAlarm(timer.deadline);
   }
 
   ended(timer: NodeTimer): void {
     if (!timer.awaited) return;
     this.running.delete(timer);
     timer.awaited = false;
-    // Stays set for the next start, but keeps no process alive.
-    if (this.running.size === 0) this.alarm?.unref();
+    // Without timers it stays set for the next start, but keeps no process alive.
+    this.alarm.keepAlive(this.running.size);
   }
 
   private setAlarm(at: number): void {
-    clearTimeout(this.alarm);
     this.alarmAt = at;
-    this.alarm = setTimeout(this.wake, Math.max(1, Math.ceil(at - performance.now())));
+    const ms = Math.ceil(at - performance.now());
+    // It counts from the last whole millisecond; if it comes too soon, it is set again.
+    this.alarm.set(ms > FAR ? Math.min(ms + 1, LONGEST) : Math.max(1, ms));
   }
 
   /** After a pause what came meanwhile is read first: a token that waits in its socket is not lost. */
   private readonly wake = (): void => {
-    if (performance.now() - this.alarmAt > PAUSE) setImmediate(this.expire);
-    else this.expire();
+    if (performance.now() - this.alarmAt > PAUSE) setImmediate(this.expireAll);
+    else this.expireAll();
   };
 
-  private readonly expire = (): void => {
-    this.alarm = undefined;
-    // What is started by those that expire is looked at once, at the end.
-    this.alarmAt = -Infinity;
-    const now = performance.now();
-    const due = [...this.running].filter(({ deadline }) => deadline <= now).sort((a, b) => a.deadline - b.deadline);
-    try {
-      for (const timer of due) timer.expireIfDue(now);
-    } finally {
-      this.alarmAt = Infinity;
-      let next = Infinity;
-      for (const { deadline } of this.running) next = Math.min(next, deadline);
-      if (next < Infinity) this.setAlarm(next);
-    }
+  private readonly expireAll = (): void => {
+    this.alarmAt = Infinity;
+    this.expire(true);
   };
+
+  /** Time-outs are left to the alarm, which knows of pauses. */
+  private readonly expireEarly = (): void => this.expire(false);
+
+  private expire(all: boolean): void {
+    // What is started by those that expire is looked at once, at the end.
+    this.isLookDue = true;
+    const now = performance.now();
+    const due: NodeTimer[] = [];
+    for (const timer of this.running) if (timer.earliest <= now && (all || timer.mayBeEarly)) due.push(timer);
+    if (due.length > 1) due.sort((a, b) => a.deadline - b.deadline);
+    try {
+      for (const timer of due) if (all || timer.mayBeEarly) timer.expireIfDue(now);
+    } finally {
+      this.isLookDue = false;
+      this.plan();
+    }
+  }
+
+  private plan(): void {
+    let next = Infinity;
+    this.earliest = Infinity;
+    for (const timer of this.running) {
+      next = Math.min(next, timer.deadline);
+      if (timer.mayBeEarly) this.earliest = Math.min(this.earliest, timer.earliest);
+    }
+    if (next < Infinity && next !== this.alarmAt) this.setAlarm(next);
+  }
 }
 
 /** A delay of 0 expires on the next turn of the event loop. */
 class NodeTimer implements Timer {
   running = false;
+  /** It expires between these two. */
+  earliest = 0;
   deadline = 0;
+  mayBeEarly = false;
   /** The clock's alarm is set for it, too. */
   awaited = false;
   private immediate: NodeJS.Immediate | undefined;
@@ -81,11 +122,15 @@ class NodeTimer implements Timer {
     private readonly onExpiry: () => void,
   ) {}
 
-  start(delayMs: number): void {
-    this.deadline = performance.now() + delayMs;
+  start(delayMs: number, earlyMs = 0): void {
+    const now = performance.now();
+    const before = this.deadline;
+    this.deadline = now + delayMs;
+    this.earliest = now + (delayMs - earlyMs);
+    this.mayBeEarly = earlyMs > 0;
     this.running = true;
     if (delayMs <= 0) this.immediate ??= setImmediate(this.turn);
-    else this.clock.started(this);
+    else this.clock.started(this, now, before);
   }
 
   stop(): void {
@@ -95,7 +140,7 @@ class NodeTimer implements Timer {
   }
 
   expireIfDue(now: number): void {
-    if (!this.running || this.deadline > now) return;
+    if (!this.running || this.earliest > now) return;
     this.stop();
     this.onExpiry();
   }

@@ -1,5 +1,6 @@
 #include <napi.h>
 
+#include "alarm.h"
 #include "arena.h"
 #include "compression.h"
 #include "direct_channel.h"
@@ -16,6 +17,7 @@
 namespace {
 
 Napi::Object Init(Napi::Env env, Napi::Object exports) {
+  chorale::Alarm::Define(env, exports);
   chorale::ArenaObject::Define(env, exports);
   chorale::UdpEndpoints::Define(env, exports);
   chorale::SealerObject::Define(env, exports);

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { createHook } from 'node:async_hooks';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { nodeClock } from '../../core/platform/node-clock.js';
@@ -85,23 +84,6 @@ describe('node clock', () => {
     } finally {
       for (const listener of mocha) process.on('uncaughtException', listener);
     }
-  });
-
-  it('is woken by no timer that was moved meanwhile but the first', async () => {
-    const moved = Array.from({ length: 10 }, () => nodeClock.timer(() => undefined));
-    moved.forEach((timer, i) => timer.start(20 + 3 * i));
-    moved.forEach((timer) => timer.start(10_000));
-    let wakeups = 0;
-    const timeouts = new Set<number>();
-    const hook = createHook({
-      init: (id, type) => void (type === 'Timeout' && timeouts.add(id)),
-      before: (id) => void (timeouts.has(id) && wakeups++),
-    }).enable();
-    await expiry((timer) => timer.start(60));
-    hook.disable();
-    moved.forEach((timer) => timer.stop());
-    // Node's timers may expire a moment early: then there is one more.
-    expect(wakeups).to.be.within(1, 2);
   });
 
   it('can start itself again when it expires', async () => {

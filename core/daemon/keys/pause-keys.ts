@@ -37,7 +37,7 @@ export class PauseKeys {
     this.watch = watch;
     this.timer = watch.clock.timer(() => this.look());
     this.lookedAt = watch.clock.now();
-    this.timer.start(watch.tokenMs() / LOOKS);
+    this.lookAgain(watch.tokenMs());
   }
 
   clear(): void {
@@ -56,7 +56,12 @@ export class PauseKeys {
     this.lookedAt = now;
     const notable = tokenMs * NOTABLE;
     if (delayMs > notable) this.paused(delayMs, notable);
-    this.timer!.start(tokenMs / LOOKS);
+    this.lookAgain(tokenMs);
+  }
+
+  private lookAgain(tokenMs: number): void {
+    const ms = tokenMs / LOOKS;
+    this.timer!.start(ms, ms / 2);
   }
 
   private paused(delayMs: number, notable: number): void {

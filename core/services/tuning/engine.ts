@@ -160,7 +160,8 @@ export class TuningEngine implements ServiceEngine {
     const { configuration, window } = this;
     if (configuration === undefined || window === undefined) return;
     const { framesRequested, promiseMs, isIdle } = node();
-    this.timer.start(isIdle && promiseMs === this.promisedMs && promiseMs > 0 ? IDLE_MS : LOOK_MS);
+    if (isIdle && promiseMs === this.promisedMs && promiseMs > 0) this.timer.start(IDLE_MS, IDLE_MS / 3);
+    else this.timer.start(LOOK_MS);
     if (this.announcing) return;
     const lost = framesRequested > this.requestedBefore;
     this.requestedBefore = framesRequested;

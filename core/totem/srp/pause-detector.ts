@@ -17,7 +17,7 @@ export class PauseDetector {
 
   start(): void {
     this.lastTick = this.ring.clock.now();
-    this.timer.start(this.intervalMs);
+    this.timer.start(this.intervalMs, this.intervalMs / 2);
   }
 
   stop(): void {

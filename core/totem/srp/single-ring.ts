@@ -108,9 +108,7 @@ export class SingleRing implements RingPort, FrameReceiver {
       install: () => this.enterOperational(),
       failedToReceive: (order) => this.failedToReceive(order),
       tokenAccepted: () => this.tokenAccepted(),
-      ringIsIdle: () => {
-        if (!this.mergeTimer.running) this.mergeTimer.start(ring.parameters.mergeMs);
-      },
+      ringIsIdle: () => this.startMergeTimer(),
       ringIsBusy: () => this.mergeTimer.stop(),
       tokenLost: () => this.tokenLost(),
       tokenPassed: () => {
@@ -645,6 +643,13 @@ export class SingleRing implements RingPort, FrameReceiver {
     const { tokenMs, tokenWarningPercent } = this.ring.parameters;
     this.tokenTimer.start(tokenMs);
     if (tokenWarningPercent > 0) this.tokenWarningTimer.start(tokenMs * (tokenWarningPercent / 100));
+  }
+
+  /** While the token is held, a MERGE may follow it at once: the members are awake then. */
+  private startMergeTimer(): void {
+    const { parameters, tokenHeld } = this.ring;
+    const { mergeMs, holdMs } = parameters;
+    if (!this.mergeTimer.running) this.mergeTimer.start(mergeMs, Math.min(mergeMs, tokenHeld ? holdMs : 0));
   }
 
   private stopTokenTimers(): void {

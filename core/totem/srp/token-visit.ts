@@ -210,10 +210,9 @@ export class TokenVisit {
   /** Counts rotations without a message: after enough of them the representative holds the token. */
   private noteIdleness(): void {
     const { ring, token } = this;
-    if (token.seq === ring.seqAtLastVisit) {
-      ring.seqUnchanged++;
-      this.listener.ringIsIdle();
-    } else {
+    const isIdle = token.seq === ring.seqAtLastVisit;
+    if (isIdle) ring.seqUnchanged++;
+    else {
       ring.seqUnchanged = 0;
       this.holdTimer.stop();
       this.listener.ringIsBusy();
@@ -223,6 +222,7 @@ export class TokenVisit {
     ring.tokenHeld = ring.isRepresentative
       ? ring.seqUnchanged > seqnoUnchangedConst
       : ring.seqUnchanged >= seqnoUnchangedConst;
+    if (isIdle) this.listener.ringIsIdle();
     const isBusy = ring.seqUnchanged < QUIET_ROTATIONS || ring.queueInUse.length > 0;
     ring.transport.expect?.(isBusy ? ring.members.length : 0);
   }
