@@ -45,6 +45,12 @@ export class LinkHealth {
     return !this.isUp && this.pongs > 0;
   }
 
+  /** When the next PING has to leave at the latest, if the link is up: its answer is still in time then. */
+  get latestPingAt(): number {
+    const { pingIntervalMs, pingTimeoutMs } = this.timing;
+    return this.nextPingAt + Math.max(0, pingTimeoutMs - pingIntervalMs) / 2;
+  }
+
   /** New timing, from now on. */
   configure(timing: LinkTiming): void {
     this.timing = timing;

@@ -29,6 +29,8 @@ export class Links {
   reachable = 0;
   /** Some host has begun to answer. */
   isComing = false;
+  /** No look is needed before this, as long as nothing goes wrong; -Infinity where something has, or could be worked around. */
+  restsUntil = -Infinity;
   /** Who is sent to; missing: all hosts. */
   private listed: ReadonlySet<number> | undefined;
   /** Bytes of a message that a packet carries, to whomever it goes. */
@@ -98,9 +100,10 @@ export class Links {
 
   /** Sends what is due, and finds out who is not there any more. */
   tick(now: number, lastSeq: number): void {
-    const { mtu, mtuSearchMs } = this.options();
+    const { mtu } = this.options();
     let hasChanged = false;
     this.isComing = false;
+    this.restsUntil = Infinity;
     for (const link of this.own) {
       const interfaceMtu = mtu === 0 ? link.socket.interfaceMtu() : 0;
       for (const one of link.hosts) {
@@ -112,12 +115,12 @@ export class Links {
         const isDoubtful = one.health.isDoubtful(now);
         hasChanged ||= isDoubtful !== one.isDoubtful;
         one.isDoubtful = isDoubtful;
-        if (one.health.pingIsDue(now, one.host.links.length > 1)) this.ping(one, now, lastSeq, true);
+        const hasOthers = one.host.links.length > 1;
+        if (one.health.pingIsDue(now, hasOthers)) this.ping(one, now, lastSeq, true);
         this.isComing ||= one.health.isComing;
-        if (!one.isUp || interfaceMtu === 0) continue;
-        const answerMs = ANSWER_MS + 4 * one.health.latency.average;
-        for (const size of one.path.due(now, interfaceMtu, answerMs, mtuSearchMs)) this.ask(one, size);
-        this.tellSize(one);
+        if (one.isUp && interfaceMtu > 0) this.lookAtPath(one, now, interfaceMtu);
+        const isCalm = one.isUp && !isDoubtful && !hasOthers && !one.path.isInDoubt;
+        this.restsUntil = Math.min(this.restsUntil, isCalm ? one.health.latestPingAt : -Infinity);
       }
       link.socket.flush();
     }
@@ -190,6 +193,12 @@ export class Links {
     writePing(socket.heads, socket.headAt, { host: this.options().nodeId, link: number, sentAt: now, seq, timed });
     socket.queue(PING_BYTES, 0, 0, 0, one.place);
     one.traffic.sent.ping.add(1, PING_BYTES);
+  }
+
+  private lookAtPath(one: HostLink, now: number, interfaceMtu: number): void {
+    const answerMs = ANSWER_MS + 4 * one.health.latency.average;
+    for (const size of one.path.due(now, interfaceMtu, answerMs, this.options().mtuSearchMs)) this.ask(one, size);
+    this.tellSize(one);
   }
 
   /** Asks whether an IP packet of this size comes through. */

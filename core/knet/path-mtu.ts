@@ -41,6 +41,11 @@ export class PathMtu {
     return this.asked.length > 0 || this.tooLong - 1 > this.size;
   }
 
+  /** More than the first question whether the size in use still holds is open. */
+  get isInDoubt(): boolean {
+    return this.rounds > 0 || this.tooLong - 1 > this.size;
+  }
+
   /** A packet of this size got through. */
   answered(size: number): void {
     if (!this.asked.includes(size)) return;

@@ -22,8 +22,9 @@ export function payloadBytes(interfaceMtu: number, family: 4 | 6, { isEncrypted,
 
 /** Bytes that a packet has once it is sealed. */
 export function sealedBytes(packetBytes: number, { isEncrypted, digestBytes }: Sealing): number {
-  if (!isEncrypted) return packetBytes + digestBytes;
-  return CIPHER_BLOCK + packetBytes + CIPHER_BLOCK - (packetBytes % CIPHER_BLOCK) + digestBytes;
+  // Reckoned in any case: code that was compiled in a rehearsal in clear text holds for an encrypted ring.
+  const cipherBytes = 2 * CIPHER_BLOCK - (packetBytes % CIPHER_BLOCK);
+  return packetBytes + (isEncrypted ? cipherBytes : 0) + digestBytes;
 }
 
 /** Bytes of the packet that fills an IP packet of this size, or nearly, once it is sealed. */

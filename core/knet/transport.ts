@@ -27,12 +27,14 @@ import { ownStatistics, statisticsOf, statusOf } from './status.js';
 import type { LinkStatistics, LinkStatus } from './status.js';
 import { Handling, Traffic } from './traffic.js';
 
-/** Corosync lets its ring begin so long after the links were made, whether or not any is up. */
-const FIRST_FRAMES_MS = 100;
+/** Corosync lets its ring begin so long after the links were made, whether or not any is up. Here it is sooner if all hosts are reached. */
+export const FIRST_FRAMES_MS = 100;
 /** Between two looks at the links. */
 const TICK_MS = 200;
 /** The same while some host has begun to answer: a link is up with its third answer. */
-const COMING_TICK_MS = 20;
+const COMING_TICK_MS = 4;
+/** The same at most while all is well: the look waits for the token, so that idle nodes are woken for both at once. */
+const CALM_TICK_MS = 400;
 const SEQ_LAST = 65_535;
 /** After so many messages all hosts are told how far the numbers have come. */
 const SEQ_MARK = 8191;
@@ -60,7 +62,7 @@ export interface KnetSurroundings {
   readonly beforeFrames?: () => void;
   /** Called after each look at the links. */
   readonly looked?: () => void;
-  /** Milliseconds until the ring may begin; missing: as with Corosync. */
+  /** Milliseconds until the ring may begin at the latest; missing: as with Corosync. */
   readonly firstFramesMs?: number;
   /** The number of the last message before the first; 0 but in tests of what happens where the numbers go round. */
   readonly lastSeq?: number;
@@ -213,9 +215,13 @@ export class KnetTransport implements Transport {
   }
 
   private tick(): void {
-    this.links.tick(this.surroundings.clock.now(), this.seq);
+    const { links } = this;
+    const now = this.surroundings.clock.now();
+    links.tick(now, this.seq);
     this.surroundings.looked?.();
-    this.ticking.start(this.links.isComing ? COMING_TICK_MS : TICK_MS);
+    if (this.beginning.running && links.reachable === links.hosts.size) this.beginning.start(0);
+    const spareMs = Math.max(0, Math.min(CALM_TICK_MS, links.restsUntil - now) - TICK_MS);
+    this.ticking.start(links.isComing ? COMING_TICK_MS : TICK_MS + spareMs, spareMs);
   }
 
   private loopBack(frame: number, length: number): void {

@@ -9,9 +9,10 @@ import { FakeClock } from '../support/fake-clock.js';
 export const SLOTS = 200;
 const LARGE = 80;
 export const HOSTS = 3;
+export const TIMING = { pingIntervalMs: 400, pingTimeoutMs: 800, pongCount: 2, precision: 2048 };
 
 /** A node with a link that gives it any packet, and the frames that came of them. */
-export function listener() {
+export function listener(timing = TIMING, mtu = 0) {
   const frames = FrameMemory.create(2048, SLOTS, LARGE);
   let receive: (batch: PacketBatch) => void = () => undefined;
   const socket: LinkSocket = {
@@ -28,7 +29,6 @@ export function listener() {
     discardPending: () => 0,
     close: () => undefined,
   };
-  const timing = { pingIntervalMs: 400, pingTimeoutMs: 800, pongCount: 2, precision: 2048 };
   const options: KnetOptions = {
     nodeId: 1,
     linkMode: 'passive',
@@ -36,7 +36,7 @@ export function listener() {
     peers: Array.from({ length: HOSTS + 1 }, (_, i) => ({ nodeId: i + 1, addresses: [`10.0.0.${i + 1}`] })),
     blockUnlistedIps: true,
     mtuSearchMs: 30_000,
-    mtu: 0,
+    mtu,
     sealing: { isEncrypted: false, digestBytes: 0 },
     compression: undefined,
   };
@@ -54,11 +54,12 @@ export function listener() {
     options,
     new Map([[0, socket]]),
   );
+  const ring = { hasBegun: false };
   node.open({
     receive: ({ count, frames: got }) => {
       for (let i = 0; i < count; i++) frames.release(got[i]!);
     },
-    interfaceChanged: () => undefined,
+    interfaceChanged: (up) => (ring.hasBegun = up),
   });
   const take = (bytes: Uint8Array, source: number): void => {
     const frame = frames.allocate(bytes.length);
@@ -67,7 +68,7 @@ export function listener() {
     const one = { frames: Int32Array.of(frame), lengths: Int32Array.of(bytes.length), sources: Int32Array.of(source) };
     receive({ count: 1, ...one });
   };
-  return { node, frames, clock, take };
+  return { node, frames, clock, take, ring };
 }
 
 /** PONGs of `host`, until its link is up. */

@@ -4,7 +4,7 @@ import { SelfLoop } from '../../net/self-loop.js';
 import { UdpLinkSocket } from '../../net/udp-link-socket.js';
 import type { Logger } from '../../base/logger.js';
 import type { ClusterConfig } from '../../config/model.js';
-import { KnetTransport } from '../../knet/transport.js';
+import { FIRST_FRAMES_MS, KnetTransport } from '../../knet/transport.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { loadNative } from '../../platform/native.js';
 import type { FrameBuffers, NativeSealer } from '../../platform/native.js';
@@ -43,7 +43,7 @@ export class KnetDriver {
   ) {
     const frames = new FrameMemory(arena);
     const native = loadNative();
-    const { beforeFrames, firstCheck } = extras;
+    const { beforeFrames, firstCheck = FIRST_FRAMES_MS } = extras;
     this.transport = new KnetTransport(
       {
         frames,
@@ -58,7 +58,7 @@ export class KnetDriver {
             `install the library of ${compressionName(method)}, or set "knet_compression_model: none" on every node`,
         },
         ...(beforeFrames !== undefined && { beforeFrames }),
-        ...(firstCheck !== undefined && { firstFramesMs: firstCheck }),
+        firstFramesMs: firstCheck,
         looked: () => {
           for (const { socket } of this.transport.links.own) keys.tellOf((socket as UdpLinkSocket).notOpened());
         },
