@@ -4,7 +4,6 @@ import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { AloneTransport } from '../net/alone-transport.js';
 import { FrameMemory } from '../net/frame-memory.js';
-import { FIRST_CHECK } from '../net/interface-watch.js';
 import { openTransport } from '../net/open-transport.js';
 import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, KNET_LARGE_SLOTS, slotBytesFor } from '../net/options.js';
 import type { TransportOptions } from '../net/options.js';
@@ -41,7 +40,8 @@ export async function openNodeTransport(
       const sealing = { sealer: keys.sealer, looked: keys.tellOf.bind(keys) };
       const options = {
         ...transportOptionsOf(config),
-        firstCheck: FIRST_CHECK,
+        // Corosync's wait before its first frame is of no use without links that have to come up.
+        firstCheck: 0,
         ...usual,
         ...sealing,
         log: loggerOf('TOTEM'),

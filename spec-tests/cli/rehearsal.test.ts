@@ -20,20 +20,16 @@ describe('rehearsal of the daemon', () => {
   afterEach(() => rm(parent, { recursive: true }));
 
   it('brings messages of clients round a ring inside the process, and all of them back, lost ones too', async () => {
-    const scenes = [
-      { clients: 1, exchanges: 32 },
-      { clients: 3, exchanges: 32 },
-    ];
-    const rehearsal = new Rehearsal(directory, scenes, 60_000);
+    const rehearsal = new Rehearsal(directory, { rare: 16, last: 32 }, 60_000);
     await rehearsal.run();
     // In every sixteenth exchange sixteen messages go at once.
-    expect(rehearsal.messages).to.equal(4 * 2 * (15 + 16));
+    expect(rehearsal.messages).to.equal((3 + 3 * 2) * (15 + 16));
     const asked = rehearsal.daemons.map(({ node }) => node.ringCounters.ring.retransmitRequests);
     expect(Math.max(...asked)).to.be.greaterThan(0);
   });
 
   it('ends at its deadline, also before it has begun', async () => {
-    const rehearsal = new Rehearsal(directory, [{ clients: 1, exchanges: 1e9 }], 500);
+    const rehearsal = new Rehearsal(directory, { rare: 16, last: 1e9 }, 500);
     await rehearsal.run();
     expect(rehearsal.milliseconds).to.be.greaterThan(499);
     const late = new Rehearsal(directory, undefined, 0);
@@ -43,7 +39,7 @@ describe('rehearsal of the daemon', () => {
 
   it('leaves nothing behind: no file, and nothing that keeps the process alive', async () => {
     const before = handles();
-    await new Rehearsal(directory, [{ clients: 2, exchanges: 16 }], 60_000).run();
+    await new Rehearsal(directory, { rare: 16, last: 16 }, 60_000).run();
     expect(handles()).to.deep.equal(before);
     expect(existsSync(directory)).to.equal(false);
   });

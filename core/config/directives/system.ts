@@ -62,7 +62,7 @@ export const SYSTEM_DIRECTIVES = [
     field: 'rehearsal',
     value: true,
     meaning:
-      "Chorale's own: before the node joins, messages go round a ring of three nodes inside the daemon, on the loopback interface, so that its code is compiled (1.5 s of a processor). Without it the first thousands of messages are slow.",
+      "Chorale's own: before the node joins, messages go round a ring of three nodes inside the daemon, on the loopback interface, so that its code is compiled (about 0.7 s). Without it the first thousands of messages are slow.",
     own: true,
     ...supported,
   },

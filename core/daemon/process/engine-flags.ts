@@ -5,12 +5,27 @@ const NEW_SPACE = 4 * 1024 * 1024;
 /** So much stays at most: a smaller space may have been asked for. */
 const LISTS = 500;
 const LIST_LENGTH = 1000;
+/** Node has these compiled, for the flags that it was built with: once one is set, it compiles them from their sources. */
+const BUILT_IN = [
+  'child_process',
+  'crypto',
+  'dgram',
+  'dns/promises',
+  'fs/promises',
+  'net',
+  'os',
+  'perf_hooks',
+  'tty',
+  'worker_threads',
+  'zlib',
+];
 
 /*
  * Imported before all else, while the heap is small. The flags are known to be read each time by V8 11 (Node 20); what later ones make
  * of them is not known here.
  */
 if (process.versions.v8.startsWith('11.')) {
+  for (const name of BUILT_IN) process.getBuiltinModule(name);
   growNewSpace();
   // Code that was compiled for a class goes with the class's last object, after two collections: that of a client's connection
   // would be compiled again for each client that comes alone.

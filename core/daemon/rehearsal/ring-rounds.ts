@@ -3,16 +3,17 @@ import { RingFiles } from '../../protocol/libqb/ring-files.js';
 import { loadNative } from '../../platform/native.js';
 
 const ROUNDS = 500;
-/** A ring for such messages is a page long, or some. */
 const MESSAGE_BYTES = 1000;
+/** Longer than what has memory at first. */
+const RING_BYTES = 100_000;
 
 /**
- * Messages over the end of a short ring. Those of the rehearsed clients go round no ring, which is a thousand times longer: code that has
- * never seen a ring's end is thrown away when it comes to it.
+ * Messages over the end of a short ring. Those of the rehearsed clients go round no ring, which is ten times longer: code that has
+ * never seen a ring's end, or one that needs more memory, is thrown away when it comes to it.
  */
 export function goRoundRing(base: string): void {
   const [uid, gid] = [process.getuid!(), process.getgid!()];
-  const files = RingFiles.create(loadNative(), base, { maxMessage: MESSAGE_BYTES, uid, gid, forClientsMessages: true });
+  const files = RingFiles.create(loadNative(), base, { maxMessage: RING_BYTES, uid, gid, forClientsMessages: false });
   const [writer, reader] = [new RingWriter(files), new RingReader(files)];
   const parts = [new Uint8Array(24), new Uint8Array(MESSAGE_BYTES - 24)];
   const { memory, offset } = files.semaphore;
