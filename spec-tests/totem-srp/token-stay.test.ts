@@ -76,9 +76,9 @@ describe('totem srp: the token stays where a program answers at once', () => {
     expect(sent).to.equal(1);
   });
 
-  it('no longer than the token was away, nor than a millisecond', () => {
+  it('no longer than eight times what the token was away, nor than a millisecond', () => {
     for (const [awayMs, waits] of [
-      [AWAY_MS, [0.5, 0.4, 0.3, 0.2, 0.1]],
+      [0.5 / 8, [0.5, 0.4, 0.3, 0.2, 0.1]],
       [50, [1, 0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2, 0.1]],
     ] as const) {
       const program = new Program();

@@ -15,11 +15,13 @@ export interface Answers {
 
 /** Milliseconds; in a long rotation nobody else is to wait longer for this node's programs. */
 const LONGEST_STAY = 1;
+/** So many times as long as it was away it may stay: most messages of such a program wait for no rotation then. */
+const TIMES_AWAY = 8;
 
 /**
  * Keeps the token for a moment where a program of this node answers at once to its messages: its next one leaves now, not a
  * rotation later. Messages do not wait, they leave as always. Nobody else suffers much: the token stays only while no other
- * member sends anything, and no longer than it was away.
+ * member sends anything, and a millisecond at most.
  */
 export class TokenStay {
   /** When the token left, or came if it did not stay. */
@@ -45,7 +47,7 @@ export class TokenStay {
     const { ring, newMessages } = this;
     const { answers, clock } = ring;
     if (answers === undefined || !ring.flow.isAlone || ring.queueInUse.length > 0 || !answers.expected()) return 0;
-    const until = this.leftAt + Math.min(this.away, LONGEST_STAY);
+    const until = this.leftAt + Math.min(TIMES_AWAY * this.away, LONGEST_STAY);
     let sent = 0;
     for (let now = this.leftAt; now < until; now = this.leftAt = clock.now()) {
       deliverInOrder(ring, order);
