@@ -14,8 +14,8 @@ namespace {
 /** Fields of a transmit entry, as core/platform/native.ts writes them. */
 enum Field { kFrame, kLength, kDestination, kSocket, kOffset, kHead };
 constexpr int32_t kAllPeers = -1;
-/** Room for what is sealed at a time: some of the longest packets. */
-constexpr size_t kSealedMost = 1 << 20;
+/** Room for the longest packet, and for a burst before it. That leaves before more is sealed: the others open it meanwhile. */
+constexpr size_t kSealedMost = kLargeFrameBytes + 58 * 1024;
 
 bool RefusesSegmentation(int error) {
   return error == EINVAL || error == EIO || error == EMSGSIZE || error == EOPNOTSUPP || error == ENOPROTOOPT;
