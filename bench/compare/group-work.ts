@@ -1,6 +1,7 @@
 import type { MemberGroup } from '../cpg/member-group.js';
 import type { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
+import { WARM_UP } from './plan.js';
 import type { Work } from './plan.js';
 import type { Worker } from './worker.js';
 
@@ -21,6 +22,7 @@ export class GroupWorker implements Worker {
     const half = { warmSeconds: 0, seconds: this.warmUpSeconds / 2 };
     await this.group.flood({ size: 64, senders: 'one', ...half });
     await this.group.flood({ size: 1000, senders: 'all', ...half });
+    await this.group.ping(64, 0, WARM_UP.pings);
   }
 
   async measure(work: Work): Promise<Values> {

@@ -142,13 +142,14 @@ export function planOf(options: PlanOptions): Job[] {
   add('ping', MAIN_RING, mainRuns, ...PING_SIZES.map((size): Work => ({ kind: 'ping', size, count: PINGS })));
   add('ping', MAIN_RING, mainRuns, { kind: 'loaded ping', size: 64, floodSize: 1000, seconds: LOADED_PING_SECONDS });
   add('engine', MAIN_RING, mainRuns, ...loads(seconds));
-  add('idle', MAIN_RING, otherRuns, { kind: 'idle', seconds: idleSeconds });
+  const idle: Work = { kind: 'idle', seconds: idleSeconds };
+  add('idle', MAIN_RING, otherRuns, idle);
   for (const [section, other] of OTHER_RINGS) {
     add(section, other, otherRuns, ...floods(shorter));
     add(section, other, otherRuns, { kind: 'ping', size: 64, count: PINGS });
     add(section, other, otherRuns, ...loads(shorter));
     // What an idle node costs differs by transport, not by the number of nodes.
-    if (section === 'knet' || section === 'sealed') add(section, other, 1, { kind: 'idle', seconds: idleSeconds });
+    if (section === 'knet' || section === 'sealed') add(section, other, otherRuns, idle);
   }
   for (const on of [MAIN_RING, SEALED_RING]) {
     add('start', on, mainRuns, { kind: 'first pings', size: 64, count: FIRST_PINGS }, { kind: 'start' });

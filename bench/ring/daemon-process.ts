@@ -44,6 +44,8 @@ export class DaemonProcess {
       `mount --bind ${state} /var/lib/corosync`,
       // A daemon that is killed leaves its clients' shared memory: here it goes with the last process.
       'mount -t tmpfs tmpfs /dev/shm',
+      // A service does not have it, and Node.js would read every certificate there before it begins.
+      'unset NODE_EXTRA_CA_CERTS',
       `exec ${program} -f -c ${configuration}`,
     ].join('\n');
     const command = ['unshare', '-m', '--uts', 'bash', '-ec', script];
