@@ -95,6 +95,9 @@ describe('chorale notify and corosync-notifyd', function () {
     two.start();
     await both(/link 0 to node 2 is now operational/);
     await both(/\[2\] ip:\S+ joined/);
+    await eventually('quorum again, of both', () =>
+      [theirs, ours].every((lines) => lines.filter((line) => line.includes('is now quorate')).length === 2),
+    );
 
     const events = (lines: readonly string[]): string[] =>
       lines.filter((line) => line.startsWith('[notice]') && !line.includes('corosync')).sort();

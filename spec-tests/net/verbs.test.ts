@@ -181,11 +181,16 @@ describe('net: transport iba', () => {
     const nodes = await start(2, { busyPoll: 50 });
     await pause(50);
     const wakeUps = nodes.map(({ transport }) => transport.counters['receiveWakeups']);
-    const before = process.cpuUsage();
-    await pause(300);
-    const { user, system } = process.cpuUsage(before);
+    // The least of some whiles: in one the process may be collecting the garbage of earlier tests.
+    const used: number[] = [];
+    for (let i = 0; i < 4; i++) {
+      const before = process.cpuUsage();
+      await pause(150);
+      const { user, system } = process.cpuUsage(before);
+      used.push((user + system) / 1000);
+    }
     expect(nodes.map(({ transport }) => transport.counters['receiveWakeups'])).to.deep.equal(wakeUps);
-    expect((user + system) / 1000).to.be.below(100);
+    expect(Math.min(...used)).to.be.below(50);
   });
 
   describe('on a card that does what this test says', () => {
