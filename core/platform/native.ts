@@ -143,6 +143,8 @@ export interface NativeSealer {
   sendWith(place: number | null): void;
   /** Whether what no key opens is taken as it is; so it is at first. */
   acceptClear(accept: boolean): void;
+  /** Whether the key that was set last has opened a packet while another one was sent with. */
+  othersUseNewest(): boolean;
   /** What endpoints do with a packet; for tools and tests. Null: there is none for anybody. `reply` goes back to the sender. */
   seal(packet: Uint8Array): Uint8Array;
   open(sealed: Uint8Array, reply?: (sealed: Uint8Array) => void): Uint8Array | null;

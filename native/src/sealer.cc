@@ -33,7 +33,9 @@ int Keys::Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) {
   int opened = sending_ == nullptr ? kForeign : sending_->Open(in, bytes, out, reply);
   for (const auto& other : places_) {
     if (opened != kForeign) return opened;
-    if (other && other.get() != sending_) opened = other->Open(in, bytes, out, reply);
+    if (!other || other.get() == sending_) continue;
+    opened = other->Open(in, bytes, out, reply);
+    othersUseNewest_ = othersUseNewest_ || (opened > 0 && other.get() == newest_);
   }
   if (opened != kForeign || !acceptsClear_) return opened;
   std::copy_n(in, bytes, out);
@@ -43,6 +45,8 @@ int Keys::Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) {
 void Keys::Set(size_t place, std::unique_ptr<Sealing> sealing) {
   if (places_[place] && places_[place].get() == sending_) sending_ = nullptr;
   places_[place] = std::move(sealing);
+  newest_ = places_[place].get();
+  othersUseNewest_ = false;
 }
 
 void SealerObject::Define(Napi::Env env, Napi::Object exports) {
@@ -52,6 +56,7 @@ void SealerObject::Define(Napi::Env env, Napi::Object exports) {
                                         InstanceMethod<&SealerObject::Forget>("forget"),
                                         InstanceMethod<&SealerObject::SendWith>("sendWith"),
                                         InstanceMethod<&SealerObject::AcceptClear>("acceptClear"),
+                                        InstanceMethod<&SealerObject::OthersUseNewest>("othersUseNewest"),
                                         InstanceMethod<&SealerObject::Seal>("seal"),
                                         InstanceMethod<&SealerObject::Open>("open"),
                                     }));
@@ -89,6 +94,10 @@ void SealerObject::SendWith(const Napi::CallbackInfo& info) {
 }
 
 void SealerObject::AcceptClear(const Napi::CallbackInfo& info) { keys_->AcceptClear(info[0].ToBoolean()); }
+
+Napi::Value SealerObject::OthersUseNewest(const Napi::CallbackInfo& info) {
+  return Napi::Boolean::New(info.Env(), keys_->othersUseNewest());
+}
 
 Napi::Value SealerObject::Seal(const Napi::CallbackInfo& info) {
   const Napi::Uint8Array packet = BytesArgument(info[0]);

@@ -28,10 +28,14 @@ class Keys {
   /** `place`: kPlaces for none. */
   void SendWith(size_t place) { sending_ = place < kPlaces ? places_[place].get() : nullptr; }
   void AcceptClear(bool accept) { acceptsClear_ = accept; }
+  /** Whether the key that was set last has opened a packet while another one was sent with. */
+  bool othersUseNewest() const { return othersUseNewest_; }
 
  private:
   std::array<std::unique_ptr<Sealing>, kPlaces> places_;
   Sealing* sending_ = nullptr;
+  const Sealing* newest_ = nullptr;
+  bool othersUseNewest_ = false;
   bool acceptsClear_ = true;
 };
 
@@ -48,6 +52,7 @@ class SealerObject : public Napi::ObjectWrap<SealerObject> {
   void Forget(const Napi::CallbackInfo& info);
   void SendWith(const Napi::CallbackInfo& info);
   void AcceptClear(const Napi::CallbackInfo& info);
+  Napi::Value OthersUseNewest(const Napi::CallbackInfo& info);
   Napi::Value Seal(const Napi::CallbackInfo& info);
   Napi::Value Open(const Napi::CallbackInfo& info);
 

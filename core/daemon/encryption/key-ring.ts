@@ -33,6 +33,7 @@ interface InUse {
 export class KeyRing {
   private inUse: InUse = { place: null, name: NONE, sealing: CLEAR };
   private next: InUse | undefined;
+  private usesNext = false;
   /** How packets are sealed that are sent now. */
   sealing = this.inUse.sealing;
 
@@ -55,6 +56,17 @@ export class KeyRing {
     else this.finish();
     const text = step === 'use' ? 'packets are sealed with the new key' : `the old key is forgotten; now ${this.name}`;
     this.log.log('info', text);
+  }
+
+  /**
+   * Uses the new key if another node does; true if it does from now on. A Corosync node forgets the old one two rotations later, and the
+   * word that this node waits for, that all have the new one, may be among what it could not open before it had that.
+   */
+  followOthers(): boolean {
+    if (this.next === undefined || this.usesNext || !this.sealer.othersUseNewest()) return false;
+    this.use();
+    this.log.log('info', 'packets are sealed with the new key: another node uses it already');
+    return true;
   }
 
   /** Tells of a packet that no key opens, now and then: anybody may send some. */
@@ -104,6 +116,7 @@ export class KeyRing {
     if (this.next === undefined) return;
     this.sealer.sendWith(this.next.place);
     this.sealing = this.next.sealing;
+    this.usesNext = true;
   }
 
   /** Forgets what was in use before. */
@@ -122,6 +135,7 @@ export class KeyRing {
     if (next !== undefined) throw new Error('the key is being changed already: reload again when that is done');
     load();
     this.next = wanted;
+    this.usesNext = false;
     return true;
   }
 }

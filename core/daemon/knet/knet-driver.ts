@@ -61,6 +61,7 @@ export class KnetDriver {
         firstFramesMs: firstCheck,
         looked: () => {
           for (const { socket } of this.transport.links.own) keys.tellOf((socket as UdpLinkSocket).notOpened());
+          if (keys.followOthers()) this.keyChanged();
         },
       },
       knetOptionsOf(config, keys.sealing),
