@@ -8,6 +8,8 @@ import type { ServiceRunResult } from './cluster-run.js';
 const SATELLITES = [1001, 1002, 1003, 1004, 1005];
 const GROUP = 'news';
 const MESSAGES = 200;
+/** A tenth of the time between two messages. Their way over the simulated network may differ by a step, which is 0.2. */
+const SAME_TIME_MS = 1;
 /** What a parent may have written to a satellite that does not read: what it may begin with, and a frame and a message more. */
 const UNREAD_MOST = (256 + 128) << 10;
 
@@ -25,7 +27,9 @@ export async function runSlowSatellite(seed: number): Promise<ServiceRunResult> 
   for (const [name, heard] of usual.heard) {
     const other = slow.heard.get(name)!;
     const isSlow = name === `${slow.sleeper}`;
-    const differs = heard.findIndex(({ text, at }, i) => text !== other[i]?.text || (!isSlow && at !== other[i].at));
+    const differs = heard.findIndex(
+      ({ text, at }, i) => text !== other[i]?.text || (!isSlow && Math.abs(other[i].at - at) > SAME_TIME_MS),
+    );
     if (differs < 0 && heard.length === other.length) continue;
     const [before, now] = [heard[differs], other[differs]].map((one) => (one ? `${one.text} at ${one.at}` : 'nothing'));
     violate('T9 nobody waits for a satellite', `${name} got ${now} while ${slow.sleeper} did not read, else ${before}`);
