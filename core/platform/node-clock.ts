@@ -7,6 +7,7 @@ import type { NativeAlarm } from './native.js';
 const PAUSE = 20;
 /** Milliseconds. Timers that are moved by more belong to a process that sleeps between their moves. */
 const FAR = 20;
+/** Milliseconds that the alarm is set for at most; it is set again then. */
 const LONGEST = 2 ** 31;
 
 /**
@@ -88,6 +89,7 @@ export class NodeClock implements Clock {
     for (const timer of this.running) if (timer.earliest <= now && (all || timer.mayBeEarly)) due.push(timer);
     if (due.length > 1) due.sort((a, b) => a.deadline - b.deadline);
     try {
+      // One that expires may start another anew, as a time-out.
       for (const timer of due) if (all || timer.mayBeEarly) timer.expireIfDue(now);
     } finally {
       this.isLookDue = false;

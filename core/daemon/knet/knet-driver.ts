@@ -58,6 +58,7 @@ export class KnetDriver {
             `install the library of ${compressionName(method)}, or set "knet_compression_model: none" on every node`,
         },
         ...(beforeFrames !== undefined && { beforeFrames }),
+        // Always given: with other fields than in the rehearsal, the code that was compiled there is thrown away.
         firstFramesMs: firstCheck,
         looked: () => {
           for (const { socket } of this.transport.links.own) keys.tellOf((socket as UdpLinkSocket).notOpened());
