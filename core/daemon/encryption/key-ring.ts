@@ -4,7 +4,7 @@ import type { Encryption } from '../../config/encryption.js';
 import type { Sealing } from '../../knet/sizes.js';
 import { loadNative } from '../../platform/native.js';
 import { isOwnCipher } from '../../config/encryption.js';
-import { fingerprint, withSecret } from './secret.js';
+import { fingerprint, leaseKeyOf, withSecret } from './secret.js';
 
 const CLEAR: Sealing = { isEncrypted: false, digestBytes: 0 };
 const NONE = 'none';
@@ -24,6 +24,8 @@ interface InUse {
   readonly place: number | null;
   readonly name: string;
   readonly sealing: Sealing;
+  /** Missing: packets are not authenticated. */
+  readonly leaseKey?: Uint8Array;
 }
 
 /**
@@ -42,12 +44,21 @@ export class KeyRing {
   private foreign = 0;
   /** Called at packets that no key opens. */
   foreignCame: () => void = () => undefined;
+  /** Called when `leaseKeys` has changed. */
+  keysChanged: () => void = () => undefined;
 
   constructor(private readonly log: Logger) {}
 
   /** What is in use now, for people: `aes256/sha256`, or `none`. */
   get name(): string {
     return this.inUse.name.replace(/(\/none)?\/[^/]*$/, '');
+  }
+
+  /** The keys that lease packets may be authenticated with, the one for sending first; null stands for no key. */
+  get leaseKeys(): (Uint8Array | null)[] {
+    const { inUse, next } = this;
+    const accepted = next === undefined ? [inUse] : this.usesNext ? [next, inUse] : [inUse, next];
+    return accepted.map(({ leaseKey }) => leaseKey ?? null);
   }
 
   /** Goes on with a change: the new key is used, or the old one forgotten. */
@@ -105,7 +116,7 @@ export class KeyRing {
       return this.isNew({ place: null, name: NONE, sealing }, () => this.sealer.acceptClear(true));
     const place = this.inUse.place === 0 ? 1 : 0;
     return withSecret(keySource, (key) =>
-      this.isNew({ place, name: nameOf(cipher, hash, key), sealing }, () =>
+      this.isNew({ place, name: nameOf(cipher, hash, key), sealing, leaseKey: leaseKeyOf(key) }, () =>
         this.sealer.set(place, { cipher, hash, key }),
       ),
     );
@@ -117,6 +128,7 @@ export class KeyRing {
     this.sealer.sendWith(this.next.place);
     this.sealing = this.next.sealing;
     this.usesNext = true;
+    this.keysChanged();
   }
 
   /** Forgets what was in use before. */
@@ -127,6 +139,7 @@ export class KeyRing {
     this.sealer.acceptClear(next.place === null);
     this.inUse = next;
     this.next = undefined;
+    this.keysChanged();
   }
 
   private isNew(wanted: InUse, load: () => void): boolean {
@@ -136,6 +149,7 @@ export class KeyRing {
     load();
     this.next = wanted;
     this.usesNext = false;
+    this.keysChanged();
     return true;
   }
 }

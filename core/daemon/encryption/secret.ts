@@ -38,6 +38,13 @@ export function fingerprint(key: Buffer): string {
   return digest.toString('hex');
 }
 
+/** The key of lease packets. It is derived, so that the lease thread never holds the ring's key. */
+export function leaseKeyOf(key: Buffer): Uint8Array {
+  const derived = Buffer.alloc(sodium().crypto_generichash_BYTES);
+  sodium().crypto_generichash(derived, key, Buffer.from('chorale lease key, version 1'));
+  return derived;
+}
+
 function readFile(file: string, into: Buffer): number {
   try {
     const fd = openSync(file, 'r');
