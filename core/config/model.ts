@@ -66,7 +66,10 @@ export type KeySource = { readonly file: string } | { readonly text: string };
  * What tunes the ring protocol, after the automatic rules: the table's fields. All of it must be the same on every node: nodes
  * that wait for different times disagree about who is there. `tokenMs` has the coefficient in it.
  */
-export type TotemTuning = Omit<FieldsOf<typeof TOTEM_DIRECTIVES>, 'tokenCoefficientMs' | 'transport'>;
+export type TotemTuning = Omit<FieldsOf<typeof TOTEM_DIRECTIVES>, 'tokenCoefficientMs' | 'transport'> & {
+  /** False if `host_timeout: 0` is written: a killed daemon is then noticed by timeouts only. */
+  readonly detectsExits: boolean;
+};
 
 /** A link. */
 export interface LinkConfig extends InterfaceConfig {

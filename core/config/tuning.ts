@@ -1,4 +1,3 @@
-import type { Directive } from './directives/directive.js';
 import { readFields } from './directives/fields.js';
 import { TOTEM_DIRECTIVES } from './directives/totem.js';
 import type { Origin, Report } from './errors.js';
@@ -8,11 +7,7 @@ import type { ConfigStore } from './store.js';
 /** No timer is shorter (Corosync's MINIMUM_TIMEOUT). */
 const MIN_TIMER_MS = 30;
 const MIN_HOLD_MS = 14;
-/** Above the 300 ms for which a live migration may stop a host (docs/failover.md). */
-const HOST_TIMEOUT_MS = 350;
 const MIN_HOST_TIMEOUT_MS = 200;
-const rows: readonly Directive[] = TOTEM_DIRECTIVES;
-const USUAL_TOKEN_MS = rows.find(({ path }) => path === 'totem.token')!.value;
 /** No timer is longer: what a 32-bit signed number of milliseconds holds. */
 const MAX_TIMER_MS = 2147483647;
 
@@ -45,11 +40,10 @@ export function tuningOf(store: ConfigStore, nodeCount: number, file: Origin, re
   // Corosync computes this one in single precision.
   const consensusMs = set.consensusMs || Math.trunc(Math.fround(1.2 * tokenMs));
 
-  // Who wants another time-out of the token says how long a silence harms nobody.
-  const usualHostTimeoutMs = set.tokenMs === USUAL_TOKEN_MS ? HOST_TIMEOUT_MS : tokenMs;
-  const hostTimeoutMs = store.has('totem.host_timeout') ? set.hostTimeoutMs : usualHostTimeoutMs;
-  if (store.has('totem.host_timeout') && hostTimeoutMs > 0 && hostTimeoutMs < MIN_HOST_TIMEOUT_MS) {
-    const text = `${hostTimeoutMs} ms is less than a busy network is silent; set ${MIN_HOST_TIMEOUT_MS} or more, or 0 to turn it off`;
+  const { hostTimeoutMs } = set;
+  const detectsExits = hostTimeoutMs > 0 || !store.has('totem.host_timeout');
+  if (hostTimeoutMs > 0 && hostTimeoutMs < MIN_HOST_TIMEOUT_MS) {
+    const text = `${hostTimeoutMs} ms is less than a busy network is silent; set ${MIN_HOST_TIMEOUT_MS} or more, or remove it for Corosync's timeouts`;
     fail('host_timeout', text);
   }
 
@@ -67,7 +61,7 @@ export function tuningOf(store: ConfigStore, nodeCount: number, file: Origin, re
     const text = `consensus (${consensusMs} ms) may not be shorter than join (${set.joinMs} ms); raise totem.consensus`;
     fail('consensus', text);
   }
-  return { ...set, tokenMs, tokenRetransmitMs, holdMs, consensusMs, hostTimeoutMs };
+  return { ...set, tokenMs, tokenRetransmitMs, holdMs, consensusMs, detectsExits };
 }
 
 const shown = (value: unknown): { value?: string } => (value === undefined ? {} : { value: String(value) });

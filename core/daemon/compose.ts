@@ -44,6 +44,7 @@ import type { HttpService } from './http/http-service.js';
 import type { DaemonCommands } from './flight-recorder.js';
 import { checkClientSockets, openLibqbServer } from './libqb-server.js';
 import type { KnetDriver } from './knet/knet-driver.js';
+import { LeaseThread } from './leases/lease-thread.js';
 import { LocalMachine } from './machine/local-machine.js';
 import { LocalPower } from './machine/local-power.js';
 import { MachineStore } from './machine/machine-store.js';
@@ -186,6 +187,7 @@ class RunningDaemon implements Daemon {
   private readonly keys: KeyRing;
   private readonly knet: KnetDriver | undefined;
   private readonly witness: HostWitness;
+  private readonly leases: LeaseThread;
   private readonly satellites: ServerThread | undefined;
   private readonly strangers = new Strangers(() => this.strangerMet());
   private readonly store: WriteBehindStore;
@@ -216,6 +218,9 @@ class RunningDaemon implements Daemon {
     });
     this.store = new WriteBehindStore(options.disk ?? new FileDisk(config.system.stateDir), nodeClock, this.log);
     this.witness = new HostWitness(witnessOptionsOf(config), logging.loggerOf('MAIN'));
+    const leaseNetwork = () => ({ ...witnessOptionsOf(this.config, this.strangers.met), keys: keys.leaseKeys });
+    this.leases = new LeaseThread(config.localNode.nodeId, leaseNetwork, logging.loggerOf('TOTEM'));
+    keys.keysChanged = () => this.leases.reconfigure();
     this.core = new CoreServices({
       ...this.surroundings,
       others: configured.map(({ request }) => request.plugin.service),
@@ -249,6 +254,7 @@ class RunningDaemon implements Daemon {
         within: (ms) => this.libqb!.recent.within(ms),
       },
       stopwatch: processStopwatch,
+      leases: this.leases,
       ...(config.satellite === undefined && { witness: this.witness }),
     };
     this.node = recorder === undefined ? new ChoraleNode(bindings) : new RecordedNode(bindings, recorder);
@@ -420,6 +426,7 @@ class RunningDaemon implements Daemon {
 
   /** The ring goes over to the nodes and tunables that hold now. */
   private reconfigureRing(): void {
+    this.leases.reconfigure();
     this.node.reconfigure(this.strangers.beside(this.config), ringParametersOf(this.config.totem));
   }
 

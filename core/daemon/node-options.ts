@@ -58,7 +58,7 @@ export function peersOf(config: ClusterConfig): Peer[] {
 }
 
 /**
- * Where the daemon looks for the other hosts and their daemons.
+ * Where the other daemons are, on every link.
  * @param strangers nodes that no nodelist names
  */
 export function witnessOptionsOf(
@@ -80,7 +80,7 @@ export function witnessOptionsOf(
 /** What the ring protocol is tuned with. */
 export function ringParametersOf(totem: TotemConfig): RingParameters {
   const all: Readonly<Record<string, unknown>> = { ...totem, failRecvConst: totem.failToReceiveConst };
-  const names = [...Object.keys(DEFAULT_RING_PARAMETERS), 'hostTimeoutMs'];
+  const names = [...Object.keys(DEFAULT_RING_PARAMETERS), 'hostTimeoutMs', 'detectsExits'];
   return Object.fromEntries(names.map((name) => [name, all[name]])) as unknown as RingParameters;
 }
 

@@ -118,7 +118,7 @@ export class ClientHub implements ClientGate {
   /** `queue`: whether more in the queue to the ring would only wait longer. Missing: never. */
   constructor(
     readonly room: RequestRoom,
-    readonly queue: { readonly isSated: boolean } = { isSated: false },
+    readonly queue: { readonly isSated: boolean; checkLease?(): void } = { isSated: false },
   ) {}
 
   register(service: ClientService): void {
@@ -297,6 +297,8 @@ export class ClientSession implements Client, ClientPort {
       id = request.u32(0);
     }
     if (request.i32(8) !== length) return this.malformed();
+    // After a pause the answer must not come from a membership that is over. A multicast is only queued, and needs no check.
+    if (!this.service.isUnanswered(id)) this.hub.queue.checkLease?.();
     if (this.service.isFlowControlled(id) && !this.ringTakes(id, length)) {
       this.delayed++;
       if (this.service.isKept(id)) return this.keep();

@@ -1,5 +1,6 @@
 import type { ServiceState } from '../protocol/node-status.js';
 import { CsError, messageOf } from '../base/errors.js';
+import type { Ballot } from '../base/leases.js';
 import type { Logger } from '../base/logger.js';
 import { MalformedMessage } from '../base/message-view.js';
 import type { MessageView } from '../base/message-view.js';
@@ -159,10 +160,13 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   ringLeft(companions: readonly number[]): void {
     this.guarded('ringLeft', () => this.engine.ringLeft?.(companions));
+    if (companions.length === 1) this.guarded('membersHeard', () => this.engine.membersHeard?.(companions));
   }
 
-  membersHeard(heard: readonly number[]): void {
-    this.guarded('membersHeard', () => this.engine.membersHeard?.(heard));
+  ballot(members: readonly number[]): Ballot | undefined {
+    let ballot: Ballot | undefined;
+    if (this.engine.ballot !== undefined) this.guarded('ballot', () => (ballot = this.engine.ballot!(members)));
+    return ballot;
   }
 
   /** The engine's state as plain data, or what went wrong in asking for it. */

@@ -12,7 +12,7 @@ import { nodeTokens as node } from './tokens.js';
 export const nodeModule = new ContainerModule(({ bind }) => {
   bind(node.Ring)
     .toResolvedValue(
-      (options, transport, clock, entropy, store, loggerOf, answers, witness) =>
+      (options, transport, clock, entropy, store, loggerOf, answers, witness, leases, ballotOf) =>
         new SingleRing({
           nodeId: options.nodeId,
           transport,
@@ -25,6 +25,8 @@ export const nodeModule = new ContainerModule(({ bind }) => {
           nodes: options.peers.map((peer) => peer.nodeId),
           answers,
           witness,
+          leases,
+          ballotOf,
           littleEndian: options.littleEndian ?? true,
           ...(options.firstSeq === undefined ? {} : { firstSeq: options.firstSeq }),
           ...(options.firstTokenSeq === undefined ? {} : { firstTokenSeq: options.firstTokenSeq }),
@@ -38,6 +40,8 @@ export const nodeModule = new ContainerModule(({ bind }) => {
         node.LoggerOf,
         node.Answers,
         node.Witness,
+        node.Leases,
+        node.BallotOf,
       ],
     )
     .inSingletonScope();

@@ -1,6 +1,7 @@
 import { Container } from './container.js';
 import type { Clock, Timer } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
+import type { LeaseBinding } from '../base/leases.js';
 import type { Logger, LoggerOf } from '../base/logger.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { Stopwatch } from '../base/stopwatch.js';
@@ -10,6 +11,7 @@ import type { Peer, Transport } from '../net/transport.js';
 import { SyncEngine } from '../sync/sync-engine.js';
 import { formatRingId } from '../base/ring.js';
 import type { Configuration, RingId, RingTuning } from '../base/ring.js';
+import type { LeaseStatus } from '../totem/failure/leases.js';
 import type { Packing } from '../totem/pg/packing.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import type { SingleRing } from '../totem/srp/single-ring.js';
@@ -50,8 +52,10 @@ export interface NodeBindings {
   readonly capabilities?: Capabilities;
   /** Programs that answer at once: the token stays for them. Missing: there are none. */
   readonly answers?: Answers | undefined;
-  /** Missing: of hosts and processes that are gone only the ring's time-outs tell. The node opens and closes it. */
+  /** Missing: a process that has ended is noticed by timeouts only. The node opens and closes it. */
   readonly witness?: Witness | undefined;
+  /** Missing: no ring that this node is on has leases. The node closes it. */
+  readonly leases?: LeaseBinding | undefined;
   /** Measures the node's own work, and is none of its inputs. Missing: services that take long are not named. */
   readonly stopwatch?: Stopwatch;
   /** @deprecated Never called: a node goes on without its disk. */
@@ -114,6 +118,8 @@ export class ChoraleNode {
     container.bind(nodeTokens.Capabilities).toConstantValue(bindings.capabilities ?? {});
     container.bind(nodeTokens.Answers).toConstantValue(bindings.answers);
     container.bind(nodeTokens.Witness).toConstantValue(bindings.witness);
+    container.bind(nodeTokens.Leases).toConstantValue(bindings.leases);
+    container.bind(nodeTokens.BallotOf).toConstantValue((members) => this.host.ballot(members));
     container.bind(nodeTokens.Stopwatch).toConstantValue(bindings.stopwatch);
     container.bind(nodeTokens.PluginHostListener).toConstantValue(this.hostListener);
     container.load(nodeModule);
@@ -126,7 +132,6 @@ export class ChoraleNode {
     // Before the synchronization engine, which begins its work at the same event.
     this.packing.onConfiguration((configuration) => this.configurationChanged(configuration));
     this.packing.onRingLeft((companions) => this.host.ringLeft(companions));
-    this.packing.onMembersHeard((heard) => this.host.membersHeard(heard));
     this.sync = new SyncEngine({
       totem: this.packing,
       participants: [],
@@ -267,20 +272,23 @@ export class ChoraleNode {
     return this.ring.isIdle;
   }
 
-  /** What this node can promise: HostWatch.promiseMs. */
+  /** The duration of this ring's leases; 0: it has none. */
   get promiseMs(): number {
-    return this.host.services.some(({ engine }) => engine?.asksOutside === true) ? 0 : this.ring.promiseMs;
+    return this.ring.leaseStatus?.leaseMs ?? 0;
   }
 
-  /** Of the ring: SingleRing.watches, changeTookMs and causes. */
+  /** How the ring detects failures, and what its last change was like. */
   get failover(): Pick<SingleRing, 'watches' | 'changeTookMs' | 'causes'> {
     return this.ring;
   }
 
-  /** Another member has promised it. */
-  promised(ringId: RingId, nodeId: number, hostTimeoutMs: number): void {
-    this.ring.promised(ringId, nodeId, hostTimeoutMs);
+  get leaseStatus(): LeaseStatus | undefined {
+    return this.ring.leaseStatus;
   }
+
+  /** @deprecated Does nothing: the members agree on leases when they form a ring. */
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars
+  promised(_ringId: RingId, _nodeId: number, _hostTimeoutMs: number): void {}
 
   tune(ringId: RingId, tuning: RingTuning): void {
     this.ring.tune(ringId, tuning);
@@ -391,5 +399,6 @@ export class ChoraleNode {
     this.clock.close();
     this.bindings.transport.close();
     this.bindings.witness?.close();
+    this.bindings.leases?.close();
   }
 }

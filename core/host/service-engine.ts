@@ -1,4 +1,5 @@
 import { CsError } from '../base/errors.js';
+import type { Ballot } from '../base/leases.js';
 import type { MessageView } from '../base/message-view.js';
 import type { MessageReceiver, Configuration, Position } from '../base/ring.js';
 import type { SyncParticipant } from '../sync/participant.js';
@@ -67,16 +68,12 @@ export interface ServiceEngine {
    * and messages of the ring may follow, so that no replicated state may change by it.
    */
   ringLeft?(companions: readonly number[]): void;
-  /**
-   * The ring stands still, and only these of its members can be heard, this node among them: the others may be going on without it.
-   * Called again when they change, and with all members when the ring goes on. As `ringLeft`, no event of the agreed order.
-   */
+  /** @deprecated Called right after `ringLeft` when this node counts on no other member any more. Use `ringLeft`. */
   membersHeard?(heard: readonly number[]): void;
-  /**
-   * Somebody outside of the ring has a say in whether this node may serve, so that it cannot know in time that it may not: the others
-   * have to wait for time-outs before they go on without it.
-   */
+  /** Something outside the ring has a say in whether this node may serve, so it cannot know in time that it may not: no leases then. */
   readonly asksOutside?: boolean;
+  /** For quorum providers: how these members are counted. A ring has leases only if its provider has this method. */
+  ballot?(members: readonly number[]): Ballot | undefined;
   /**
    * The state as plain data, for `chorale status`, dumps and tests. `most`: of a state with an entry for each thing, only the first so
    * many are wanted, for a picture that is made often.

@@ -4,6 +4,7 @@ import type { Entropy } from '../base/entropy.js';
 import type { Logger, LoggerOf } from '../base/logger.js';
 import type { Stopwatch } from '../base/stopwatch.js';
 import type { Store } from '../base/store.js';
+import type { Ballot, LeaseBinding } from '../base/leases.js';
 import type { Witness } from '../base/witness.js';
 import type { Transport } from '../net/transport.js';
 import type { Packing } from '../totem/pg/packing.js';
@@ -40,6 +41,8 @@ export const nodeTokens = {
   Answers: token<Answers | undefined>('Answers'),
   /** Undefined: only time-outs tell who is gone. */
   Witness: token<Witness | undefined>('Witness'),
+  Leases: token<LeaseBinding | undefined>('Leases'),
+  BallotOf: token<(members: readonly number[]) => Ballot | undefined>('BallotOf'),
   /** Undefined: time does not pass while the node works. */
   Stopwatch: token<Stopwatch | undefined>('Stopwatch'),
   Ring: token<SingleRing>('Ring'),

@@ -118,7 +118,14 @@ export interface NativeIpc {
   /** Of a page of memory. */
   readonly pageBytes: number;
   /** Fails with ENOMEM also when hardly any memory map is left for the rest of this process (vm.max_map_count). */
-  readonly SharedMemory: new (path: string, bytes: number, options?: SharedMemoryOptions) => NativeSharedMemory;
+  /** `file`: a path, or a descriptor, which stays open. */
+  readonly SharedMemory: new (
+    file: string | number,
+    bytes: number,
+    options?: SharedMemoryOptions,
+  ) => NativeSharedMemory;
+  /** The descriptor of an anonymous file in memory, filled with zeros. */
+  createMemoryFile(bytes: number): number;
   /** Whether any process can still write to this file: it has it open, or mapped. True if the system does not tell. */
   hasWriter(path: string): boolean;
   readonly IpcPoller: new (onReady: (count: number) => void) => NativeIpcPoller;

@@ -160,23 +160,6 @@ export interface NativeInterface {
   readonly mtu: number;
 }
 
-/** Asks other hosts' kernels for an answer (ICMP echo). */
-export interface NativeEchoSocket {
-  /** Numeric addresses of the socket's family; their places are their numbers. */
-  setTargets(addresses: readonly string[]): void;
-  ask(places: readonly number[], round: number): void;
-  /** What has been answered since the last call: a place and its round, then the next. */
-  read(): number[];
-  /**
-   * Goes on asking these places until one has not answered before it is asked again, or the event loop did not run in time: then
-   * `disturbed` is called, once.
-   */
-  watch(places: readonly number[], everyMs: number, disturbed: (lateMs: number) => void): void;
-  /** Ends that. */
-  rest(): void;
-  close(): void;
-}
-
 /** A timer of the event loop that can be put off: one of Node's wakes the process at its first time all the same. */
 export interface NativeAlarm {
   /** Rings once, so many whole milliseconds after the last whole one, and not when it would have until now. */
@@ -192,8 +175,8 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   readonly Arena: new (slotBytes: number, slots: number, largeSlots: number) => FrameBuffers;
   readonly UdpEndpoints: new (arena: FrameBuffers, onReceive: (count: number) => void) => NativeUdpEndpoints;
   readonly Sealer: new () => NativeSealer;
-  /** Asks from this address of the machine. Throws EPERM or EACCES where that is not allowed. */
-  readonly EchoSocket: new (localAddress: string) => NativeEchoSocket;
+  /** The descriptor of a second socket on the port of one of the ring's, which receives the lease packets and nothing else. */
+  openLeaseSocket(options: NativeSocketOptions): number;
   readonly counterNames: readonly string[];
   /**
    * Compresses what is at an offset of the frame memory to another one, with a method of Kronosnet's. Returns the bytes of the result;

@@ -1028,14 +1028,20 @@ function readTotalsView(reader: protobuf.Reader, length: number): TotalsView {
   return message;
 }
 
-/** The whole picture. How this node notices that others are gone. */
+/** How this node notices that others have failed. */
 export interface FailoverView {
-  /** Milliseconds that a host may be silent until the others go on without it; 0: only time-outs tell. */
+  /** totem.host_timeout of this node; 0 if it is not set. */
   hostTimeoutMs: number;
-  /** Why this node cannot ask other hosts; missing: it can. */
+  /** Why the ring has no leases although host_timeout is set. */
   refusal?: string;
   /** The other members of the ring. */
   members: WatchView[];
+  /** The duration of the ring's leases, which is the longest host_timeout of its members; 0: the ring has none. */
+  leaseMs: number;
+  /** token + consensus: after so long the others go on without a silent node if the ring has no leases. */
+  timeoutsMs: number;
+  /** A killed daemon is noticed at once. */
+  detectsExits: boolean;
 }
 
 export const FailoverView = codec('FailoverView', writeFailoverView, readFailoverView, false);
@@ -1044,6 +1050,9 @@ function writeFailoverView(writer: protobuf.Writer, message: FailoverView): void
   if (message.hostTimeoutMs !== 0) writer.uint32(8).uint32(message.hostTimeoutMs);
   if (message.refusal !== undefined) writer.uint32(18).string(message.refusal);
   for (const one of message.members) nested(writer.uint32(26), one, writeWatchView);
+  if (message.leaseMs !== 0) writer.uint32(32).uint32(message.leaseMs);
+  if (message.timeoutsMs !== 0) writer.uint32(40).uint32(message.timeoutsMs);
+  if (message.detectsExits !== false) writer.uint32(48).bool(message.detectsExits);
 }
 
 function readFailoverView(reader: protobuf.Reader, length: number): FailoverView {
@@ -1051,6 +1060,9 @@ function readFailoverView(reader: protobuf.Reader, length: number): FailoverView
   const message: FailoverView = {
     hostTimeoutMs: 0,
     members: [],
+    leaseMs: 0,
+    timeoutsMs: 0,
+    detectsExits: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -1064,6 +1076,15 @@ function readFailoverView(reader: protobuf.Reader, length: number): FailoverView
       case 26:
         message.members.push(readWatchView(reader, reader.uint32()));
         break;
+      case 32:
+        message.leaseMs = reader.uint32();
+        break;
+      case 40:
+        message.timeoutsMs = reader.uint32();
+        break;
+      case 48:
+        message.detectsExits = reader.bool();
+        break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
     }
@@ -1074,12 +1095,14 @@ function readFailoverView(reader: protobuf.Reader, length: number): FailoverView
 
 export interface WatchView {
   nodeId: number;
-  /** Its daemon's end is noticed at once. */
+  /** This node has a TCP connection to its daemon, and so notices at once when that is killed. */
   process: boolean;
-  /** Its host answers. */
+  /** It answers lease requests. */
   host: boolean;
-  /** It gives up in time if it is cut off, so that nobody has to wait for time-outs. */
+  /** It gives up in time if it is cut off, so that nobody has to wait for timeouts. */
   givesUp: boolean;
+  /** Of lease packets. */
+  roundTripMs?: number;
 }
 
 export const WatchView = codec('WatchView', writeWatchView, readWatchView, false);
@@ -1089,6 +1112,7 @@ function writeWatchView(writer: protobuf.Writer, message: WatchView): void {
   if (message.process !== false) writer.uint32(16).bool(message.process);
   if (message.host !== false) writer.uint32(24).bool(message.host);
   if (message.givesUp !== false) writer.uint32(32).bool(message.givesUp);
+  if (message.roundTripMs !== undefined) writer.uint32(41).double(message.roundTripMs);
 }
 
 function readWatchView(reader: protobuf.Reader, length: number): WatchView {
@@ -1113,6 +1137,9 @@ function readWatchView(reader: protobuf.Reader, length: number): WatchView {
         break;
       case 32:
         message.givesUp = reader.bool();
+        break;
+      case 41:
+        message.roundTripMs = reader.double();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -15,6 +15,7 @@ export function warningsOf(overview: Overview): string[] {
     ...quorumWarnings(overview),
     ...memberWarnings(overview),
     ...networkWarnings(overview),
+    ...leaseWarnings(overview),
     ...serviceWarnings(overview),
     ...clientWarnings(overview),
   ];
@@ -113,6 +114,19 @@ function networkWarnings({ status, tokenTimeoutMs, links }: Overview): string[] 
     );
   }
   return warnings;
+}
+
+/** A round trip above a third of the timeout leaves no time to repeat a lost request. */
+function leaseWarnings({ failover }: Overview): string[] {
+  if (failover === undefined || failover.leaseMs === 0) return [];
+  const { leaseMs, members } = failover;
+  const slowestMs = Math.max(0, ...members.map(({ roundTripMs = 0 }) => roundTripMs));
+  if (3 * slowestMs <= leaseMs) return [];
+  const { nodeId } = members.find(({ roundTripMs }) => roundTripMs === slowestMs)!;
+  const neededMs = Math.ceil((4 * slowestMs) / 100) * 100;
+  return [
+    `the round trip to node ${nodeId} is ${Math.round(slowestMs)} ms, too long for leases of ${leaseMs} ms: write host_timeout: ${neededMs} in the totem section`,
+  ];
 }
 
 function serviceWarnings({ status, logLinesLost, logFailure }: Overview): string[] {

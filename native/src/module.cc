@@ -4,9 +4,9 @@
 #include "arena.h"
 #include "compression.h"
 #include "direct_channel.h"
-#include "echo_socket.h"
 #include "interface_of.h"
 #include "ipc_poller.h"
+#include "lease_socket.h"
 #include "process.h"
 #include "sealer.h"
 #include "shared_memory.h"
@@ -26,7 +26,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   exports.Set("interfaceOf", Napi::Function::New(env, chorale::InterfaceOf, "interfaceOf"));
   chorale::DefineProcess(env, exports);
   chorale::DefineCompression(env, exports);
-  chorale::EchoSocket::Define(env, exports);
+  exports.Set("openLeaseSocket", Napi::Function::New(env, chorale::OpenLeaseSocket, "openLeaseSocket"));
   chorale::DirectChannel::Define(env, exports);
   chorale::VerbsDeviceObject::Define(env, exports);
   chorale::VerbsEndpoints::Define(env, exports);

@@ -102,6 +102,15 @@ Napi::Value HasWriter(const Napi::CallbackInfo& info) {
   return Napi::Boolean::New(info.Env(), file < 0 || fcntl(file, F_SETLEASE, F_RDLCK) != 0);
 }
 
+/** The descriptor of a file in memory that has no name, and so is not left behind. */
+Napi::Value CreateMemoryFile(const Napi::CallbackInfo& info) {
+  const int fd = memfd_create("chorale", MFD_CLOEXEC);
+  if (fd >= 0 && ftruncate(fd, info[0].ToNumber().Int64Value()) == 0) return Napi::Number::New(info.Env(), fd);
+  const int error = errno;
+  if (fd >= 0) close(fd);
+  throw SystemError(info.Env(), error, "memfd_create", "chorale");
+}
+
 }  // namespace
 
 std::shared_ptr<SharedMapping> SharedMapping::Map(int fd, size_t bytes) {
@@ -125,6 +134,7 @@ SharedMapping::~SharedMapping() {
 }
 
 void SharedMemory::Define(Napi::Env env, Napi::Object exports) {
+  exports.Set("createMemoryFile", Napi::Function::New(env, CreateMemoryFile, "createMemoryFile"));
   exports.Set("SharedMemory", DefineClass(env, "SharedMemory",
                                           {
                                               InstanceMethod<&SharedMemory::Close>("close"),
@@ -145,16 +155,18 @@ void SharedMemory::Define(Napi::Env env, Napi::Object exports) {
 
 SharedMemory::SharedMemory(const Napi::CallbackInfo& info) : Napi::ObjectWrap<SharedMemory>(info) {
   Napi::Env env = info.Env();
-  if (info.Length() < 2 || !info[0].IsString() || !info[1].IsNumber())
-    throw Napi::TypeError::New(env, "SharedMemory(path, bytes, options) takes a string and a number.");
-  const std::string path = info[0].As<Napi::String>();
+  if (info.Length() < 2 || !(info[0].IsString() || info[0].IsNumber()) || !info[1].IsNumber())
+    throw Napi::TypeError::New(env, "SharedMemory(file, bytes, options) takes a path or a descriptor, and a number.");
+  const std::string path = info[0].ToString();
   const int64_t size = info[1].As<Napi::Number>().Int64Value();
   const Napi::Object options = info[2].IsObject() ? info[2].As<Napi::Object>() : Napi::Object::New(env);
   if (size < 1 || static_cast<size_t>(size) > kMostBytes) throw Napi::RangeError::New(env, "bytes must be 1 to 1 GiB.");
   const size_t bytes = static_cast<size_t>(size);
   const bool create = options.Get("create").ToBoolean();
   OwnedFd file;
-  if (create) {
+  if (info[0].IsNumber()) {
+    file.Reset(fcntl(info[0].As<Napi::Number>().Int32Value(), F_DUPFD_CLOEXEC, 0));
+  } else if (create) {
     const auto number = [&](const char* name, uint32_t missing) {
       const Napi::Value value = options.Get(name);
       return value.IsNumber() ? value.As<Napi::Number>().Uint32Value() : missing;

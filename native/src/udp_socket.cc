@@ -11,6 +11,7 @@
 
 #include "errors.h"
 #include "interfaces.h"
+#include "lease_socket.h"
 
 namespace chorale {
 
@@ -120,7 +121,7 @@ UdpSocket::~UdpSocket() {
   if (fd != -1) close(fd);
 }
 
-void OpenSocket(Napi::Object options, UdpSocket* socket) {
+void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases) {
   Napi::Env env = options.Env();
   const std::string address = options.Get("address").ToString();
   const int port = IntOption(options, "port");
@@ -138,6 +139,7 @@ void OpenSocket(Napi::Object options, UdpSocket* socket) {
   socket->fd = fd;
   if (family == AF_INET6) Set(env, fd, IPPROTO_IPV6, IPV6_V6ONLY, 1, "IPV6_V6ONLY");
   if (Flag(options, "reuseAddress")) Set(env, fd, SOL_SOCKET, SO_REUSEADDR, 1, "SO_REUSEADDR");
+  if (forLeases) Set(env, fd, SOL_SOCKET, SO_REUSEPORT, 1, "SO_REUSEPORT");
   if (Flag(options, "broadcast")) Set(env, fd, SOL_SOCKET, SO_BROADCAST, 1, "SO_BROADCAST");
   // Before the priority, which the kernel derives from it.
   const int service = IntOption(options, "typeOfService");
@@ -157,6 +159,7 @@ void OpenSocket(Napi::Object options, UdpSocket* socket) {
   socket->coalesces = role == Role::kData && Flag(options, "coalesce") && Coalesce(fd);
   if (bind(fd, &socket->local.base, socket->local.length) != 0)
     throw SystemError(env, errno, "bind", address + " port " + std::to_string(port));
+  if (!forLeases && port != 0 && socket->receives()) ShareWithLeases(fd);
   socklen_t length = sizeof(sockaddr_in6);
   if (getsockname(fd, &socket->local.base, &length) != 0) throw SystemError(env, errno, "getsockname", address);
 }

@@ -52,7 +52,7 @@ struct UdpSocket {
 void GiveScope(Napi::Value scopeOf, Address* address);
 
 /** Opens, sets up and binds a socket as the object `options` says (NativeSocketOptions in core/platform/native.ts). Throws. */
-void OpenSocket(Napi::Object options, UdpSocket* socket);
+void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases = false);
 
 /** `{ socket, port, receiveBuffer, sendBuffer }`: what came of it. */
 Napi::Object DescribeSocket(Napi::Env env, const UdpSocket& socket);

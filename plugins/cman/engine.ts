@@ -1,5 +1,6 @@
 import { ipBytes } from 'chorale/sdk/engine';
 import type {
+  Ballot,
   Client,
   Configuration,
   ConfigurationView,
@@ -196,8 +197,8 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     this.membership.ringLeft(companions);
   }
 
-  membersHeard(heard: readonly number[]): void {
-    this.membership.membersHeard(heard);
+  ballot(members: readonly number[]): Ballot {
+    return this.membership.ballot(members);
   }
 
   syncInit(): void {

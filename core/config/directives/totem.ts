@@ -150,10 +150,10 @@ export const TOTEM_DIRECTIVES = [
     field: 'hostTimeoutMs',
     max: 2147483647,
     value: 0,
-    default: '350; the token time-out where `token` is another one',
+    default: 'not set',
     own: true,
     meaning:
-      "Milliseconds that a node's host may be silent until the others go on without it; a node that is cut off gives up quorum after half of that. 0 = only the token time-out tells. See docs/failover.md.",
+      'Milliseconds of silence after which the others go on without a node, which has given up by then (leases); 200 or more. Not set: `token` and `consensus` decide, and a killed daemon is noticed at once. 0: they decide for killed daemons too. See docs/failure-detection.md.',
     ...tuning,
   },
   {

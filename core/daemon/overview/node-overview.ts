@@ -40,7 +40,7 @@ export interface OverviewSurroundings {
   /** Never without knet. */
   onLinkChange(listener: (change: LinkChange) => void): void;
   /** What tells of others besides frames. */
-  readonly witness: Pick<HostWitness, 'hasLifeline' | 'refusal'>;
+  readonly witness: Pick<HostWitness, 'hasLifeline'>;
   /** By the clock that the ring's statistics are in. */
   now(): number;
 }
@@ -112,10 +112,19 @@ export class NodeOverview {
 
   private failover({ totem }: ClusterConfig): FailoverView {
     const { node, witness } = this.surroundings;
+    const { leaseMs = 0, obstacle, roundTripsMs } = node.leaseStatus ?? {};
+    const refusal = obstacle ?? 'a member is Corosync, an older Chorale, or has no host_timeout';
     return {
       hostTimeoutMs: totem.hostTimeoutMs,
-      ...(witness.refusal === undefined ? {} : { refusal: witness.refusal }),
-      members: node.failover.watches.map((watch) => ({ ...watch, process: witness.hasLifeline(watch.nodeId) })),
+      ...(totem.hostTimeoutMs > 0 && leaseMs === 0 && { refusal }),
+      members: node.failover.watches.map((watch) => ({
+        ...watch,
+        process: witness.hasLifeline(watch.nodeId),
+        ...(watch.host && { roundTripMs: roundTripsMs?.get(watch.nodeId) ?? 0 }),
+      })),
+      leaseMs,
+      timeoutsMs: totem.tokenMs + totem.consensusMs,
+      detectsExits: totem.detectsExits,
     };
   }
 

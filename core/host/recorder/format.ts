@@ -50,7 +50,7 @@ export const Tag = {
   COMMAND: 14,
   /** Id of a node whose process has ended, or is said to have. */
   ENDED: 15,
-  /** Some host has not answered, or this process did not run in time: by how many ms. */
+  /** Only in recordings of 4eb924b: a probed host has not answered. One number. */
   DISTURBED: 16,
 
   /** A reading of the clock: microseconds since the last input or reading. */
@@ -62,14 +62,14 @@ export const Tag = {
   SAVED: 35,
   /** Frames that a pause made worthless. */
   DISCARDED: 36,
-  /** Answers of the transport that differ from the usual: calls since the last of them, and the answer plus 1. */
+  /** Answers of the transport and the lease table that differ from the usual: calls since the last of them, and the answer plus 1. */
   UNUSUAL: 37,
   /** The inputs up to OUT_END came while the node called out of itself: calls since the last that had any. */
   OUT: 38,
   OUT_END: 39,
   /** Whether what was saved is kept, by place in KEPT. Missing, as in recordings of nodes that did not ask: it is. */
   KEPT: 40,
-  /** Whose hosts have answered: how many answers, then node and round of each. Missing: nobody's. */
+  /** Only in recordings of 4eb924b: how many probed hosts have answered, then two numbers for each. */
   ANSWERS: 41,
   /** Of all outputs so far: count and 32-bit digest of each kind, in the order of OUTPUTS. */
   DIGEST: 48,

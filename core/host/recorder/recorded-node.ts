@@ -10,6 +10,7 @@ import { ChoraleNode } from '../node.js';
 import type { NodeBindings } from '../node.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag, toJson } from './format.js';
+import { recordingLeases } from './recorded-leases.js';
 import { RecordingClients } from './recording-clients.js';
 import { RecordingEntropy, RecordingStore } from './recording-store.js';
 import { RecordingTransport } from './recording-transport.js';
@@ -111,5 +112,6 @@ function recorded(bindings: NodeBindings, recorder: FlightRecorder): NodeBinding
     entropy: new RecordingEntropy(bindings.entropy, recorder),
     store: new RecordingStore(bindings.store, recorder),
     witness: bindings.witness && new RecordingWitness(bindings.witness, recorder),
+    leases: bindings.leases && recordingLeases(bindings.leases, recorder),
   };
 }

@@ -99,30 +99,9 @@ export class ReplayStore implements Store {
 
 export class ReplayWitness implements Witness {
   private ended: ((nodeId: number) => void) | undefined;
-  disturbed: (lateMs: number) => void = () => undefined;
-
-  constructor(private readonly feed: ReplayFeed) {}
 
   open(ended: (nodeId: number) => void): void {
     this.ended = ended;
-  }
-
-  ask(): void {
-    // Who answered is in the recording.
-  }
-
-  answers(answered: (nodeId: number, round: number) => void): void {
-    const { cursor, asking } = this.feed;
-    if (!asking || cursor.peek() !== Tag.ANSWERS) return;
-    cursor.at++;
-    for (let count = cursor.number(); count > 0; count--) {
-      const nodeId = cursor.number();
-      answered(nodeId, cursor.number());
-    }
-  }
-
-  watch(_nodeIds: readonly number[], _everyMs: number, disturbed: (lateMs: number) => void): void {
-    this.disturbed = disturbed;
   }
 
   close(): void {

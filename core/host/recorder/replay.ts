@@ -12,6 +12,7 @@ import { hashConfiguration } from './membership.js';
 import { isInput, RecordingError } from './recording.js';
 import type { Recording } from './recording.js';
 import { BadRecord } from './record-cursor.js';
+import { replayedLeases } from './recorded-leases.js';
 import { ReplayClock, ReplayEntropy, ReplayStore, ReplayTransport, ReplayWitness } from './replay-bindings.js';
 import { OutsideService, ReplayClients } from './replay-clients.js';
 import { ReplayFeed } from './replay-feed.js';
@@ -69,7 +70,7 @@ export class Replay {
     this.replayClock = new ReplayClock(this.feed);
     this.transport = new ReplayTransport(this.feed, recording.header);
     const hadWitness = recording.header.options.parameters?.hostTimeoutMs !== undefined;
-    if (hadWitness) this.witness = new ReplayWitness(this.feed);
+    if (hadWitness) this.witness = new ReplayWitness();
   }
 
   get clock(): Clock {
@@ -103,6 +104,7 @@ export class Replay {
         options: header.options,
         plugins: bindings.plugins,
         witness: this.witness,
+        leases: header.options.parameters?.detectsExits === undefined ? undefined : replayedLeases(feed),
         capabilities: bindings.capabilities ?? {},
       },
       () => this.out(),
@@ -217,7 +219,7 @@ export class Replay {
       case Tag.ENDED:
         return this.witness?.tell(cursor.number());
       case Tag.DISTURBED:
-        return this.witness?.disturbed(cursor.number());
+        return this.feed.differ('inputs', 'the recording is of a version that probed hosts');
       case Tag.START:
         return node.start();
       case Tag.LEAVE:

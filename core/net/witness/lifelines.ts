@@ -1,10 +1,14 @@
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { withScope } from './options.js';
+import { canonicalAddress, withScope } from './options.js';
 import type { WitnessLink } from './options.js';
 
-/** What a daemon says to who connects: only then does the end of the connection mean the end of the daemon. */
-const GREETING = 'chorale\n';
+/** A daemon's first line on a connection that it has accepted. 4eb924b sends the first of these, and never a goodbye. */
+const OLD_GREETING = 'chorale\n';
+const GREETING = 'chorale 2\n';
+/** Sent before a running daemon closes a connection, so that its peer does not take that for the end of the process. */
+const GOODBYE = 'bye\n';
+const MAX_RECEIVED = GREETING.length + GOODBYE.length;
 /** From one attempt to the next; twice as long after each that failed. */
 const RETRY_MS = 1000;
 const RETRY_MOST_MS = 60_000;
@@ -17,15 +21,15 @@ interface Line {
   socket: Socket | undefined;
   retry: NodeJS.Timeout | undefined;
   retryMs: number;
-  greeted: boolean;
+  /** What the peer has sent on the present connection. */
+  received: string;
 }
 
 /**
- * Connections to the other daemons on one link, on which nothing is said after a greeting. When a process ends, however it does, its
- * kernel closes them, and that is the news. A host that is gone, or a firewall, closes nothing: they end with an error, or not at all.
+ * TCP connections to the other daemons on one link. When a process ends, however it does, its kernel closes them.
  *
- * A port that refuses datagrams would tell of a process that has ended as well. But so does a firewall that rejects them, of a node
- * that lives, and serves.
+ * A daemon is reported as ended only if it has greeted, its connection is closed in order (FIN) without a goodbye, and a new connection
+ * is then refused. A reset, a refused connection or an ICMP error alone proves nothing: firewalls produce all three for daemons that run.
  */
 export class Lifelines {
   private readonly server: Server;
@@ -35,8 +39,9 @@ export class Lifelines {
   private isClosed = false;
 
   constructor(
-    private readonly link: WitnessLink,
-    private readonly ended: (nodeId: number) => void,
+    readonly link: WitnessLink,
+    /** `saysGoodbye`: the peer's version announces a connection that it closes on purpose. */
+    private readonly ended: (nodeId: number, saysGoodbye: boolean) => void,
     /** Why others cannot see that this process ends; told once. */
     private readonly cannotListen: (why: string) => void,
   ) {
@@ -61,7 +66,7 @@ export class Lifelines {
     }
     for (const [nodeId, address] of addresses) {
       if (this.lines.has(nodeId)) continue;
-      const line: Line = { address, socket: undefined, retry: undefined, retryMs: RETRY_MS, greeted: false };
+      const line: Line = { address, socket: undefined, retry: undefined, retryMs: RETRY_MS, received: '' };
       this.lines.set(nodeId, line);
       this.connect(nodeId, line);
     }
@@ -69,15 +74,19 @@ export class Lifelines {
 
   /** Whether the end of this node's process would be noticed. */
   has(nodeId: number): boolean {
-    return this.lines.get(nodeId)?.greeted === true;
+    return isGreeting(this.lines.get(nodeId)?.received);
   }
 
-  close(): void {
+  /** `goesOn`: the daemon keeps running without this link. */
+  close(goesOn = false): void {
     this.isClosed = true;
     clearTimeout(this.listening);
     this.server.close();
     for (const line of this.lines.values()) this.drop(line);
-    for (const socket of this.accepted.values()) socket.destroy();
+    for (const socket of this.accepted.values()) {
+      if (goesOn) sayGoodbye(socket);
+      else socket.destroy();
+    }
   }
 
   private listen(): void {
@@ -88,13 +97,14 @@ export class Lifelines {
   /** One connection for each peer; others are no business of this port's. */
   private accept(socket: Socket): void {
     const from = socket.remoteAddress ?? '';
-    const peer = [...this.lines].find(([, { address }]) => sameAddress(address, from));
+    const peer = [...this.lines].find(([, { address }]) => canonicalAddress(address) === canonicalAddress(from));
     socket.on('error', () => undefined);
     if (peer === undefined) {
       socket.destroy();
       return;
     }
-    this.accepted.get(from)?.destroy();
+    const replaced = this.accepted.get(from);
+    if (replaced !== undefined) sayGoodbye(replaced);
     this.accepted.set(from, socket);
     socket.unref();
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
@@ -112,26 +122,33 @@ export class Lifelines {
     this.connect(nodeId, line);
   }
 
-  private connect(nodeId: number, line: Line): void {
+  /** `onRefusal`: called if this connection is refused or reset before the peer has greeted. */
+  private connect(nodeId: number, line: Line, onRefusal?: () => void): void {
     const { localAddress, port } = this.link;
     line.retry = undefined;
-    line.greeted = false;
+    line.received = '';
     const socket = connect({ host: withScope(line.address, localAddress), port, localAddress });
     line.socket = socket;
     socket.unref();
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
-    socket.once('data', () => {
-      line.greeted = true;
+    socket.on('data', (bytes) => {
+      if (line.socket !== socket) return;
+      line.received = (line.received + bytes.toString('latin1', 0, MAX_RECEIVED)).slice(0, MAX_RECEIVED);
       line.retryMs = RETRY_MS;
     });
-    socket.on('data', () => undefined);
     socket.on('end', () => {
-      if (line.socket === socket && line.greeted) this.ended(nodeId);
+      const { received } = line;
+      if (line.socket !== socket || !isGreeting(received)) return;
+      // The kernel of a daemon that runs accepts the connection, however busy the daemon is.
+      this.connect(nodeId, line, () => this.ended(nodeId, received === GREETING));
     });
-    socket.on('error', () => undefined);
+    let failure: string | undefined;
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => (failure = code));
     socket.on('close', () => {
       if (this.isClosed || line.socket !== socket) return;
-      line.greeted = false;
+      const isRefused = line.received === '' && (failure === 'ECONNREFUSED' || failure === 'ECONNRESET');
+      line.received = '';
+      if (isRefused) onRefusal?.();
       line.retry = setTimeout(() => this.connect(nodeId, line), line.retryMs).unref();
       line.retryMs = Math.min(2 * line.retryMs, RETRY_MOST_MS);
     });
@@ -145,9 +162,13 @@ export class Lifelines {
   }
 }
 
-/** The kernel writes addresses in their shortest form; people need not. */
-function sameAddress(one: string, other: string): boolean {
-  const plain = (address: string): string =>
-    address.includes(':') ? new URL(`http://[${address.replace(/%.*$/, '')}]`).hostname : address;
-  return plain(one) === plain(other);
+function isGreeting(received: string | undefined): boolean {
+  return received === GREETING || received === OLD_GREETING;
+}
+
+/** Closes with a reset: 4eb924b reads no goodbye, and takes only an orderly close for the end of a process. */
+function sayGoodbye(socket: Socket): void {
+  socket.write(GOODBYE, () => {
+    if (!socket.destroyed) socket.resetAndDestroy();
+  });
 }

@@ -1,4 +1,4 @@
-/** Where this node is on a link: what it asks and listens from. */
+/** Where this node is on a link: it connects from there and listens there. */
 export interface WitnessLink {
   readonly localAddress: string;
   readonly port: number;
@@ -15,6 +15,11 @@ export interface WitnessOptions {
   readonly links: readonly WitnessLink[];
   /** The other nodes. */
   readonly peers: readonly WitnessPeer[];
+}
+
+/** The kernel writes addresses in their shortest form; people need not. */
+export function canonicalAddress(address: string): string {
+  return address.includes(':') ? new URL(`http://[${address.replace(/%.*$/, '')}]`).hostname : address;
 }
 
 /** An IPv6 address that is only valid on its interface, with the interface of this node's address if it names none. */

@@ -41,6 +41,7 @@ export { first } from '../../base/first.js';
 export { ipBytes } from '../../base/ip-address.js';
 export type { Clock, Timer } from '../../base/clock.js';
 export type { Entropy } from '../../base/entropy.js';
+export type { Ballot } from '../../base/leases.js';
 export { silentLogger } from '../../base/logger.js';
 export type { Logger, LoggerOf, Severity } from '../../base/logger.js';
 export type { Store } from '../../base/store.js';

@@ -1,4 +1,5 @@
 import { CsErrorCode } from '../../base/errors.js';
+import type { Ballot } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Client, RequestHandler, ServiceEngine } from '../../host/service-engine.js';
@@ -92,6 +93,12 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
       [16, ResponseId.GET_TYPE, (client) => client.respond([number(ResponseId.GET_TYPE, kind())])],
       [24, ResponseId.MODEL_GET_TYPE, (client, request) => this.modelGetType(client, request, kind())],
     ]);
+  }
+
+  /** Stands in for a provider that has no ballot of its own, or has failed. */
+  ballot(): Ballot | undefined {
+    if (!this.dependencies.provided) return undefined;
+    return { votes: new Map(), needed: 1, obstacle: 'the quorum provider does not support leases' };
   }
 
   /** Whether this node may serve. */

@@ -13,8 +13,6 @@ export const WINDOW_LIMIT = 4096;
 export interface Announcement {
   readonly ringId: RingId;
   readonly tuning: RingTuning;
-  /** The silence after which the others may go on without it: it has given up by then. 0: it promises nothing. */
-  readonly hostTimeoutMs: number;
 }
 
 /**
@@ -27,10 +25,9 @@ export interface Announcement {
  * | 24     | u64  | the ring's sequence number                              |
  * | 32     | u32  | frames of all members in a rotation                     |
  * | 36     | u32  | frames of one member at a visit                         |
- * | 40     | u32  | ms of silence after which others may go on without it   |
- * | 44     | u32  | 0                                                       |
+ * | 40     | u64  | 0: 4eb924b takes anything else for a promise of its own |
  */
-export function encodeAnnouncement({ ringId, tuning, hostTimeoutMs }: Announcement, littleEndian: boolean): Uint8Array {
+export function encodeAnnouncement({ ringId, tuning }: Announcement, littleEndian: boolean): Uint8Array {
   const bytes = new Uint8Array(ANNOUNCEMENT_BYTES - REQUEST_HEADER);
   const view = new DataView(bytes.buffer);
   view.setUint32(0, VERSION, littleEndian);
@@ -38,7 +35,6 @@ export function encodeAnnouncement({ ringId, tuning, hostTimeoutMs }: Announceme
   view.setBigUint64(8, BigInt(ringId.seq), littleEndian);
   view.setUint32(16, tuning.windowSize, littleEndian);
   view.setUint32(20, tuning.maxMessages, littleEndian);
-  view.setUint32(24, hostTimeoutMs, littleEndian);
   return bytes;
 }
 
@@ -54,6 +50,5 @@ export function decodeAnnouncement(message: MessageView): Announcement | string 
   return {
     ringId: { representative: message.u32(20), seq: Number(message.u64(24)) },
     tuning: { windowSize, maxMessages },
-    hostTimeoutMs: message.u32(40),
   };
 }

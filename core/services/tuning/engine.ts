@@ -27,12 +27,8 @@ export interface TunedNode {
   readonly framesRequested: number;
   /** Its ring has nothing to do. */
   readonly isIdle: boolean;
-  /** What it can promise now; 0: nothing. See Announcement.hostTimeoutMs. */
-  readonly promiseMs: number;
   /** Uses these values on the ring, if that is still the one it is on. */
   tune(ringId: RingId, tuning: RingTuning): void;
-  /** A member of the ring has promised. */
-  promised(ringId: RingId, nodeId: number, hostTimeoutMs: number): void;
 }
 
 export interface TuningDependencies {
@@ -49,8 +45,6 @@ export interface TuningDependencies {
  * new ring every member says, in the agreed order, what it can bear; when all have, the least of it is what all of them use
  * from that message on. A member that sees losses says a smaller number later, and all follow again. A ring with a member
  * that says nothing (Corosync, an older Chorale) stays at the configured values, as does every ring before it has agreed.
- *
- * Beside that each member says whether it gives up in time if it is cut off, which is no agreement: it holds for that member.
  */
 export class TuningEngine implements ServiceEngine {
   readonly name = 'tuning';
@@ -69,7 +63,6 @@ export class TuningEngine implements ServiceEngine {
   /** This node's last announcement is on its way. */
   private announcing = false;
   private requestedBefore = 0;
-  private promisedMs = 0;
 
   constructor(private readonly dependencies: TuningDependencies) {
     const { ring, clock, logger } = dependencies;
@@ -114,9 +107,8 @@ export class TuningEngine implements ServiceEngine {
 
   private announce({ ringId }: Configuration, { tuning }: AdaptiveWindow): void {
     this.announcing = true;
-    const { littleEndian, promiseMs } = this.dependencies.node();
-    this.promisedMs = promiseMs;
-    this.outbox.send(ANNOUNCE, encodeAnnouncement({ ringId, tuning, hostTimeoutMs: promiseMs }, littleEndian));
+    const { littleEndian } = this.dependencies.node();
+    this.outbox.send(ANNOUNCE, encodeAnnouncement({ ringId, tuning }, littleEndian));
   }
 
   private announced(message: MessageView, sender: number): void {
@@ -129,7 +121,6 @@ export class TuningEngine implements ServiceEngine {
     // One that waited for the token while another ring was formed.
     if (configuration === undefined || !sameRing(announcement.ringId, configuration.ringId)) return;
     if (sender === this.dependencies.ring.nodeId) this.announcing = false;
-    this.dependencies.node().promised(configuration.ringId, sender, announcement.hostTimeoutMs);
     this.said.set(sender, announcement.tuning);
     if (this.said.size === configuration.members.length) this.agree(configuration);
   }
@@ -159,13 +150,13 @@ export class TuningEngine implements ServiceEngine {
     const { clock, node } = this.dependencies;
     const { configuration, window } = this;
     if (configuration === undefined || window === undefined) return;
-    const { framesRequested, promiseMs, isIdle } = node();
-    if (isIdle && promiseMs === this.promisedMs && promiseMs > 0) this.timer.start(IDLE_MS, IDLE_MS / 3);
+    const { framesRequested, isIdle } = node();
+    if (isIdle) this.timer.start(IDLE_MS, IDLE_MS / 3);
     else this.timer.start(LOOK_MS);
     if (this.announcing) return;
     const lost = framesRequested > this.requestedBefore;
     this.requestedBefore = framesRequested;
     const isWindowNew = this.agreed !== undefined && window.observe(clock.now(), lost);
-    if (isWindowNew || promiseMs !== this.promisedMs) this.announce(configuration, window);
+    if (isWindowNew) this.announce(configuration, window);
   }
 }

@@ -1,3 +1,4 @@
+import type { Ballot } from '../../base/leases.js';
 import { NodeFlag, NodeState, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 import type { TieBreaker } from './options.js';
 
@@ -138,6 +139,29 @@ export class Electorate {
   wouldSuffice(members: readonly number[], previousMembers: readonly number[]): boolean {
     const present = this.nodes.filter(({ nodeId, state }) => members.includes(nodeId) && state !== NodeState.LEAVING);
     return this.isQuorate({ present, ...this.calculate(false, 0, false, present), members, previousMembers });
+  }
+
+  /**
+   * Which parts of this membership would be quorate, as weights and a threshold. Votes count twice, and the node that wins a tie has one
+   * more. A member that has not announced its votes yet has the `configured` ones.
+   */
+  ballot(members: readonly number[], configured: ReadonlyMap<number, number>): Ballot {
+    const votesOf = (nodeId: number): number => this.find(nodeId)?.votes ?? configured.get(nodeId) ?? 1;
+    const { expectedVotes } = this.us;
+    const winner = this.tieWinner(members);
+    const votes = new Map(members.map((nodeId) => [nodeId, 2 * votesOf(nodeId) + Number(nodeId === winner)]));
+    const total = [...votes.values()].reduce((sum, weight) => sum + weight, 0);
+    const canTie = winner !== undefined && expectedVotes % 2 === 0 && this.quorum === expectedVotes / 2 + 1;
+    const needed = canTie ? expectedVotes + 1 : 2 * this.quorum;
+    // Less than half of an odd number of votes can win a tie too; such a membership needs all its members.
+    const before = members === this.members ? this.previousMembers : this.members;
+    return { votes, needed: total < needed && this.wouldSuffice(members, before) ? total : needed };
+  }
+
+  private tieWinner(members: readonly number[]): number | undefined {
+    const { tieBreaker } = this.rules;
+    if (tieBreaker.kind === 'list') return tieBreaker.nodeIds.find((nodeId) => members.includes(nodeId));
+    return { none: undefined, lowest: this.lowestNodeId, highest: this.highestNodeId }[tieBreaker.kind];
   }
 
   /** The lowest node remembered from the last quorate membership is here. */

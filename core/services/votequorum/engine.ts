@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
+import type { Ballot } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
@@ -80,8 +81,6 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
    * synchronization is complete there is nobody to tell either.
    */
   private synchronizing = true;
-  /** Members of the ring cannot be heard: nothing is won either. */
-  private isInDoubt = false;
   /** Who this node counts on until then, and the members of the ring before them. */
   private companions: readonly number[] = [];
   private companionsBefore: readonly number[] = [];
@@ -180,17 +179,16 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     this.countOn(companions, this.electorate.members);
   }
 
-  /** The others may go on without this node: who can only lose does so now. Is the whole ring back, nobody did. */
-  membersHeard(heard: readonly number[]): void {
-    this.isInDoubt = heard.length < this.electorate.members.length;
-    if (this.isInDoubt) this.countOn(heard, this.electorate.members);
-    else if (!this.synchronizing && this.told.interim === true) this.tellQuorum();
+  ballot(members: readonly number[]): Ballot {
+    const { twoNode, device, votesById } = this.options;
+    const ballot = this.electorate.ballot(members, votesById);
+    if (twoNode) return { ...ballot, obstacle: 'two_node is set' };
+    return device.canOperate === undefined ? ballot : { ...ballot, obstacle: 'a quorum device is configured' };
   }
 
   syncInit(_transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     const { electorate } = this;
     this.synchronizing = true;
-    this.isInDoubt = false;
     this.sentInSync = 0;
     if (members.length > 1) this.us.flags &= ~NodeFlag.FIRST;
     const gone = electorate.members.filter((nodeId) => !members.includes(nodeId));
@@ -267,7 +265,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
 
   /** During synchronization everybody is told at its end. */
   private quorateChanged(): void {
-    if (!this.synchronizing && !this.isInDoubt) this.tellQuorum();
+    if (!this.synchronizing) this.tellQuorum();
   }
 
   private tellQuorum(): void {
@@ -304,7 +302,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
 
   private deviceChanged(): void {
     this.sendNodeInfo(this.us);
-    if (this.synchronizing || this.isInDoubt) this.loseIfTooFew();
+    if (this.synchronizing) this.loseIfTooFew();
   }
 
   private nodeInfo(message: MessageView, sender: number): void {

@@ -8,6 +8,8 @@ export interface VotequorumOptions {
   readonly votes: number;
   /** Votes of the whole cluster; 0 if the configuration does not say. */
   readonly expectedVotes: number;
+  /** The nodelist's votes. What a node announces on the ring takes precedence. */
+  readonly votesById: ReadonlyMap<number, number>;
   readonly twoNode: boolean;
   readonly waitForAll: boolean;
   /** waitForAll was not configured: it follows twoNode. */
@@ -70,6 +72,7 @@ interface Nodelist {
   readonly own: number;
   readonly count: number;
   readonly sum: number;
+  readonly votesById: ReadonlyMap<number, number>;
 }
 
 /** Read-only for clients once votequorum runs. */
@@ -160,6 +163,7 @@ export function readOptions(map: QuorumKeys, running?: Running): Reading | undef
   const options = {
     votes: nodelist?.own ?? map.u32('quorum.votes') ?? 1,
     expectedVotes: configuredVotes > 0 ? configuredVotes : fromNodes,
+    votesById: nodelist?.votesById ?? new Map<number, number>(),
     twoNode,
     waitForAll,
     waitForAllAutomatic: fixed.waitForAllAutomatic,
@@ -251,12 +255,14 @@ function readNodelist(map: QuorumKeys): Nodelist | undefined {
   }
   let own = 0;
   let sum = 0;
+  const votesById = new Map<number, number>();
   for (const position of positions) {
     const votes = map.u32(`nodelist.node.${position}.quorum_votes`) ?? 1;
     sum += votes;
+    votesById.set(map.u32(`nodelist.node.${position}.nodeid`) ?? 0, votes);
     if (position === ownPosition) own = votes;
   }
-  return { own, count: positions.size, sum };
+  return { own, count: positions.size, sum, votesById };
 }
 
 /** A problem as a sentence of the log. */

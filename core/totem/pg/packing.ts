@@ -32,7 +32,6 @@ export class Packing implements Totem, RingPortListener {
   private readonly groups: GroupTable;
   private readonly configurationListeners: ((configuration: Configuration) => void)[] = [];
   private readonly leavingListeners: ((companions: readonly number[]) => void)[] = [];
-  private readonly hearingListeners: ((heard: readonly number[]) => void)[] = [];
   private started = false;
   /** Who left with the last transitional configuration. */
   private left: readonly number[] = [];
@@ -112,11 +111,6 @@ export class Packing implements Totem, RingPortListener {
     this.leavingListeners.push(listener);
   }
 
-  /** Called when members of the ring cannot be heard, and when all are there again (RingPortListener.membersHeard). */
-  onMembersHeard(listener: (heard: readonly number[]) => void): void {
-    this.hearingListeners.push(listener);
-  }
-
   afterToken(listener: () => boolean): void {
     this.port.afterToken(listener);
   }
@@ -167,10 +161,6 @@ export class Packing implements Totem, RingPortListener {
 
   ringLeft(companions: readonly number[]): void {
     for (const listener of this.leavingListeners) listener(companions);
-  }
-
-  membersHeard(heard: readonly number[]): void {
-    for (const listener of this.hearingListeners) listener(heard);
   }
 
   queueChanging(transitional: boolean): void {

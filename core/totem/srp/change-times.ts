@@ -3,13 +3,13 @@ import type { RingPhase, RingState } from './ring-state.js';
 const PHASES: readonly RingPhase[] = ['gather', 'commit', 'recovery', 'operational'];
 
 /**
- * Takes the time of each step of a change of members: from the last token, or the last answer of the host that is gone, until services
+ * Takes the time of each step of a change of members: from the last token, or the last grant to the member that is gone, until services
  * serve on the new ring.
  */
 export class ChangeClock {
   /** Milliseconds of the last change that came to its end; undefined before the second ring. */
   lastMs: number | undefined;
-  /** Since when a member's host is silent, if that is why the ring is left. */
+  /** Since when a member is silent, if that is why the ring is left. */
   silentSince: number | undefined;
   private tokenAt = 0;
   private readonly begins = new Map<RingPhase, number>();

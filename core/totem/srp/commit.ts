@@ -17,6 +17,7 @@ export function createCommitToken(ring: RingState, members: readonly number[], r
     filled: 0,
     members,
     entries: members.map(() => ({ ringId: none, aru: 0, highDelivered: 0, receivedFlag: 0 })),
+    leases: { timeoutMs: 0, allBound: true },
   };
 }
 

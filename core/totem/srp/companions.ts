@@ -1,12 +1,6 @@
 import type { Join } from '../wire/membership.js';
 import type { RingState } from './ring-state.js';
 
-/** What is known of the members' hosts (host-watch.ts). */
-export interface Hosts {
-  joinHeard(node: number): void;
-  mayBeGone(node: number): boolean;
-}
-
 /**
  * Which members of the last ring may still come along to the next one, while that is being formed. Who is not among them
  * may be in a ring of its own by now, and serve there, so this node does not count on it.
@@ -16,8 +10,7 @@ export interface Hosts {
  * node. The others cannot be done without it before: they wait as long for the token, and for consensus, until they give it up. A
  * member that says that it has failed this node, and one that all have failed, are not counted on from that moment.
  *
- * Where the others go on earlier, because they hear nothing of this node's host, this node hears nothing of theirs: then it does not
- * count on them either, and sooner, also while the ring is not left yet.
+ * With leases the others may go on earlier. This node has left the ring by then, and counts on nobody (failure/leases.ts).
  *
  * Members who gather to form the next ring together send JOINs all the time, so that nobody is missed however long it takes.
  */
@@ -26,10 +19,7 @@ export class Companions {
   private readonly until = new Map<number, number>();
   private told = '';
 
-  constructor(
-    private readonly ring: RingState,
-    private readonly hosts?: Hosts,
-  ) {}
+  constructor(private readonly ring: RingState) {}
 
   /** OPERATIONAL, COMMIT or RECOVERY is left, and GATHER begins. */
   ringLeft(): void {
@@ -51,31 +41,20 @@ export class Companions {
     const isOfOurs = ringSeq === ring.ringId.seq && ring.formingMembers.includes(from);
     if (ringSeq > ring.order.ringId.seq && !isOfOurs) return;
     this.countOn(from, ring.clock.now());
-    this.hosts?.joinHeard(from);
   }
 
   /** Tells who they are, if that has changed. */
   review(): void {
     const { ring, until } = this;
     const now = ring.clock.now();
-    const isOnRing = ring.phase === 'operational';
     const isAlone = ring.failedList.has(ring.nodeId);
-    const companions = ring.members.filter((node) => {
-      if (node === ring.nodeId) return true;
-      const isWanted = !isAlone && !ring.failedList.has(node) && (isOnRing || (until.get(node) ?? 0) > now);
-      return isWanted && this.hosts?.mayBeGone(node) !== true;
-    });
-    // On a ring all are there as long as nothing else was said.
-    const text = isOnRing && companions.length === ring.members.length ? '' : companions.join();
+    const companions = ring.members.filter(
+      (node) => node === ring.nodeId || (!isAlone && !ring.failedList.has(node) && (until.get(node) ?? 0) > now),
+    );
+    const text = companions.join();
     if (text === this.told) return;
     this.told = text;
-    if (isOnRing) ring.listener.membersHeard?.(companions);
-    else ring.listener.ringLeft?.(companions);
-  }
-
-  /** A new ring serves: all its members are there. */
-  installed(): void {
-    this.told = '';
+    ring.listener.ringLeft?.(companions);
   }
 
   /**

@@ -39,8 +39,6 @@ export function install(ring: RingState, recovery: Recovery, outsiders: Outsider
   ring.order.highDelivered = recovery.restoredThrough;
   ring.deliverMembers = new Set();
   ring.owed.clear();
-  // Who comes along has not forgotten; who is new has to promise first.
-  for (const node of ring.promises.keys()) if (!ring.transitional.includes(node)) ring.promises.delete(node);
   outsiders.installed();
   ring.procList.clear();
   for (const node of ring.members) ring.procList.add(node);

@@ -1,8 +1,9 @@
 import type { Timer } from '../../base/clock.js';
+import { EndedProcesses } from '../failure/ended-processes.js';
+import type { Leases } from '../failure/leases.js';
 import { MEMBERS_MAX } from '../wire/header.js';
 import { encodeJoin, encodeMergeDetect, joinBytes, MERGE_DETECT_BYTES, type Join } from '../wire/membership.js';
-import { Companions, type Hosts } from './companions.js';
-import { EndedProcesses } from './ended-processes.js';
+import { Companions } from './companions.js';
 import type { Outsiders } from './outsiders.js';
 import { isPlausible, type RingSequences } from './ring-seq.js';
 import type { RingState } from './ring-state.js';
@@ -17,6 +18,8 @@ export interface MembershipListener {
   formRing(members: readonly number[], ringSeq: number): void;
   /** Starts the token timer, which in GATHER ends the wait for another node's commit token. */
   awaitCommitToken(): void;
+  /** Releases the token if it is held. */
+  callToken(): void;
 }
 
 /** Why a node is gone that is said to have ended, and does not answer. */
@@ -30,8 +33,9 @@ export class Membership {
   private readonly joinDelayTimer: Timer;
   private readonly consensusTimer: Timer;
   /** Made when it is first needed, which is hardly ever. */
-  private storeTimer: Timer | undefined;
+  private formTimer: Timer | undefined;
   private endedTimer: Timer | undefined;
+  private suspicionTimer: Timer | undefined;
   private readonly ended: EndedProcesses;
   private readonly companions: Companions;
 
@@ -40,9 +44,9 @@ export class Membership {
     private readonly sequences: RingSequences,
     private readonly outsiders: Outsiders,
     private readonly listener: MembershipListener,
-    hosts?: Hosts,
+    private readonly leases: Leases | undefined,
   ) {
-    this.companions = new Companions(ring, hosts);
+    this.companions = new Companions(ring);
     this.ended = new EndedProcesses(ring);
     this.joinTimer = ring.clock.timer(() => this.repeatJoin());
     this.joinDelayTimer = ring.clock.timer(() => this.sendJoin());
@@ -53,6 +57,35 @@ export class Membership {
   enterGather(reason: string): void {
     const { ring } = this;
     if (ring.stopped) return;
+    this.beginGather(reason);
+    this.scheduleJoin();
+    this.joinTimer.start(ring.parameters.joinMs);
+    this.consensusTimer.start(ring.parameters.consensusMs);
+    ring.logger.log('debug', `Entering GATHER: ${reason}.`);
+    this.companions.review();
+  }
+
+  /**
+   * This node's lease has expired: it forms a ring of its own at once. It sends no JOIN, which would accuse the others and make them
+   * keep it out; the rings merge as soon as they hear each other.
+   */
+  leaveAlone(): void {
+    const { ring } = this;
+    const others = [...ring.procList].filter((node) => node !== ring.nodeId);
+    ring.logger.log(
+      'warning',
+      `The lease of node ${ring.nodeId} has expired: a quorum has not answered in time, or this process did not run. ` +
+        'The node leaves its ring. If the network and the host are healthy, raise totem.host_timeout.',
+    );
+    for (const node of others) this.fail(node, "this node's lease expired");
+    this.beginGather("this node's lease expired");
+    this.companions.review();
+    ring.failedToReceive = false;
+    this.listener.formRing([ring.nodeId], this.sequences.nextAtOnce());
+  }
+
+  private beginGather(reason: string): void {
+    const { ring } = this;
     if (ring.phase === 'commit' || ring.phase === 'recovery') this.listener.abandonForming();
     if (ring.phase === 'operational') {
       this.outsiders.ringLeft();
@@ -68,11 +101,7 @@ export class Membership {
     ring.change.entered('gather');
     ring.statistics.gatherEntered++;
     this.listener.gathering();
-    this.scheduleJoin();
-    this.joinTimer.start(ring.parameters.joinMs);
-    this.consensusTimer.start(ring.parameters.consensusMs);
-    ring.logger.log('debug', `Entering GATHER: ${reason}.`);
-    this.companions.review();
+    this.leases?.gathering();
   }
 
   /** COMMIT was entered, or the ring stops. */
@@ -80,31 +109,55 @@ export class Membership {
     this.joinTimer.stop();
     this.joinDelayTimer.stop();
     this.consensusTimer.stop();
-    this.storeTimer?.stop();
+    this.formTimer?.stop();
     this.endedTimer?.stop();
   }
 
   /** A new ring serves. */
   installed(): void {
-    this.companions.installed();
     this.ended.installed();
   }
 
-  /** Tells who may still be with this node, if that has changed. */
-  review(): void {
-    this.companions.review();
+  tokenArrived(): void {
+    this.ended.tokenArrived();
   }
 
-  /** It is said that a node's process is no more: the ring gathers, where it can show that it is. */
+  /** A node's process is reported to have ended. See EndedProcesses for how the node can refute that. */
   processEnded(node: number): void {
     const { ring } = this;
     const concerned = ring.phase === 'operational' ? ring.members.includes(node) : ring.procList.has(node);
-    if (ring.stopped || !concerned || node === ring.nodeId || ring.failedList.has(node)) return;
+    if (ring.stopped || !concerned || node === ring.nodeId) return;
+    if (ring.failedList.has(node)) {
+      // Another member has had its answer already.
+      this.releaseEnded([node]);
+      return;
+    }
     if (!this.ended.accuse(node)) return;
-    ring.causes.lost(node, ENDED);
-    ring.consensus.delete(node);
+    if (ring.phase !== 'operational') {
+      this.gatherForEnded();
+      return;
+    }
+    this.listener.callToken();
+    this.suspicionTimer ??= ring.clock.timer(() => this.gatherForEnded());
+    if (!this.suspicionTimer.running) this.suspicionTimer.start(this.ended.tokenWaitMs);
+  }
+
+  private gatherForEnded(): void {
+    const { ring } = this;
+    const nodes = this.ended.nodes.filter((node) => !ring.failedList.has(node));
+    if (ring.stopped || nodes.length === 0) return;
+    this.ended.demandAnswers();
+    for (const node of nodes) {
+      ring.causes.lost(node, ENDED);
+      ring.consensus.delete(node);
+    }
     if (ring.phase === 'gather') this.giveUpEnded();
-    else this.enterGather(`the process of node ${node} has ended`);
+    else this.enterGather(`the process of node ${nodes.join(', ')} has ended`);
+  }
+
+  /** No client relies on the lease of a daemon that has ended, so the next ring does not wait for it. */
+  private releaseEnded(nodes: readonly number[]): void {
+    for (const node of nodes) this.leases?.release(node);
   }
 
   /** Nobody waits for these nodes any more. `why` completes "Node 3 is gone: ...". */
@@ -158,6 +211,7 @@ export class Membership {
       return;
     }
     this.companions.heard(join);
+    this.leases?.joinReceived(join.from);
     switch (ring.phase) {
       case 'operational':
         if (join.failedList.includes(ring.nodeId)) {
@@ -196,6 +250,7 @@ export class Membership {
     const { ring } = this;
     const isLeave = join.sender === 0;
     if (isLeave) ring.leavers.add(join.from);
+    if (isLeave && join.ringSeq >= ring.order.ringId.seq) this.releaseEnded([join.from]);
     if (this.agreesWith(join)) {
       if (!isLeave) ring.consensus.add(join.from);
       this.formIfAgreed();
@@ -214,7 +269,8 @@ export class Membership {
 
   /** The JOIN that made this node gather may say what this node says now: its sender need not say it again. */
   private noteAgreement(join: Join): void {
-    if (!this.ring.isHasty || join.sender === 0 || join.from === this.ring.nodeId || !this.agreesWith(join)) return;
+    const { hasFastFailover, nodeId } = this.ring;
+    if (!hasFastFailover || join.sender === 0 || join.from === nodeId || !this.agreesWith(join)) return;
     this.ring.consensus.add(join.from);
     this.formIfAgreed();
     this.giveUpEnded();
@@ -224,11 +280,12 @@ export class Membership {
   private giveUpEnded(): void {
     const { ring, ended } = this;
     const { procList, failedList, consensus } = ring;
-    if (ring.phase !== 'gather' || ended.size === 0) return;
+    if (ring.phase !== 'gather' || ended.nodes.length === 0) return;
     const missing = [...procList].filter((node) => !failedList.has(node) && !consensus.has(node));
     const believedIn = missing.length === 0 ? Infinity : ended.believedIn(missing);
     if (believedIn === Infinity) return;
     if (believedIn <= 0) {
+      this.releaseEnded(missing);
       this.giveUp(missing, ENDED);
       return;
     }
@@ -296,10 +353,11 @@ export class Membership {
     if (ring.phase !== 'gather' || !this.agreed()) return;
     const members = ring.failedToReceive ? [ring.nodeId] : candidates(ring);
     if (members[0] !== ring.nodeId) return;
-    const ringSeq = this.sequences.next();
+    const delayMs = this.leases?.commitDelayMs(members) ?? 0;
+    const ringSeq = delayMs > 0 ? undefined : this.sequences.next();
     if (ringSeq === undefined) {
-      this.storeTimer ??= ring.clock.timer(() => this.formIfAgreed());
-      this.storeTimer.start(STORE_POLL_MS);
+      this.formTimer ??= ring.clock.timer(() => this.formIfAgreed());
+      this.formTimer.start(Math.max(delayMs, STORE_POLL_MS));
       return;
     }
     if (ring.failedToReceive) {
@@ -355,6 +413,10 @@ export class Membership {
   /** Another member waits for it no longer. */
   private failLike({ from, sender }: Join, node: number): void {
     const { failedList, logger, causes } = this.ring;
+    if (this.ended.nodes.includes(node)) {
+      causes.lost(node, ENDED);
+      this.releaseEnded([node]);
+    }
     causes.lost(node, `node ${from} could not reach it`);
     if (sender !== 0 && !failedList.has(node)) logger.log('info', `Node ${node} is gone, says node ${from}.`);
     failedList.add(node);

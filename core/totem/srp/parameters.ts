@@ -32,8 +32,10 @@ export interface RingParameters {
   readonly missCountConst: number;
   /** A retransmission releases a held token. */
   readonly cancelTokenHoldOnRetransmit: boolean;
-  /** Silence of a node's host after which the ring goes on without it (host-watch.ts); 0 or missing: only time-outs tell, as in Corosync. */
+  /** The duration of leases (failure/leases.ts); 0 or missing: this node offers none. */
   readonly hostTimeoutMs?: number;
+  /** Whether a member is failed at once when its process has ended. Missing: only with `hostTimeoutMs`. */
+  readonly detectsExits?: boolean;
 }
 
 /** Corosync's defaults for three nodes. */

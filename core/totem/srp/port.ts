@@ -55,9 +55,4 @@ export interface RingPortListener {
    * Called again when they change. Not in the order of messages: those of the ring that are still missing come later.
    */
   ringLeft?(companions: readonly number[]): void;
-  /**
-   * The token does not come, and of the members only these can be heard: the others may go on without this node. Called again when
-   * they change, and with all members when the token is back.
-   */
-  membersHeard?(heard: readonly number[]): void;
 }

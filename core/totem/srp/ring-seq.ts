@@ -94,16 +94,28 @@ export class RingSequences {
       if (kept === 'yes') return counted;
       if (kept === 'not yet') return undefined;
     }
+    return this.draw(counted);
+  }
+
+  /** For a ring of this node alone that cannot wait for the disk: the reserved sequence if the store has it, else a drawn one. */
+  nextAtOnce(): number {
+    const counted = this.ring.ringId.seq + RING_SEQ_STEP;
+    const isReserved = !this.forgotten && counted === this.saved && this.save(counted) === 'yes';
+    return isReserved ? counted : this.draw(this.ring.highestRingSeq + RING_SEQ_STEP);
+  }
+
+  /** This node enters a ring, its own or another's. `reserves`: the store gets the next ring's sequence ahead of time. */
+  entered(seq: number, reserves: boolean): void {
+    this.save(reserves ? seq + RING_SEQ_STEP : seq);
+  }
+
+  private draw(counted: number): number {
+    const { ring } = this;
     const steps = counted + DRAWN_STEPS * RING_SEQ_STEP <= RING_SEQ_FAR ? DRAWN_STEPS : DRAWN_STEPS_OUT_THERE;
     const drawn = counted + RING_SEQ_STEP * (1 + ring.entropy.below(steps - 1));
     this.forgotten = false;
     this.save(drawn);
     return drawn;
-  }
-
-  /** This node enters a ring, its own or another's. */
-  entered(seq: number): void {
-    this.save(seq);
   }
 
   private save(seq: number): Kept {

@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { Entropy } from '../../base/entropy.js';
+import type { Ballot, LeaseBinding } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
 import type { Store } from '../../base/store.js';
 import type { Witness } from '../../base/witness.js';
@@ -34,8 +35,12 @@ export interface SingleRingOptions {
   readonly nodes: readonly number[];
   /** Missing: nobody answers at once. */
   readonly answers?: Answers | undefined;
-  /** Missing: of nodes and processes that are gone only the ring's time-outs tell. */
+  /** Missing: a process that has ended is noticed by timeouts only. */
   readonly witness?: Witness | undefined;
+  /** Missing: this node offers no leases. */
+  readonly leases?: LeaseBinding | undefined;
+  /** How the quorum provider counts these members; missing or undefined: there is no provider. */
+  readonly ballotOf?: (members: readonly number[]) => Ballot | undefined;
   /** Byte order of the frames this node writes; every node reads both. Default: little-endian. */
   readonly littleEndian?: boolean;
   /** Sequence numbers a new ring starts after, for tests of the wrap-around; all nodes must agree. Default 0. */
@@ -109,9 +114,6 @@ export class RingState {
   readonly leavers = new Set<number>();
   failedToReceive = false;
 
-  /** Members that give up in time if they are cut off: the silence after which others may go on without each. */
-  readonly promises = new Map<number, number>();
-
   /** The token has come back since the ring was installed: every member has installed it. */
   installedEverywhere = false;
   /** When the present ring was installed, in the clock's milliseconds. */
@@ -131,8 +133,8 @@ export class RingState {
   isSilenced = false;
   /** The token's seq then. */
   seqAtLastVisit = 0;
-  /** When a token last came, of any ring. */
-  tokenSeenAt = -Infinity;
+  /** With leases the token is held for at most this long. */
+  maxHoldMs = Infinity;
   /** The token passed last, kept to be sent again. */
   readonly storedToken: number;
   storedTokenBytes = 0;
@@ -180,9 +182,14 @@ export class RingState {
     return this.waitingTransitionalAck ? this.transitionalQueue : this.normalQueue;
   }
 
-  /** Whether this node does sooner than Corosync what need not wait; else it takes its time as Corosync does. */
-  get isHasty(): boolean {
-    return (this.parameters.hostTimeoutMs ?? 0) > 0;
+  /** Whether this node skips waits that Corosync has and that exclude nobody. `host_timeout: 0` turns that off. */
+  get hasFastFailover(): boolean {
+    return this.parameters.detectsExits ?? (this.parameters.hostTimeoutMs ?? 0) > 0;
+  }
+
+  /** How long the representative of an idle ring holds the token. */
+  get holdMs(): number {
+    return Math.min(this.parameters.holdMs, this.maxHoldMs);
   }
 
   get isRepresentative(): boolean {

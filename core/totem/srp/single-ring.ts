@@ -2,6 +2,7 @@ import type { Timer } from '../../base/clock.js';
 import type { FrameMemory } from '../../net/frame-memory.js';
 import type { FrameBatch, FrameReceiver } from '../../net/transport.js';
 import { sameRing, type Guarantee, type Position, type RingId, type RingTuning } from '../../base/ring.js';
+import { Leases, type LeaseStatus } from '../failure/leases.js';
 import { byteOrderOf, FrameType, frameTypeOf, senderOf } from '../wire/header.js';
 import {
   isEncapsulated,
@@ -25,7 +26,6 @@ import {
 import type { ChangeCauses } from './change-causes.js';
 import { commitTarget, createCommitToken, fillEntry, isAcceptable, isConfirmation, sendCommitToken } from './commit.js';
 import { deliverInOrder } from './delivery.js';
-import { HostWatch } from './host-watch.js';
 import { install } from './install.js';
 import { Membership } from './membership.js';
 import { Outsiders } from './outsiders.js';
@@ -60,8 +60,11 @@ export class SingleRing implements RingPort, FrameReceiver {
   private readonly standstill: Standstill;
   private readonly visit: TokenVisit;
   private readonly pause: PauseDetector;
-  /** Missing: only time-outs tell who is gone. */
-  private readonly hosts: HostWatch | undefined;
+  /** Missing: this node has no lease agent. */
+  private readonly leases: Leases | undefined;
+  /** A commit token that waits until this node's grants to the nodes outside the new ring have expired. */
+  private heldCommitToken: CommitToken | undefined;
+  private commitTimer: Timer | undefined;
   private readonly tokenTimer: Timer;
   private readonly tokenWarningTimer: Timer;
   private readonly retransmitTimer: Timer;
@@ -85,15 +88,15 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.recovery = new Recovery(ring);
     this.sequences = new RingSequences(ring);
     this.outsiders = new Outsiders(ring);
-    this.hosts =
-      options.witness &&
-      new HostWatch(ring, options.witness, {
-        hostsGone: (nodes, silentMs) => {
-          ring.change.silentSince = ring.clock.now() - silentMs;
-          this.membership.giveUp(nodes, `its host has been silent for ${silentMs} ms`);
+    this.leases =
+      options.leases &&
+      new Leases(ring, options.leases, options.ballotOf ?? (() => undefined), {
+        leaseExpired: () => this.membership.leaveAlone(),
+        grantsExpired: (nodes, silentMs) => {
+          if (ring.phase === 'operational') ring.change.silentSince = ring.clock.now() - silentMs;
+          this.membership.giveUp(nodes, `it has been silent for ${silentMs} ms`);
         },
-        review: () => this.membership.review(),
-        callToken: () => this.wantToken(),
+        offerChanged: () => this.membership.enterGather('the lease settings have changed'),
       });
     const forming = {
       abandonForming: () => this.abandonForming(),
@@ -101,12 +104,17 @@ export class SingleRing implements RingPort, FrameReceiver {
       formRing: (members: readonly number[], ringSeq: number) =>
         this.enterCommit(createCommitToken(ring, members, ringSeq)),
       awaitCommitToken: () => this.startTokenTimer(),
+      callToken: () => this.wantToken(),
     };
-    this.membership = new Membership(ring, this.sequences, this.outsiders, forming, this.hosts);
+    this.membership = new Membership(ring, this.sequences, this.outsiders, forming, this.leases);
     this.standstill = new Standstill(ring);
     this.visit = new TokenVisit(ring, this.recovery, this.standstill, {
       install: () => this.enterOperational(),
       failedToReceive: (order) => this.failedToReceive(order),
+      tokenArrived: (now) => {
+        this.leases?.tokenArrived(now);
+        this.membership.tokenArrived();
+      },
       tokenAccepted: () => this.tokenAccepted(),
       ringIsIdle: () => this.startMergeTimer(),
       ringIsBusy: () => this.mergeTimer.stop(),
@@ -203,21 +211,17 @@ export class SingleRing implements RingPort, FrameReceiver {
     return this.ring.tokenHeld;
   }
 
-  /** What this node can promise the others of the present ring; see HostWatch. */
-  get promiseMs(): number {
-    return this.hosts?.promiseMs ?? 0;
+  /** Undefined if this node has no lease agent. */
+  get leaseStatus(): LeaseStatus | undefined {
+    return this.leases?.status;
   }
 
-  /** How deaths are noticed, of each other member: whether its host answers, and whether it gives up in time if it is cut off. */
+  /** Of each other member: whether it answers lease requests, and whether it gives up in time if it is cut off. */
   get watches(): readonly { readonly nodeId: number; readonly host: boolean; readonly givesUp: boolean }[] {
-    const { members, nodeId, promises } = this.ring;
-    return members
-      .filter((node) => node !== nodeId)
-      .map((node) => ({
-        nodeId: node,
-        host: this.hosts?.answers(node) === true,
-        givesUp: (promises.get(node) ?? 0) > 0,
-      }));
+    const { leaseMs = 0, roundTripsMs } = this.leaseStatus ?? {};
+    return this.members
+      .filter((node) => node !== this.nodeId)
+      .map((nodeId) => ({ nodeId, host: roundTripsMs?.has(nodeId) === true, givesUp: leaseMs > 0 }));
   }
 
   /** Milliseconds that the last change of members took; undefined before the second ring. */
@@ -230,14 +234,15 @@ export class SingleRing implements RingPort, FrameReceiver {
     return this.ring.causes;
   }
 
-  /** A member of this ring has promised to give up in time if it is cut off; 0: it has taken that back. */
-  promised(ringId: RingId, node: number, hostTimeoutMs: number): void {
-    if (sameRing(ringId, this.ring.ringId)) this.ring.promises.set(node, hostTimeoutMs);
+  /** Leaves the ring if this node's lease has expired. Whoever serves a client calls this first. */
+  checkLease(): void {
+    if (!this.ring.stopped) this.leases?.check();
   }
 
   /** New tunables and configured nodes (configuration reload); timers take them at their next start. */
   reconfigure(parameters: RingParameters, nodes: readonly number[]): void {
     this.ring.reconfigure(parameters, nodes);
+    if (this.ring.started && !this.ring.stopped) this.leases?.reviewSoon();
   }
 
   /** Opens the transport; the ring begins to form when the transport says that its interface is up. */
@@ -248,7 +253,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.ring.waitingTransitionalAck = true;
     this.ring.transport.open(this);
     this.ring.witness?.open((node) => {
-      if (this.ring.isHasty) this.membership.processEnded(node);
+      if (this.ring.hasFastFailover) this.membership.processEnded(node);
     });
   }
 
@@ -271,7 +276,8 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.membership.stopTimers();
     this.visit.stopTimers();
     this.pause.stop();
-    this.hosts?.stop();
+    this.leases?.stop();
+    this.ring.witness?.close();
     this.outsiders.stop();
     this.stopTokenTimers();
     ring.transport.close();
@@ -338,6 +344,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     if (!ring.waitingTransitionalAck) return;
     ring.listener.queueChanging(false);
     ring.waitingTransitionalAck = false;
+    this.leases?.reviewSoon();
     const took = ring.change.served();
     if (took !== undefined) ring.logger.log('info', `Ring ${ring.ringText} serves after ${took}.`);
     // What services sent during synchronization was sent after everything that waits in the normal queue.
@@ -366,12 +373,13 @@ export class SingleRing implements RingPort, FrameReceiver {
     ring.highestRingSeq = ring.ringId.seq;
     ring.order.reset(ring.ringId, ring.firstSeq);
     this.pause.start();
-    this.hosts?.begin();
+    this.leases?.start();
     this.membership.enterGather('the network interface is up');
   }
 
   receive(batch: FrameBatch): void {
     const { ring } = this;
+    this.checkLease();
     for (let i = 0; i < batch.count; i++) {
       const frame = batch.frames[i]!;
       if (!this.handle(frame, batch.lengths[i]!)) ring.frames.release(frame);
@@ -538,7 +546,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     }
     ring.statistics.commitTokensReceived++;
     if (ring.phase === 'gather') {
-      if (isAcceptable(ring, token)) this.enterCommit(token);
+      if (isAcceptable(ring, token)) this.commitWhenFree(token);
       else ring.statistics.unexpected++;
       return;
     }
@@ -552,15 +560,31 @@ export class SingleRing implements RingPort, FrameReceiver {
 
   // Phases
 
+  private commitWhenFree(token: CommitToken): void {
+    const { ring } = this;
+    const delayMs = this.leases?.commitDelayMs(token.members) ?? 0;
+    if (delayMs === 0) {
+      this.enterCommit(token);
+      return;
+    }
+    this.heldCommitToken = token;
+    this.commitTimer ??= ring.clock.timer(() => {
+      const held = this.heldCommitToken!;
+      if (!ring.stopped && ring.phase === 'gather' && isAcceptable(ring, held)) this.commitWhenFree(held);
+    });
+    this.commitTimer.start(delayMs);
+  }
+
   private enterCommit(token: CommitToken): void {
     const { ring } = this;
+    token.leases = this.leases?.offer(token.leases);
     fillEntry(ring, token);
     ring.formingMembers = token.members;
     ring.tokenTarget = commitTarget(token);
     this.membership.stopTimers();
     ring.ringId = token.ringId;
     ring.highestRingSeq = token.ringId.seq;
-    this.sequences.entered(token.ringId.seq);
+    this.sequences.entered(token.ringId.seq, this.leases?.isOffered === true);
     ring.phase = 'commit';
     ring.change.entered('commit');
     ring.statistics.commitEntered++;
@@ -580,6 +604,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     ring.statistics.recoveryEntered++;
     this.originatedToken = false;
     this.recovery.enter(token);
+    this.leases?.ringForming(token.leases);
     this.visit.reset();
     ring.logger.log('debug', `Entering RECOVERY for ring ${ring.ringText}.`);
     this.startTokenTimer();
@@ -607,7 +632,8 @@ export class SingleRing implements RingPort, FrameReceiver {
   private enterOperational(): void {
     install(this.ring, this.recovery, this.outsiders);
     this.membership.installed();
-    this.hosts?.begin();
+    this.leases?.installed();
+    this.ring.maxHoldMs = this.leases?.maxHoldMs ?? Infinity;
     if (!this.outsiders.isDeaf) this.standstill.over();
     this.pause.start();
   }
@@ -647,8 +673,8 @@ export class SingleRing implements RingPort, FrameReceiver {
 
   /** While the token is held, a MERGE may follow it at once: the members are awake then. */
   private startMergeTimer(): void {
-    const { parameters, tokenHeld } = this.ring;
-    const { mergeMs, holdMs } = parameters;
+    const { parameters, tokenHeld, holdMs } = this.ring;
+    const { mergeMs } = parameters;
     if (!this.mergeTimer.running) this.mergeTimer.start(mergeMs, Math.min(mergeMs, tokenHeld ? holdMs : 0));
   }
 
@@ -670,7 +696,6 @@ export class SingleRing implements RingPort, FrameReceiver {
 
   private retransmitToken(): void {
     if (this.ring.phase === 'gather') return;
-    this.hosts?.tokenIsLate();
     if (this.cancelsHold) this.cancelHold();
     this.visit.resend();
     this.retransmitTimer.start(this.resend.again());

@@ -51,7 +51,7 @@ export class TokenResend {
     const { parameters, statistics } = this.ring;
     const isLossy = statistics.tokensReceived < this.lossyUntil;
     if (isLossy) return Math.min(parameters.tokenRetransmitMs, this.soonMs);
-    if (!this.ring.isHasty) return parameters.tokenRetransmitMs;
+    if (!this.ring.hasFastFailover) return parameters.tokenRetransmitMs;
     const lateMs = Math.max(LATE_MS, LATE_ROTATIONS * this.rotationMs) * 2 ** this.repeats;
     return Math.min(parameters.tokenRetransmitMs, lateMs);
   }

@@ -18,6 +18,8 @@ export interface TokenVisitListener {
   install(): void;
   /** This node cannot keep up: it leaves the others. */
   failedToReceive(order: RingOrder): void;
+  /** The ring's next token has arrived. */
+  tokenArrived(now: number): void;
   /** The token is at hand but not passed on yet: start the timers that wait for its next visit. */
   tokenAccepted(): void;
   /** An idle ring was seen again: two rings may have to find each other. */
@@ -96,6 +98,7 @@ export class TokenVisit {
       return;
     }
     this.noteRotation(now);
+    this.listener.tokenArrived(now);
     this.noteIdleness();
     const forward = !(ring.tokenHeld && ring.isRepresentative);
 
@@ -129,7 +132,7 @@ export class TokenVisit {
     // A message may have ended this node or have had the ring formed anew.
     if (ring.stopped || ring.discardTokens) return;
     this.listener.tokenAccepted();
-    if (ring.isRepresentative && ring.tokenHeld) this.holdTimer.start(ring.parameters.holdMs);
+    if (ring.isRepresentative && ring.tokenHeld) this.holdTimer.start(ring.holdMs);
     this.listener.tokenPassed();
   }
 
@@ -196,7 +199,7 @@ export class TokenVisit {
     if (statistics.lastTokenAt > 0 && !ring.tokenHeld) {
       statistics.rotationMs += ROTATION_SMOOTHING * (now - statistics.lastTokenAt - statistics.rotationMs);
     }
-    statistics.lastTokenAt = ring.tokenSeenAt = now;
+    statistics.lastTokenAt = now;
     this.stay.tokenCame(now);
   }
 

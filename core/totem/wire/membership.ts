@@ -64,6 +64,20 @@ export interface CommitEntry {
   receivedFlag: number;
 }
 
+/**
+ * Chorale's 12 bytes behind a commit token: {u32 LEASE_OFFER_MAGIC, u32 timeout, u32 flags}. Corosync and older versions of Chorale accept
+ * them and send the token on without them, as does a node that offers no leases. So they come back only if every member offers leases.
+ */
+export interface LeaseOffer {
+  /** The longest `host_timeout` of the members so far. */
+  readonly timeoutMs: number;
+  /** Flag 1: none of them comes from a ring without leases. */
+  readonly allBound: boolean;
+}
+
+const LEASE_OFFER_MAGIC = 0x4c454131;
+const LEASE_OFFER_BYTES = 12;
+
 /** COMMIT token, type 4: 41 bytes and 28 for each member. */
 export interface CommitToken {
   sender: number;
@@ -78,6 +92,7 @@ export interface CommitToken {
   readonly members: readonly number[];
   /** One for each member; zeros until filled. */
   readonly entries: CommitEntry[];
+  leases?: LeaseOffer | undefined;
 }
 
 const COMMIT_FIXED_BYTES = 41;
@@ -123,7 +138,14 @@ export function decodeCommitToken(
     filled,
     members,
     entries,
+    ...(offset + length - at >= LEASE_OFFER_BYTES && readLeaseOffer(view, at, littleEndian)),
   };
+}
+
+function readLeaseOffer(view: DataView, at: number, littleEndian: boolean): Pick<CommitToken, 'leases'> {
+  const timeoutMs = view.getInt32(at + 4, littleEndian);
+  if (view.getUint32(at, littleEndian) !== LEASE_OFFER_MAGIC || timeoutMs <= 0) return {};
+  return { leases: { timeoutMs, allBound: (view.getUint32(at + 8, littleEndian) & 1) !== 0 } };
 }
 
 export function encodeCommitToken(view: DataView, offset: number, token: CommitToken, littleEndian: boolean): number {
@@ -141,7 +163,11 @@ export function encodeCommitToken(view: DataView, offset: number, token: CommitT
     view.setUint32(at + 20, entry.receivedFlag, littleEndian);
     at += COMMIT_ENTRY_BYTES;
   }
-  return at - offset;
+  if (token.leases === undefined) return at - offset;
+  view.setUint32(at, LEASE_OFFER_MAGIC, littleEndian);
+  view.setUint32(at + 4, token.leases.timeoutMs, littleEndian);
+  view.setUint32(at + 8, Number(token.leases.allBound), littleEndian);
+  return at + LEASE_OFFER_BYTES - offset;
 }
 
 /** MERGE detect, type 2, 29 bytes: how two idle rings find each other. */

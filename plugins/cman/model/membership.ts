@@ -1,4 +1,4 @@
-import type { Configuration, Logger, QuorumReport, RingId } from 'chorale/sdk/engine';
+import type { Ballot, Configuration, Logger, QuorumReport, RingId } from 'chorale/sdk/engine';
 import { LeaveReason, NodeState, VERSION } from '../libcman/protocol.js';
 import type { CmanConfiguration } from './configuration.js';
 import type { QuorumDevice } from './device.js';
@@ -49,7 +49,6 @@ export class Membership {
   /** Not on a ring with others yet. */
   private isFirst = true;
   private synchronizing = true;
-  private isInDoubt = false;
   /** The sequence number of the ring whose messages are shown. */
   messageRing = 0;
   /** How it was counted before a change that others may not have seen. */
@@ -95,7 +94,6 @@ export class Membership {
 
   ringChanged({ kind, left, members, ringId }: Configuration): void {
     this.synchronizing = true;
-    this.isInDoubt = false;
     this.ringId = ringId;
     if (kind === 'regular') {
       this.messageRing = ringId.seq;
@@ -207,11 +205,14 @@ export class Membership {
     this.countOn(companions);
   }
 
-  /** The ring stands still; these can be heard. With all of them it goes on. */
-  membersHeard(heard: readonly number[]): void {
-    this.isInDoubt = this.told.members.some((id) => !heard.includes(id));
-    if (this.isInDoubt) this.countOn(heard);
-    else if (!this.synchronizing && this.told.interim === true) this.tell();
+  /** Nodes on the ring that are not members of the cluster have no votes. One that has not introduced itself yet has its configured ones. */
+  ballot(members: readonly number[]): Ballot {
+    const counts = ({ id, state }: CmanNode): boolean =>
+      members.includes(id) && (this.synchronizing ? state !== NodeState.DISALLOWED : state === NodeState.MEMBER);
+    const votes = new Map(this.nodes.all.filter(counts).map(({ id, votes }) => [id, votes]));
+    const ballot = { votes, needed: this.quorum || count([this.own], this.rules(0)).quorum };
+    if (this.configuration.twoNode) return { ...ballot, obstacle: 'two_node is set' };
+    return this.device === undefined ? ballot : { ...ballot, obstacle: 'a quorum device is in use' };
   }
 
   /** All nodes of the ring have introduced themselves. */
@@ -306,7 +307,7 @@ export class Membership {
     const { quorum, total } = count(this.nodes.members, this.rules(mayDecrease ? 0 : this.quorum));
     this.quorum = quorum;
     this.totalVotes = total;
-    if (!this.synchronizing && !this.isInDoubt) this.tell();
+    if (!this.synchronizing) this.tell();
     else if (!this.suffices) this.lose();
   }
 

@@ -1,29 +1,30 @@
-import type { FailoverView, WatchView } from '../../../protocol/control.proto.js';
+import type { FailoverView } from '../../../protocol/control.proto.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { Style } from '../style.js';
 
-/** How the end of the other members would be noticed; empty for a daemon that has only time-outs, or is alone. */
-export function failoverField({ failover }: Overview, style: Style): [string, string][] {
-  if (failover === undefined || failover.members.length === 0) return [];
-  const { hostTimeoutMs, members } = failover;
-  if (hostTimeoutMs === 0) return [['failover', 'by time-outs only (totem.host_timeout is 0)']];
-  const usual = `a dead daemon is noticed at once, a silent host after ${hostTimeoutMs} ms`;
-  const reasons = new Map<string, number[]>();
-  for (const member of members) {
-    for (const reason of reasonsOf(member, failover)) {
-      reasons.set(reason, [...(reasons.get(reason) ?? []), member.nodeId]);
-    }
-  }
-  const exceptions = [...reasons].map(([reason, nodes]) => style.yellow(`node ${nodes.join(', ')} ${reason}`));
-  return [['failover', [usual, ...exceptions].join('; ')]];
+/** A ring with leases needs about this share of the timeout more until it serves again. */
+const FORMING_SHARE = 0.25;
+
+/** Which failure detection is in force, and the failover times that follow from it. Empty for a satellite, and for an older daemon. */
+export function failoverField({ failover, parent }: Overview, style: Style): [string, string][] {
+  if (failover === undefined || failover.timeoutsMs === 0 || parent !== undefined) return [];
+  const { detectsExits, members, refusal } = failover;
+  const unconnected = members.filter(({ process }) => !process).map(({ nodeId }) => nodeId);
+  const parts = [modeOf(failover), detectsExits ? 'a killed daemon at once' : 'a killed daemon too'];
+  const notes = [
+    ...(refusal === undefined ? [] : [`host_timeout is not in force: ${refusal}`]),
+    ...(detectsExits && unconnected.length > 0
+      ? [`no TCP connection to node ${unconnected.join(', ')}: its daemon counts as silent when killed`]
+      : []),
+  ];
+  return [['failover', [parts.join(', '), ...notes.map((note) => style.yellow(note))].join('; ')]];
 }
 
-/** Why a member is missed by time-outs only. */
-function reasonsOf({ process, host, givesUp }: WatchView, { refusal }: FailoverView): string[] {
-  const reasons: string[] = [];
-  if (!process) reasons.push('cannot be connected to (TCP), so its daemon is missed by time-outs');
-  if (refusal !== undefined) reasons.push(`cannot be asked, so its host is missed by time-outs: ${refusal}`);
-  else if (!host) reasons.push('does not answer ICMP echo requests, so its host is missed by time-outs');
-  else if (!givesUp) reasons.push('does not promise to give up when it is cut off, so its host is missed by time-outs');
-  return reasons;
+function modeOf({ leaseMs, timeoutsMs, hostTimeoutMs, detectsExits }: FailoverView): string {
+  const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
+  if (leaseMs > 0) {
+    return `leases (host_timeout ${leaseMs} ms): a silent node is replaced in about ${seconds(leaseMs * (1 + FORMING_SHARE))}`;
+  }
+  const setting = hostTimeoutMs > 0 ? '' : detectsExits ? ', no host_timeout' : ', host_timeout 0';
+  return `timeouts (token + consensus${setting}): a silent node is replaced in about ${seconds(timeoutsMs)}`;
 }

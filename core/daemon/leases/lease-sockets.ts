@@ -1,0 +1,117 @@
+import { createSocket } from 'node:dgram';
+import type { Socket } from 'node:dgram';
+import { isIPv6 } from 'node:net';
+import { messageOf } from '../../base/errors.js';
+import { canonicalAddress, withScope } from '../../net/witness/options.js';
+import type { WitnessLink, WitnessOptions } from '../../net/witness/options.js';
+import { loadNative } from '../../platform/native.js';
+import type { LeaseMessage } from '../../totem/failure/lease-agent.js';
+import { decodePacket, encodePacket, PACKET_BYTES } from './packet.js';
+import type { LeaseKey } from './packet.js';
+
+/** As the ring's sockets have it. */
+const PRIORITY = 6;
+const LOW_DELAY = 0x10;
+
+/** Where lease packets go, and how they are authenticated. */
+export interface LeaseNetwork extends WitnessOptions {
+  /** All that are accepted; packets are sent with the first. */
+  readonly keys: readonly LeaseKey[];
+}
+
+interface Link {
+  readonly socket: Socket;
+  readonly port: number;
+  /** By node id. */
+  addresses: ReadonlyMap<number, { readonly target: string; readonly source: string }>;
+}
+
+/** A socket beside the ring's on every link. A request goes out on all links, and a grant returns on the link of its request. */
+export class LeaseSockets {
+  private links = new Map<string, Link>();
+  private keys: readonly LeaseKey[] = [];
+
+  constructor(
+    private readonly receive: (message: LeaseMessage) => LeaseMessage | undefined,
+    private readonly warn: (text: string) => void,
+  ) {}
+
+  configure({ links, peers, keys }: LeaseNetwork): void {
+    this.keys = keys;
+    const old = this.links;
+    this.links = new Map();
+    links.forEach((wanted, place) => {
+      const name = `${wanted.localAddress} port ${wanted.port}`;
+      const link = old.get(name) ?? this.open(wanted, name);
+      if (link === undefined) return;
+      old.delete(name);
+      this.links.set(name, link);
+      link.addresses = new Map(
+        peers.flatMap(({ nodeId, addresses: { [place]: address } }) =>
+          address === undefined
+            ? []
+            : [[nodeId, { target: withScope(address, wanted.localAddress), source: canonicalAddress(address) }]],
+        ),
+      );
+    });
+    for (const { socket } of old.values()) socket.close();
+  }
+
+  sendOnAllLinks(message: LeaseMessage): void {
+    for (const link of this.links.values()) this.send(link, message);
+  }
+
+  private send({ socket, port, addresses }: Link, message: LeaseMessage): void {
+    const address = addresses.get(message.to);
+    // A full queue means that the link is stalled, and an old request is worthless.
+    if (address === undefined || socket.getSendQueueCount() > addresses.size) return;
+    socket.send(encodePacket(message, this.keys[0]!), port, address.target, ignore);
+  }
+
+  private open({ localAddress: address, port }: WitnessLink, name: string): Link | undefined {
+    try {
+      const fd = loadNative().openLeaseSocket({
+        address,
+        port,
+        scopeOf: address,
+        role: 'data',
+        priority: PRIORITY,
+        typeOfService: LOW_DELAY,
+        freeBind: true,
+        // GRO looks a flow's socket up by hash, not by content: without this the ring's frames would lose it.
+        coalesce: true,
+      });
+      const family = isIPv6(address) ? 6 : 4;
+      const socket = createSocket({ type: `udp${family}`, lookup: (host, _, done) => done(null, host, family) });
+      const link: Link = { socket, port, addresses: new Map() };
+      socket.on('error', ignore);
+      socket.on('message', (bytes, { address: source }) => {
+        for (let at = 0; at < bytes.length; at += PACKET_BYTES) {
+          this.arrived(link, bytes.subarray(at, at + PACKET_BYTES), source);
+        }
+      });
+      socket.bind({ fd, exclusive: true });
+      return link;
+    } catch (error) {
+      this.warn(
+        `Cannot open the lease socket on ${name} (${messageOf(error)}): only the token renews leases on this link, ` +
+          'so a busy daemon may lose its lease',
+      );
+      return undefined;
+    }
+  }
+
+  private arrived(link: Link, packet: Buffer, source: string): void {
+    const message = decodePacket(packet, this.keys);
+    if (message === undefined) return;
+    // Without a key the address is all that shows who has sent it.
+    if (this.keys.includes(null) && link.addresses.get(message.from)?.source !== canonicalAddress(source)) return;
+    const grant = this.receive(message);
+    if (grant !== undefined) this.send(link, grant);
+  }
+}
+
+/** A packet that cannot be sent is a lost packet. The ring reports links that are down. */
+function ignore(): void {
+  // Nothing to do.
+}

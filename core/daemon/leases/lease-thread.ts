@@ -1,0 +1,76 @@
+import { closeSync } from 'node:fs';
+import { Worker } from 'node:worker_threads';
+import { messageOf } from '../../base/errors.js';
+import type { LeaseBinding } from '../../base/leases.js';
+import type { Logger } from '../../base/logger.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import type { LeaseNetwork } from './lease-sockets.js';
+import { SharedTable } from './shared-table.js';
+
+const MAIN = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
+const MEMORY = { maxOldGenerationSizeMb: 32, maxYoungGenerationSizeMb: 2 };
+const RESTART_MS = 1000;
+
+/**
+ * Runs the lease agent on a thread with its own heap, which a long task or a garbage collection of the ring does not stop. The thread
+ * exists only on nodes that use leases, and inherits the daemon's priority.
+ */
+export class LeaseThread implements LeaseBinding {
+  /** Its STARTED_AT stays 0: the daemon's clock begins with its process. */
+  readonly cells = SharedTable.create(() => nodeClock.now());
+  /** Called when leases are first used. */
+  onStart: () => void = () => undefined;
+  private worker: Worker | undefined;
+  private restart: NodeJS.Timeout | undefined;
+  private isClosed = false;
+
+  constructor(
+    private readonly nodeId: number,
+    private readonly network: () => LeaseNetwork,
+    private readonly log: Logger,
+  ) {}
+
+  wake(): void {
+    if (this.isClosed) return;
+    if (this.worker === undefined && this.restart === undefined) this.start();
+    this.reconfigure();
+  }
+
+  /** Links, peers or keys have changed. */
+  reconfigure(): void {
+    this.worker?.postMessage(this.network());
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    clearTimeout(this.restart);
+    const closeTable = (): void => closeSync(this.cells.fd);
+    if (this.worker === undefined) closeTable();
+    else void this.worker.terminate().then(closeTable);
+  }
+
+  private start(): void {
+    this.onStart();
+    try {
+      const workerData = { nodeId: this.nodeId, fd: this.cells.fd };
+      this.worker = new Worker(MAIN, { workerData, resourceLimits: MEMORY, name: 'leases' });
+      this.worker.on('message', (text: string) => this.log.log('warning', text));
+      this.worker.once('error', (error) => this.failed(error));
+      this.worker.unref();
+    } catch (error) {
+      this.failed(error);
+    }
+  }
+
+  private failed(error: unknown): void {
+    this.worker = undefined;
+    if (this.isClosed) return;
+    const text = `The lease thread has failed and restarts in ${RESTART_MS} ms; until then only the token renews leases`;
+    this.log.log('error', `${text}: ${messageOf(error)}`);
+    this.restart = setTimeout(() => {
+      this.restart = undefined;
+      this.wake();
+    }, RESTART_MS).unref();
+  }
+}

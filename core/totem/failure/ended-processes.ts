@@ -1,0 +1,91 @@
+import type { RingState } from '../srp/ring-state.js';
+
+/** Beyond the time on the network, a running node passes the token on, or answers a JOIN, within these times. */
+const TOKEN_MS = 10;
+const ANSWER_MS = 20;
+/** The first visit of the token after an accusation may have left the accused node before it ended; the second cannot have. */
+const VISITS_AS_PROOF = 2;
+/** A node that was gathering already may have had a JOIN in flight when its process ended. */
+const IN_FLIGHT_MS = 10;
+/** How long reports about a node are ignored after it has refuted one; twice as long each time. */
+const DISTRUST_MS = 10_000;
+const MAX_DISTRUST_MS = 600_000;
+
+interface Accusation {
+  /** A JOIN that arrives from then on shows that the process runs. */
+  readonly countsFrom: number;
+  /** Infinity until the ring gathers for it. */
+  believedAt: number;
+  visits: number;
+}
+
+/**
+ * Members whose processes are reported to have ended. A report is verified on the ring's port in two steps. If the token still goes
+ * round, the report is false and nothing changes. Otherwise the ring gathers with the accused among its members, and a node that runs
+ * answers.
+ */
+export class EndedProcesses {
+  private readonly accused = new Map<number, Accusation>();
+  private readonly refuted = new Map<number, { readonly times: number; readonly until: number }>();
+
+  constructor(private readonly ring: RingState) {}
+
+  get nodes(): number[] {
+    return [...this.accused.keys()];
+  }
+
+  /** How long the token gets to refute a report. */
+  get tokenWaitMs(): number {
+    return TOKEN_MS + VISITS_AS_PROOF * this.ring.statistics.rotationMs;
+  }
+
+  /** False: the node is accused already, or a report about it was false lately. */
+  accuse(node: number): boolean {
+    if (this.accused.has(node) || this.ring.clock.now() < (this.refuted.get(node)?.until ?? -Infinity)) return false;
+    this.accused.set(node, { countsFrom: this.ring.clock.now() + IN_FLIGHT_MS, believedAt: Infinity, visits: 0 });
+    return true;
+  }
+
+  /** The ring gathers, or is about to: the accused nodes have to answer. A rotation takes at least a round trip to each of them. */
+  demandAnswers(): void {
+    const { clock, phase, parameters, statistics } = this.ring;
+    const waitMs = ANSWER_MS + 1.5 * statistics.rotationMs + (phase === 'operational' ? 0 : parameters.joinMs);
+    for (const one of this.accused.values()) one.believedAt = Math.min(one.believedAt, clock.now() + waitMs);
+  }
+
+  tokenArrived(): void {
+    if (this.accused.size === 0) return;
+    for (const [node, accusation] of this.accused) {
+      if (this.ring.formingMembers.includes(node) && ++accusation.visits >= VISITS_AS_PROOF) this.refute(node);
+    }
+  }
+
+  /** A JOIN of the node has arrived. False: it was sent before the node's process ended. */
+  heard(node: number): boolean {
+    const accusation = this.accused.get(node);
+    if (accusation === undefined) return true;
+    if (this.ring.clock.now() < accusation.countsFrom) return false;
+    this.refute(node);
+    return true;
+  }
+
+  /** Milliseconds until the reports about all these nodes are believed; Infinity: not all are accused. */
+  believedIn(nodes: readonly number[]): number {
+    const now = this.ring.clock.now();
+    return Math.max(...nodes.map((node) => (this.accused.get(node)?.believedAt ?? Infinity) - now));
+  }
+
+  /** A ring has been installed: its members run, and the others no longer matter. */
+  installed(): void {
+    this.accused.clear();
+  }
+
+  private refute(node: number): void {
+    this.accused.delete(node);
+    const times = (this.refuted.get(node)?.times ?? 0) + 1;
+    const distrustMs = Math.min(DISTRUST_MS * 2 ** (times - 1), MAX_DISTRUST_MS);
+    this.refuted.set(node, { times, until: this.ring.clock.now() + distrustMs });
+    const text = `Node ${node} answers although its TCP connection was closed: such reports about it are ignored for ${distrustMs / 1000} s.`;
+    this.ring.logger.log('warning', text);
+  }
+}

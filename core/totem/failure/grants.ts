@@ -1,0 +1,103 @@
+import type { RingState } from '../srp/ring-state.js';
+import { Cell, MAX_STRETCH, Peer, type LeaseTable } from './lease-table.js';
+
+/** The store's entry with the timeout of the node's last ring, as decimal text; "0" if that ring had no leases. */
+function leaseKey(nodeId: number): string {
+  return `lease_${nodeId}`;
+}
+
+/** What this node has promised to others: until when it does not go on without each of them. */
+export class Grants {
+  /** The members that the token passes, and until when its last visit has granted them a lease. */
+  private tokenMembers: readonly number[] = [];
+  private tokenUntil = 0;
+  /** Nodes whose daemon is known to have ended: nobody relies on their grants any more. */
+  private readonly released = new Set<number>();
+  /** Until when grants of this node's previous process may run. */
+  private forgottenUntil = 0;
+  private storedMs = 0;
+
+  constructor(
+    private readonly ring: RingState,
+    private readonly table: LeaseTable,
+  ) {}
+
+  /** The ring starts. `offeredMs`: this node's own timeout. */
+  start(offeredMs: number): void {
+    this.storedMs = this.load();
+    const longestMs = MAX_STRETCH * Math.max(offeredMs, this.storedMs);
+    this.forgottenUntil = this.table.cells.load(Cell.STARTED_AT) + longestMs;
+  }
+
+  /** A ring of these other members enters recovery. With `leaseMs` 0 it has no leases. */
+  ringForming(peers: readonly number[], leaseMs: number): void {
+    const { table } = this;
+    for (const node of this.tokenMembers) table.extend(table.rowOf(node)! + Peer.GRANTED_UNTIL, this.tokenUntil);
+    this.tokenMembers = leaseMs > 0 ? peers : [];
+    this.tokenUntil = 0;
+    for (const node of peers) this.released.delete(node);
+    for (const node of this.tokenMembers) table.cells.store((table.rowOf(node) ?? table.add(node)) + Peer.ACTIVE, 1);
+    if (leaseMs > 0) table.cells.store(Cell.MAX_GRANT_MS, MAX_STRETCH * leaseMs);
+    // Grants of the old ring may outlast a shorter timeout: the store keeps the longer one until they have expired.
+    if (leaseMs > this.storedMs || this.latestOf(this.nodes) <= this.ring.clock.now()) this.save(leaseMs);
+  }
+
+  tokenPassed(until: number): void {
+    this.tokenUntil = Math.ceil(until);
+  }
+
+  /** This node has begun to exclude a member, and grants it nothing more. */
+  refuse(node: number): void {
+    const row = this.table.rowOf(node);
+    if (row !== undefined) this.table.cells.store(row + Peer.ACTIVE, 0);
+  }
+
+  refuseAllBut(members: readonly number[]): void {
+    for (const node of this.nodes) if (!members.includes(node)) this.refuse(node);
+  }
+
+  release(node: number): void {
+    this.released.add(node);
+  }
+
+  /** When the last grant to a node expires; 0 if there was none. */
+  expiryOf(node: number): number {
+    return Math.max(this.table.read(node, Peer.GRANTED_UNTIL), this.tokenMembers.includes(node) ? this.tokenUntil : 0);
+  }
+
+  /** From when on a ring of these members breaks no promise. The others must have been refused. */
+  freeAt(members: readonly number[]): number {
+    const isComplete = [...this.ring.nodes].every((node) => members.includes(node));
+    const absent = this.nodes.filter((node) => !members.includes(node) && !this.released.has(node));
+    return Math.max(isComplete ? 0 : this.forgottenUntil, this.latestOf(absent));
+  }
+
+  private get nodes(): number[] {
+    return this.table.rows.map((row) => this.table.cells.load(row + Peer.NODE_ID));
+  }
+
+  private latestOf(nodes: readonly number[]): number {
+    return Math.max(0, ...nodes.map((node) => this.expiryOf(node)));
+  }
+
+  /** An entry that cannot be read counts as missing: the node's own timeout still applies, and the ring id reports the disk. */
+  private load(): number {
+    try {
+      const text = String.fromCharCode(...(this.ring.store.load(leaseKey(this.ring.nodeId))?.subarray(0, 12) ?? []));
+      return /^\d{1,10}\n$/.test(text) ? Number(text) : 0;
+    } catch {
+      return 0;
+    }
+  }
+
+  private save(leaseMs: number): void {
+    if (leaseMs === this.storedMs) return;
+    this.storedMs = leaseMs;
+    const bytes = Uint8Array.from(`${leaseMs}\n`, (char) => char.charCodeAt(0));
+    try {
+      this.ring.store.save(leaseKey(this.ring.nodeId), bytes);
+    } catch {
+      // See load.
+    }
+  }
+}
