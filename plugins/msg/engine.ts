@@ -11,6 +11,7 @@ import type { GroupRecord, MessageId } from './messages.proto.js';
 import {
   DELIVERS,
   KEEPS_TAKEN,
+  MARKS_RETURNED,
   OpenFlags,
   Operations,
   SERVICE,
@@ -68,7 +69,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   };
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: DELIVERS }, new MsgSpace());
+    super(context, { ...SERVICE, generation: MARKS_RETURNED }, new MsgSpace());
     this.state.effects = this.effects;
     this.serve(Operations.open, (request, to) => {
       this.state.open(to, request);
@@ -230,7 +231,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   protected override merge(branches: readonly Branch<MsgSpace>[]): MsgSpace {
     if (!this.keepsTaken) for (const { state } of branches) state.forgetTaken();
-    const merged = mergeSpaces(branches);
+    const merged = mergeSpaces(branches, this.generation >= MARKS_RETURNED);
     this.lost = merged.lost;
     return merged.space;
   }
@@ -238,7 +239,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
     this.state.effects = this.effects;
     if (!this.keepsTaken) this.state.forgetTaken();
-    this.state.ownersGone(isGone, outOfReach && this.keepsTaken);
+    this.state.ownersGone(isGone, outOfReach && this.keepsTaken, this.generation >= MARKS_RETURNED);
     this.flush();
     // Nobody's clock tells when: the first member says a time that counts for all.
     const [first] = this.participants.keys();

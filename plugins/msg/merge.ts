@@ -29,9 +29,10 @@ interface Copy {
  * One space from those of partitions that meet. Of a queue that several know, the copy stays that somebody of its own side has
  * open, else that of the first branch (quorate, largest, with the lowest node); it gets the messages of all copies, but
  * for those that another copy had and that were read there. What the owner has taken stays with him until he confirms it; what
- * another reader had taken and not confirmed is there again. Groups get the members of all sides, after those of the first.
+ * another reader had taken and not confirmed is there again, as `redelivered` if `marks`. Groups get the members of all sides,
+ * after those of the first.
  */
-export function mergeSpaces(branches: readonly Branch<MsgSpace>[]): MergedSpace {
+export function mergeSpaces(branches: readonly Branch<MsgSpace>[], marks = true): MergedSpace {
   const space = new MsgSpace();
   space.stamps = Math.max(...branches.map(({ state }) => state.stamps));
   const lost: LostHandle[] = [];
@@ -40,7 +41,9 @@ export function mergeSpaces(branches: readonly Branch<MsgSpace>[]): MergedSpace 
     const { queue } = owned[0] ?? copies[0]!;
     for (const { queue: other } of owned) {
       const isSame = other.owner === queue.owner && other.handle === queue.handle;
-      if (!isSame) lost.push({ owner: other.owner, handle: other.handle, id: other.id });
+      if (isSame) continue;
+      lost.push({ owner: other.owner, handle: other.handle, id: other.id });
+      if (marks) other.doubtTaken();
     }
     // Its owner's own side has closed it.
     if (owned.length === 0 && queue.isOpen) {

@@ -37,6 +37,9 @@ export const SETS_RETENTION = 2;
 /** The generation from which on a node has messages taken for its clients that wait. */
 export const DELIVERS = 3;
 
+/** The generation from which on a message is marked `redelivered` when it returns from a reader who did not give it back. */
+export const MARKS_RETURNED = 4;
+
 const safe = { safe: true };
 
 /** What a client may ask. What others can count on is `safe`: once it is answered, the death of a node does not undo it. */

@@ -144,6 +144,11 @@ export class Queue {
     this.taken = [];
   }
 
+  /** The owner may have got what he has taken, also what was held, without a chance to confirm it. */
+  doubtTaken(): void {
+    this.taken = this.taken.map((one) => ({ ...one, message: { ...one.message, redelivered: true } }));
+  }
+
   /** The owner is out of reach: he may read on, on another side of a partition. */
   doubtOwner(): void {
     const messages = [...this.areas.flatMap((area) => area.last ?? []), ...this.taken.map(({ message }) => message)];

@@ -254,10 +254,11 @@ export class MsgSpace {
   }
 
   /** `doubted`: they may live where nobody here hears of them. */
-  ownersGone(isGone: (owner: OwnerId) => boolean, doubted = false): void {
+  ownersGone(isGone: (owner: OwnerId) => boolean, doubted = false, marks = false): void {
     const orphaned = [...this.queues.values()].filter((queue) => queue.isOpen && isGone(queue.owner));
     const removed = orphaned.filter((queue) => {
       if (doubted) queue.doubtOwner();
+      else if (marks) queue.doubtTaken();
       return this.closeQueue(queue, 0n);
     });
     this.unname(removed);

@@ -6,6 +6,8 @@ import { mergeSpaces } from '../../plugins/msg/merge.js';
 import { Queue } from '../../plugins/msg/queue.js';
 import { MsgSpace } from '../../plugins/msg/space.js';
 import type { MsgQueue } from '../../plugins/msg/index.js';
+import type { MessageGetResult } from '../../plugins/msg/message-get.js';
+import { outcomeName } from './cluster.js';
 import { MsgCluster, PERSISTENT, bytes, ms, text, textOf } from './msg-cluster.js';
 
 const SEEDS = [1, 2, 3];
@@ -160,7 +162,42 @@ describe('MSG: a message that was taken and that nobody got', () => {
     const { all, a, c } = await taken();
     c.program.kill();
     await all.ais.quiet();
-    expect(await readAll(all, await a.open('Q', null))).to.deep.equal(['1', '2']);
+    expect(await readAll(all, await a.open('Q', null))).to.deep.equal(['1 again', '2']);
+  });
+
+  it('is marked when its reader gets it while the sides meet, and loses the queue', async () => {
+    const { all, a, queue } = await taken();
+    await part(all);
+    const other = await a.open('Q', null);
+    const { cluster } = all.ais;
+    // The confirmation has to wait for the synchronization, which takes the queue away.
+    let got: Promise<MessageGetResult> | undefined;
+    cluster.node(3).onConfiguration(() => void (got ??= queue.messageGet(0n)));
+    await meet(all);
+    expect(textOf((await got!).message.data)).to.equal('1');
+    expect(await readAll(all, other)).to.deep.equal(['1 again', '2']);
+  });
+
+  it('never returns unmarked from a reader who reads until the merge', async () => {
+    const all = await MsgCluster.of([1, 2, 3]);
+    const [a, c] = [await all.process(1), await all.process(3)];
+    const queue = await c.open('Q', ROOM);
+    await part(all);
+    const other = await a.open('Q', null);
+    const got: string[] = [];
+    const reading = (async () => {
+      for (let number = 0; ; number++) {
+        await c.msg.messageSend('Q', text(`${number}`), SA_TIME_END);
+        got.push(textOf((await queue.messageGet(SA_TIME_END)).message.data));
+        await new Promise<void>((resolve) => c.program.clock.timer(resolve).start(5));
+      }
+    })();
+    const outcome = reading.catch(outcomeName);
+    await meet(all);
+    expect(await all.ais.settled(outcome)).to.equal('BAD_HANDLE');
+    const returned = await readAll(all, other);
+    expect(returned.filter((one) => got.includes(one))).to.deep.equal([]);
+    expect(returned).to.include(`${got.at(-1)} again`);
   });
 
   it('is there when the node of its reader was lost, and the next one is told of all that may have been read', async () => {
