@@ -1,9 +1,10 @@
 import { expect } from 'chai';
+import { silentLogger } from '../../core/base/logger.js';
 import { MessageView } from '../../core/base/message-view.js';
 import type { CsError } from '../../core/base/errors.js';
 import { stringValue, ValueType } from '../../core/protocol/cmap.js';
 import { MOST_BYTES } from '../../core/services/clustermap/index.js';
-import { Change, Chunk, Entry, Hello, Order } from '../../core/services/clustermap/messages.proto.js';
+import { Change, Chunk, Entry, Hello, Order, Stored } from '../../core/services/clustermap/messages.proto.js';
 import { SharedMap } from '../../core/services/clustermap/shared-map.js';
 import { StoredMap } from '../../core/services/clustermap/stored-map.js';
 import { times } from '../support/effort.js';
@@ -64,6 +65,7 @@ describe('cmap: keys of the cluster, at their limits', () => {
       clock,
       { enabled: () => true, log: (_severity, text) => log.push(text) },
       'my cluster/1',
+      1,
     );
     const map = new SharedMap();
     map.apply(
@@ -81,6 +83,30 @@ describe('cmap: keys of the cluster, at their limits', () => {
     }
     expect(log).to.have.length(bytes.length - 1);
     expect(log[0]).to.match(/keys-my.cluster.1 in the state directory.*takes them from the others/);
+  });
+
+  it('are stored in a file for each node, which begins with the shared file of earlier releases', () => {
+    const colored = (color: string): SharedMap => {
+      const map = new SharedMap();
+      const value = stringValue(color).bytes;
+      map.apply({ change: Change.SET, key: 'cluster.color', type: ValueType.STRING, value, step: 0 }, 4);
+      return map;
+    };
+    const { version, entries } = colored('old');
+    const records = Array.from(entries.values(), ({ record }) => record);
+    const saved = new Map([['keys-web', Stored.encode({ version, entries: records, whole: true })]]);
+    const store = {
+      load: (key: string) => saved.get(key),
+      save: (key: string, bytes: Uint8Array) => void saved.set(key, bytes),
+    };
+    const on = (nodeId: number): StoredMap => new StoredMap(store, new FakeClock(), silentLogger, 'web', nodeId);
+    for (const nodeId of [1, 2]) {
+      const stored = on(nodeId);
+      expect(stored.load()).to.deep.equal(colored('old'));
+      stored.keep(colored(`of ${nodeId}`));
+      stored.close();
+    }
+    for (const nodeId of [1, 2]) expect(on(nodeId).load()).to.deep.equal(colored(`of ${nodeId}`));
   });
 
   it('survive whatever comes from the ring', async () => {

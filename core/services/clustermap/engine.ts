@@ -51,8 +51,8 @@ interface Agreement {
 }
 
 /**
- * Keys that are the same on all nodes (`cluster.`). A change is a safe message: when it is delivered, all members of the ring have it,
- * so that it outlives any of them; each node makes it at the same place in the order, and the client's own node answers then. A
+ * Keys that are the same on all nodes (`cluster.`). A change is a safe message: when it is delivered, all members of the ring have it
+ * in memory; each node makes it at the same place in the order, and the client's own node answers then. A
  * change belongs to the ring it was sent in. One that is delivered in another ring counts for nothing anywhere, and is sent again.
  */
 export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedKeys {
@@ -95,7 +95,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       clock,
       () => this.mark(),
     );
-    this.stored = new StoredMap(store, clock, logger, clusterName);
+    this.stored = new StoredMap(store, clock, logger, clusterName, ring.nodeId);
     this.messages = [
       (message, sender) => this.ordered(Order.decode(bodyOf(message)), sender),
       (message, sender) => this.exchange.offered(message, sender),

@@ -8,10 +8,14 @@ import { SharedMap } from './shared-map.js';
 /** Changes that come close together are written together: after so long, and a millisecond more for so many bytes. */
 const GATHERED_MS = 200;
 const BYTES_A_MS = 2048;
+/** The store takes names of 128 characters, the service's prefix included. */
+const MAX_KEY_LENGTH = 112;
 
 /** The map in the state directory, for the next start of the node. */
 export class StoredMap {
   private readonly key: string;
+  /** Of earlier releases, which had one file for all nodes of a state directory. It is read until this node has its own. */
+  private readonly sharedKey: string;
   private readonly timer: Timer;
   private changed: SharedMap | undefined;
 
@@ -20,21 +24,24 @@ export class StoredMap {
     clock: Clock,
     private readonly logger: Logger,
     clusterName: string,
+    nodeId: number,
   ) {
-    this.key = `keys-${clusterName.replace(/[^A-Za-z0-9_-]/g, '.').slice(0, 100)}`;
+    this.sharedKey = `keys-${clusterName.replace(/[^A-Za-z0-9_-]/g, '.').slice(0, 100)}`;
+    this.key = `node${nodeId}.${this.sharedKey}`.slice(0, MAX_KEY_LENGTH);
     this.timer = clock.timer(() => this.write());
   }
 
   /** What was stored last; an empty map if there is nothing, or nothing that can be read: the other nodes have it too. */
   load(): SharedMap {
+    let { key } = this;
     try {
-      const bytes = this.store.load(this.key);
+      const bytes = this.store.load(key) ?? this.store.load((key = this.sharedKey));
       if (bytes === undefined) return new SharedMap();
       const { version, entries, whole } = Stored.decode(bytes);
       if (version === undefined || !whole) throw new Error('it is not whole');
       return new SharedMap(version, new Map(entries.map((record) => SharedMap.read(record))));
     } catch (error) {
-      const text = `the stored keys of the cluster (${this.key} in the state directory) cannot be read: ${messageOf(error)}`;
+      const text = `the stored keys of the cluster (${key} in the state directory) cannot be read: ${messageOf(error)}`;
       this.logger.log('error', `${text}. This node takes them from the others`);
       return new SharedMap();
     }
