@@ -293,12 +293,16 @@ export class PluginHost {
   private remove(instance: PluginInstance, why: string): void {
     const { service } = instance;
     this.hub.unregister(service, new CsError('ERR_LIBRARY', why));
+    const isAwaited = service.running && service.engine.isTransferring === true;
     service.stop();
     this.router.detach(service.id);
     if (service.synchronizes) this.listener.participantRemoved(service);
     withdraw(this.container, instance);
     this.loaded.delete(service.name);
     for (const follower of this.followers) follower();
+    if (!isAwaited) return;
+    this.hasNews = true;
+    this.listener.reformNeeded();
   }
 
   /** Brings the services into the order of starting: by priority, then id, but after what they require. */

@@ -53,6 +53,8 @@ export interface ServiceEngine {
   clientDisconnected?(client: Client): void;
   /** Missing for a service without shared state: it takes no part in synchronization. */
   readonly sync?: SyncParticipant;
+  /** Other members wait for its part of a state transfer: if it is unloaded now, the ring is formed again. */
+  readonly isTransferring?: boolean;
   /** The ring is up to multicast to; called once. */
   start?(): void;
   /** The node is leaving (or the plugin is being unloaded): release everything. */

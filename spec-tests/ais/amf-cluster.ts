@@ -5,6 +5,8 @@ import { AmfMachine } from './amf-machine.js';
 import type { ComponentProgram } from './amf-machine.js';
 import { AisCluster } from './cluster.js';
 import { libraries } from './libraries.js';
+import { quorumPlugins } from './quorum-plugins.js';
+import type { Votes } from './quorum-plugins.js';
 
 type Settings = Readonly<Record<string, unknown>>;
 
@@ -73,7 +75,15 @@ export class AmfCluster {
   /** Starts the nodes, and waits until all is given that can be. `prepare`: before they start. */
   static async of(
     changes: ModelChanges = {},
-    { start, prepare }: { readonly start?: readonly number[]; readonly prepare?: (cluster: AmfCluster) => void } = {},
+    {
+      start,
+      prepare,
+      votes,
+    }: {
+      readonly start?: readonly number[];
+      readonly prepare?: (cluster: AmfCluster) => void;
+      readonly votes?: Votes;
+    } = {},
   ): Promise<AmfCluster> {
     const made = new AmfCluster();
     const nodes = Array.from({ length: changes.units ?? 2 }, (_, at) => at + 1);
@@ -82,7 +92,7 @@ export class AmfCluster {
       made.machines.set(nodeId, new AmfMachine(nodeId, () => made.ais.cluster, configuration));
     }
     prepare?.(made);
-    await AisCluster.of(nodes, [amfPlugin], {
+    await AisCluster.of(nodes, (nodeId) => [...(votes ? quorumPlugins(nodeId, votes) : []), amfPlugin], {
       start: start ?? nodes,
       capabilities: (nodeId, ais) => {
         made.ais = ais;

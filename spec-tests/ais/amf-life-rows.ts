@@ -119,7 +119,8 @@ export function lifeRows(table: ConformanceTable): void {
     expect(at.process('C1').words).to.deep.equal([]);
     const early = await AmfCluster.of({}, { start: [2] });
     early.ais.cluster.start(1);
-    await early.ais.cluster.until(() => early.ais.cluster.node(1).status.state === 'operational', 'a ring');
+    // AMF expects the component one rotation of the token later.
+    while (early.ais.cluster.node(1).status.state !== 'operational') await early.ais.cluster.run(0.1);
     const amf = await initialize(early, at.process('C1').callbacks);
     expect(await early.outcome(() => amf.componentRegister(C1))).to.equal('TRY_AGAIN');
   });

@@ -137,9 +137,9 @@ describe('an engine with replicated state', () => {
     await all.settled(register.put('longer', long + long));
     all.cluster.start(3);
     await all.cluster.formed(1, 2, 3);
-    expect(all.keys(1, 2, 3)).to.have.length(2002);
     const reader = await all.program(3);
     expect(await all.settled(reader.register.get('longer'))).to.equal(long + long);
+    expect(all.keys(1, 2, 3)).to.have.length(2002);
   });
 
   it('merges two sides the same on all nodes: the larger one first, a live owner by his own side', async () => {

@@ -94,6 +94,13 @@ export interface Hello {
   since?: number;
   /** The sender's clock, likewise; 0: it is of the first release, and does not know the rules that need the fields from 8 on. */
   now: number;
+  /** The sender knows the fields from here on, and can finish a transfer after synchronization. */
+  catchesUp: boolean;
+  /** The last ring on which the sender's state was quorate; 0: none. */
+  quorateSeq: number;
+  quorateMembers: number[];
+  /** The sender has messages to send again, and later ones may still be queued: the members have to wait for `drained`. */
+  resends: boolean;
 }
 
 export const Hello = codec('Hello', writeHello, readHello, true);
@@ -109,6 +116,14 @@ function writeHello(writer: protobuf.Writer, message: Hello): void {
   if (message.generation !== 0) writer.uint32(64).uint32(message.generation);
   if (message.since !== undefined) writer.uint32(72).uint64(whole(message.since));
   if (message.now !== 0) writer.uint32(80).uint64(whole(message.now));
+  if (message.catchesUp !== false) writer.uint32(88).bool(message.catchesUp);
+  if (message.quorateSeq !== 0) writer.uint32(96).uint64(whole(message.quorateSeq));
+  if (message.quorateMembers.length > 0) {
+    writer.uint32(106).fork();
+    for (const one of message.quorateMembers) writer.uint32(one);
+    writer.ldelim();
+  }
+  if (message.resends !== false) writer.uint32(112).bool(message.resends);
 }
 
 function readHello(reader: protobuf.Reader, length: number): Hello {
@@ -123,6 +138,10 @@ function readHello(reader: protobuf.Reader, length: number): Hello {
     quorate: false,
     generation: 0,
     now: 0,
+    catchesUp: false,
+    quorateSeq: 0,
+    quorateMembers: [],
+    resends: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -157,6 +176,21 @@ function readHello(reader: protobuf.Reader, length: number): Hello {
       case 80:
         message.now = whole(reader.uint64());
         break;
+      case 88:
+        message.catchesUp = reader.bool();
+        break;
+      case 96:
+        message.quorateSeq = whole(reader.uint64());
+        break;
+      case 104:
+        message.quorateMembers.push(reader.uint32());
+        break;
+      case 106:
+        for (const last = packedEnd(reader); reader.pos < last;) message.quorateMembers.push(reader.uint32());
+        break;
+      case 112:
+        message.resends = reader.bool();
+        break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
     }
@@ -165,7 +199,7 @@ function readHello(reader: protobuf.Reader, length: number): Hello {
   return message;
 }
 
-/** Function 4, in synchronization only: some of the state of the sender's lineage. */
+/** Function 4, in synchronization or in the catch-up after it: some of the state of the sender's lineage. */
 export interface Chunk {
   representative: number;
   seq: number;
@@ -176,6 +210,8 @@ export interface Chunk {
   last: boolean;
   /** The records are deadlines, not the service's. */
   deadlines: boolean;
+  /** No state, but every member's first message of a catch-up: what it had queued before the ring changed is delivered. */
+  drained: boolean;
 }
 
 export const Chunk = codec('Chunk', writeChunk, readChunk, true);
@@ -187,6 +223,7 @@ function writeChunk(writer: protobuf.Writer, message: Chunk): void {
   if (message.cut !== false) writer.uint32(32).bool(message.cut);
   if (message.last !== false) writer.uint32(40).bool(message.last);
   if (message.deadlines !== false) writer.uint32(48).bool(message.deadlines);
+  if (message.drained !== false) writer.uint32(56).bool(message.drained);
 }
 
 function readChunk(reader: protobuf.Reader, length: number): Chunk {
@@ -198,6 +235,7 @@ function readChunk(reader: protobuf.Reader, length: number): Chunk {
     cut: false,
     last: false,
     deadlines: false,
+    drained: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -219,6 +257,9 @@ function readChunk(reader: protobuf.Reader, length: number): Chunk {
         break;
       case 48:
         message.deadlines = reader.bool();
+        break;
+      case 56:
+        message.drained = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -269,6 +310,11 @@ function readDeadlineRecord(reader: protobuf.Reader, length: number): DeadlineRe
   }
   if (reader.pos !== end) throw new RangeError('a field is longer than its message');
   return message;
+}
+
+function packedEnd(reader: protobuf.Reader): number {
+  const length = reader.uint32();
+  return reader.pos + length;
 }
 
 /** A 64-bit integer as a number. */

@@ -4,6 +4,7 @@ import { MalformedMessage } from '../../base/message-view.js';
 import type { Logger } from '../../base/logger.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
 import type { PluginMachine } from '../../host/plugin-machine.js';
+import { RequestPostponed } from '../../host/service-engine.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import { Outbox } from '../../services/outbox.js';
 import type { SyncParticipant } from '../../sync/participant.js';
@@ -14,6 +15,7 @@ import type { SaErrorName } from '../../protocol/ais/error.js';
 import { EventWriter, callOf, partsOf, requestBody, viewed } from '../../protocol/operations.js';
 import type { Notice, Operation } from '../../protocol/operations.js';
 import { bodyOf } from '../../protocol/packet.js';
+import { CatchUp } from './catch-up.js';
 import { Expiries } from './expiries.js';
 import { Expired, Gone } from './messages.proto.js';
 import { OwnerNames, nodeOfOwner, ownerId, runOfOwner } from './owner.js';
@@ -72,6 +74,11 @@ export interface EngineIdentity {
    * operation or a merge does to the state; 0 if not given. See `generation` of the engine.
    */
   readonly generation?: number;
+  /**
+   * False: the state is always transferred within synchronization, and every service of the ring waits for it. If not given, a
+   * large state is transferred afterwards, and only this service waits.
+   */
+  readonly catchUp?: boolean;
 }
 
 type OrderedHandler = (request: Uint8Array, context: OrderedContext) => void;
@@ -114,12 +121,17 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    */
   protected generation = 0;
 
+  // Members with # cannot collide with those of subclasses that were written before they existed.
+  readonly #hostRing: ServiceRing;
   private readonly quorum: QuorumView;
   private readonly run: number;
   private readonly transfer: StateTransfer<S>;
+  readonly #catchUp: CatchUp;
   private readonly outbox: Outbox;
   private readonly events = new EventWriter();
   private readonly ordered: (OrderedHandler | undefined)[] = [];
+  /** Ids of the operations that are delivered safe. */
+  readonly #safe = new Set<number>();
   private readonly clients = new Map<OwnerId, Client>();
   private readonly owners = new Map<Client, OwnerId>();
   private readonly ownerNames = new OwnerNames();
@@ -130,16 +142,20 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   private readonly header = new Uint8Array(OPERATION_BYTES);
   private readonly headerData = new DataView(this.header.buffer);
   private sequence = 0;
+  #transferring = false;
   /** Something may have happened to the state since it began empty. */
   private touched = false;
 
   constructor(context: PluginContext, identity: EngineIdentity, initial: S) {
-    const { id, name, priority = 10, version = 0, generation = 0 } = identity;
+    const { id, name, priority = 10, version = 0, generation = 0, catchUp = true } = identity;
     this.id = id;
     this.name = name;
     this.priority = priority;
     this.version = version;
-    this.ring = context.ring;
+    // For the service, synchronization lasts until it has caught up.
+    const synchronizing = (): boolean => context.ring.synchronizing || this.#catchUp.blocks;
+    this.ring = withSynchronizing(context.ring, synchronizing);
+    this.#hostRing = context.ring;
     this.clock = context.clock;
     this.log = context.log;
     this.machine = context.machine;
@@ -152,13 +168,14 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       rank: () => [...this.participants.keys()].indexOf(this.nodeId),
       announce: (key, stamp) => this.outbox.send(Fn.EXPIRED, Expired.encode({ key, stamp })),
     });
-    this.transfer = new StateTransfer(this.transferSource(generation));
+    this.transfer = new StateTransfer(this.transferSource(generation, catchUp));
+    this.#catchUp = new CatchUp(context.ring, this.transfer);
     this.messages = [
       (message, sender) => this.operationCame(bodyOf(message), sender),
-      (message, sender) => this.gone(Gone.decode(bodyOf(message)), sender),
+      (message, sender) => this.gone(bodyOf(message), sender),
       (message) => this.expiredCame(Expired.decode(bodyOf(message))),
       (message, sender) => this.transfer.hello(bodyOf(message), sender),
-      (message, sender) => this.transfer.chunk(bodyOf(message), sender),
+      (message, sender) => this.#chunkCame(bodyOf(message), sender),
     ];
     this.state = initial;
   }
@@ -223,6 +240,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   ): void {
     if (operation.kind !== 'ordered') throw new Error(`operation ${operation.id} is local: use serveLocal`);
     this.flowControlled.add(operation.id);
+    if (operation.safe === true) this.#safe.add(operation.id);
     const { request } = operation;
     this.ordered[operation.id] = (body, context) => {
       const reply = handle(operation.inPlace === true ? viewed(request, body) : request.decode(body), context);
@@ -314,8 +332,13 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.ring.multicast(Fn.GONE, [Gone.encode({ run: this.run })]);
   }
 
+  get isTransferring(): boolean {
+    return this.#transferring;
+  }
+
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.stopped.clear();
+    this.#transferring = true;
     this.transfer.init(transitional, members, ringId);
   }
 
@@ -324,8 +347,32 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   syncActivate(): void {
+    if (!this.transfer.needsCatchUp) return this.#activate();
+    this.log.log(
+      'notice',
+      `Service ${this.name} transfers its state in the background; its requests wait until that is done`,
+    );
+    this.#catchUp.begin();
+  }
+
+  syncAbort(): void {
+    this.transfer.abort();
+  }
+
+  #chunkCame(message: Uint8Array, sender: number): void {
+    this.transfer.chunk(message, sender);
+    // Behind a transitional configuration the next ring's transfer takes over.
+    if (!this.#catchUp.frozen || this.#hostRing.synchronizing) return;
+    if (!this.transfer.isCaughtUp) return this.#catchUp.schedule();
+    this.log.log('notice', `Service ${this.name} has transferred its state`);
+    this.#activate();
+  }
+
+  #activate(): void {
     const { ringId, members, branches, deadlines, own, sequence, generation, ...result }: TransferResult<S> =
       this.transfer.activate();
+    this.#transferring = false;
+    this.#catchUp.end();
     // Who stopped while this went on has said hello before.
     const participants = new Map([...result.participants].filter(([node, { run }]) => this.stopped.get(node) !== run));
     const replaced = branches.length > 1 || (branches.length === 1 && own === undefined);
@@ -350,10 +397,6 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.activated?.({ ringId, participants, merged: branches.length > 1, replaced });
   }
 
-  syncAbort(): void {
-    this.transfer.abort();
-  }
-
   private answer(id: number, handle: (owner: OwnerId, call: number, body: Uint8Array) => void): void {
     if (this.requests[id] !== undefined) throw new Error(`operation ${id} of ${this.name} is served twice`);
     while (this.requests.length < id) this.requests.push(undefined);
@@ -363,6 +406,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       const call = callOf(request);
       const owner = this.owners.get(client);
       if (owner === undefined) return;
+      if (this.#catchUp.blocks) throw new RequestPostponed();
       try {
         this.allow?.(client, id);
         handle(owner, call, requestBody(request));
@@ -377,6 +421,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const data = new DataView(message.buffer, message.byteOffset, message.byteLength);
     const handler = this.ordered[data.getUint32(0, true)];
     if (handler === undefined) throw new MalformedMessage(`there is no operation ${data.getUint32(0, true)}`);
+    if (this.#catchUp.frozen) {
+      const guarantee = this.#safe.has(data.getUint32(0, true)) ? Guarantee.SAFE : Guarantee.AGREED;
+      if (sender === this.nodeId) this.#catchUp.skip(Fn.OPERATION, message, guarantee);
+      return;
+    }
     const call = data.getUint32(4, true);
     const run = data.getUint32(12, true);
     // An engine that has stopped may have had messages on their way.
@@ -384,6 +433,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const owner = this.ownerNames.of(sender, run, data.getUint32(8, true));
     const time = data.getBigInt64(16, true);
     this.touched = true;
+    this.transfer.noteQuorum();
     const context = { owner, call, node: sender, time, sequence: ++this.sequence };
     try {
       handler(message.subarray(OPERATION_BYTES), context);
@@ -393,8 +443,13 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     }
   }
 
-  private gone({ run, connection }: Gone, sender: number): void {
+  private gone(message: Uint8Array, sender: number): void {
+    const { run, connection } = Gone.decode(message);
     if (connection === undefined) this.stopped.set(sender, run);
+    if (this.#catchUp.frozen) {
+      if (sender === this.nodeId && run === this.run) this.#catchUp.skip(Fn.GONE, message, Guarantee.AGREED);
+      return;
+    }
     if (this.participants.get(sender)?.run !== run) return;
     this.sequence++;
     if (connection !== undefined) {
@@ -409,6 +464,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   private expiredCame({ key, stamp }: Expired): void {
+    // It is announced again until it has been taken.
+    if (this.#catchUp.frozen) return;
     this.sequence++;
     if (this.expiries.take(key, stamp)) this.expired?.(key, this.sequence);
   }
@@ -441,13 +498,18 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return !this.touched && sameRecords(this.snapshot(this.state), this.snapshot(this.stage()));
   }
 
-  private transferSource(generation: number): ConstructorParameters<typeof StateTransfer<S>>[0] {
+  private transferSource(generation: number, mayCatchUp: boolean): ConstructorParameters<typeof StateTransfer<S>>[0] {
     // eslint-disable-next-line @typescript-eslint/no-this-alias -- its getters have to see the engine's present state
     const engine = this;
     return {
       nodeId: this.nodeId,
       run: this.run,
       generation,
+      mayCatchUp,
+      get resends() {
+        return engine.#catchUp.hasSkipped;
+      },
+      hasService: (node) => this.ring.servicesOf?.(node)?.has(this.id) ?? true,
       get isUntouched() {
         return engine.isUntouched;
       },
@@ -496,6 +558,10 @@ const NS_IN_MS = 1_000_000n;
 interface Refusal {
   readonly code: number;
   readonly cause: string;
+}
+
+function withSynchronizing(ring: ServiceRing, get: () => boolean): ServiceRing {
+  return Object.create(ring, { synchronizing: { get } }) as ServiceRing;
 }
 
 function sameRecords(one: Iterable<Uint8Array>, other: Iterable<Uint8Array>): boolean {

@@ -1,8 +1,12 @@
 import { concat } from '../../base/bytes.js';
 import { formatRingId } from '../../base/ring.js';
 import type { RingId } from '../../base/ring.js';
+import { inMergeOrder, latestRing } from './branch-order.js';
+import type { QuorateRing } from './branch-order.js';
 import type { Deadline, Expiries } from './expiries.js';
 import { Chunk, Hello } from './messages.proto.js';
+import { chunksOf } from './snapshot-chunks.js';
+import type { ChunkContent } from './snapshot-chunks.js';
 
 /** A member of the ring that has the service. */
 export interface Participant {
@@ -16,7 +20,7 @@ export interface Participant {
 export interface Branch<S> {
   /** Ascending. */
   readonly nodes: readonly number[];
-  /** Whether one of them comes from a ring that was quorate: at most one side of a partition does, where quorum is counted. */
+  /** Whether the very last ring of one of them was quorate. The order of the branches also accounts for earlier rings. */
   readonly quorate: boolean;
   /**
    * Since when its state has been that of a quorate ring, in milliseconds since 1970. The sides of a partition have the same; nodes
@@ -36,7 +40,7 @@ export interface TransferResult<S> {
   readonly members: readonly number[];
   /** By node id, ascending. */
   readonly participants: ReadonlyMap<number, Participant>;
-  /** Those that are quorate first, then the largest, then that with the lowest node id. Empty: nobody had any state. */
+  /** The most recently quorate first, then the largest, then that with the lowest node id. Empty: nobody had any state. */
   readonly branches: readonly Branch<S>[];
   /** The times that each branch awaits; undefined: its times are this node's. */
   readonly deadlines: readonly (readonly Deadline[] | undefined)[];
@@ -62,6 +66,12 @@ export interface TransferSource<S> {
   readonly isUntouched: boolean;
   /** Milliseconds since 1970. */
   readonly epochMs: number;
+  /** The transfer may be finished after synchronization. */
+  readonly mayCatchUp: boolean;
+  /** See `Hello`. */
+  readonly resends: boolean;
+  /** Whether a member of the ring may have the service. */
+  hasService(node: number): boolean;
   announcement(): Uint8Array;
   /** The state as records of any length. It is read a few at a time; the state does not change meanwhile. */
   snapshot(): Iterable<Uint8Array>;
@@ -73,11 +83,12 @@ export interface TransferSource<S> {
   multicastChunk(body: Uint8Array): boolean;
 }
 
-/** Bytes of records in one message, and messages at one visit of the token: the ring's other work goes on between. */
-const CHUNK_BYTES = 32 * 1024;
-const CHUNKS_A_VISIT = 8;
-/** Short records take longer to make than to send: no more messages at this visit after so many. */
-const RECORDS_A_VISIT = 500;
+/** Chunks that are sent in one go: the ring's other work goes on between. Synchronization waits for one batch only. */
+const BATCH_CHUNKS = 4;
+/** Short records take longer to make than to send: a batch ends after so many. */
+const BATCH_RECORDS = 500;
+
+const NO_CONTENT: ChunkContent = { records: [], cut: false, last: false, deadlines: false };
 
 interface Staged<S> {
   readonly sender: number;
@@ -93,6 +104,9 @@ interface Staged<S> {
  * The exchange of state in synchronization. Every member says hello first; whoever's hello is the first of its lineage in
  * the order of messages sends that lineage's state, so that each state is sent once, by a member that is there. Members of
  * the lineage itself keep what they have; the others load the records as they come, aside, and use them at the end.
+ *
+ * Nothing is sent where all members have one lineage. A state of more than one batch is finished after synchronization (`CatchUp`),
+ * unless a member runs a release that cannot do that.
  */
 export class StateTransfer<S> {
   private lineage = '';
@@ -102,58 +116,82 @@ export class StateTransfer<S> {
   private members: readonly number[] = [];
   /** Of the ring that this node was synchronized on last, at its end. */
   private quorate = false;
+  private lastQuorate: QuorateRing | undefined;
+  /** The ring of the last activation, until it is known to be quorate. */
+  private activeRing: QuorateRing | undefined;
   private readonly hellos = new Map<number, Hello>();
   private readonly staged = new Map<string, Staged<S>>();
   private helloSent = false;
   private settled = false;
-  /** What is being sent: the service's records, then the deadlines. */
-  private records: Iterator<Uint8Array> | undefined;
-  private sendsDeadlines = false;
-  private waiting: Chunk | undefined;
-  /** What of the last record did not fit into the chunk before. */
-  private rest: Uint8Array | undefined;
+  /** What is being sent. */
+  private chunks: Iterator<ChunkContent, void> | undefined;
+  /** A chunk that the ring has refused. */
+  private waiting: ChunkContent | undefined;
+  private allSent = false;
+  /** Chunks of this node that are not delivered yet. */
+  private inFlight = 0;
+  private drainedSent = false;
+  private readonly drained = new Set<number>();
 
   constructor(private readonly source: TransferSource<S>) {}
 
   init(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     // Quorum is counted anew before the services' turn: after a synchronization that was interrupted it is the new ring's.
     if (this.settled) this.quorate = this.source.quorate;
+    this.noteQuorum();
+    this.activeRing = undefined;
     this.settled = false;
     this.abort();
     // A start while nobody who had the state could be reached makes no side of a partition, before something happens there.
     if (this.source.isUntouched) {
       this.lineage = '';
       this.since = undefined;
+      this.lastQuorate = undefined;
     }
     // Who came along delivered the same messages; who did not may differ from now on.
     if (this.lineage !== '') this.lineage += `|${transitional.join()}`;
     this.ringId = ringId;
     this.members = members;
+    // At once, so that all lineages are known when the service's turn comes.
+    this.sendHello();
   }
 
-  /** False while something is left to send. */
+  /** Remembers the present ring if it is quorate now: quorum may be lost before the ring ends. */
+  noteQuorum(): void {
+    if (this.activeRing === undefined || !this.source.quorate) return;
+    this.lastQuorate = this.activeRing;
+    this.activeRing = undefined;
+  }
+
+  /** The service's turn in synchronization. False while something is left to send in it. */
   process(): boolean {
-    const { source } = this;
-    if (!this.helloSent) {
-      const { run, sequence, generation, epochMs: now } = source;
-      const { lineage, quorate, since } = this;
-      const about = { run, lineage, sequence, quorate, announcement: source.announcement(), generation, now };
-      const hello = { ...this.ring(), ...about, ...(since !== undefined && { since }) };
-      this.helloSent = source.multicastHello(Hello.encode(hello));
-      return false;
+    if (!this.helloSent) this.sendHello();
+    if (!this.hellos.has(this.source.nodeId)) return false;
+    if (!this.hasToSend) return true;
+    const allKnown = this.members.every((node) => this.hellos.has(node) || !this.source.hasService(node));
+    if (allKnown && [...this.hellos.values()].every(({ lineage }) => lineage === this.lineage)) {
+      return this.send({ ...NO_CONTENT, last: true });
     }
-    if (!this.hellos.has(source.nodeId)) return false;
-    if (this.staged.get(this.lineage)?.sender !== source.nodeId) return true;
-    let records = 0;
-    for (let sent = 0; sent < CHUNKS_A_VISIT && records < RECORDS_A_VISIT; sent++) {
-      this.waiting ??= this.nextChunk();
-      if (!source.multicastChunk(Chunk.encode(this.waiting))) return false;
-      const { last } = this.waiting;
-      records += this.waiting.records.length;
-      this.waiting = undefined;
-      if (last) return true;
-    }
-    return false;
+    this.sendBatch();
+    return this.allSent || (allKnown && this.allCatchUp);
+  }
+
+  /** At the end of the service's turn, the same on all members: whether activation has to wait for `isCaughtUp`. */
+  get needsCatchUp(): boolean {
+    return this.allCatchUp && (!this.allComplete || [...this.hellos.values()].some(({ resends }) => resends));
+  }
+
+  /** Sends the next batch of a catch-up, once the last one is delivered. False: the ring's queue is full. */
+  resume(): boolean {
+    if (this.ringId === undefined) return true;
+    this.drainedSent ||= this.source.multicastChunk(Chunk.encode({ ...this.ring(), ...NO_CONTENT, drained: true }));
+    return this.drainedSent && (!this.hasToSend || this.inFlight > 0 || this.sendBatch());
+  }
+
+  get isCaughtUp(): boolean {
+    return (
+      this.ringId !== undefined && this.allComplete && [...this.hellos.keys()].every((node) => this.drained.has(node))
+    );
   }
 
   /** A hello has come. */
@@ -172,7 +210,10 @@ export class StateTransfer<S> {
     const chunk = Chunk.decode(message);
     const lineage = this.hellos.get(sender)?.lineage ?? '';
     const staged = this.staged.get(lineage);
-    if (!this.isOfRing(chunk) || staged?.sender !== sender) return;
+    if (!this.isOfRing(chunk)) return;
+    if (chunk.drained) return void this.drained.add(sender);
+    if (staged?.sender !== sender) return;
+    if (sender === this.source.nodeId) this.inFlight--;
     if (chunk.last) staged.complete = true;
     if (staged.state === undefined) return;
     chunk.records.forEach((record, index) => {
@@ -204,7 +245,10 @@ export class StateTransfer<S> {
     const allKnow = hellos.every(({ now }) => now > 0);
     const earliest = (nodes: readonly number[]): number | undefined =>
       smallest(nodes.map((node) => this.hellos.get(node)!.since));
-    const branches = [...this.staged]
+    const allTrack = hellos.every(({ catchesUp }) => catchesUp);
+    const lastQuorateOf = (nodes: readonly number[]): QuorateRing | undefined =>
+      latestRing(nodes.map((node) => quorateRingOf(this.hellos.get(node)!)));
+    const unordered = [...this.staged]
       .filter(([, staged]) => staged.complete)
       .map(([lineage, { state = this.source.state, deadlines }]) => ({
         lineage,
@@ -214,12 +258,11 @@ export class StateTransfer<S> {
           since: earliest(nodesOf(lineage)),
           runs: new Map(nodesOf(lineage).map((node) => [node, this.hellos.get(node)!.run])),
         }),
+        ...(allTrack && { lastQuorate: lastQuorateOf(nodesOf(lineage)) }),
         state,
         deadlines,
-      }))
-      .sort(
-        (a, b) => Number(b.quorate) - Number(a.quorate) || b.nodes.length - a.nodes.length || a.nodes[0]! - b.nodes[0]!,
-      );
+      }));
+    const branches = inMergeOrder(unordered);
     const position = branches.findIndex((branch) => branch.lineage === this.lineage);
     const own = position < 0 ? undefined : position;
     const deadlines = branches.map((branch, index) => (index === own ? undefined : branch.deadlines));
@@ -231,6 +274,8 @@ export class StateTransfer<S> {
     const begins = this.source.quorate ? smallest(hellos.map(({ now }) => now || undefined)) : undefined;
     const since = earliest([...participants.keys()]) ?? begins;
     const { members } = this;
+    this.lastQuorate = lastQuorateOf([...participants.keys()]);
+    this.activeRing = { seq: ringId.seq, members };
     this.abort();
     this.lineage = formatRingId(ringId);
     this.since = since;
@@ -244,45 +289,59 @@ export class StateTransfer<S> {
     this.hellos.clear();
     this.staged.clear();
     this.helloSent = false;
-    this.records = undefined;
-    this.sendsDeadlines = false;
+    this.chunks = undefined;
     this.waiting = undefined;
-    this.rest = undefined;
+    this.allSent = false;
+    this.inFlight = 0;
+    this.drainedSent = false;
+    this.drained.clear();
   }
 
-  private nextChunk(): Chunk {
-    const chunk: Chunk = { ...this.ring(), records: [], cut: false, last: false, deadlines: this.sendsDeadlines };
-    let room = CHUNK_BYTES;
-    while (room > 0) {
-      const record = this.rest ?? this.nextRecord();
-      this.rest = undefined;
-      if (record === undefined) {
-        if (this.sendsDeadlines) chunk.last = true;
-        this.sendsDeadlines = true;
-        this.records = this.source.expiries.records()[Symbol.iterator]();
-        break;
-      }
-      if (record.length > room && (record.length > CHUNK_BYTES || chunk.records.length === 0)) {
-        chunk.records.push(record.subarray(0, room));
-        chunk.cut = true;
-        this.rest = record.subarray(room);
-        break;
-      }
-      if (record.length > room) {
-        this.rest = record;
-        break;
-      }
-      chunk.records.push(record);
-      // An empty record costs something too.
-      room -= record.length + 4;
+  private get hasToSend(): boolean {
+    return !this.allSent && this.staged.get(this.lineage)?.sender === this.source.nodeId;
+  }
+
+  private get allCatchUp(): boolean {
+    return this.source.mayCatchUp && [...this.hellos.values()].every(({ catchesUp }) => catchesUp);
+  }
+
+  private get allComplete(): boolean {
+    return [...this.staged.values()].every(({ complete }) => complete);
+  }
+
+  private sendHello(): void {
+    const { source, lineage, quorate, since, lastQuorate } = this;
+    const { run, sequence, generation, epochMs: now, resends } = source;
+    const hello = Hello.encode({
+      ...this.ring(),
+      ...{ run, lineage, sequence, quorate, announcement: source.announcement(), generation, now, resends },
+      ...(since !== undefined && { since }),
+      catchesUp: true,
+      quorateSeq: lastQuorate?.seq ?? 0,
+      quorateMembers: [...(lastQuorate?.members ?? [])],
+    });
+    this.helloSent = source.multicastHello(hello);
+  }
+
+  /** False: the ring's queue is full. */
+  private sendBatch(): boolean {
+    const { source } = this;
+    this.chunks ??= chunksOf(source.snapshot(), source.expiries.records());
+    let records = 0;
+    for (let sent = 0; sent < BATCH_CHUNKS && records < BATCH_RECORDS && !this.allSent; sent++) {
+      this.waiting ??= this.chunks.next().value!;
+      if (!this.send(this.waiting)) return false;
+      records += this.waiting.records.length;
+      this.waiting = undefined;
     }
-    return chunk;
+    return true;
   }
 
-  private nextRecord(): Uint8Array | undefined {
-    this.records ??= this.source.snapshot()[Symbol.iterator]();
-    const { done, value } = this.records.next();
-    return done === true ? undefined : value;
+  private send(content: ChunkContent): boolean {
+    if (!this.source.multicastChunk(Chunk.encode({ ...this.ring(), ...content, drained: false }))) return false;
+    this.inFlight++;
+    this.allSent = content.last;
+    return true;
   }
 
   private ring(): { representative: number; seq: number } {
@@ -292,6 +351,10 @@ export class StateTransfer<S> {
   private isOfRing({ representative, seq }: { representative: number; seq: number }): boolean {
     return this.ringId !== undefined && this.ringId.representative === representative && this.ringId.seq === seq;
   }
+}
+
+function quorateRingOf({ quorateSeq: seq, quorateMembers: members }: Hello): QuorateRing | undefined {
+  return seq === 0 ? undefined : { seq, members };
 }
 
 function smallest(numbers: readonly (number | undefined)[]): number | undefined {

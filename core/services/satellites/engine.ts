@@ -111,7 +111,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     context: PluginContext,
     private readonly options: SatellitesOptions,
   ) {
-    super(context, SATELLITES_SERVICE, new SatelliteTable());
+    // The step to the next ring, which satellites wait for, ends with synchronization.
+    super(context, { ...SATELLITES_SERVICE, catchUp: false }, new SatelliteTable());
     this.serve(Orders.attach, ({ name, address, resumes, ...link }, { node, time }) => {
       const { nodeId, run } = link;
       // Others have seen its processes leave.

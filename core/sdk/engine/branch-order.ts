@@ -1,0 +1,44 @@
+/** A ring on which a state was quorate. */
+export interface QuorateRing {
+  readonly seq: number;
+  readonly members: readonly number[];
+}
+
+/** What decides the place of a branch in a merge. */
+export interface RankedBranch {
+  /** Ascending. */
+  readonly nodes: readonly number[];
+  /** Its very last ring was quorate. */
+  readonly quorate: boolean;
+  readonly since?: number | undefined;
+  /** The last ring on which it was quorate. Undefined: none, or a member runs a release that does not track it. */
+  readonly lastQuorate?: QuorateRing | undefined;
+}
+
+/**
+ * Orders branches by their quorate history, the most recent first; then by size, then by the lowest node id.
+ *
+ * Two rings with a majority share a node, so the later one has the higher sequence number. Rings that share none were quorate side
+ * by side (`two_node`, or no quorum provider), and their numbers mean nothing to each other.
+ */
+export function inMergeOrder<B extends RankedBranch>(branches: readonly B[]): B[] {
+  // A node that was paused has not noticed that its last ring is history.
+  const isCurrent = (branch: B): boolean => branch.quorate && !branches.some((other) => supersedes(other, branch));
+  const recency = (branch: B): number => (isCurrent(branch) ? Number.MAX_SAFE_INTEGER : (branch.lastQuorate?.seq ?? 0));
+  return [...branches].sort(
+    (a, b) => recency(b) - recency(a) || b.nodes.length - a.nodes.length || a.nodes[0]! - b.nodes[0]!,
+  );
+}
+
+/** The ring with the highest sequence number. */
+export function latestRing(rings: readonly (QuorateRing | undefined)[]): QuorateRing | undefined {
+  return rings.reduce((latest, ring) => ((ring?.seq ?? 0) > (latest?.seq ?? 0) ? ring : latest), undefined);
+}
+
+function supersedes(one: RankedBranch, other: RankedBranch): boolean {
+  const [later, earlier] = [one.lastQuorate, other.lastQuorate];
+  if (later === undefined || earlier === undefined || later.seq <= earlier.seq) return false;
+  // Nodes that began anew may have lost their ring sequence numbers with their state directories.
+  if (one.since !== undefined && other.since !== undefined && other.since > one.since) return false;
+  return later.members.some((node) => earlier.members.includes(node));
+}

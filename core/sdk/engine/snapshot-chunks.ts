@@ -1,0 +1,38 @@
+import type { Chunk } from './messages.proto.js';
+
+/** Bytes of records in one message. */
+const CHUNK_BYTES = 32 * 1024;
+
+export type ChunkContent = Pick<Chunk, 'records' | 'cut' | 'last' | 'deadlines'>;
+
+/** Splits a service's records, and then its deadlines, into chunks. Both are read only as far as chunks are taken. */
+export function* chunksOf(
+  records: Iterable<Uint8Array>,
+  deadlines: Iterable<Uint8Array>,
+): Generator<ChunkContent, void> {
+  yield* split(records, false);
+  yield* split(deadlines, true);
+}
+
+function* split(source: Iterable<Uint8Array>, deadlines: boolean): Generator<ChunkContent, void> {
+  let records: Uint8Array[] = [];
+  let room = CHUNK_BYTES;
+  const take = (cut: boolean, last = false): ChunkContent => {
+    const chunk = { records, cut, last, deadlines };
+    records = [];
+    room = CHUNK_BYTES;
+    return chunk;
+  };
+  for (let record of source) {
+    if (records.length > 0 && record.length > room && (record.length <= CHUNK_BYTES || room <= 0)) yield take(false);
+    while (record.length > room) {
+      records.push(record.subarray(0, room));
+      record = record.subarray(room);
+      yield take(true);
+    }
+    records.push(record);
+    // An empty record costs something too.
+    room -= record.length + 4;
+  }
+  yield take(false, deadlines);
+}

@@ -1,0 +1,44 @@
+import { expect } from 'chai';
+import { inMergeOrder } from '../../core/sdk/engine/branch-order.js';
+import type { RankedBranch } from '../../core/sdk/engine/branch-order.js';
+
+const side = (nodes: number[], quorate: boolean, seq: number, members: number[], since = 1): RankedBranch => ({
+  nodes,
+  quorate,
+  since,
+  lastQuorate: { seq, members },
+});
+
+/** The winner, then the loser. */
+const CASES: Record<string, [RankedBranch, RankedBranch]> = {
+  'the side that lost quorum later, though it is smaller': [
+    side([5], false, 12, [3, 4, 5]),
+    side([1, 2], false, 8, [1, 2, 3, 4, 5]),
+  ],
+  'a side that went on while a paused node still thinks it is quorate': [
+    side([3], false, 12, [2, 3]),
+    side([1], true, 8, [1, 2]),
+  ],
+  'the node that got the vote of a quorum device while the other was paused': [
+    side([2], true, 12, [2]),
+    side([1], true, 8, [1, 2]),
+  ],
+  'the larger of two sides that were quorate side by side': [side([2, 3], true, 8, [2, 3]), side([1], true, 20, [1])],
+  'a quorate side that restarted with new ring sequence numbers': [
+    side([2, 3], true, 4, [2, 3], 2),
+    side([1], false, 100, [1, 2, 3]),
+  ],
+  'the side whose last ring was quorate, where older releases take part': [
+    { nodes: [3], quorate: true },
+    { nodes: [1, 2], quorate: false },
+  ],
+};
+
+describe('the first branch of a merge', () => {
+  for (const [title, [winner, loser]] of Object.entries(CASES)) {
+    it(`is ${title}`, () => {
+      expect(inMergeOrder([winner, loser])[0]).to.equal(winner);
+      expect(inMergeOrder([loser, winner])[0]).to.equal(winner);
+    });
+  }
+});

@@ -1,0 +1,159 @@
+import { expect } from 'chai';
+import { B_01_01 } from 'chorale/sdk';
+import type { Plugin, ServiceRing } from 'chorale/sdk';
+import { SimulatedCluster } from 'chorale/testing';
+import { Chunk, Hello } from '../../core/sdk/engine/messages.proto.js';
+import { Random } from '../../core/sim/random.js';
+import { RegisterLibrary, registerPlugin } from './register.js';
+import type { Register, RegisterEngine } from './register.js';
+
+const Fn = { HELLO: 3, CHUNK: 4 } as const;
+const BIG = 'x'.repeat(100_000);
+const BIG_KEYS = 10;
+
+/** A cluster whose toy service holds a megabyte, and that counts the bytes of state that are sent. */
+class LargeState {
+  readonly engines = new Map<number, RegisterEngine>();
+  readonly cluster: SimulatedCluster;
+  readonly sent = { inSync: 0, afterSync: 0 };
+
+  /** `older`: nodes whose hello is that of a release without catch-up. */
+  constructor(nodes: readonly number[], seed = 1, older: readonly number[] = []) {
+    const plugins = (nodeId: number): Plugin[] => [this.plugin(older.includes(nodeId))];
+    this.cluster = new SimulatedCluster({ nodes, plugins, seed });
+  }
+
+  async start(...nodes: number[]): Promise<Register> {
+    this.cluster.start(...nodes);
+    await this.cluster.formed(...nodes);
+    const register = await this.client(nodes[0]!);
+    for (let key = 0; key < BIG_KEYS; key++) await this.cluster.settled(register.put(`big ${key}`, BIG));
+    Object.assign(this.sent, { inSync: 0, afterSync: 0 });
+    return register;
+  }
+
+  client(nodeId: number): Promise<Register> {
+    return this.cluster.settled(new RegisterLibrary(this.cluster.program(nodeId)).initialize({}, B_01_01));
+  }
+
+  /** Until the first state is sent after synchronization. */
+  async catchingUp(): Promise<void> {
+    const before = this.sent.afterSync;
+    const deadline = this.cluster.now + 60_000;
+    while (this.sent.afterSync === before && this.cluster.now < deadline) await this.cluster.run(1);
+    expect(this.sent.afterSync).to.be.above(before);
+  }
+
+  /** The keys and versions that these nodes agree on, once they have caught up. */
+  async agreed(...nodes: number[]): Promise<Map<string, number>> {
+    await this.cluster.formed(...nodes);
+    await this.cluster.until(() => nodes.every((node) => !this.engines.get(node)!.isTransferring), 'the catch-up');
+    await this.cluster.run(100);
+    const [first, ...others] = nodes.map((node) =>
+      (this.engines.get(node)!.dump() as [string, string, number][]).map(([key, , version]) => [key, version] as const),
+    );
+    for (const other of others) expect(other).to.deep.equal(first);
+    return new Map(first);
+  }
+
+  private plugin(isOlder: boolean): Plugin {
+    const plugin = registerPlugin((nodeId, engine) => this.engines.set(nodeId, engine));
+    return {
+      ...plugin,
+      create: (context) => {
+        const { ring } = context;
+        const multicast: ServiceRing['multicast'] = (fn, parts, guarantee) => {
+          if (fn === Fn.HELLO && isOlder) parts = [Hello.encode({ ...Hello.decode(parts[0]!), catchesUp: false })];
+          if (!ring.multicast(fn, parts, guarantee)) return false;
+          const records = fn === Fn.CHUNK ? Chunk.decode(parts[0]!).records : [];
+          for (const { length } of records) this.sent[ring.synchronizing ? 'inSync' : 'afterSync'] += length;
+          return true;
+        };
+        return plugin.create!({
+          ...context,
+          ring: Object.create(ring, { multicast: { value: multicast } }) as ServiceRing,
+        });
+      },
+    };
+  }
+}
+
+describe('the transfer of a large replicated state', () => {
+  it('sends nothing when a node is lost', async () => {
+    const all = new LargeState([1, 2, 3]);
+    await all.start(1, 2, 3);
+    all.cluster.crash(3);
+    expect(await all.agreed(1, 2)).to.have.length(BIG_KEYS);
+    expect(all.sent).to.deep.equal({ inSync: 0, afterSync: 0 });
+  });
+
+  it('goes on after synchronization, and keeps the clients of a newcomer waiting', async () => {
+    const all = new LargeState([1, 2, 3]);
+    await all.start(1, 2);
+    all.cluster.start(3);
+    await all.catchingUp();
+    const register = await all.client(3);
+    expect(all.engines.get(3)!.isTransferring).to.equal(true);
+    expect(await all.cluster.settled(register.get(`big ${BIG_KEYS - 1}`))).to.equal(BIG);
+    expect(all.sent.inSync).to.be.at.most(128 * 1024);
+    expect(all.sent.inSync + all.sent.afterSync).to.be.closeTo(BIG_KEYS * BIG.length, 1000);
+  });
+
+  it('stays within synchronization beside a node of an older release', async () => {
+    const all = new LargeState([1, 2, 3], 1, [3]);
+    await all.start(1, 2);
+    all.cluster.start(3);
+    expect(await all.agreed(1, 2, 3)).to.have.length(BIG_KEYS);
+    expect(all.sent.afterSync).to.equal(0);
+  });
+
+  for (const [fate, end] of Object.entries({
+    'is killed': (all: LargeState, node: number) => all.cluster.crash(node),
+    'unloads the service': (all: LargeState, node: number) => all.cluster.node(node).host.unload('register'),
+  })) {
+    for (const node of [1, 2]) {
+      it(`is finished when node ${node} ${fate} in the middle`, async () => {
+        const all = new LargeState([1, 2, 3]);
+        await all.start(1, 2);
+        all.cluster.start(3);
+        await all.catchingUp();
+        end(all, node);
+        const register = await all.client(3);
+        await all.cluster.settled(register.put('after', ''));
+        expect(all.engines.get(3)!.dump()).to.have.length(BIG_KEYS + 1);
+      });
+    }
+  }
+
+  for (const seed of [1, 2, 3, 4]) {
+    it(`does each operation once and in its client's order while catch-ups are interrupted (seed ${seed})`, async () => {
+      const all = new LargeState([1, 2, 3], seed);
+      const { cluster } = all;
+      const random = new Random(seed, 'interruptions');
+      const register = await all.start(1, 2);
+      const puts: Promise<{ version: number }>[] = [];
+      // A burst that is still queued when the ring changes.
+      const burst = (): void => {
+        for (let i = 0; i < 40; i++) puts.push(register.put(`key ${puts.length}`, 'y'.repeat(4000)));
+      };
+      for (let round = 0; round < 3; round++) {
+        cluster.start(3);
+        await cluster.until(() => cluster.node(1).status.members.length === 3, 'node 3');
+        await all.agreed(1, 2, 3);
+        burst();
+        await cluster.run(0.1);
+        cluster.crash(3);
+        cluster.start(3);
+        await all.catchingUp();
+        await cluster.run(random.below(4));
+        burst();
+        cluster.crash(3);
+        await cluster.formed(1, 2);
+      }
+      const versions = (await cluster.settled(Promise.all(puts))).map(({ version }) => version);
+      expect(versions).to.deep.equal([...versions].sort((a, b) => a - b));
+      const agreed = await all.agreed(1, 2);
+      expect(versions.map((_, at) => agreed.get(`key ${at}`))).to.deep.equal(versions);
+    });
+  }
+});
