@@ -12,6 +12,7 @@ export function checkGroup(
   const onRing = programs.filter(({ nodeId }) => !isSatellite(nodeId));
   for (const program of programs) {
     checkSenders(program, violate);
+    checkLosses(program, programs, violate);
     for (const text of program.nonsense) violate('T2 messages are whole', `${program.name} got ${text}`);
   }
   // What a satellite says while its parent is cut off may come on both sides.
@@ -39,6 +40,37 @@ function checkSenders({ name, heard, said, isOver, isIn, lost }: GroupProgram, v
   }
   if (isOver || !isIn || lost !== undefined || (last.get(name) ?? 0) === said) return;
   violate('T3 all of it', `${name} has said ${said} messages and got ${last.get(name) ?? 0} of them`);
+}
+
+/** A member gets every message of a sender, or sees the sender leave: also across partitions. */
+function checkLosses(program: GroupProgram, programs: readonly GroupProgram[], violate: Violate): void {
+  const { name, heard, changes } = program;
+  const property = 'T9 every message or a leave';
+  /** Of each sender that has been a member ever since: the number of the last message that came, 0 since its join. */
+  const last = new Map<string, number>();
+  let applied = 0;
+  const applyChanges = (count: number): void => {
+    for (const { joined, left } of changes.slice(applied, count)) {
+      for (const { nodeId, pid } of left) last.delete(`${nodeId}.${pid}`);
+      for (const { nodeId, pid, reason } of joined) if (reason === 'join') last.set(`${nodeId}.${pid}`, 0);
+    }
+    applied = count;
+  };
+  for (const message of heard) {
+    applyChanges(message.changes);
+    const [sender, text] = message.id.split(' ') as [string, string];
+    const before = last.get(sender);
+    if (before !== undefined && Number(text) > before + 1) {
+      violate(property, `${name} got ${message.id} after ${before}, and no leave between`);
+    }
+    last.set(sender, Number(text));
+  }
+  applyChanges(changes.length);
+  if (!program.isIn) return;
+  for (const { name: sender, said } of programs) {
+    const got = last.get(sender) ?? said;
+    if (got < said) violate(property, `${name} got ${got} of the ${said} messages of ${sender}, and no leave`);
+  }
 }
 
 /** A message finds the same members everywhere. */

@@ -8,6 +8,7 @@ import type { CpgEngine } from '../../core/services/cpg/engine.js';
 import type { StreamAddress } from '../../core/base/streams.js';
 import type { SatelliteCpgEngine } from '../../core/services/satellites/cpg-engine.js';
 import { satelliteCpgPlugin } from '../../core/services/satellites/index.js';
+import type { SatellitesEngine } from '../../core/services/satellites/index.js';
 import type { SpeakersOptions } from '../../core/services/satellites/speakers.js';
 import type { SatelliteTable } from '../../core/services/satellites/table.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
@@ -580,6 +581,73 @@ describe('satellites: process groups', () => {
     await cluster.formed(1, 2, 3);
     await cluster.run(1000);
     expect(near.changes.at(-1)).to.match(/: 3\.30$/);
+  });
+
+  it('shows a sender leave and join to members that have missed its messages in a partition, and to no others', async () => {
+    const around = new SatelliteCluster();
+    const { cluster } = around;
+    await around.formed();
+    const satellite = around.satellite(1001, { parents: () => [{ host: hostOf(2), port: PORT }] });
+    await cluster.run(1000);
+    const far = new Member('1001.1', satellite.program());
+    const [near, cutOff] = [await Member.on(cluster, 1, 1), await Member.on(cluster, 3, 3)];
+    for (const { client } of [far, near, cutOff]) await run(around, client.join('news'));
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(1, 2);
+    far.say('missed');
+    await cluster.run(100);
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    far.say('got');
+    await cluster.run(500);
+    expect(cutOff.story.slice(-3)).to.deep.equal([
+      '-1001.1 (node down): 1.1 3.3',
+      '+1001.1 (node up): 1.1 3.3 1001.1',
+      '"got" of 1001.1',
+    ]);
+    for (const { heard, changes } of [near, far]) {
+      expect(heard).to.have.length(2);
+      expect(changes.join()).not.to.contain('-1001.1');
+    }
+  });
+
+  for (const sinceMs of [0, 1000]) {
+    it(`tells a program from its predecessor with the same pid that a merge brings back (${sinceMs} ms after a restart)`, async () => {
+      const around = new SatelliteCluster();
+      const { cluster } = around;
+      await around.formed();
+      const at = (nodeId: number) => ({ parents: () => [{ host: hostOf(nodeId), port: PORT }] });
+      const first = around.satellite(1001, at(3));
+      await cluster.run(1000);
+      const [near, cutOff] = [await Member.on(cluster, 1, 1), await Member.on(cluster, 3, 3)];
+      const old = new Member('1001.1', first.program(1));
+      for (const { client } of [near, cutOff, old]) await run(around, client.join('news'));
+      first.die();
+      cluster.partition([1, 2], [3]);
+      await cluster.formed(1, 2);
+      const second = around.satellite(1001, at(1));
+      await cluster.until(() => around.tableOf(1)[0]!.parent === 1, 'the new parent');
+      await cluster.run(sinceMs);
+      cluster.partition();
+      cluster.node(1).reform();
+      while (cluster.node(1).members.length < 3) await cluster.run(0.05);
+      const far = new Member('1001.1', second.program(1));
+      await run(around, far.client.join('news'));
+      await cluster.run(500);
+      near.say('hello');
+      await cluster.run(500);
+      expect(far.story).to.deep.equal(['+1001.1 (join): 1.1 3.3 1001.1', '"hello" of 1.1']);
+      expect(cutOff.changes.slice(-2).map((line) => line.split(' ')[0])).to.deep.equal(['-1001.1', '+1001.1']);
+    });
+  }
+
+  it('disconnects a program that the ring has removed from its group', async () => {
+    const { cluster, near, far } = await fiveWithASatellite();
+    const engine = cluster.node(2).host.service('satellites')!.engine as SatellitesEngine;
+    engine['groups'].bury(1001);
+    await cluster.run(500);
+    expect(near.changes.at(-1)).to.equal('-1001.1 (node down): 3.1');
+    expect(far.ended).to.match(/removed from group news/);
   });
 
   it('takes programs to the quorate part of the ring, where they begin anew if their history is not known', async () => {

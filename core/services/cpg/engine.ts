@@ -127,7 +127,8 @@ export class CpgEngine implements ServiceEngine {
 
   /** What serves them speaks with. */
   get voice(): OutsideVoice {
-    return { table: this.membership.table, ring: this.ring };
+    const { membership, ring } = this;
+    return { table: membership.table, ring, rejoin: (processes) => membership.rejoin(processes) };
   }
 
   configurationChanged({ kind, members }: Configuration): void {
@@ -188,7 +189,13 @@ export class CpgEngine implements ServiceEngine {
   private processJoined(message: MessageView, sender: number): void {
     if (!this.counts(message, RingFn.PROCJOIN, sender)) return;
     const name = nameAt(message, 16);
-    this.membership.join(this.membership.table.open(name), sender, message.u32(152));
+    const pid = message.u32(152);
+    const { membership } = this;
+    const group = membership.table.named(name);
+    // A merge can bring back a process of a satellite's earlier run, whose pid is in use again.
+    const isOutside = this.outside !== undefined && !this.ringMembers.has(sender);
+    if (isOutside && group?.find(sender, pid) !== undefined) membership.leave(group, sender, pid, Reason.NODE_DOWN);
+    membership.join(membership.table.open(name), sender, pid);
   }
 
   private processLeft(message: MessageView, sender: number): void {

@@ -94,6 +94,15 @@ export class Membership {
     for (const [group, joined] of inNameOrder(groups)) this.announce(group, joined, []);
   }
 
+  /** The processes leave with their nodes and come back at once. */
+  rejoin(processes: readonly Process[]): void {
+    this.removeAll(processes, Reason.NODE_DOWN);
+    this.addAll(
+      processes.map(({ group, nodeId, pid }) => ({ name: group.name, nodeId, pid })),
+      Reason.NODE_UP,
+    );
+  }
+
   /** Tells every connection, whatever its group, of the ring now completed. */
   announceRing(): void {
     const event = this.ringEvent();
@@ -119,8 +128,9 @@ export class Membership {
 
   private announce(group: Group, joined: readonly Address[], left: readonly Address[]): void {
     this.changed?.(group, joined, left);
-    for (const { nodeId, pid } of joined) {
-      if (nodeId !== this.nodeId) continue;
+    for (const { nodeId, pid, reason } of joined) {
+      // On a satellite, what comes with a merge may be an earlier process with the same pid.
+      if (nodeId !== this.nodeId || reason === Reason.NODE_UP) continue;
       for (const session of group.sessions) if (session.pid === pid) session.state = 'join completed';
     }
     const listeners = group.sessions.filter((session) => session.receives);

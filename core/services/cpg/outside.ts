@@ -3,7 +3,7 @@ import type { RingId } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { RingFn } from '../../protocol/cpg.js';
 import type { Address } from '../../protocol/cpg.js';
-import type { Group, ProcessTable } from './processes.js';
+import type { Group, Process, ProcessTable } from './processes.js';
 
 /*
  * Nodes outside of the ring may have processes in its groups. A member of the ring speaks for each of them, with messages in its name,
@@ -73,4 +73,6 @@ export interface OutsideVoice {
   readonly table: ProcessTable;
   /** The ring of the groups' service, to speak with. */
   readonly ring: ServiceRing;
+  /** Shows this node's members that these processes have left and joined again: messages of them are missing. */
+  readonly rejoin: (processes: readonly Process[]) => void;
 }

@@ -182,8 +182,18 @@ export class SatelliteCpgEngine extends CpgEngine {
   private leaveCame(group: Group, pid: number): void {
     this.ended.delete(nameOf(group, pid));
     for (const session of group.sessions) {
-      if (session.pid === pid && session.state === 'leave started') this.left.add(session);
+      if (session.pid !== pid) continue;
+      if (session.state === 'leave started') this.left.add(session);
+      else if (session.state === 'join completed') this.expel(session, group);
     }
+  }
+
+  /** The ring has removed a process that did not ask for it. Libraries take their own leave as final, and would wait for ever. */
+  private expel(session: Session, group: Group): void {
+    const text = `process ${session.pid} was removed from group ${group.text}, as the cluster had given it up; connect and join again`;
+    this.log.log('warning', text);
+    this.membership.disconnect(session);
+    session.client.end?.(new CsError('ERR_LIBRARY', text));
   }
 
   /** Processes of this satellite that it does not have, by word of somebody who had not heard of it for a while. */

@@ -106,6 +106,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private ringId: RingId = { representative: 0, seq: 0 };
   /** Those of them that have been on one ring with this node since the services agreed last. */
   private companions: readonly number[] = [];
+  /** Partitions met in the last synchronization. */
+  private hasMerged = false;
 
   constructor(
     context: PluginContext,
@@ -237,7 +239,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   override syncActivate(): void {
     const before = this.state;
     super.syncActivate();
-    this.groups.tap.compared(this.state.unheardBy(before));
+    const unheard = this.state.unheardBy(before);
+    this.groups.compared(unheard, this.hasMerged);
   }
 
   /** How many there are, for `chorale status`. */
@@ -284,7 +287,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     // Satellites belong to parents, not to programs.
   }
 
-  protected override activated({ participants, ringId }: Activation): void {
+  protected override activated({ participants, ringId, merged }: Activation): void {
+    this.hasMerged = merged;
     const { state } = this;
     const haveJoined = this.members.some((node) => !this.companions.includes(node));
     this.companions = this.members;

@@ -65,6 +65,8 @@ export class SatelliteGroups implements OutsideNodes {
   /** What the groups were before the present ring has not been seen. */
   private isNew = true;
   private faults = 0;
+  /** Processes of satellites that have come with a new ring, before any message of it. */
+  private readonly arrived = new Set<Process>();
 
   constructor(private readonly options: SatelliteGroupsOptions) {
     this.outside = options.cpg.voice;
@@ -107,6 +109,18 @@ export class SatelliteGroups implements OutsideNodes {
   stop(): void {
     this.options.cpg.serveOutside(undefined);
     this.voice.stop();
+  }
+
+  /**
+   * The nodes know what each has received from satellites. `unheard`: those of which others have more than this node. Where that
+   * is due to a partition, members on this side see their processes leave and join, as they do those of the other side's ring nodes.
+   */
+  compared(unheard: readonly number[], merged: boolean): void {
+    const missed = new Set(merged ? unheard : []);
+    const { table, rejoin } = this.outside;
+    rejoin(table.all.filter((process) => missed.has(process.nodeId) && !this.arrived.has(process)));
+    this.arrived.clear();
+    this.tap.compared(unheard);
   }
 
   /** Nothing more is said for this link: the others are told so. */
@@ -208,6 +222,9 @@ export class SatelliteGroups implements OutsideNodes {
 
   changed(group: Group, joined: readonly Address[], left: readonly Address[]): void {
     this.limit.changed(group, joined, left);
+    for (const { nodeId, pid, reason } of joined) {
+      if (reason === Reason.NODE_UP && !this.ringMembers.has(nodeId)) this.arrived.add(group.find(nodeId, pid)!);
+    }
     const before = this.followed.get(group);
     const came = new Set(joined.map(({ nodeId }) => nodeId).filter((nodeId) => !this.ringMembers.has(nodeId)));
     if (before === undefined && came.size === 0) return;

@@ -76,8 +76,9 @@ export class OrderTap {
     const begin = writer.length;
     write(writer);
     writer.patchU32(begin - 4, writer.length - begin);
-    const isAtBegin = this.isStep && this.completedAt === undefined;
-    this.frames.push(isAtBegin ? AT_BEGIN : this.options.position().highDelivered);
+    // Up to the comparison each side of a merge has entries of its own, which belong to its step.
+    const isOfStep = this.isStep && (this.completedAt === undefined || !this.isCompared);
+    this.frames.push(isOfStep ? (this.completedAt ?? AT_BEGIN) : this.options.position().highDelivered);
     this.ends.push(writer.length);
     this.await();
   }

@@ -12,6 +12,15 @@ export const satelliteGroupMutations: readonly Mutation[] = [
     runs: 'groups',
   },
   {
+    id: 'missed-messages-without-a-leave',
+    breaks: 'members that have missed messages of a satellite in a partition see their sender leave',
+    file: 'core/services/satellites/groups.ts',
+    find: 'new Set(merged ? unheard : [])',
+    replace: 'new Set(merged ? [] : [])',
+    properties: ['T9'],
+    runs: 'groups',
+  },
+  {
     id: 'satellite-does-not-send-again',
     breaks: 'a satellite gives its new parent what the last one has not brought into the order',
     file: 'core/satellites/satellite/outgoing.ts',
