@@ -6,7 +6,7 @@ import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import type { LibraryBindings } from 'chorale/sdk';
 import { CkptLibrary, CreationFlags, OpenFlags as CheckpointFlags, SA_CKPT_DEFAULT_SECTION_ID } from 'chorale/ckpt';
 import { ChannelOpenFlags, EvtLibrary } from 'chorale/evt';
-import { LckLibrary, LockMode, ResourceOpenFlags } from 'chorale/lck';
+import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from 'chorale/lck';
 import { MsgLibrary, OpenFlags } from 'chorale/msg';
 import { Option } from 'commander';
 import { benchCommand, numbers, ratio } from './ais/command.js';
@@ -73,7 +73,8 @@ const services: Record<string, (on: On, lines: number) => Promise<Calls>> = {
     const cycleOn = async (place: number): Promise<() => Promise<void>> => {
       const resource = await lck.resourceOpen(`bench ${place}`, ResourceOpenFlags.RESOURCE_CREATE, SA_TIME_END);
       return async () => {
-        const { lockId } = await resource.lock(LockMode.EX, 0, 0n, SA_TIME_END);
+        const { lockId, lockStatus } = await resource.lock(LockMode.EX, 0, 0n, SA_TIME_END);
+        if (lockStatus !== LockStatus.GRANTED) throw new Error(`a lock ended with status ${lockStatus}`);
         await lck.resourceUnlock(lockId, SA_TIME_END);
       };
     };

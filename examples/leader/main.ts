@@ -19,7 +19,9 @@ async function campaign(leader: LckResource, name: string): Promise<void> {
   const { lockStatus } = await leader.lock(LockMode.EX, LockFlags.NO_QUEUE, 0n, SA_TIME_END);
   if (lockStatus !== LockStatus.GRANTED) {
     console.log(`${name} waits`);
-    await leader.lock(LockMode.EX, 0, 0n, SA_TIME_END);
+    const { lockStatus } = await leader.lock(LockMode.EX, 0, 0n, SA_TIME_END);
+    // A call that waits can resolve without the lock too, for example with DEADLOCK.
+    if (lockStatus !== LockStatus.GRANTED) throw new Error(`the lock was refused with status ${lockStatus}`);
   }
   console.log(`${name} leads`);
 }
