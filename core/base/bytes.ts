@@ -1,3 +1,54 @@
+import { CsError } from './errors.js';
+
+/** What public functions accept as bytes: any binary buffer or view of one, or a string, which is encoded as UTF-8. */
+export type Bytes = string | ArrayBufferLike | ArrayBufferView;
+
+/** A CsError or an SaError. */
+type ErrorClass = new (error: 'ERR_INVALID_PARAM', advice: string) => Error;
+
+const encoder = new TextEncoder();
+
+/** The bytes of an argument; binary data is not copied. Throws ERR_INVALID_PARAM, naming `what`, unless it is `Bytes`. */
+export function toBytes(value: unknown, what: string, Failure: ErrorClass = CsError): Uint8Array {
+  const bytes = typeof value === 'string' ? encoder.encode(value) : byteView(value);
+  if (bytes !== undefined) return bytes;
+  const advice = `${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${typeName(value)}`;
+  throw new Failure('ERR_INVALID_PARAM', advice);
+}
+
+/** The same for a list. Allocates nothing if all parts are Uint8Arrays. */
+export function toByteParts(parts: readonly Bytes[], what: string): readonly Uint8Array[] {
+  if (!Array.isArray(parts)) {
+    throw new CsError('ERR_INVALID_PARAM', `${what} must be an array of parts, not ${typeName(parts)}`);
+  }
+  for (let i = 0; i < parts.length; i++) {
+    if (!(parts[i] instanceof Uint8Array)) return Array.from(parts, (part) => toBytes(part, `a part of ${what}`));
+  }
+  return parts as readonly Uint8Array[];
+}
+
+/** The memory of an argument that a call writes to. Throws ERR_INVALID_PARAM unless it is a binary buffer or view. */
+export function toWritableBytes(value: unknown, what: string, Failure: ErrorClass = CsError): Uint8Array {
+  const bytes = byteView(value);
+  if (bytes !== undefined) return bytes;
+  const advice = `${what} must be an ArrayBuffer or a view such as a Uint8Array, not ${typeName(value)}`;
+  throw new Failure('ERR_INVALID_PARAM', advice);
+}
+
+/** A Uint8Array over a binary buffer or view; undefined for other values. */
+export function byteView(value: unknown): Uint8Array | undefined {
+  if (value instanceof Uint8Array) return value;
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  // `instanceof` would miss the buffers of another realm, such as a test runner's sandbox.
+  const type = typeName(value);
+  return type === 'ArrayBuffer' || type === 'SharedArrayBuffer' ? new Uint8Array(value as ArrayBuffer) : undefined;
+}
+
+/** The type of a value for an error message. The value itself may be a secret. */
+export function typeName(value: unknown): string {
+  return typeof value === 'object' ? Object.prototype.toString.call(value).slice(8, -1) : typeof value;
+}
+
 /** The parts as one array, copied. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array {
   let length = 0;

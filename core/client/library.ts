@@ -35,6 +35,10 @@ export type {
 export { daemonBindings } from '../client/ais/daemon-bindings.js';
 export type { LibraryOptions } from '../client/ais/daemon-bindings.js';
 
+// Arguments that are bytes
+export { byteView, toBytes, toWritableBytes } from '../base/bytes.js';
+export type { Bytes } from '../base/bytes.js';
+
 // Connections
 export { CsError, CsErrorCode } from '../base/errors.js';
 export type { ServiceConnection } from '../protocol/service-connection.js';

@@ -1,3 +1,4 @@
+import { toByteParts } from '../base/bytes.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
@@ -272,13 +273,13 @@ export class ClientSession implements Client, ClientPort {
   respond(parts: readonly Uint8Array[]): void {
     if (!this.open) return;
     this.responses++;
-    this.channel.respond(parts);
+    this.channel.respond(toByteParts(parts, 'a response'));
   }
 
   event(parts: readonly Uint8Array[], joined = false): void {
     if (!this.open) return;
     this.events++;
-    this.channel.event(parts, joined);
+    this.channel.event(toByteParts(parts, 'an event'), joined);
   }
 
   /**

@@ -1,3 +1,4 @@
+import { toByteParts } from '../base/bytes.js';
 import { REQUEST_HEADER } from '../protocol/packet.js';
 import type { Clock } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
@@ -208,7 +209,7 @@ class RoutedRing implements ServiceRing {
   }
 
   lengthen(message: number, parts: readonly Uint8Array[]): boolean {
-    return this.gate.open && this.group.lengthen?.(message, parts, SIZE_AT) === true;
+    return this.gate.open && this.group.lengthen?.(message, toByteParts(parts, 'a message'), SIZE_AT) === true;
   }
 
   /** `name`: of the node whose message it is, if not this one's. */
@@ -218,6 +219,7 @@ class RoutedRing implements ServiceRing {
     if (!(fn >= 0 && fn < tx.length)) {
       throw new RangeError(`service ${this.service} has no message function ${fn}: it has ${tx.length} handlers`);
     }
+    parts = toByteParts(parts, 'a message');
     const list = (this.lists[parts.length] ??= new Array<Uint8Array>(parts.length + 1).fill(nothing));
     let size = REQUEST_HEADER;
     for (let i = 0; i < parts.length; i++) {

@@ -1,3 +1,4 @@
+import { toBytes } from '../base/bytes.js';
 import type { Kept, Store } from '../base/store.js';
 
 /** A plugin's own keys of the node's store: `NAME.KEY`, so that two plugins never share one. */
@@ -12,7 +13,7 @@ export class ScopedStore implements Store {
   }
 
   save(key: string, bytes: Uint8Array): void {
-    this.store.save(`${this.name}.${key}`, bytes);
+    this.store.save(`${this.name}.${key}`, toBytes(bytes, 'a stored value'));
   }
 
   kept(key: string): Kept {

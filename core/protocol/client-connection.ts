@@ -1,3 +1,5 @@
+import { toBytes } from '../base/bytes.js';
+import type { Bytes } from '../base/bytes.js';
 import { CsError } from '../base/errors.js';
 import { Slab } from '../base/slab.js';
 import type { MessageView } from '../base/message-view.js';
@@ -63,20 +65,22 @@ export class ClientConnection implements ServiceConnection {
     this.pump();
   }
 
-  request(message: Uint8Array): Promise<Uint8Array> {
+  request(request: Bytes): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       if (this.end !== undefined) {
         reject(this.closedError());
         return;
       }
+      const message = toBytes(request, 'a request');
       const tooBig = this.tooBig(message);
       if (tooBig) reject(tooBig);
       else this.enqueue({ message, resolve, reject });
     });
   }
 
-  send(message: Uint8Array): void {
+  send(request: Bytes): void {
     if (this.end !== undefined) throw this.closedError();
+    const message = toBytes(request, 'a request');
     const tooBig = this.tooBig(message);
     if (tooBig) throw tooBig;
     if (this.full) {

@@ -1,3 +1,4 @@
+import { toBytes } from '../base/bytes.js';
 import { CsError } from '../base/errors.js';
 import { MalformedMessage } from '../base/message-view.js';
 import type { MessageView } from '../base/message-view.js';
@@ -25,12 +26,11 @@ export const GroupsAt = { JOIN: 24, RING_MCAST: 24, REQUEST_MCAST: 32, DELIVER_E
 /** Largest data of a message: with 50 groups and all headers it is below what a request may have. */
 export const DATA_LIMIT = 1024 * 1024 - 4096;
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** A group's key. Throws ERR_NAME_TOO_LONG for a name of more than 32 bytes. */
 export function groupKey(group: string | Uint8Array): Uint8Array {
-  const name = typeof group === 'string' ? encoder.encode(group) : group;
+  const name = toBytes(group, "a group's name");
   if (name.length > GROUP_BYTES) {
     throw new CsError('ERR_NAME_TOO_LONG', `the group's name has ${name.length} bytes: use at most ${GROUP_BYTES}.`);
   }

@@ -1,5 +1,5 @@
-import { SA_TIME_END, SaError, SaErrorCode, badHandle, isTime } from 'chorale/sdk/library';
-import type { SaTime } from 'chorale/sdk/library';
+import { SA_TIME_END, SaError, SaErrorCode, badHandle, byteView, isTime, toBytes } from 'chorale/sdk/library';
+import type { Bytes, SaTime } from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
 import type { Ckpt } from './client.js';
@@ -7,7 +7,7 @@ import { CreationFlags, OpenFlags, Operations, PART_BYTES, SectionsChosen } from
 import { fromWire } from './records.js';
 import { CkptSectionIteration } from './section-iteration.js';
 import { CkptVectorError, readElements, sectionIdBytes, writeElements } from './vectors.js';
-import type { ReadVectorElement, SectionId, WriteVectorElement } from './vectors.js';
+import type { ReadVectorElement, SectionId, WriteVectorInput } from './vectors.js';
 
 /** SaCkptCheckpointDescriptorT. */
 export interface CheckpointStatus {
@@ -87,15 +87,14 @@ export class CkptCheckpoint {
    * saCkptSectionCreate: gives the section's id. ERR_INVALID_PARAM, ERR_ACCESS, ERR_EXIST (also for any section of a
    * checkpoint with maxSections 1), ERR_NO_SPACE. One whose expiration time is over is gone at once.
    */
-  async sectionCreate(attributes: SectionCreationAttributes, initialData?: Uint8Array | null): Promise<Uint8Array> {
+  async sectionCreate(attributes: SectionCreationAttributes, initialData?: Bytes | null): Promise<Uint8Array> {
     if (typeof attributes !== 'object' || attributes === null) {
       throw new SaError('ERR_INVALID_PARAM', 'give the section creation attributes');
     }
     const { sectionId, expirationTime = SA_TIME_END } = attributes;
     const id = sectionIdBytes(sectionId);
     checkExpiration(expirationTime);
-    const data = initialData ?? new Uint8Array(0);
-    checkData(data);
+    const data = toBytes(initialData ?? new Uint8Array(0), 'the data of a section', SaError);
     this.check(OpenFlags.WRITE);
     const request = { handle: this.number, id, expiration: expirationTime, data };
     return (await this.ckpt.request(Operations.sectionCreate, request, data.length)).id;
@@ -139,7 +138,7 @@ export class CkptCheckpoint {
    * saCkptCheckpointWrite: all elements or none. With a CkptVectorError, which has the erroneousVectorIndex: ERR_INVALID_PARAM,
    * ERR_NOT_EXIST, ERR_NO_SPACE. ERR_ACCESS without WRITE.
    */
-  async write(ioVector: readonly WriteVectorElement[]): Promise<void> {
+  async write(ioVector: readonly WriteVectorInput[]): Promise<void> {
     const elements = writeElements(ioVector);
     this.check(OpenFlags.WRITE);
     const bytes = elements.reduce((sum, { id, data }) => sum + id.length + data.length + 32, 0);
@@ -149,10 +148,10 @@ export class CkptCheckpoint {
     if (error !== SaErrorCode.OK) throw new CkptVectorError(error, element, cause);
   }
 
-  /** saCkptSectionOverwrite: the section's content is `data`. ERR_INVALID_PARAM, ERR_ACCESS, ERR_NOT_EXIST, ERR_NO_SPACE. */
-  async sectionOverwrite(sectionId: SectionId, data: Uint8Array): Promise<void> {
+  /** saCkptSectionOverwrite: the section's new content. ERR_INVALID_PARAM, ERR_ACCESS, ERR_NOT_EXIST, ERR_NO_SPACE. */
+  async sectionOverwrite(sectionId: SectionId, content: Bytes): Promise<void> {
     const id = sectionIdBytes(sectionId);
-    checkData(data);
+    const data = toBytes(content, 'the data of a section', SaError);
     this.check(OpenFlags.WRITE);
     const isLong = data.length > PART_BYTES;
     const operation = isLong || this.writesAll ? Operations.overwrite : Operations.overwriteActive;
@@ -178,8 +177,8 @@ export class CkptCheckpoint {
     let at = 0;
     return sizes.map((size, index) => {
       const part = whole.subarray(at, (at += size));
-      const { dataBuffer } = ioVector[index]!;
-      if (!(dataBuffer instanceof Uint8Array)) return part;
+      const dataBuffer = byteView(ioVector[index]!.dataBuffer);
+      if (dataBuffer === undefined) return part;
       dataBuffer.set(part);
       return dataBuffer.subarray(0, size);
     });
@@ -242,8 +241,4 @@ export class CkptCheckpoint {
 function checkExpiration(time: SaTime): void {
   if (isTime(time) && time >= 0n) return;
   throw new SaError('ERR_INVALID_PARAM', 'give an absolute time in nanoseconds, a bigint from 0n to SA_TIME_END');
-}
-
-function checkData(data: Uint8Array): void {
-  if (!(data instanceof Uint8Array)) throw new SaError('ERR_INVALID_PARAM', 'give the data, a Uint8Array');
 }

@@ -15,7 +15,7 @@ export type { CheckpointStatus, SectionCreationAttributes } from './ckpt-checkpo
 export { CkptSectionIteration } from './section-iteration.js';
 export type { SectionDescriptor } from './section-iteration.js';
 export { CkptVectorError } from './vectors.js';
-export type { ReadVectorElement, SectionId, WriteVectorElement } from './vectors.js';
+export type { ReadVectorElement, SectionId, WriteVectorElement, WriteVectorInput } from './vectors.js';
 export {
   CreationFlags,
   OpenFlags,

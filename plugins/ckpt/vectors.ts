@@ -1,4 +1,5 @@
-import { SaError, SaErrorCode } from 'chorale/sdk/library';
+import { SaError, SaErrorCode, toBytes, toWritableBytes } from 'chorale/sdk/library';
+import type { Bytes } from 'chorale/sdk/library';
 import { MAX_ID_BYTES } from './attributes.js';
 import type { ReadElement, WriteElement } from './messages.proto.js';
 
@@ -13,6 +14,11 @@ export interface WriteVectorElement {
   readonly dataSize?: number;
   /** Where in the section; 0 if not given. */
   readonly dataOffset?: number;
+}
+
+/** What `write` accepts: an element whose data is text or any binary view. */
+export interface WriteVectorInput extends Omit<WriteVectorElement, 'dataBuffer'> {
+  readonly dataBuffer: Bytes | null;
 }
 
 /** SaCkptIOVectorElementT of a read. */
@@ -48,32 +54,32 @@ const ADVICE = new Map<number, string>([
 
 /** The bytes of a section id. Throws ERR_INVALID_PARAM. */
 export function sectionIdBytes(id: SectionId): Uint8Array {
-  const bytes = typeof id === 'string' ? new TextEncoder().encode(id) : id;
-  if (!(bytes instanceof Uint8Array)) throw new SaError('ERR_INVALID_PARAM', 'give a section id: text or its bytes');
+  const bytes = toBytes(id, 'a section id', SaError);
   if (bytes.length > MAX_ID_BYTES) throw new SaError('ERR_INVALID_PARAM', `a section id has ${MAX_ID_BYTES} bytes`);
   return bytes;
 }
 
 /** Throws ERR_INVALID_PARAM, CkptVectorError. */
-export function writeElements(vector: readonly WriteVectorElement[]): WriteElement[] {
-  return elements(vector, ({ sectionId, dataBuffer, dataSize = dataBuffer?.length, dataOffset = 0 }) => {
-    if (!isSize(dataOffset) || !isSize(dataSize)) return undefined;
-    if (dataSize > 0 && !(dataBuffer instanceof Uint8Array && dataSize <= dataBuffer.length)) return undefined;
-    const data = dataSize === 0 ? new Uint8Array(0) : dataBuffer!.subarray(0, dataSize);
+export function writeElements(vector: readonly WriteVectorInput[]): WriteElement[] {
+  return elements(vector, ({ sectionId, dataBuffer, dataSize, dataOffset = 0 }) => {
+    const bytes = isMissing(dataBuffer) ? undefined : toBytes(dataBuffer, 'dataBuffer', SaError);
+    const size = dataSize === undefined ? bytes?.length : dataSize;
+    if (!isSize(dataOffset) || !isSize(size) || size > (bytes?.length ?? 0)) return undefined;
+    const data = bytes?.subarray(0, size) ?? new Uint8Array(0);
     return { id: sectionIdBytes(sectionId), offset: dataOffset, data };
   });
 }
 
 /** Throws ERR_INVALID_PARAM, CkptVectorError. */
 export function readElements(vector: readonly ReadVectorElement[]): ReadElement[] {
-  return elements(vector, ({ sectionId, dataBuffer, dataSize = dataBuffer?.length, dataOffset = 0 }) => {
-    const isBuffer = dataBuffer === undefined || dataBuffer === null || dataBuffer instanceof Uint8Array;
-    if (!isSize(dataOffset) || !isBuffer) return undefined;
+  return elements(vector, ({ sectionId, dataBuffer, dataSize, dataOffset = 0 }) => {
+    const target = isMissing(dataBuffer) ? undefined : toWritableBytes(dataBuffer, 'dataBuffer', SaError);
+    const size = dataSize === undefined ? target?.length : dataSize;
+    if (!isSize(dataOffset)) return undefined;
     const element = { id: sectionIdBytes(sectionId), offset: dataOffset };
-    if (dataSize === undefined) return element;
-    if (!isSize(dataSize)) return undefined;
-    if (dataBuffer instanceof Uint8Array && dataSize > dataBuffer.length) return undefined;
-    return { ...element, size: dataSize };
+    if (size === undefined) return element;
+    if (!isSize(size) || size > (target?.length ?? size)) return undefined;
+    return { ...element, size };
   });
 }
 
@@ -95,6 +101,10 @@ function elements<F, T>(vector: readonly F[], make: (element: F) => T | undefine
     if (made === undefined) throw new CkptVectorError(ERR_INVALID_PARAM, index, cause);
     return made;
   });
+}
+
+function isMissing(value: unknown): boolean {
+  return value === undefined || value === null;
 }
 
 function isSize(value: unknown): value is number {

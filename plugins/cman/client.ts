@@ -1,5 +1,5 @@
-import { connect, messageId, requestMessage, responseBody } from 'chorale/sdk/library';
-import type { ConnectOptions, ServiceConnection } from 'chorale/sdk/library';
+import { connect, messageId, requestMessage, responseBody, toBytes } from 'chorale/sdk/library';
+import type { Bytes, ConnectOptions, ServiceConnection } from 'chorale/sdk/library';
 import { Fields } from './libcman/fields.js';
 import { packet, PacketReader } from './libcman/packet.js';
 import type { Packet } from './libcman/packet.js';
@@ -198,7 +198,8 @@ export class CmanClient {
   }
 
   /** To the port of a node, or of all; 0 is the port that this program has. */
-  sendData(data: Uint8Array, { nodeId = 0, port = 0 } = {}): void {
+  sendData(message: Bytes, { nodeId = 0, port = 0 } = {}): void {
+    const data = toBytes(message, 'a message');
     this.send(Command.DATA, new Fields(8 + data.length).set32(0, nodeId).set32(4, port).set(8, data).bytes);
   }
 

@@ -1,5 +1,5 @@
-import { SA_TIME_UNKNOWN, SaError, badHandle, isTime, nameBytes } from 'chorale/sdk/library';
-import type { SaName, SaTime } from 'chorale/sdk/library';
+import { SA_TIME_UNKNOWN, SaError, badHandle, isTime, nameBytes, toBytes, toWritableBytes } from 'chorale/sdk/library';
+import type { Bytes, SaName, SaTime } from 'chorale/sdk/library';
 import type { Evt } from './client.js';
 import type { EvtChannel } from './event-channel.js';
 import type { PublishedEvent } from './messages.proto.js';
@@ -147,10 +147,11 @@ export class EvtEvent {
     if (data === undefined) throw badHandle('delivered event');
     if (buffer === undefined) return data.slice();
     buffer.size = data.length;
-    if (buffer.data === null || buffer.data.length < data.length) {
+    const target = buffer.data === null ? null : toWritableBytes(buffer.data, 'the data of the buffer', SaError);
+    if (target === null || target.length < data.length) {
       throw new SaError('ERR_NO_SPACE', `the data have ${data.length} bytes; give a buffer of this length`);
     }
-    buffer.data.set(data);
+    target.set(data);
     return data.length;
   }
 
@@ -159,15 +160,11 @@ export class EvtEvent {
    * the order of the cluster; the event can be changed and published again. Rejects with ERR_INVALID_PARAM, ERR_TOO_BIG,
    * ERR_BAD_HANDLE, ERR_ACCESS for a delivered event or without PUBLISHER, ERR_NO_RESOURCES when too many events are retained.
    */
-  async publish(eventData: Uint8Array | null = null, eventDataSize = eventData?.length ?? 0): Promise<bigint> {
-    if (eventData !== null && !(eventData instanceof Uint8Array)) {
-      throw new SaError('ERR_INVALID_PARAM', 'give the data as bytes, or null');
-    }
-    if (!Number.isInteger(eventDataSize) || eventDataSize < 0 || eventDataSize > (eventData?.length ?? 0)) {
-      throw new SaError(
-        'ERR_INVALID_PARAM',
-        `the size is ${eventDataSize}, the data have ${eventData?.length ?? 0} bytes`,
-      );
+  async publish(eventData: Bytes | null = null, eventDataSize?: number): Promise<bigint> {
+    const bytes = toBytes(eventData ?? noBytes, 'the data of an event', SaError);
+    if (eventDataSize === undefined) eventDataSize = bytes.length;
+    if (!Number.isInteger(eventDataSize) || eventDataSize < 0 || eventDataSize > bytes.length) {
+      throw new SaError('ERR_INVALID_PARAM', `the size is ${eventDataSize}, the data have ${bytes.length} bytes`);
     }
     if (eventDataSize > Limits.DATA) {
       throw new SaError('ERR_TOO_BIG', `${eventDataSize} bytes of data, ${Limits.DATA} are the most`);
@@ -176,7 +173,7 @@ export class EvtEvent {
     if (this.data !== undefined) throw new SaError('ERR_ACCESS', 'a delivered event cannot be published');
     if (!this.channel.isPublisher) throw new SaError('ERR_ACCESS', 'the channel was not opened with PUBLISHER');
     const { patterns, priority, retentionTime: retention, publisherName: publisher } = this.attributes;
-    const data = eventData?.subarray(0, eventDataSize) ?? noBytes;
+    const data = bytes.subarray(0, eventDataSize);
     const request = { channel: this.channel.number, patterns: [...patterns], priority, retention, publisher, data };
     const { id: eventId, time: publishTime } = await this.evt.publish(request);
     this.attributes = { ...this.attributes, eventId, publishTime };
@@ -199,8 +196,9 @@ function fillPatterns(buffer: PatternBuffer, patterns: readonly Uint8Array[]): v
     const pattern = patterns[place];
     if (pattern === undefined) return;
     entry.patternSize = pattern.length;
-    if (pattern.length > entry.pattern.length) fits = false;
-    entry.pattern.set(pattern.subarray(0, entry.pattern.length));
+    const target = toWritableBytes(entry.pattern, 'a pattern of the buffer', SaError);
+    if (pattern.length > target.length) fits = false;
+    target.set(pattern.subarray(0, target.length));
   });
   if (!fits)
     throw new SaError('ERR_NO_SPACE', 'the patterns do not fit; patternsNumber and patternSize say what they need');

@@ -16,7 +16,7 @@ import type { LibraryOptions, Operation, SaName, SaTime, Session } from 'chorale
 import { GroupTracking, notificationsOf } from './group-tracking.js';
 import type { QueueGroupNotificationBuffer, Shown } from './group-tracking.js';
 import { attributesOf, capacityOf, contentOf, invalid, messageOf, tooSmall } from './message.js';
-import type { MessageBuffer, MsgMessage, QueueCreationAttributes } from './message.js';
+import type { MessageBuffer, MsgMessageInput, QueueCreationAttributes } from './message.js';
 import type { OpenRequest } from './messages.proto.js';
 import { MsgQueue } from './msg-queue.js';
 import {
@@ -35,7 +35,13 @@ import type { MsgCallbacks, QueueStatus, SendReceiveResult } from './types.js';
 export { TrackFlags } from 'chorale/sdk/library';
 export { groupBuffer } from './group-tracking.js';
 export type { QueueGroupMember, QueueGroupNotification, QueueGroupNotificationBuffer } from './group-tracking.js';
-export type { MessageBuffer, MsgMessage, QueueCreationAttributes, ReceivedMessage } from './message.js';
+export type {
+  MessageBuffer,
+  MsgMessage,
+  MsgMessageInput,
+  QueueCreationAttributes,
+  ReceivedMessage,
+} from './message.js';
 export type { MessageGetResult } from './message-get.js';
 export { MsgQueue } from './msg-queue.js';
 export type { MsgCallbacks, QueueStatus, QueueUsage, SendReceiveResult } from './types.js';
@@ -237,13 +243,13 @@ export class Msg extends AisHandle<MsgCallbacks> {
    * saMsgMessageSend: resolves when the message is in the queue, or one of the group's, on all nodes that live. ERR_INVALID_PARAM,
    * ERR_TOO_BIG; ERR_TIMEOUT; ERR_NOT_EXIST; ERR_QUEUE_FULL; ERR_QUEUE_NOT_AVAILABLE for a group without queues.
    */
-  async messageSend(destination: SaName, message: MsgMessage, timeout: SaTime): Promise<void> {
+  async messageSend(destination: SaName, message: MsgMessageInput, timeout: SaTime): Promise<void> {
     const request = { destination: nameBytes(destination), content: contentOf(message) };
     await this.call(Operations.send, request, { timeout });
   }
 
   /** saMsgMessageSendAsync: with MESSAGE_DELIVERED_ACK its end comes by the callback; ERR_INIT without one. */
-  messageSendAsync(invocation: bigint, destination: SaName, message: MsgMessage, ackFlags: number): void {
+  messageSendAsync(invocation: bigint, destination: SaName, message: MsgMessageInput, ackFlags: number): void {
     const request = { destination: nameBytes(destination), content: contentOf(message) };
     this.startAcknowledged(Operations.send, request, invocation, ackFlags);
   }
@@ -254,7 +260,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
    */
   async messageSendReceive(
     destination: SaName,
-    message: MsgMessage,
+    message: MsgMessageInput,
     timeout: SaTime,
     buffer?: MessageBuffer | null,
   ): Promise<SendReceiveResult> {
@@ -276,13 +282,13 @@ export class Msg extends AisHandle<MsgCallbacks> {
    * saMsgMessageReply: to whom a message with this sender id came from, once. ERR_INVALID_PARAM, also for 0n; ERR_NOT_EXIST when
    * nobody waits for it (any more); ERR_NO_SPACE when it is larger than the buffer there; ERR_TIMEOUT.
    */
-  async messageReply(replyMessage: MsgMessage, senderId: bigint, timeout: SaTime): Promise<void> {
+  async messageReply(replyMessage: MsgMessageInput, senderId: bigint, timeout: SaTime): Promise<void> {
     const request = { content: contentOf(replyMessage), senderId: checkedSender(senderId) };
     await this.call(Operations.reply, request, { timeout });
   }
 
   /** saMsgMessageReplyAsync: with MESSAGE_DELIVERED_ACK its end comes by the callback; ERR_INIT without one. */
-  messageReplyAsync(invocation: bigint, replyMessage: MsgMessage, senderId: bigint, ackFlags: number): void {
+  messageReplyAsync(invocation: bigint, replyMessage: MsgMessageInput, senderId: bigint, ackFlags: number): void {
     const request = { content: contentOf(replyMessage), senderId: checkedSender(senderId) };
     this.startAcknowledged(Operations.reply, request, invocation, ackFlags);
   }

@@ -1,5 +1,5 @@
-import { SaError, checkFlags, isTime, nameBytes } from 'chorale/sdk/library';
-import type { SaName, SaTime } from 'chorale/sdk/library';
+import { SaError, byteView, checkFlags, isTime, nameBytes, toBytes, toWritableBytes } from 'chorale/sdk/library';
+import type { Bytes, SaName, SaTime } from 'chorale/sdk/library';
 import type { Attributes, Content, MessageRecord } from './messages.proto.js';
 import { CreationFlags, MAX_MESSAGE_BYTES, MessagePriority, PRIORITIES } from './operations.js';
 
@@ -13,6 +13,11 @@ export interface MsgMessage {
   readonly senderName?: SaName | null;
   /** Missing: a message without data. It may be changed once the call is done. */
   readonly data?: Uint8Array | null;
+}
+
+/** What the send calls accept: a message whose data is text or any binary view. */
+export interface MsgMessageInput extends Omit<MsgMessage, 'data'> {
+  readonly data?: Bytes | null;
 }
 
 /** SaMsgMessageT, as a receiver gets it. */
@@ -45,15 +50,16 @@ export interface QueueCreationAttributes {
 }
 
 /** A message to be sent. Throws ERR_INVALID_PARAM, ERR_TOO_BIG. */
-export function contentOf(message: MsgMessage | null | undefined): Content {
-  if (typeof message !== 'object' || message === null) throw invalid('give a message');
+export function contentOf(message: MsgMessageInput | null | undefined): Content {
+  if (typeof message !== 'object' || message === null || Array.isArray(message) || byteView(message) !== undefined) {
+    throw invalid('a message is an object such as { data }');
+  }
   const { type = 0, version = 0, priority = MessagePriority.LOWEST, senderName, data } = message;
   if (!isWord(type) || !isWord(version)) throw invalid('type and version of a message are whole numbers of 32 bits');
   if (!Number.isInteger(priority) || priority < 0 || priority >= PRIORITIES) {
     throw invalid(`${String(priority)} is no priority: 0 is the highest, 3 the lowest`);
   }
-  if (data !== undefined && data !== null && !(data instanceof Uint8Array)) throw invalid('data is a Uint8Array');
-  const bytes = data ?? new Uint8Array(0);
+  const bytes = toBytes(data ?? new Uint8Array(0), 'the data of a message', SaError);
   if (bytes.length > MAX_MESSAGE_BYTES) {
     throw new SaError('ERR_TOO_BIG', `the message has ${bytes.length} bytes, ${MAX_MESSAGE_BYTES} are the most`);
   }
@@ -65,8 +71,9 @@ export function contentOf(message: MsgMessage | null | undefined): Content {
 export function messageOf(content: Content, buffer: MessageBuffer | null | undefined): ReceivedMessage {
   const { type, version, priority, senderName, data } = content;
   if (buffer) buffer.size = data.length;
-  buffer?.data?.set(data);
-  const written = buffer?.data?.subarray(0, data.length) ?? data;
+  const target = byteView(buffer?.data);
+  target?.set(data);
+  const written = target?.subarray(0, data.length) ?? data;
   return { type, version, priority, senderName: nameOf(senderName), data: written };
 }
 
@@ -74,8 +81,7 @@ export function messageOf(content: Content, buffer: MessageBuffer | null | undef
 export function capacityOf(buffer: MessageBuffer | null | undefined): { capacity?: number } {
   const data = buffer?.data;
   if (data === undefined) return {};
-  if (!(data instanceof Uint8Array)) throw invalid('the data of a buffer is a Uint8Array');
-  return { capacity: data.length };
+  return { capacity: toWritableBytes(data, 'the data of a buffer', SaError).length };
 }
 
 /** ERR_NO_SPACE, and how much is needed in the buffer. */

@@ -127,6 +127,9 @@ export class CmapClient extends ServiceClient<CmapChange> {
 
   /** Adds to an integer, in one step for all clients; it wraps around in its type. Rejects with ERR_NOT_EXIST, ERR_INVALID_PARAM. */
   async adjust(key: string, step: number): Promise<void> {
+    if (!Number.isInteger(step) || step < -(2 ** 31) || step >= 2 ** 31) {
+      throw new CsError('ERR_INVALID_PARAM', `the step ${String(step)} is not a signed 32-bit integer.`);
+    }
     await this.call(keyed(RequestId.ADJUST, 288, key).u32(280, step).bytes, `count ${key}`);
   }
 
@@ -265,6 +268,9 @@ export class CmapClient extends ServiceClient<CmapChange> {
 
 /** A request that names a key. Corosync reads it up to its zero byte. */
 function keyed(id: number, size: number, key: string): Packet {
+  if (typeof key !== 'string' || key.includes('\0')) {
+    throw new CsError('ERR_INVALID_PARAM', 'a key must be a string without zero bytes.');
+  }
   const bytes = encoder.encode(key);
   if (bytes.length > KEY_LIMIT) {
     throw new CsError('ERR_NAME_TOO_LONG', `the key has ${bytes.length} bytes: use at most ${KEY_LIMIT}.`);

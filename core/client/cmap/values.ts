@@ -1,3 +1,5 @@
+import { toBytes, typeName } from '../../base/bytes.js';
+import type { Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import { isNumeric, NUMERIC, numberValue, readNumber, ValueType } from '../../protocol/cmap.js';
 import type { CmapValue, NumericType } from '../../protocol/cmap.js';
@@ -19,7 +21,8 @@ export interface CmapTypes {
 }
 
 /** What a value of each type is set from: for 64 bits a safe integer will do. */
-export interface CmapInput extends Omit<CmapTypes, 'i64' | 'u64'> {
+export interface CmapInput extends Omit<CmapTypes, 'i64' | 'u64' | 'binary'> {
+  readonly binary: Bytes;
   readonly i64: bigint | number;
   readonly u64: bigint | number;
 }
@@ -76,14 +79,16 @@ export function toWire<T extends CmapTypeName>(name: T, value: CmapInput[T]): Cm
   if (type < 0)
     throw new CsError('ERR_INVALID_PARAM', `${name} is no type of a key: use one of ${NAMES.slice(1).join(', ')}.`);
   if (isNumeric(type)) return number(type, name, value as number | bigint);
-  if (name === 'binary') return { type: ValueType.BINARY, bytes: value as Uint8Array };
-  const bytes = encoder.encode(value as string);
+  if (name === 'binary') return { type: ValueType.BINARY, bytes: toBytes(value, 'a binary value') };
+  if (typeof value !== 'string') throw wrongType(name, value);
+  const bytes = encoder.encode(value);
   if (bytes.includes(0)) throw new CsError('ERR_INVALID_PARAM', 'text in the map has no zero bytes: use binary.');
   return { type: ValueType.STRING, bytes };
 }
 
 /** What does not fit is refused, not wrapped. */
 function number(type: NumericType, name: string, value: number | bigint): CmapValue {
+  if (typeof value !== 'number' && typeof value !== 'bigint') throw wrongType(name, value);
   const isFloat = type === ValueType.FLOAT || type === ValueType.DOUBLE;
   const whole = typeof value === 'bigint' || Number.isSafeInteger(value);
   if (!isFloat && !whole) throw new CsError('ERR_INVALID_PARAM', `${value} is no whole number, ${name} is one.`);
@@ -92,4 +97,9 @@ function number(type: NumericType, name: string, value: number | bigint): CmapVa
     throw new CsError('ERR_INVALID_PARAM', `${value} does not fit in ${name}.`);
   }
   return written;
+}
+
+function wrongType(name: string, value: unknown): CsError {
+  const expected = name === 'string' ? 'string' : 'number';
+  return new CsError('ERR_INVALID_PARAM', `a value of type ${name} must be a ${expected}, not ${typeName(value)}.`);
 }

@@ -1,3 +1,5 @@
+import { toBytes } from '../../base/bytes.js';
+import type { Bytes } from '../../base/bytes.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
@@ -25,6 +27,7 @@ import {
 import { MulticastEntry } from './multicast-entry.js';
 import { Reassembly } from './reassembly.js';
 
+export type { Bytes } from '../../base/bytes.js';
 export type * from './events.js';
 
 /** What a client of CPG says about itself and needs. */
@@ -53,7 +56,6 @@ export interface CpgGroup {
 /** A longer message goes by itself: the daemon copies it once less. */
 const LONGEST_ENTRY_BYTES = 4096;
 
-const encoder = new TextEncoder();
 /** What nearly every multicast resolves with. */
 const TAKEN = Promise.resolve();
 
@@ -145,13 +147,15 @@ export class CpgClient extends ServiceClient<CpgEvent> {
    * Sends a message to all members of the group, this one included. Resolves when the service has taken it; messages are
    * taken in the order of the calls. The bytes may not be changed before that. Any size: a message over 1047552 bytes
    * goes in fragments, from the start again if the group changes meanwhile.
-   * Rejects with ERR_NOT_EXIST if this client is in no group.
+   * Rejects with ERR_NOT_EXIST if this client is in no group, ERR_INVALID_PARAM if the message is neither text nor binary.
    */
-  multicast(data: Uint8Array, options: MulticastOptions = {}): Promise<void> {
+  multicast(message: Bytes, options: MulticastOptions = {}): Promise<void> {
     if (this.failure) return Promise.reject(this.failure);
     if (!this.member) return Promise.reject(this.refusal(CsErrorCode.ERR_NOT_EXIST, 'multicast'));
     const guarantee = options.safe ? CpgGuarantee.SAFE : CpgGuarantee.AGREED;
+    let data: Uint8Array;
     try {
+      data = toBytes(message, 'a message');
       const goes = !this.sending && data.length <= FRAGMENT_LIMIT && this.connection.goesOut?.() === undefined;
       if (goes && this.trySend(data, guarantee)) return TAKEN;
     } catch (thrown) {
@@ -293,7 +297,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
 }
 
 function nameOf(group: GroupName): Uint8Array {
-  const name = typeof group === 'string' ? encoder.encode(group) : group;
+  const name = toBytes(group, "a group's name");
   if (name.length > NAME_LIMIT) {
     throw new CsError('ERR_NAME_TOO_LONG', `the group's name has ${name.length} bytes: use at most ${NAME_LIMIT}.`);
   }

@@ -1,3 +1,5 @@
+import { toBytes } from '../../base/bytes.js';
+import type { Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import {
   DIRECT_EVENT,
@@ -73,8 +75,14 @@ export class DirectChannel implements Disposable, AsyncDisposable {
    * program may have it, but gets it no more. The bytes may be changed at once. Rejects with ERR_NOT_EXIST if no program on that node has opened
    * the name, ERR_TOO_BIG if it is too long.
    */
-  send(nodeId: number, data: Uint8Array): Promise<void> {
+  send(nodeId: number, message: Bytes): Promise<void> {
     if (this.failure) return Promise.reject(this.failure);
+    let data: Uint8Array;
+    try {
+      data = toBytes(message, 'a message');
+    } catch (thrown) {
+      return Promise.reject(thrown as Error);
+    }
     if (data.length > DIRECT_MESSAGE_MOST) {
       const advice = `the message has ${data.length} bytes: send at most ${DIRECT_MESSAGE_MOST}, or several.`;
       return Promise.reject(new CsError('ERR_TOO_BIG', advice));

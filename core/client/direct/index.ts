@@ -48,6 +48,7 @@ const FAIL_AFTER_MOST_MS = 3_600_000;
  */
 export async function openDirect(name: string, options: OpenDirectOptions = {}): Promise<DirectChannel> {
   const { failAfterMs = 800, lookMicroseconds = 50, port = 0, ...where } = options;
+  check(typeof name === 'string', 'the name must be a string.');
   check(name !== '' && Buffer.byteLength(name) <= NAME_MOST, `a name has 1 to ${NAME_MOST} bytes.`);
   check(within(failAfterMs, FAIL_AFTER_LEAST_MS, FAIL_AFTER_MOST_MS), 'failAfterMs is 500 to 3600000.');
   check(within(lookMicroseconds, 0, 1000), 'lookMicroseconds is 0 to 1000.');

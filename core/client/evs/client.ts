@@ -1,3 +1,5 @@
+import { toBytes } from '../../base/bytes.js';
+import type { Bytes } from '../../base/bytes.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
@@ -92,12 +94,12 @@ export class EvsClient extends ServiceClient<EvsEvent> {
    * the order of the calls. The bytes may not be changed before that. Rejects with ERR_NOT_EXIST if it has joined none,
    * ERR_TOO_BIG for more than 1044480 bytes.
    */
-  mcastJoined(data: Uint8Array, options: EvsMulticastOptions = {}): Promise<void> {
+  mcastJoined(data: Bytes, options: EvsMulticastOptions = {}): Promise<void> {
     return this.multicast([...this.joined.values()], data, options);
   }
 
   /** Sends a message to these groups, joined or not. Otherwise as `mcastJoined`. */
-  mcastGroups(groups: readonly EvsGroup[], data: Uint8Array, options: EvsMulticastOptions = {}): Promise<void> {
+  mcastGroups(groups: readonly EvsGroup[], data: Bytes, options: EvsMulticastOptions = {}): Promise<void> {
     try {
       return this.multicast(groups.map(groupKey), data, options);
     } catch (thrown) {
@@ -139,12 +141,14 @@ export class EvsClient extends ServiceClient<EvsEvent> {
     }
   }
 
-  private multicast(keys: readonly Uint8Array[], data: Uint8Array, options: EvsMulticastOptions): Promise<void> {
+  private multicast(keys: readonly Uint8Array[], message: Bytes, options: EvsMulticastOptions): Promise<void> {
     if (this.failure) return Promise.reject(this.failure);
     if (keys.length === 0) return Promise.reject(this.refusal(CsErrorCode.ERR_NOT_EXIST, 'multicast'));
     if (keys.length > GROUP_LIMIT) return Promise.reject(this.refusal(CsErrorCode.ERR_TOO_MANY_GROUPS, 'multicast'));
-    if (data.length > DATA_LIMIT) return Promise.reject(this.refusal(CsErrorCode.ERR_TOO_BIG, 'multicast'));
+    let data: Uint8Array;
     try {
+      data = toBytes(message, 'a message');
+      if (data.length > DATA_LIMIT) throw this.refusal(CsErrorCode.ERR_TOO_BIG, 'multicast');
       if (!this.sending && this.trySend(keys, data, options)) return Promise.resolve();
     } catch (thrown) {
       return Promise.reject(thrown as Error);

@@ -1,3 +1,5 @@
+import { toBytes } from '../../base/bytes.js';
+import type { Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import type { FromSupervisor, SignalName, Supervised, ToSupervisor } from './channel.js';
 
@@ -81,8 +83,8 @@ export class SamProcess {
   }
 
   /** Keeps data for the next instance (sam_data_store); undefined forgets them. */
-  async storeData(data: Uint8Array | undefined): Promise<void> {
-    const copy = data && new Uint8Array(data);
+  async storeData(data: Bytes | undefined): Promise<void> {
+    const copy = data === undefined || data === null ? undefined : new Uint8Array(toBytes(data, 'the data'));
     await this.call({ sam: 'store', data: copy });
     this.stored = copy;
   }

@@ -1,3 +1,4 @@
+import { toBytes } from '../../base/bytes.js';
 import { SaError } from './error.js';
 import type { SaErrorName } from './error.js';
 
@@ -7,7 +8,6 @@ export const SA_MAX_NAME_LENGTH = 256;
 /** An SaNameT as an application gives it: text, which stands for its UTF-8 bytes, or the bytes themselves. */
 export type SaName = string | Uint8Array;
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /**
@@ -15,10 +15,7 @@ const decoder = new TextDecoder();
  * more than 256 bytes.
  */
 export function nameBytes(name: SaName | null | undefined, tooLong: SaErrorName = 'ERR_INVALID_PARAM'): Uint8Array {
-  if (typeof name !== 'string' && !(name instanceof Uint8Array)) {
-    throw new SaError('ERR_INVALID_PARAM', 'give a name: text or its bytes');
-  }
-  const bytes = typeof name === 'string' ? encoder.encode(name) : Uint8Array.from(name);
+  const bytes = new Uint8Array(toBytes(name, 'a name', SaError));
   if (bytes.length > SA_MAX_NAME_LENGTH) {
     throw new SaError(tooLong, `the name has ${bytes.length} bytes, ${SA_MAX_NAME_LENGTH} are the most`);
   }
