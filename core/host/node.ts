@@ -305,7 +305,7 @@ export class ChoraleNode {
       members: this.members,
       rotationMs: this.ring.statistics.rotationMs,
       ...(this.ring.trouble === undefined ? {} : { trouble: this.ring.trouble }),
-      tuning: { agreed: this.tuning !== undefined, ...this.window },
+      tuning: { agreed: this.tuning !== undefined, ...this.window, accelerated: 0 },
       rates: this.rates.rates as unknown as NodeRates,
       services: this.host.status,
     };

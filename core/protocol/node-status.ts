@@ -18,7 +18,7 @@ export interface NodeStatus {
   /** Smoothed time between two tokens in milliseconds; 0 before the first. */
   readonly rotationMs: number;
   /** The ring's windows in use: what its members agreed on, or what is configured. Missing: an older daemon's status. */
-  readonly tuning?: RingTuning & { readonly agreed: boolean };
+  readonly tuning?: RingTuning & { readonly agreed: boolean; readonly accelerated: number };
   /** Why the ring does not get on, and what to do about it. Missing: it does. */
   readonly trouble?: string;
   /** Growth per second over the last whole second. */

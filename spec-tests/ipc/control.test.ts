@@ -157,6 +157,7 @@ describe('control service', () => {
 
   it('gives the status whole, also before the node is on a ring', async () => {
     expect(await client.status()).to.deep.equal(status);
+    expect((await client.status()).tuning).to.include({ accelerated: 0 });
     const { nodeId, rotationMs, rates } = status;
     const early: NodeStatus = { nodeId, rotationMs, rates, state: 'gather', members: [], services: [] };
     current = early;

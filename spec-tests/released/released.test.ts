@@ -1,10 +1,14 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { LibraryOptions } from 'chorale/sdk/library';
+import type { WriteVectorElement, WriteVectorInput } from 'chorale/ckpt';
+import type { MsgMessage, MsgMessageInput } from 'chorale/msg';
+import type { Bytes, LibraryOptions } from 'chorale/sdk/library';
 import type { LibraryBindings } from 'chorale/sdk';
+import type { CmapInput, CmapTypes } from '../../core/client/cmap/values.js';
 import type { ConnectOptions } from '../../core/client/connect.js';
 import type { SignalName } from '../../core/client/sam/channel.js';
+import type { NodeStatus } from '../../core/protocol/node-status.js';
 import { readReport } from './report.js';
 import type { Report } from './report.js';
 import type { Shape } from './interface.js';
@@ -12,29 +16,61 @@ import type { Shape } from './interface.js';
 const FOLDER = import.meta.dirname;
 const VERSIONS = readdirSync(FOLDER).filter((file) => file.endsWith('.json'));
 
-/** Arguments whose type has another name now, and takes all that it took: the compiler says so. */
-type Takes<Today, Released extends Today> = [Today, Released];
-export type Wider =
-  | Takes<LibraryOptions, LibraryBindings | ConnectOptions>
-  | Takes<SignalName, NodeJS.Signals>
-  | Takes<Readonly<Record<string, string | undefined>>, NodeJS.ProcessEnv>;
+/** Compiles only if every `From` is a `To`. It backs the tables below, which compare text. */
+type Assignable<To, From extends To> = [To, From];
+export type Proofs =
+  | Assignable<LibraryOptions, LibraryBindings | ConnectOptions>
+  | Assignable<SignalName, NodeJS.Signals>
+  | Assignable<Readonly<Record<string, string | undefined>>, NodeJS.ProcessEnv>
+  | Assignable<Bytes, Uint8Array>
+  | Assignable<CmapInput, CmapTypes>
+  | Assignable<MsgMessageInput, MsgMessage>
+  | Assignable<WriteVectorInput, WriteVectorElement>
+  | Assignable<number, NonNullable<NodeStatus['tuning']>['accelerated']>;
+
+/** Types of arguments that were replaced by one that accepts more. */
 const WIDER: Readonly<Record<string, string>> = {
   LibraryBindings: 'LibraryOptions',
   ConnectOptions: 'LibraryOptions',
   'NodeJS.Signals': 'SignalName',
   'NodeJS.ProcessEnv': 'Environment',
+  Uint8Array: 'Bytes',
+  MsgMessage: 'MsgMessageInput',
+  WriteVectorElement: 'WriteVectorInput',
 };
+
+/** Types of properties that were replaced by one that promises more. */
+const NARROWER: Readonly<Record<string, string>> = {
+  '?RingTuning & { readonly agreed: boolean; }':
+    '?RingTuning & { readonly agreed: boolean; readonly accelerated: number; }',
+};
+
+/** Base types of arguments that leave out more, which the derived type declares again, wider. */
+const REDECLARED: Readonly<Record<string, string>> = {
+  "extends Omit<CmapTypes, 'i64' | 'u64'>": "extends Omit<CmapTypes, 'i64' | 'u64' | 'binary'>",
+};
+
+/**
+ * Properties that were released both as required and as optional. Programs pass these types in, so they stay optional. No other
+ * property may become optional: that breaks the programs that read it.
+ */
+const NOW_OPTIONAL = ['RingTuning accelerated', 'TuningLimits accelerated'];
 
 const isArgument = (part: string): boolean => /\(\d+\)$/.test(part);
 const mayBeMissing = (type: string): boolean => type.startsWith('?');
 
 /** What a program that was written for `released` would miss in `today`. */
-function missing(released: Shape, today: Shape): string[] {
+function missing(name: string, released: Shape, today: Shape): string[] {
   const lost = Object.entries(released).filter(([part, type]) => {
     const now = today[part];
-    if (now === type || now === `?${type}`) return false;
-    const [mark, name] = mayBeMissing(type) ? ['?', type.slice(1)] : ['', type];
-    return !isArgument(part) || now !== `${mark}${WIDER[name]}`;
+    if (now === undefined) return !((REDECLARED[part] ?? '') in today);
+    if (now === type) return false;
+    if (!isArgument(part)) {
+      return now !== NARROWER[type] && !(now === `?${type}` && NOW_OPTIONAL.includes(`${name} ${part}`));
+    }
+    if (type === '?') return !mayBeMissing(now); // Its type was inferred from its default.
+    const wider = type.replace(/[\w.]+/g, (word) => WIDER[word] ?? word);
+    return ![`?${type}`, wider, `?${wider}`].includes(now);
   });
   const wanted = Object.entries(today).filter(
     ([part, type]) =>
@@ -59,7 +95,7 @@ describe('what was released', () => {
       it(`${file}: programs that import ${path.replace('.', 'chorale')} find what they use`, () => {
         const now = today.interface[path] ?? {};
         const lost = Object.entries(names).flatMap(([name, shape]) =>
-          name in now ? missing(shape, now[name]!).map((part) => `${name} ${part}`) : [`${name} is gone`],
+          name in now ? missing(name, shape, now[name]!).map((part) => `${name} ${part}`) : [`${name} is gone`],
         );
         expect(lost).to.deep.equal([]);
       });
@@ -77,7 +113,12 @@ describe('what was released', () => {
     });
   }
 
-  it('there is a report to compare with', () => {
-    expect(VERSIONS).to.include('0.1.0.json');
+  it('a property that has become optional is a break, an argument is not', () => {
+    expect(missing('Status', { count: 'number' }, { count: '?number' })).to.have.length(1);
+    expect(missing('open', { '(0)': 'number' }, { '(0)': '?number' })).to.have.length(0);
+  });
+
+  it('there is a report of each release to compare with', () => {
+    expect(VERSIONS).to.include.members(['0.1.0.json', '4eb924b.json']);
   });
 });
