@@ -4,6 +4,7 @@ import type { DocumentNode } from '../../core/config/cluster-conf/document.js';
 import { ConfigError, Report } from '../../core/config/errors.js';
 import { partsOf } from '../../core/config/ldap/distinguished-name.js';
 import { LdapSource } from '../../core/config/ldap/source.js';
+import { sourceOf } from '../../core/config/sources/choose.js';
 import { sectionsOf } from '../../core/config/sources/sections.js';
 import { keyOf } from './cluster-conf.js';
 import { fakeHost } from './host.js';
@@ -55,7 +56,7 @@ describe('a directory as the source of a configuration (config.md 1)', () => {
   const source = (url: string, variables = {}, pollMs?: number): LdapSource =>
     new LdapSource(url, fakeHost({ variables }), pollMs);
   const read = async (url: string, variables = {}): Promise<Section> =>
-    sectionsOf(await source(url, variables).read(), fakeHost(), new Report());
+    sectionsOf(await source(url, variables).read(new Report()), fakeHost(), new Report());
   const refusal = (url: string, variables = {}): Promise<string> =>
     read(url, variables).then(
       () => 'nothing',
@@ -101,6 +102,35 @@ describe('a directory as the source of a configuration (config.md 1)', () => {
     expect(await refusal(url, { ...variables, COROSYNC_LDAP_BINDPWD: 'wrong' })).to.match(
       /cannot be read: .*COROSYNC_LDAP_BINDPWD/,
     );
+  });
+
+  it('refuses an answer with a referral, which leaves out a part of the cluster', async () => {
+    const root = `cn=cluster,cn=split,${BASE}`;
+    const elsewhere = `ldap://127.0.0.1:1/name=n3,${BASE}`;
+    await directory.add({
+      [`cn=split,${BASE}`]: {},
+      [root]: { name: 'delta' },
+      ...nodes(root),
+      [`name=n3,cn=clusternode,cn=clusternodes,${root}`]: {
+        objectClass: ['referral', 'extensibleObject'],
+        ref: elsewhere,
+      },
+    });
+    expect(await refusal(`${directory.url}/cn=split,${BASE}`)).to.match(/referral to ldap:\/\/127\.0\.0\.1:1\//);
+  });
+
+  it('is read through a local socket', async () => {
+    expect(sourceOf(directory.socketUrl, fakeHost())).to.be.instanceOf(LdapSource);
+    expect(keyOf(await read(`${directory.socketUrl}/cn=example,${BASE}`), 'totem.cluster_name')).to.equal('beta');
+  });
+
+  it('warns of a password that crosses the network unencrypted', () => {
+    const variables = { COROSYNC_LDAP_BINDDN: ADMINISTRATOR.name, COROSYNC_LDAP_BINDPWD: ADMINISTRATOR.password };
+    expect(source('ldap://ldap.example/dc=a', variables).exposesPassword).to.equal(true);
+    expect(source('ldap://ldap.example/dc=a').exposesPassword).to.equal(false);
+    for (const server of ['ldaps://ldap.example', 'ldap://localhost:389', 'ldap://[::1]', 'ldapi://', directory.url]) {
+      expect(source(`${server}/dc=a`, variables).exposesPassword, server).to.equal(false);
+    }
   });
 
   it('says what is missing', async () => {

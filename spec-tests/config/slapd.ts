@@ -55,6 +55,8 @@ const configuration = (directory: string): string =>
     'access to * by * read',
   ].join('\n');
 
+const socketUrlOf = (directory: string): string => `ldapi://${encodeURIComponent(join(directory, 'ldapi'))}`;
+
 /** A directory server of this test alone, on the loopback interface. */
 export class TestDirectory {
   private constructor(
@@ -70,7 +72,7 @@ export class TestDirectory {
     await writeFile(join(directory, 'slapd.conf'), configuration(directory));
     const url = `ldap://127.0.0.1:${await freePort()}`;
     // With 256 it stays in the foreground, and says when it listens.
-    const args = ['-f', join(directory, 'slapd.conf'), '-h', url, '-d', '256'];
+    const args = ['-f', join(directory, 'slapd.conf'), '-h', `${url} ${socketUrlOf(directory)}`, '-d', '256'];
     const server = spawn(PROGRAM!, args, { stdio: ['ignore', 'ignore', 'pipe'] });
     const lines: string[] = [];
     await new Promise<void>((resolve, reject) => {
@@ -85,6 +87,10 @@ export class TestDirectory {
     const test = new TestDirectory(url, directory, server, client);
     await test.add({ [BASE]: {} });
     return test;
+  }
+
+  get socketUrl(): string {
+    return socketUrlOf(this.directory);
   }
 
   /** Adds entries by their distinguished names, the outermost first. */

@@ -1,7 +1,10 @@
-import type { Client, Entry } from 'ldapts';
+import { connect } from 'node:net';
+import type { Client, ClientOptions, Entry } from 'ldapts';
 import { messageOf } from '../../base/errors.js';
 import type { Environment } from '../environment.js';
 import { ConfigError } from '../errors.js';
+import type { Report } from '../errors.js';
+import { isLoopback } from '../http.js';
 import type { ConfigSource, SourceContent } from '../sources/source.js';
 import { parseInteger } from '../values.js';
 import { clusterOfEntries } from './tree.js';
@@ -12,6 +15,8 @@ const PATIENCE_MS = 5000;
 const POLL_MS = 5000;
 /** How the entry of a cluster is called: by programs that export one, and in examples. */
 const ENTRIES = ['name=cluster', 'cn=cluster'];
+/** Of `ldapi://` without a path. */
+const DEFAULT_SOCKET = '/var/run/ldapi';
 
 /** The cluster.conf that a directory holds, under `ldap://HOST/BASE`. */
 export class LdapSource implements ConfigSource {
@@ -28,20 +33,39 @@ export class LdapSource implements ConfigSource {
     const { variables = {} } = environment;
     const named = urlOf(url);
     const usual = urlOf(variables['COROSYNC_LDAP_URL'] || 'ldap://localhost');
-    const { protocol, host } = named.host === '' ? usual : named;
-    this.server = `${protocol}//${host || 'localhost'}`;
+    // The environment must not turn a local socket into a network connection.
+    const { protocol, host } = named.host === '' && named.protocol !== 'ldapi:' ? usual : named;
+    this.server = `${protocol}//${host || (protocol === 'ldapi:' ? encodeURIComponent(DEFAULT_SOCKET) : 'localhost')}`;
     this.base = named.pathname.replace(/^\//, '') || (variables['COROSYNC_LDAP_BASEDN'] ?? '');
     this.name = this.nameOf(this.base);
   }
 
-  async read(): Promise<SourceContent> {
+  /** Whether the bind sends a password over the network in the clear. */
+  get exposesPassword(): boolean {
+    const { COROSYNC_LDAP_BINDDN: name, COROSYNC_LDAP_BINDPWD: password } = this.environment.variables ?? {};
+    const { protocol, hostname } = new URL(this.server);
+    const isLocal = hostname === 'localhost' || isLoopback(hostname.replace(/^\[|\]$/g, ''));
+    return Boolean(name && password) && protocol === 'ldap:' && !isLocal;
+  }
+
+  async read(report: Report): Promise<SourceContent> {
+    if (this.exposesPassword) {
+      const at = { origin: { file: this.name, line: 0 }, key: 'COROSYNC_LDAP_BINDPWD' };
+      report.warn(at, 'the password is sent unencrypted; use ldaps:// or ldapi://');
+    }
     if (this.base === '')
       this.refuse('it says nowhere where to look: write ldap://HOST/BASE, or set COROSYNC_LDAP_BASEDN');
-    const entries = await this.search('sub').catch((error: unknown) =>
+    const { entries, referrals } = await this.search('sub').catch((error: unknown) =>
       this.refuse(
         `the directory cannot be read: ${messageOf(error)}; check its address, and who reads it: COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD`,
       ),
     );
+    // Without the entries behind it, a node could be quorate with a part of the cluster.
+    if (referrals.length > 0) {
+      this.refuse(
+        `a part of the cluster is behind a referral to ${referrals[0]!}, which is not followed; keep all its entries on one server`,
+      );
+    }
     if (entries.length === 0)
       this.refuse(`there is neither ${ENTRIES.join(' nor ')} in it; add the cluster, or correct the base`);
     return { cluster: clusterOfEntries(entries, (dn) => this.nameOf(dn)) };
@@ -62,29 +86,36 @@ export class LdapSource implements ConfigSource {
   }
 
   private async version(): Promise<bigint | undefined> {
-    const entries = await this.search('base');
+    const { entries } = await this.search('base');
     if (entries.length === 0) return undefined;
     return parseInteger(clusterOfEntries(entries, String).attributes.get('config_version')?.value ?? '');
   }
 
   /** Nothing if there is no entry of the cluster. */
-  private async search(scope: 'base' | 'sub'): Promise<DirectoryEntry[]> {
+  private async search(scope: 'base' | 'sub'): Promise<{ entries: DirectoryEntry[]; referrals: string[] }> {
     const { Client, NoSuchObjectError } = await import('ldapts');
-    const client = new Client({ url: this.server, timeout: PATIENCE_MS, connectTimeout: PATIENCE_MS });
+    const client = new Client({ ...this.endpoint(), timeout: PATIENCE_MS, connectTimeout: PATIENCE_MS });
     try {
       await this.bind(client);
       for (const entry of ENTRIES) {
         try {
           const found = await client.search(`${entry},${this.base}`, { scope, paged: scope === 'sub' });
-          return found.searchEntries.map(entryOf);
+          return { entries: found.searchEntries.map(entryOf), referrals: found.searchReferences };
         } catch (error) {
           if (!(error instanceof NoSuchObjectError)) throw error;
         }
       }
-      return [];
+      return { entries: [], referrals: [] };
     } finally {
       await client.unbind();
     }
+  }
+
+  private endpoint(): Pick<ClientOptions, 'url' | 'createConnection'> {
+    const { protocol, host } = new URL(this.server);
+    if (protocol !== 'ldapi:') return { url: this.server };
+    // The library knows no `ldapi:`, whose host is the path of a socket.
+    return { url: 'ldap://localhost', createConnection: () => connect(decodeURIComponent(host)) };
   }
 
   private async bind(client: Client): Promise<void> {

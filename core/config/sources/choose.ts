@@ -7,7 +7,7 @@ import type { ConfigSource } from './source.js';
 
 /** The source that a name stands for: a directory's URL, a cluster to join without one, or a file. */
 export function sourceOf(name: string, environment: Environment): ConfigSource {
-  if (/^ldaps?:\/\//i.test(name)) return new LdapSource(name, environment);
+  if (/^ldap[si]?:\/\//i.test(name)) return new LdapSource(name, environment);
   if (name.startsWith(JOIN_SCHEME)) return new JoinSource(name, environment);
   return new FileSource(resolve(environment.workingDirectory, name), environment);
 }
