@@ -1,3 +1,6 @@
+import { execSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { createHmac } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { IncomingHttpHeaders, Server } from 'node:http';
@@ -129,6 +132,12 @@ describe('a webhook', () => {
     const lost = (localId: number): ClusterEvent => ({ ...first, kind: 'quorum', state: 'not quorate', localId });
     expect(id(lost(1))).to.not.equal(id(lost(2)));
     make();
+  });
+
+  it('signs with the key that Standard Webhooks libraries derive from the secret of the manual', () => {
+    const manual = readFileSync(join(import.meta.dirname, '../../docs/notifications.md'), 'utf8');
+    const text = execSync(/`([^`]*openssl rand[^`]*) > FILE`/.exec(manual)![1]!, { encoding: 'utf8' });
+    expect(parseSecret(text)).to.deep.equal(Buffer.from(text.replace(/^whsec_/, ''), 'base64'));
   });
 
   it('has a web address without secrets', () => {

@@ -101,7 +101,7 @@ export const EXAMPLES: Readonly<Record<string, readonly (readonly [want: string,
     [
       'Signed events for a program of your own:',
       [
-        'openssl rand -hex 32 >/etc/corosync/webhook-secret',
+        'echo "whsec_$(openssl rand -base64 32)" >/etc/corosync/webhook-secret',
         'chorale notify --webhook https://ops.example.com/cluster --webhook-secret-file /etc/corosync/webhook-secret',
       ],
     ],

@@ -45,7 +45,9 @@ export function signedHeaders(id: string, seconds: number, body: string, secret?
 export function parseSecret(text: string): Uint8Array {
   const word = text.trim();
   const secret = word.startsWith('whsec_') ? Buffer.from(word.slice(6), 'base64') : Buffer.from(word);
-  if (secret.length < 16) throw new Error('it has fewer than 16 bytes: openssl rand -hex 32 makes a good one');
+  if (secret.length < 16) {
+    throw new Error('it has fewer than 16 bytes: echo "whsec_$(openssl rand -base64 32)" makes a good one');
+  }
   return secret;
 }
 
