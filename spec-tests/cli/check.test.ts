@@ -55,6 +55,13 @@ describe('choraled -t: what a start would need', () => {
     expect(readdirSync(cluster.directory, { recursive: true })).to.deep.equal(files);
   });
 
+  it('warns of nodes on several machines without a quorum provider', async () => {
+    writeFileSync(cluster.configFile(1), readFileSync(cluster.configFile(1), 'utf8').replace('127.0.0.3', '192.0.2.3'));
+    expect((await check()).lines.join('\n')).to.match(/warning: there is no quorum provider/);
+    add('quorum {\nprovider: corosync_votequorum\n}');
+    expect((await check()).lines.join('\n')).to.not.match(/quorum provider/);
+  });
+
   it('what is wrong with a file of a plugin, with which the node starts all the same', async () => {
     writeFileSync(join(cluster.directory, 'amf.json'), '{\n  "applications": { "shop": { "colour": "red" } }\n}\n');
     add('service {\nname: chorale/amf\n}');

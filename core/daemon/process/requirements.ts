@@ -10,6 +10,7 @@ import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, slotBytesFor } from '../../net/opti
 import { loadNative } from '../../platform/native.js';
 import { checkHttpFiles } from '../http/secrets.js';
 import { DaemonExit } from './exit-codes.js';
+import { partitionWarning } from './infiniband-partition.js';
 import { pidFileError } from './pid-file.js';
 
 const { W_OK, X_OK } = constants;
@@ -46,8 +47,17 @@ export function doubtsOnHost(config: ClusterConfig, call: Call): string[] {
   const { system, totem } = config;
   const doubts = doubtfulName(config, call);
   const { bindAddress } = totem.interface;
-  if (loadNative().interfaceOf(bindAddress)?.up !== true) {
+  const network = loadNative().interfaceOf(bindAddress);
+  if (network?.up !== true) {
     doubts.push(`the address of this node, ${bindAddress}, is on no interface that is up: the node would wait for it`);
+  }
+  const partition = totem.transport === 'iba' && network !== null ? partitionWarning(network.name) : undefined;
+  if (partition !== undefined) doubts.push(partition);
+  // Nodes that all share one machine cannot be partitioned.
+  if (config.quorum.provider === 'none' && config.nodes.slice(1).some(({ address }) => !isLoopback(address))) {
+    doubts.push(
+      'there is no quorum provider, so each side of a partition counts as quorate: add "quorum { provider: corosync_votequorum }"',
+    );
   }
   if (system.schedRr && config.satellite === undefined && !mayHaveRealTimePriority()) {
     doubts.push(
