@@ -155,17 +155,21 @@ async function numberOf({ kind, value }: NamedId, environment: Environment): Pro
 async function uidGidOf(ids: readonly NamedId[], environment: Environment, report: Report): Promise<UidGidConfig> {
   const uids = new Set<number>();
   const gids = new Set<number>();
+  const unknown = { uid: [] as string[], gid: [] as string[] };
   // All at once: a directory that does not answer is waited for once.
   const numbers = await Promise.all(ids.map((id) => numberOf(id, environment)));
   for (const [place, { kind, value, origin }] of ids.entries()) {
     const user = kind === 'uid';
     const number = numbers[place];
-    if (number === undefined) {
+    if (number === undefined && environment.anyHost === true && value !== '') {
+      report.warn({ origin, key: `uidgid.${kind}`, value }, 'does not exist on this host; it must exist on the nodes');
+      unknown[kind].push(value);
+    } else if (number === undefined) {
       const text = `there is no such ${user ? 'user' : 'group'} on this host; create it, correct the name or write a number`;
       report.problem('parse', { origin, key: `uidgid.${kind}`, value }, text);
     } else (user ? uids : gids).add(number);
   }
-  return { uids: [...uids], gids: [...gids] };
+  return { uids: [...uids], gids: [...gids], ...(unknown.uid.length + unknown.gid.length > 0 && { unknown }) };
 }
 
 function serviceOf({ name, version, settings }: ServiceSection, file: string): ServiceConfig {

@@ -5,12 +5,24 @@ import { directiveOfKey } from './cmap-keys.js';
 import { fieldSettings } from './directives/fields.js';
 import type { SettingValue } from './directives/fields.js';
 import { findDirective, nearestDirective } from './directives/index.js';
+import { INTERFACE_DIRECTIVES } from './directives/interface.js';
 import { LOG_FORMAT, LOG_TARGETS } from './directives/logging.js';
 import { SATELLITES_DIRECTIVES } from './directives/satellites.js';
 import { SYSTEM_DIRECTIVES } from './directives/system.js';
 import { TOTEM_DIRECTIVES } from './directives/totem.js';
+import { heartbeatOf } from './links.js';
 import { HIDDEN } from './values.js';
-import type { ClusterConfig, CmapEntry, LogTargets, SatelliteConfig, SatellitesConfig } from './model.js';
+import type {
+  ClusterConfig,
+  CmapEntry,
+  HttpConfig,
+  LinkConfig,
+  LogTargets,
+  NodeConfig,
+  SatelliteConfig,
+  SatellitesConfig,
+  TotemConfig,
+} from './model.js';
 
 /** What holds under a configuration, by the names of its directives, defaults and computed values included. */
 export type EffectiveSettings = ReadonlyMap<string, SettingValue>;
@@ -37,9 +49,11 @@ export function effectiveSettings(config: ClusterConfig): EffectiveSettings {
     add('satellite', satelliteSettings(config.satellite));
   } else {
     add('totem', fieldSettings(TOTEM_DIRECTIVES, config.totem));
-    add('totem.interface', interfaceSettings(config));
-    for (const { nodeId, name, address, votes } of [...config.nodes].sort((a, b) => a.nodeId - b.nodeId)) {
-      add(nodeSection(nodeId), { ring0_addr: address, name, quorum_votes: votes });
+    add('totem', keySettings(config.totem));
+    if (config.totem.links === undefined) add('totem.interface', interfaceSettings(config));
+    for (const link of config.totem.links ?? []) add(linkSection(link.link), linkSettings(link, config.totem));
+    for (const node of [...config.nodes].sort((a, b) => a.nodeId - b.nodeId)) {
+      add(nodeSection(node.nodeId), { ...addressSettings(node, config), name: node.name, quorum_votes: node.votes });
     }
     add('quorum', quorumSettings(config));
     if (config.satellites !== undefined) add('satellites', satellitesSettings(config.satellites));
@@ -51,9 +65,12 @@ export function effectiveSettings(config: ClusterConfig): EffectiveSettings {
     ...fieldSettings(SYSTEM_DIRECTIVES, config.system),
     flight_recorder: config.system.flightRecorder?.file ?? 'no',
     flight_recorder_limit: config.system.flightRecorder?.limitBytes,
+    priority: config.system.priority,
+    instance: config.system.instance,
+    ...httpSettings(config.system.http),
   });
-  const { uids, gids } = config.uidgid;
-  add('uidgid', { uid: listOf(uids), gid: listOf(gids) });
+  const { uids, gids, unknown } = config.uidgid;
+  add('uidgid', { uid: listOf(uids, unknown?.uid), gid: listOf(gids, unknown?.gid) });
   for (const { name, version } of config.services) add(`service.${name}`, { ver: version });
   for (const entry of config.entries) {
     if (entry.path === DOCUMENT_KEY) add('cluster', documentSettings(`${entry.value}`));
@@ -71,12 +88,51 @@ export function differentSettings(before: EffectiveSettings, after: EffectiveSet
 }
 
 const nodeSection = (nodeId: number): string => `nodelist.node(${nodeId})`;
-const listOf = (ids: readonly number[]): string | undefined =>
-  ids.length === 0 ? undefined : [...ids].sort((a, b) => a - b).join(' ');
+const linkSection = (link: number): string => (link === 0 ? 'totem.interface' : `totem.interface(${link})`);
+const listOf = (ids: readonly number[], names: readonly string[] = []): string | undefined =>
+  [...[...ids].sort((a, b) => a - b), ...[...names].sort()].join(' ') || undefined;
+const addressWithPort = (host: string, port: number): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
-function satelliteSettings({ nodeId, name, keyFile, parents }: SatelliteConfig): Record<string, SettingValue> {
-  const addresses = parents.map(({ host, port }) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`));
-  return { nodeid: nodeId, name, keyfile: keyFile, parents: addresses.join(' ') };
+/** Shows whether two secrets are the same, and no more. */
+const fingerprint = (secret: string): string =>
+  `${HIDDEN} ${createHash('sha256').update(secret).digest('hex').slice(0, 8)}`;
+
+function keySettings({ keySource }: TotemConfig): Record<string, SettingValue> {
+  if (keySource === undefined) return {};
+  return 'file' in keySource ? { keyfile: keySource.file } : { key: fingerprint(keySource.text) };
+}
+
+/** Addresses on links that the local node is not on are not resolved, and are shown as written. */
+function addressSettings(node: NodeConfig, { entries }: ClusterConfig): Record<string, SettingValue> {
+  const { position, address, addresses = [address] } = node;
+  const pattern = new RegExp(`^nodelist\\.node\\.${position}\\.(ring(\\d)_addr)$`);
+  const found = entries.flatMap(({ path, value }) => {
+    const [, key, link] = pattern.exec(path) ?? [];
+    return key === undefined || value === '' ? [] : [[key, addresses[Number(link)] ?? value] as const];
+  });
+  return Object.fromEntries(found.sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+function linkSettings(link: LinkConfig, totem: TotemConfig): Record<string, SettingValue> {
+  const knetRows = INTERFACE_DIRECTIVES.filter((row) => 'only' in row);
+  return { mcastport: link.mcastPort, ...fieldSettings(knetRows, { ...link, ...heartbeatOf(link, totem) }) };
+}
+
+function httpSettings(http: HttpConfig | undefined): Record<string, SettingValue | undefined> {
+  if (http === undefined) return {};
+  return {
+    http: addressWithPort(http.host, http.port),
+    http_token_file: http.tokenFile,
+    http_cert_file: http.tls?.certFile,
+    http_key_file: http.tls?.keyFile,
+    http_ca_file: http.tls?.caFile,
+  };
+}
+
+function satelliteSettings({ nodeId, name, keyFile, parents, prefers }: SatelliteConfig): Record<string, SettingValue> {
+  const addresses = parents.map(({ host, port }) => addressWithPort(host, port));
+  return { nodeid: nodeId, name, keyfile: keyFile, parents: addresses.join(' '), prefer: prefers ? 'yes' : 'no' };
 }
 
 function satellitesSettings(config: SatellitesConfig): Record<string, SettingValue | undefined> {
@@ -144,17 +200,14 @@ const SHOWN_ELEMENTS = ['cman', 'totem', 'logging', 'uidgid', 'service', 'system
 function documentSettings(text: string): Record<string, string> {
   const [, , children] = JSON.parse(text) as DocumentNode;
   const names = new Set(children.map(([name]) => name).filter((name) => !SHOWN_ELEMENTS.includes(name)));
-  const fingerprint = (name: string): string =>
-    createHash('sha256')
-      .update(JSON.stringify(children.filter((child) => child[0] === name)))
-      .digest('hex')
-      .slice(0, 8);
-  return Object.fromEntries([...names].map((name) => [name, `${HIDDEN} ${fingerprint(name)}`]));
+  const textOf = (name: string): string => JSON.stringify(children.filter((child) => child[0] === name));
+  return Object.fromEntries([...names].map((name) => [name, fingerprint(textOf(name))]));
 }
 
 /** Sections of services and other programs, which read them from cmap, as they read every key that is no directive. */
 function isForOthers({ path }: CmapEntry): boolean {
   if (/^(?:resources|pload)\.|^quorum\.device\.(?:net|heuristics)\.|^logging\.logging_daemon\./.test(path)) return true;
+  if (path === 'totem.rrp_mode') return true;
   if (/^uidgid\.config\.|^nodelist\.local_node_pos$|^logging\.logger_subsys\./.test(path)) return false;
   return directiveOfKey(path) === undefined;
 }

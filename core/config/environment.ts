@@ -18,7 +18,10 @@ export interface Environment {
   readonly workingDirectory: string;
   /** Names one of several nodes of this host; wins over `system.instance` in the file. */
   readonly instance?: string;
-  /** The file may be that of another host: if no node is this one, it is read as its first node would. */
+  /**
+   * The file may be that of another host: if no node is this one, it is read as its first node would, and names that are unknown
+   * here stay as written, with a warning. Such a model can be shown, but not run.
+   */
   readonly anyHost?: boolean;
   /** Where a user other than root keeps the state of instances; missing: root's own directory. */
   readonly stateHome?: string;

@@ -1,4 +1,4 @@
-import { familyOf, isMulticast, multicastAddressFor } from './addresses.js';
+import { familyOf, isMulticast, multicastAddressFor, withoutZone } from './addresses.js';
 import { readFields } from './directives/fields.js';
 import { INTERFACE_DIRECTIVES } from './directives/interface.js';
 import type { Report } from './errors.js';
@@ -73,6 +73,7 @@ async function multicastAddress(
   const given = store.string(`${LINK_0}.mcastaddr`);
   let address: string | undefined;
   if (given !== undefined) {
+    if (await resolver.isForeign(at(store, 'mcastaddr'), report)) return given;
     address = (await resolver.one(given, ipVersion))?.address;
     if (address === undefined) {
       const text = `is no address that totem.ip_version (${ipVersion}) allows; write a multicast address`;
@@ -103,7 +104,8 @@ async function multicastAddress(
 }
 
 function checkMulticast(store: ConfigStore, address: string, nodes: NodeList, report: Report): void {
-  if (familyOf(address) !== nodes.family) {
+  const isFamilyKnown = familyOf(withoutZone(nodes.localNode.address)) !== undefined;
+  if (isFamilyKnown && familyOf(address) !== nodes.family) {
     const text = `is not IPv${nodes.family} as the ring's addresses are; write an IPv${nodes.family} multicast address`;
     report.problem('totem', at(store, 'mcastaddr'), text);
   } else if (!isMulticast(address)) {

@@ -164,6 +164,8 @@ export interface FlightRecorderConfig {
 export interface UidGidConfig {
   readonly uids: readonly number[];
   readonly gids: readonly number[];
+  /** Names that this host does not know, in a file that is read for another one. */
+  readonly unknown?: Readonly<Record<'uid' | 'gid', readonly string[]>>;
 }
 
 /** One `service` section: a service engine that is not part of Chorale. */

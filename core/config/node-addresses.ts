@@ -8,7 +8,7 @@ import type { ConfigStore } from './store.js';
 /** A node's address on one link, and where it is written. */
 export interface PlacedAddress {
   readonly nodeId: number;
-  /** Numeric. */
+  /** Numeric, or a name that only other hosts know: see `Environment.anyHost`. */
   readonly address: string;
   /** A name, or the address. */
   readonly written: string;
@@ -36,16 +36,17 @@ export async function checkAddresses(
   resolver: NameResolver,
   report: Report,
 ): Promise<void> {
-  const nodes = placed.map((one): Checked => {
+  const all = placed.map((one): Checked => {
     const { origin, key, written } = one;
     return { ...one, at: { origin, key, value: written }, it: one.address === written ? 'it' : one.address };
   });
-  const own = nodes.find(({ isOwn }) => isOwn)!;
+  const nodes = all.filter(({ address }) => familyOf(withoutZone(address)) !== undefined);
+  const own = nodes.find(({ isOwn }) => isOwn);
   const before = report.problems.length;
-  checkFamilies(nodes, own, report);
-  checkDoubles(nodes, report);
+  if (own !== undefined) checkFamilies(nodes, own, report);
+  checkDoubles(all, report);
   for (const node of nodes) checkUsable(node, environment, report);
-  if (report.problems.length > before) return;
+  if (own === undefined || report.problems.length > before) return;
   checkReach(nodes, own, isStrict, report);
   checkInterface(own, environment, report);
   for (const node of nodes) await checkOthersOfName(node, resolver, report);

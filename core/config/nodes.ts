@@ -1,3 +1,4 @@
+import { familyOf, withoutZone } from './addresses.js';
 import { checkAddresses, checkOwnLinks } from './node-addresses.js';
 import { deriveNodeId, findLocalNode } from './resolve.js';
 import type { Collected } from './collect.js';
@@ -75,9 +76,8 @@ export async function nodeListOf(
     await checkAddresses(placed, transport === 'knet', environment, resolver, report);
   }
   if (transport === 'knet') checkOwnLinks(localNode, store, report);
-  return report.problems.length === before
-    ? { nodes, localNode, family: localNode.address.includes(':') ? 6 : 4, links }
-    : undefined;
+  const family = familyOf(withoutZone(localNode.address)) ?? (ipVersion === 'ipv6' ? 6 : 4);
+  return report.problems.length === before ? { nodes, localNode, family, links } : undefined;
 }
 
 /** For a file of another host. */
@@ -170,6 +170,10 @@ async function resolveNode(
       return undefined;
     }
     const origin = store.find(`${path}.ring${link}_addr`)?.origin ?? node.origin;
+    if (await resolver.isForeign({ origin, key, value }, report)) {
+      addresses[link] = value;
+      continue;
+    }
     const address = await resolver.one(value, ipVersion);
     if (address === undefined) {
       const text = `has no address that totem.ip_version (${ipVersion}) allows; check the name in DNS or /etc/hosts, or write an address`;

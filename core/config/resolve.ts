@@ -1,5 +1,6 @@
 import { canonicalAddress, chooseAddress, familyOf, ipv4Number, reachOf, withoutZone } from './addresses.js';
 import type { Environment, NumericAddress } from './environment.js';
+import type { Place, Report } from './errors.js';
 import type { IpVersion } from './model.js';
 
 /** What a node is called in the nodelist. */
@@ -38,6 +39,13 @@ export class NameResolver {
   /** The one address `ipVersion` takes, or undefined. */
   async one(name: string, ipVersion: IpVersion): Promise<NumericAddress | undefined> {
     return chooseAddress(await this.shared(name), ipVersion);
+  }
+
+  /** Whether the name is unknown here, in a file that may be another host's. If so, it warns. */
+  async isForeign(at: Place & { readonly value: string }, report: Report): Promise<boolean> {
+    if (this.environment.anyHost !== true || (await this.all(at.value)).length > 0) return false;
+    report.warn(at, 'does not resolve on this host, and is taken as written; it must resolve on the nodes');
+    return true;
   }
 
   /** Asks for all at once: a name server that does not answer is waited for once, not once a node. */
