@@ -65,16 +65,17 @@ function readNumber(directive: Directive, raw: RawKey, path: string, report: Rep
   const entry = (value: bigint): CmapEntry =>
     type === 'u64' ? { path, type, value } : { path, type, value: Number(value) };
 
-  const written = parseInteger(raw.value);
+  const written = directive.parse?.(raw.value) ?? parseInteger(raw.value);
   if (usable(written)) return entry(written);
   const { text, habits } = bareValue(raw.value, false);
-  const meant = written ?? parseInteger(text) ?? meantNumber(text.normalize('NFKC'), directive);
+  const meant =
+    written ?? directive.parse?.(text) ?? parseInteger(text) ?? meantNumber(text.normalize('NFKC'), directive);
   if (usable(meant) && habits.length === 1 && habits[0] === 'invisible' && parseInteger(text) === meant) {
     report.leaveOut(raw, unseenIn(raw.value)!);
     return entry(meant);
   }
   const zero = directive.zeroIsDefault === true && min > 0n ? ', or 0 for the default' : '';
-  const range = min === max ? `${min}` : `a whole number from ${min} to ${max}${zero}`;
+  const range = directive.expected ?? (min === max ? `${min}` : `a whole number from ${min} to ${max}${zero}`);
   // The parser of Corosync checks what the type holds, and the ring what it can use, which is later.
   const parsed = written !== undefined && written >= typeMin && written <= typeMax;
   const why = parsed && directive.outside !== undefined ? directive.outside : `must be ${range}`;

@@ -24,6 +24,7 @@ export function transportOptionsOf(config: ClusterConfig): TransportOptions {
     netmtu: totem.netMtu,
     downcheck: totem.downcheckMs,
     busyPoll: config.system.busyPoll,
+    dscp: totem.ipDscp,
     ...(link.mcastAddress === undefined ? {} : { mcastAddress: link.mcastAddress }),
     ttl: link.ttl,
     broadcast: link.broadcast,

@@ -38,6 +38,8 @@ export interface TransportOptions {
   readonly segmentation?: boolean;
   /** Microseconds for which the next frame is looked for, where it is expected, instead of sleeping; 0, never, if not given. */
   readonly busyPoll?: number;
+  /** DSCP of the datagrams that are sent; 0 if not given. */
+  readonly dscp?: number;
   /**
    * Called before what has arrived is handed over: there may be a token, and what is multicast now leaves with it instead of
    * waiting for the next one.

@@ -86,10 +86,11 @@ export class UdpCarrier implements Carrier {
   }
 
   private async bindSocket(options: NativeSocketOptions): Promise<number> {
-    const { localAddress, segmentation, netmtu, bindAttempts } = this.options;
+    const { localAddress, segmentation, netmtu, bindAttempts, dscp = 0 } = this.options;
     const wanted = {
       ...options,
       ...(options.role === 'data' && { receiveBuffer: RECEIVE_BUFFER }),
+      typeOfService: dscp << 2,
       scopeOf: localAddress,
       coalesce: options.role === 'data' && segmentation !== false,
       segmentMost: segmentation === false ? 0 : netmtu - headerBytes(localAddress),

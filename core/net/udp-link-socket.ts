@@ -17,6 +17,8 @@ export interface LinkSocketOptions extends LinkAddress {
   readonly bindAttempts?: number;
   readonly segmentation?: boolean;
   readonly busyPoll?: number;
+  /** Missing or 0: packets are marked as low delay, as Kronosnet's are. */
+  readonly dscp?: number;
 }
 
 /** The socket of a link over UDP: one, from which all is sent and on which all comes. */
@@ -63,7 +65,7 @@ export class UdpLinkSocket implements LinkSocket {
           port,
           role: 'data',
           priority: PRIORITY,
-          typeOfService: LOW_DELAY,
+          typeOfService: options.dscp ? options.dscp << 2 : LOW_DELAY,
           receiveBuffer: BUFFER,
           sendBuffer: BUFFER,
           scopeOf: localAddress,

@@ -152,3 +152,10 @@ describe('links in the configuration', () => {
     expect(() => reloadConfig(before, moved)).to.throw(/may not change from 10\.1\.0\.2 to 10\.1\.0\.3/);
   });
 });
+
+describe('knet_link_priority: 0', () => {
+  it('stands for 1, as in Corosync', async () => {
+    const { config } = await load(pcs(TWO, 'interface {\nlinknumber: 0\nknet_link_priority: 0\n}'), HOST);
+    expect(config.totem.links!.map(({ priority }) => priority)).to.deep.equal([1, 1]);
+  });
+});

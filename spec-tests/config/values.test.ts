@@ -99,13 +99,14 @@ describe('the values of directives', () => {
     const totem = 'knet_mtu: 1400\nrrp_mode: active\nthreads: 4\nnodeid: 5\ninterface {\nringnumber: 1\n}';
     const { config, warnings } = await load(conf({ totem, rest: 'nozzle {\nname: noz0\n}\n' }));
     expect(warnings.map((warning) => /: ([a-z0-9._]+): "/.exec(warning)?.[1])).to.deep.equal([
-      'totem.rrp_mode',
       'totem.threads',
       'totem.nodeid',
       'totem.interface.ringnumber',
       'nozzle.name',
       'totem.knet_mtu',
     ]);
+    // dlm_controld reads it, so no warning may suggest removing it.
+    expect(config.entries).to.deep.include({ path: 'totem.rrp_mode', type: 'str', value: 'active' });
     expect(config.entries).to.deep.include({ path: 'totem.knet_mtu', type: 'u32', value: 1400 });
     expect(config.entries).to.deep.include({ path: 'totem.interface.ringnumber', type: 'str', value: '1' });
   });

@@ -31,6 +31,10 @@ export interface Directive {
   readonly zeroIsDefault?: true;
   /** What a number outside its limits asks for, where that is something to be told of. */
   readonly outside?: string;
+  /** Reads other notations of a number; text that it does not know is read as decimal. */
+  readonly parse?: (text: string) => bigint | undefined;
+  /** What an error says a number must be, where its range does not tell all. */
+  readonly expected?: string;
   /** A text that has a form: what people write around it is no part of it. */
   readonly form?: 'address' | 'name';
   /** The model's field for it, in its section; missing: code of its own reads it. */

@@ -63,9 +63,11 @@ export const INTERFACE_DIRECTIVES = [
   {
     path: 'totem.interface.knet_link_priority',
     type: 'u8',
+    zeroIsDefault: true,
     field: 'priority',
     value: 1,
-    meaning: 'Of the links that are up, `passive` uses the one with the highest. Above 1 it is an error without knet.',
+    meaning:
+      'Of the links that are up, `passive` uses the one with the highest; 0 stands for 1. Above 1 it is an error without knet.',
     ...knet,
   },
   {

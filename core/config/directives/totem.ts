@@ -1,3 +1,4 @@
+import { parseDscp } from '../dscp.js';
 import { YES_NO } from './directive.js';
 import type { Directive } from './directive.js';
 
@@ -267,6 +268,18 @@ export const TOTEM_DIRECTIVES = [
     ...identity,
   },
   {
+    path: 'totem.ip_dscp',
+    type: 'u8',
+    max: 63,
+    parse: parseDscp,
+    expected: 'a number from 0 to 63, or a class such as af41, cs6 or ef',
+    field: 'ipDscp',
+    value: 0,
+    meaning:
+      "DSCP of the ring's UDP packets: 0 to 63, cs0 to cs7, af11 to af43, or ef. With 0, knet marks its packets as low delay. Corosync has it since 3.1.10.",
+    ...identity,
+  },
+  {
     path: 'totem.crypto_model',
     type: 'str',
     values: ['nss', 'openssl', 'gcrypt'],
@@ -299,7 +312,8 @@ export const TOTEM_DIRECTIVES = [
     values: ['on', 'off'],
     lenient: true,
     default: 'off',
-    meaning: '`on` stands for crypto_cipher aes256 and crypto_hash sha256 where these are not set.',
+    meaning:
+      '`on` stands for crypto_cipher aes256 and crypto_hash sha256 where these are not set. Write it out in a mixed ring: the development version of Corosync defaults to `on`.',
     ...supported,
   },
   {
@@ -397,7 +411,14 @@ export const TOTEM_DIRECTIVES = [
     status: 'ignored',
     note: 'Corosync ignores it too; remove it. Quorum is set by "quorum.provider".',
   },
-  { ...rrp, path: 'totem.rrp_mode', type: 'str', change: 'next start' },
+  {
+    path: 'totem.rrp_mode',
+    type: 'str',
+    default: '-',
+    meaning:
+      'No effect on the ring. dlm_controld reads it from cmap to choose between TCP and SCTP, so keep it the same on every node that runs DLM.',
+    ...identity,
+  },
   { ...rrp, path: 'totem.rrp_token_expired_timeout' },
   { ...rrp, path: 'totem.rrp_problem_count_timeout' },
   { ...rrp, path: 'totem.rrp_problem_count_threshold' },

@@ -113,6 +113,7 @@ async function openSockets(
       if (known.has(link)) continue;
       const address = { link, localAddress: bindAddress, port: mcastPort };
       const given = {
+        dscp: totem.ipDscp,
         ...(bindAttempts !== undefined && { bindAttempts }),
         ...(segmentation === false && { segmentation }),
       };
