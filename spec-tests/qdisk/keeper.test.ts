@@ -93,6 +93,18 @@ describe('qdisk: keepers on one disk', () => {
     expect(cluster.masters).to.deep.equal([2]);
   });
 
+  it('restart at their own eviction notice although their daemon is gone', async () => {
+    await begin({ nodes: 2, rules: { allowKill: false } });
+    const [first] = cluster.nodes;
+    first!.path.trouble = 'hangs';
+    await cluster.run(20_000);
+    first!.cman.members = () => Promise.reject(new Error('the connection has ended'));
+    first!.path.trouble = undefined;
+    await cluster.run(3000);
+    expect(first!.restarts).to.deep.equal(['node 2 has evicted this node']);
+    expect(blockOf(1).state).to.equal(DiskState.EVICTED);
+  });
+
   it('have the side of a cut ring that has the master keep the votes, and the other lose them', async () => {
     await begin({ nodes: 4 });
     cluster.partition([1, 2], [3, 4]);

@@ -309,6 +309,8 @@ export class Keeper {
     const { clock, log } = this.given;
     const wait = new Wait(clock);
     const end = clock.now() + this.handOverMs;
+    if (this.failure !== undefined) await this.restartIfEvicted();
+    if (this.isRestarting) return;
     this.member.leave();
     while (this.member.isAwaited && clock.now() < end) {
       await this.look(clock.now());
@@ -316,6 +318,17 @@ export class Keeper {
     }
     this.member.rest();
     await this.writeOwn().catch((error: unknown) => log.log('error', textOf(error)));
+  }
+
+  /** An evicted node's daemon is killed, and without the daemon no cycle gets as far as the eviction notice. */
+  private async restartIfEvicted(): Promise<void> {
+    const { disk, node, log } = this.given;
+    try {
+      const reason = this.member.evictionIn(readNodeBlock((await disk.read())[node - 1]!, node));
+      if (reason !== undefined) this.restart(reason);
+    } catch (error) {
+      log.log('error', textOf(error));
+    }
   }
 
   private reported(): Report {

@@ -177,14 +177,20 @@ export class Member {
     return this.peers.filter(({ isLive }) => isLive);
   }
 
+  /** The reason to restart, if this node's own block is an eviction notice. */
+  evictionIn(own: NodeBlock | Damage): string | undefined {
+    // What is there before its first write is from an earlier life.
+    if (!this.hasWritten || typeof own === 'string') return undefined;
+    const isNotice = own.writer !== this.node && own.state === DiskState.EVICTED;
+    return isNotice ? `node ${own.writer} has evicted this node` : undefined;
+  }
+
   /** What this node's own place says, if that is all that matters. */
   private lookAtOwn(found: NodeBlock | Damage): Turn | undefined {
     const { node, written } = this;
     const isIntact = typeof found !== 'string';
-    // What is there before its first write is from an earlier life.
-    if (this.hasWritten && isIntact && found.writer !== node && found.state === DiskState.EVICTED) {
-      return { vote: 'no', evict: [], restart: `node ${found.writer} has evicted this node` };
-    }
+    const restart = this.evictionIn(found);
+    if (restart !== undefined) return { vote: 'no', evict: [], restart };
     if (written === undefined) return undefined;
     if (!isIntact) return { ...NOTHING, problem: `the place of this node ${found}` };
     const isOwn = found.writer === node && found.incarnation === written.incarnation;
