@@ -1,4 +1,6 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readlinkSync } from 'node:fs';
 import { expect } from 'chai';
 import { programFile } from '../support/program-file.js';
 import { CHORALED, TestCluster } from './processes.js';
@@ -22,6 +24,22 @@ describe('cli: choraled started by cman_tool join (cman.md 9)', () => {
     await ended;
     return text.replace(`${child.pid}`, 'PID');
   };
+
+  it('lets go of the standard error of cman_tool -z while it runs', async () => {
+    const env = { ...process.env, ...cluster.env, CMAN_PIPE: '3', CMAN_NOSTDERR_DEBUG: 'true' };
+    const child = spawn(process.execPath, [...programFile(CHORALED), '-f', ...cluster.daemonArguments(1)], {
+      env,
+      stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
+    });
+    const ended = once(child, 'exit');
+    try {
+      await once(child.stdio[3]!, 'data');
+      expect(readlinkSync(`/proc/${child.pid}/fd/2`)).to.equal('/dev/null');
+    } finally {
+      child.kill();
+      await ended;
+    }
+  });
 
   it('tells it that the daemon runs, or why not, up to a zero', async () => {
     expect(await told(...cluster.daemonArguments(1))).to.equal('SUCCESS: PID\0');

@@ -32,7 +32,7 @@ import {
   stateDirectoryError,
   throwMissing,
 } from './requirements.js';
-import { reportToStderr, startReport } from './start-report.js';
+import { releaseStandardError, reportToStderr, startReport } from './start-report.js';
 import { Systemd, notifyEnvironment } from './systemd.js';
 
 /** Longest wait at the end for log lines that a target does not take. */
@@ -42,6 +42,7 @@ const END_DEADLINE_MS = 10_000;
 
 /** Runs the daemon in this process until it ends; resolves to its exit code. */
 export async function runDaemon(options: RunOptions): Promise<number> {
+  releaseStandardError(process.env);
   const report = startReport(options.background, process.env['CMAN_PIPE']);
   const program = new DaemonProcess(options);
   try {

@@ -1,4 +1,4 @@
-import { closeSync, writeSync } from 'node:fs';
+import { closeSync, openSync, writeSync } from 'node:fs';
 
 /** What the process in the background tells the one that started it. */
 export type StartMessage =
@@ -16,6 +16,16 @@ export interface StartReport {
 export function startReport(inBackground: boolean, cmanPipe: string | undefined): StartReport {
   if (inBackground) return reportToParent;
   return cmanPipe !== undefined && /^\d+$/.test(cmanPipe) ? reportToCmanTool(Number(cmanPipe)) : reportToStderr;
+}
+
+/**
+ * `cman_tool -z join` leaves the daemon its caller's standard error, and whoever captures that would wait for the daemon's end.
+ * Call it before any file is opened: Node.js has no dup2, so /dev/null must get the lowest free descriptor.
+ */
+export function releaseStandardError(variables: NodeJS.ProcessEnv): void {
+  if (variables['CMAN_PIPE'] === undefined || variables['CMAN_NOSTDERR_DEBUG'] === undefined) return;
+  closeSync(2);
+  openSync('/dev/null', 'w');
 }
 
 /** The person at the terminal, or the journal. */
