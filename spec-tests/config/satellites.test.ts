@@ -116,7 +116,7 @@ describe('configuration: a satellite', () => {
     const settings = effectiveSettings((await load(satellite())).config);
     expect([...settings.keys()].filter((name) => /^(totem|nodelist|quorum|satellite)/.test(name))).to.deep.equal([
       'totem.cluster_name',
-      ...['nodeid', 'name', 'keyfile', 'parents'].map((name) => `satellite.${name}`),
+      ...['nodeid', 'name', 'keyfile', 'parents', 'prefer'].map((name) => `satellite.${name}`),
     ]);
     const taken = effectiveSettings((await load(parent('refuse: 1007 1010-1012'))).config);
     expect(taken.get('satellites.refuse')).to.equal('1007 1010-1012');
