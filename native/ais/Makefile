@@ -27,7 +27,7 @@ PACKAGE_VERSION = 1.1.4
 LIBRARIES = $(OUT)/libcoroipcc.so.4
 symbols = OPENAIS_$(shell echo $1 | tr a-z A-Z)_$(if $(filter Tmr,$1),A,B).01.01 { global: sa$1*; local: *; };
 else
-NUMBERS = Clm.0 Ckpt.1 Evt.1 Msg.1 Lck.0 Amf.0
+NUMBERS = Clm.0 Ckpt.1 Evt.1 Msg.1 Lck.0 Tmr.1 Amf.0
 HEADERS = $(INCLUDEDIR)$(APART)
 PACKAGE = opensaf-$$(echo $$name | tr A-Z a-z)
 PACKAGE_VERSION = 5.21.03
@@ -45,7 +45,7 @@ FLAGS += -std=gnu11 -Wall -Wextra -fPIC -pthread -Iinclude -Isrc -MMD
 # A service is a file or a folder, and its messages; the other files are for all of them.
 service = $(shell echo $(basename $(basename $1)) | tr A-Z a-z)
 own = $(wildcard src/$1.c src/$1/*.c src/messages/$1.c)
-common = $(filter-out $(foreach one,$(NUMBERS) Tmr.3,src/$(call service,$(one).).c),$(wildcard src/*.c))
+common = $(filter-out $(foreach one,$(NUMBERS),src/$(call service,$(one).).c),$(wildcard src/*.c))
 objects = $(patsubst src/%.c,$(OUT)/%.o,$(common) $(call own,$(call service,$1)))
 
 all: $(LIBRARIES)

@@ -160,7 +160,8 @@ export class Evt extends AisHandle<EvtCallbacks> {
     const { channel, number } = subscription;
     this.subscriptions.set(number, subscription);
     try {
-      await this.call(Operations.subscribe, { channel: channel.number, subscription: number, filters });
+      const request = { channel: channel.number, subscription: number, filters, ignoreSurplusFilters: false };
+      await this.call(Operations.subscribe, request);
     } catch (thrown) {
       this.subscriptions.delete(number);
       throw thrown;

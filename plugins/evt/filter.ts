@@ -6,14 +6,24 @@ export interface PatternFilter {
   readonly pattern: Uint8Array;
 }
 
+/** The events that a subscription asks for. */
+export interface Selection {
+  readonly filters: readonly PatternFilter[];
+  /** As in openais: a filter for which an event has no pattern matches. */
+  readonly ignoreSurplusFilters: boolean;
+}
+
 const empty = new Uint8Array(0);
 
 /**
  * Whether every filter matches the pattern at its place. Surplus patterns do not count; a pattern that is missing is an empty
  * one. Bytes are compared, zero bytes too.
  */
-export function matches(filters: readonly PatternFilter[], patterns: readonly Uint8Array[]): boolean {
-  return filters.every((filter, place) => matchesOne(filter, patterns[place] ?? empty));
+export function matches({ filters, ignoreSurplusFilters }: Selection, patterns: readonly Uint8Array[]): boolean {
+  return filters.every(
+    (filter, place) =>
+      (ignoreSurplusFilters && place >= patterns.length) || matchesOne(filter, patterns[place] ?? empty),
+  );
 }
 
 function matchesOne({ type, pattern: filter }: PatternFilter, pattern: Uint8Array): boolean {

@@ -215,6 +215,8 @@ export interface SubscribeRequest {
   /** The client's number for the subscription. */
   subscription: number;
   filters: Filter[];
+  /** As in openais: a filter for which an event has no pattern matches. */
+  ignoreSurplusFilters: boolean;
 }
 
 export const SubscribeRequest = codec('SubscribeRequest', writeSubscribeRequest, readSubscribeRequest, true);
@@ -223,6 +225,7 @@ function writeSubscribeRequest(writer: protobuf.Writer, message: SubscribeReques
   if (message.channel !== 0) writer.uint32(8).uint32(message.channel);
   if (message.subscription !== 0) writer.uint32(16).uint32(message.subscription);
   for (const one of message.filters) nested(writer.uint32(26), one, writeFilter);
+  if (message.ignoreSurplusFilters !== false) writer.uint32(32).bool(message.ignoreSurplusFilters);
 }
 
 function readSubscribeRequest(reader: protobuf.Reader, length: number): SubscribeRequest {
@@ -231,6 +234,7 @@ function readSubscribeRequest(reader: protobuf.Reader, length: number): Subscrib
     channel: 0,
     subscription: 0,
     filters: [],
+    ignoreSurplusFilters: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -243,6 +247,9 @@ function readSubscribeRequest(reader: protobuf.Reader, length: number): Subscrib
         break;
       case 26:
         message.filters.push(readFilter(reader, reader.uint32()));
+        break;
+      case 32:
+        message.ignoreSurplusFilters = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

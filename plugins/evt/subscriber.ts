@@ -1,18 +1,17 @@
 import type { Clock, OwnerId } from 'chorale/sdk/engine';
 import type { Taken } from './messages.proto.js';
 import { Limits, SA_EVT_LOWEST_PRIORITY } from './operations.js';
-import type { PatternFilter } from './filter.js';
+import type { Selection } from './filter.js';
 
 /** What a subscriber is sent at most, of one priority, before it has dispatched some of it. */
 const WINDOW_EVENTS = 128;
 const WINDOW_BYTES = 512 * 1024;
 
 /** A subscription of a client of this node. */
-export interface Subscription {
+export interface Subscription extends Selection {
   /** The client's number for the open that it is of, and for itself. */
   readonly channel: number;
   readonly number: number;
-  readonly filters: readonly PatternFilter[];
   /** A loss notice is on its way. */
   lossPending: boolean;
   /** When the last event was dropped since that was sent; undefined: none was. */

@@ -43,11 +43,18 @@ export class Subscribers {
 
   /** From now on, and what the channel retains. False: there is a subscription of this number. */
   subscribe(owner: OwnerId, channel: Channel, request: SubscribeRequest): boolean {
-    const { channel: handle, subscription: number, filters } = request;
+    const { channel: handle, subscription: number, filters, ignoreSurplusFilters } = request;
     const subscriber = this.subscribers.get(owner) ?? new Subscriber(owner, this.outlet, this.clock);
     if (subscriber.subscriptions.has(number)) return false;
     this.subscribers.set(owner, subscriber);
-    const subscription = { channel: handle, number, filters, lossPending: false, lostBehind: undefined };
+    const subscription = {
+      channel: handle,
+      number,
+      filters,
+      ignoreSurplusFilters,
+      lossPending: false,
+      lostBehind: undefined,
+    };
     subscriber.subscriptions.set(number, subscription);
     const key = openKey(owner, handle);
     const open = this.opens.get(key) ?? {
@@ -112,7 +119,7 @@ export class Subscribers {
     let bytes: Uint8Array | undefined;
     for (const open of opens) {
       for (const subscription of open.subscriptions) {
-        if (!matches(subscription.filters, event.patterns)) continue;
+        if (!matches(subscription, event.patterns)) continue;
         bytes ??= PublishedEvent.encode(event);
         if (event.retention > 0n) {
           given(open, event.id);
@@ -178,7 +185,7 @@ export class Subscribers {
     open.isComplete = true;
     for (const [id, { event }] of retained) {
       if (had.has(id)) continue;
-      const subscription = subscriptions.find(({ filters }) => matches(filters, event.patterns));
+      const subscription = subscriptions.find((one) => matches(one, event.patterns));
       if (subscription === undefined) continue;
       given(open, id);
       const encode = (): Uint8Array => PublishedEvent.encode(event);

@@ -226,7 +226,9 @@ export class Lck extends AisHandle<LckCallbacks> {
   ): { resource: number; name: Uint8Array; create: boolean; process: string } {
     const bytes = nameBytes(name);
     checkFlags(flags, ResourceOpenFlags.RESOURCE_CREATE);
-    return { resource: this.number(), name: bytes, create: flags !== 0, process: this.processId };
+    // Deadlock detection goes by library handle: another handle of the process may be another task, which will unlock.
+    const process = `${this.processId}.${this.handle.toString(16)}`;
+    return { resource: this.number(), name: bytes, create: flags !== 0, process };
   }
 
   private opened(number: number): LckResource {

@@ -77,12 +77,16 @@ export function clusterRows(table: ConformanceTable): void {
   }
   table.row(['LCK-DL-03', 'LCK-DL-04'], 'a process in its own way', async () => {
     const { all, of, r } = await processes(1);
-    await all.granted(r[0]!, EX);
+    const held = await all.granted(r[0]!, EX);
     expect(await all.lock(r[0]!, PR)).to.equal('DEADLOCK');
     const again = await of[0]!.open('R');
     expect([await all.lock(again, PR), await all.lock(again, EX)]).to.deep.equal(['DEADLOCK', 'DEADLOCK']);
     const other = await all.process(1, { library: of[0]!.library });
-    expect(await all.lock(await other.open('R'), EX), 'through another library handle').to.equal('DEADLOCK');
+    const waiting = await all.waiting(await other.open('R'), EX);
+    expect(waiting.outcome, 'through another library handle').to.equal(undefined);
+    await of[0]!.unlock(held);
+    await all.ais.quiet();
+    expect(waiting.outcome).to.equal('GRANTED');
   });
   table.row('LCK-DL-05', 'two shared holders that both want it alone', async () => {
     const { all, r } = await processes(2);

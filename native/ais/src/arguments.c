@@ -38,4 +38,4 @@ SaAisErrorT track_room(SaUint32T *items, void **entries, size_t count, size_t si
     return *entries == NULL ? SA_AIS_ERR_NO_MEMORY : SA_AIS_OK;
 }
 
-SaTimeT open_timeout(SaTimeT timeout) { return AIS_OPENAIS && timeout <= 0 ? SA_TIME_END : timeout; }
+SaTimeT lenient_timeout(SaTimeT timeout) { return AIS_OPENAIS && timeout <= 0 ? SA_TIME_END : timeout; }

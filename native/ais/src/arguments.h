@@ -30,7 +30,7 @@ SaAisErrorT track_flags(SaUint8T flags, struct track *track);
  */
 SaAisErrorT track_room(SaUint32T *items, void **entries, size_t count, size_t size);
 
-/* openais looks at no timeout where it opens things, and its programs give 0: no limit in its libraries. */
-SaTimeT open_timeout(SaTimeT timeout);
+/* For the calls whose timeout openais ignores. Its programs pass 0 there, which is no limit in its family. */
+SaTimeT lenient_timeout(SaTimeT timeout);
 
 #endif

@@ -29,7 +29,7 @@ const FAMILIES: Readonly<Record<'openais' | 'OpenSAF', Family>> = {
     package: (service) => `libSa${service}`,
   },
   OpenSAF: {
-    numbers: { Clm: 0, Ckpt: 1, Evt: 1, Msg: 1, Lck: 0, Amf: 0 },
+    numbers: { Clm: 0, Ckpt: 1, Evt: 1, Msg: 1, Lck: 0, Tmr: 1, Amf: 0 },
     headers: 'include/opensaf',
     package: (service) => `opensaf-${service.toLowerCase()}`,
   },

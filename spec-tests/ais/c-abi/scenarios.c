@@ -75,6 +75,10 @@ static void status(void) {
     SaCkptSectionIdT id = {2, (SaUint8T *)"id"};
     SaCkptSectionCreationAttributesT attributes = {&id, SA_TIME_END};
     IS(saCkptSectionCreate(checkpoint, &attributes, "hello", 5), SA_AIS_OK);
+    /* Only {0, NULL} asks for a generated id. */
+    id.idLen = 0;
+    IS(saCkptSectionCreate(checkpoint, &attributes, "hello", 5), SA_AIS_ERR_INVALID_PARAM);
+    id.idLen = 2;
     IS(saCkptCheckpointStatusGet(checkpoint, &buffer.status), SA_AIS_OK);
     IS(buffer.status.numberOfSections, 1);
     IS(buffer.status.memoryUsed, 5);

@@ -126,7 +126,8 @@ class CCkptCheckpoint implements Pick<
   }
 
   async sectionCreate(given: SectionCreationAttributes | null, initialData?: Uint8Array | null): Promise<Uint8Array> {
-    const id = idBlock(given?.sectionId);
+    // Only {0, NULL} asks for a generated id.
+    const id = given?.sectionId?.length === 0 ? empty(sectionId) : idBlock(given?.sectionId);
     const block = given && made(sectionAttributes, { sectionId: 0n, expirationTime: given.expirationTime ?? SA_TIME_END });
     block?.point(sectionAttributes.at.sectionId, id);
     const data = dataBlock(initialData);

@@ -11,6 +11,9 @@ struct checkpoint_opening {
 
 static SaAisErrorT read_attributes(const SaCkptCheckpointCreationAttributesT *given, struct ckpt_attributes *attributes) {
     SaCkptCheckpointCreationFlagsT update = given->creationFlags & ~(SaUint32T)SA_CKPT_CHECKPOINT_COLLOCATED;
+    SaCkptCheckpointCreationFlagsT collocated = given->creationFlags & SA_CKPT_CHECKPOINT_COLLOCATED;
+    /* openais needs no update option. */
+    if (AIS_OPENAIS && update == 0) update = collocated ? SA_CKPT_WR_ACTIVE_REPLICA : SA_CKPT_WR_ALL_REPLICAS;
     bool is_one = update == SA_CKPT_WR_ALL_REPLICAS || update == SA_CKPT_WR_ACTIVE_REPLICA ||
                   update == SA_CKPT_WR_ACTIVE_REPLICA_WEAK;
     if (!is_one || given->retentionDuration < 0 || given->maxSections == 0 || given->maxSectionSize > SIZE_MOST ||
@@ -21,7 +24,7 @@ static SaAisErrorT read_attributes(const SaCkptCheckpointCreationAttributesT *gi
         return SA_AIS_ERR_INVALID_PARAM;
     }
     *attributes = (struct ckpt_attributes){
-        .flags = given->creationFlags,
+        .flags = update | collocated,
         .checkpointSize = given->checkpointSize,
         .retentionDuration = given->retentionDuration,
         .maxSections = given->maxSections,
@@ -43,6 +46,7 @@ static SaAisErrorT begin(struct checkpoint_opening *opening, SaCkptHandleT handl
                          bool calls_back) {
     const SaCkptCheckpointOpenFlagsT known =
         SA_CKPT_CHECKPOINT_READ | SA_CKPT_CHECKPOINT_WRITE | SA_CKPT_CHECKPOINT_CREATE;
+    if (AIS_OPENAIS && flags == 0) flags = SA_CKPT_CHECKPOINT_READ;
     *opening = (struct checkpoint_opening){.request.flags = flags};
     SaAisErrorT error = checkpoint_name(name, &opening->request.name);
     if (error != SA_AIS_OK) return error;
@@ -80,7 +84,7 @@ SaAisErrorT saCkptCheckpointOpen(SaCkptHandleT ckptHandle, const SaNameT *checkp
     SaAisErrorT error =
         begin(&opening, ckptHandle, checkpointName, checkpointCreationAttributes, checkpointOpenFlags, false);
     if (error != SA_AIS_OK) return error;
-    return session_leave(opening.ckpt, opening_call(&opening.opening, open_timeout(timeout), checkpointHandle));
+    return session_leave(opening.ckpt, opening_call(&opening.opening, lenient_timeout(timeout), checkpointHandle));
 }
 
 SaAisErrorT saCkptCheckpointOpenAsync(SaCkptHandleT ckptHandle, SaInvocationT invocation, const SaNameT *checkpointName,

@@ -34,6 +34,9 @@ SaAisErrorT saCkptSectionCreate(SaCkptCheckpointHandleT checkpointHandle,
         return SA_AIS_ERR_INVALID_PARAM;
     request.expiration = sectionCreationAttributes->expirationTime;
     SaAisErrorT error = section_id(sectionCreationAttributes->sectionId, &request.id);
+    /* Only {0, NULL} asks for a generated id: any other pointer is the caller's, and must not be overwritten. */
+    if (error == SA_AIS_OK && request.id.length == 0 && sectionCreationAttributes->sectionId->id != NULL)
+        error = SA_AIS_ERR_INVALID_PARAM;
     if (error == SA_AIS_OK && request.expiration < 0) error = SA_AIS_ERR_INVALID_PARAM;
     if (error == SA_AIS_OK) error = checkpoint_enter(checkpointHandle, SA_CKPT_CHECKPOINT_WRITE, &checkpoint);
     if (error != SA_AIS_OK) return error;

@@ -42,7 +42,11 @@ SaAisErrorT saClmClusterNodeGet(SaClmHandleT clmHandle, SaClmNodeIdT nodeId, SaT
     SaAisErrorT error = session_enter(&CLM, clmHandle, &session);
     if (error != SA_AIS_OK) return error;
     struct clm_node_request request = {nodeId};
-    return session_leave(session, session_call(session, &CLM_NODE_GET, &request, timeout, arrived, clusterNode));
+    /* OpenSAF takes 0 for its default timeout, and has another error for a node that is no member. */
+    if (!AIS_OPENAIS && timeout == 0) timeout = 10 * SA_TIME_ONE_SECOND;
+    error = session_call(session, &CLM_NODE_GET, &request, timeout, arrived, clusterNode);
+    if (!AIS_OPENAIS && error == SA_AIS_ERR_INVALID_PARAM && timeout > 0) error = SA_AIS_ERR_NOT_EXIST;
+    return session_leave(session, error);
 }
 
 struct node_callback {

@@ -67,7 +67,7 @@ static void arrived(void *about, const void *reply) {
 SaAisErrorT saClmClusterTrack(SaClmHandleT clmHandle, SaUint8T trackFlags,
                               SaClmClusterNotificationBufferT *notificationBuffer) {
     struct tracking tracking = {.error = SA_AIS_OK};
-    SaAisErrorT error = track_flags(trackFlags, &tracking.track);
+    SaAisErrorT error = AIS_OPENAIS && trackFlags == 0 ? SA_AIS_OK : track_flags(trackFlags, &tracking.track);
     if (error != SA_AIS_OK) return error;
     SaClmClusterNotificationBufferT *buffer = tracking.track.current ? notificationBuffer : NULL;
     if (buffer != NULL && buffer->notification != NULL && buffer->numberOfItems == 0) return SA_AIS_ERR_INVALID_PARAM;
@@ -75,6 +75,7 @@ SaAisErrorT saClmClusterTrack(SaClmHandleT clmHandle, SaUint8T trackFlags,
     error = session_enter(&CLM, clmHandle, &tracking.clm);
     if (error != SA_AIS_OK) return error;
     struct clm *clm = tracking.clm;
+    if (trackFlags == 0) return session_leave(clm, SA_AIS_OK);
     bool needs_callback = tracking.track.changes != 0 || buffer == NULL;
     if (needs_callback && clm->callbacks.saClmClusterTrackCallback == NULL) return session_leave(clm, SA_AIS_ERR_INIT);
     struct clm_track_request request = {tracking.track.changes != 0};

@@ -54,6 +54,7 @@ static SaAisErrorT begin_open(SaEvtHandleT handle, const SaNameT *name, SaEvtCha
     const unsigned known = SA_EVT_CHANNEL_PUBLISHER | SA_EVT_CHANNEL_SUBSCRIBER | SA_EVT_CHANNEL_CREATE;
     SaAisErrorT error = name_bytes(name, &request->name);
     if (error != SA_AIS_OK) return error;
+    if (AIS_OPENAIS && flags == 0) flags = SA_EVT_CHANNEL_SUBSCRIBER;
     if (flags == 0 || (flags & ~known) != 0) return SA_AIS_ERR_BAD_FLAGS;
     error = session_enter(&EVT, handle, evt);
     if (error != SA_AIS_OK) return error;

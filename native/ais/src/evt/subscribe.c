@@ -50,7 +50,7 @@ SaAisErrorT saEvtEventSubscribe(SaEvtChannelHandleT channelHandle, const SaEvtEv
     subscription->channel = object->number;
     subscription->id = subscriptionId;
     struct evt_subscribe_request request = {object->number, subscription->object.number,
-                                            {read, (size_t)filters->filtersNumber}};
+                                            {read, (size_t)filters->filtersNumber}, AIS_OPENAIS};
     error = session_call(session, &EVT_SUBSCRIBE, &request, SA_TIME_END, NULL, NULL);
     if (error != SA_AIS_OK) object_close_handle(session, &SUBSCRIPTION, handle);
     return object_leave(channel, error);

@@ -5,9 +5,16 @@
 #include "library.h"
 #include "saLck.h"
 
+/* openais's programs unlock requests that were refused: the ids of so many stay valid for them. */
+enum { REFUSED_KEPT = 64 };
+
 struct lck {
     struct session session;
     SaLckCallbacksT callbacks;
+    /* Names this library handle in deadlock detection. Empty before the first open. */
+    char owner[64];
+    SaLckLockIdT refused[REFUSED_KEPT];
+    size_t refused_count;
 };
 
 /* A lock or a request for one. Its handle is the program's lock id. */
@@ -15,6 +22,8 @@ struct lock {
     struct object object;
     /* Number of its resource. */
     uint32_t resource;
+    /* The service has forgotten it. */
+    bool is_refused;
 };
 
 extern const struct library LCK;

@@ -1,3 +1,4 @@
+#include <stdio.h>
 #include <string.h>
 
 #include "arguments.h"
@@ -76,9 +77,12 @@ static SaAisErrorT begin_open(SaLckHandleT handle, const SaNameT *name, SaLckRes
     if ((flags & ~(SaLckResourceOpenFlagsT)SA_LCK_RESOURCE_CREATE) != 0) return SA_AIS_ERR_BAD_FLAGS;
     error = session_enter(&LCK, handle, lck);
     if (error != SA_AIS_OK) return error;
-    const char *process = wire_process((*lck)->session.wire);
+    char *owner = (*lck)->owner;
+    if (owner[0] == '\0') {
+        snprintf(owner, sizeof((*lck)->owner), "%s.%llx", wire_process((*lck)->session.wire), (unsigned long long)handle);
+    }
     request->create = flags != 0;
-    request->process = (struct proto_bytes){process, strlen(process)};
+    request->process = (struct proto_bytes){owner, strlen(owner)};
     *opening = (struct opening){&(*lck)->session, &RESOURCE, &LCK_OPEN, request, &LCK_CLOSE, NULL, 0, 0};
     return SA_AIS_OK;
 }
@@ -93,7 +97,7 @@ SaAisErrorT saLckResourceOpen(SaLckHandleT lckHandle, const SaNameT *lockResourc
     SaAisErrorT error = begin_open(lckHandle, lockResourceName, resourceFlags, &request, &opening, &lck);
     if (error != SA_AIS_OK) return error;
     if (opening_create(&opening)) request.resource = opening.number;
-    return session_leave(lck, opening_call(&opening, open_timeout(timeout), lockResourceHandle));
+    return session_leave(lck, opening_call(&opening, lenient_timeout(timeout), lockResourceHandle));
 }
 
 SaAisErrorT saLckResourceOpenAsync(SaLckHandleT lckHandle, SaInvocationT invocation, const SaNameT *lockResourceName,

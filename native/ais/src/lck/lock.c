@@ -1,3 +1,4 @@
+#include "arguments.h"
 #include "lck.h"
 #include "messages/lck_operations.h"
 
@@ -24,6 +25,21 @@ static struct lock *create_lock(struct object *resource, struct lck_lock_request
     return lock;
 }
 
+/* Ends a request that was not granted. */
+static void refuse(struct session *session, SaLckLockIdT id, SaLckLockStatusT status) {
+    struct lock *lock = object_find(session, &LOCK, id);
+    if (lock == NULL) return;
+    if (!AIS_OPENAIS || (status != SA_LCK_LOCK_NOT_QUEUED && status != SA_LCK_LOCK_ORPHANED)) {
+        object_close(lock);
+        return;
+    }
+    struct lck *lck = (struct lck *)session;
+    SaLckLockIdT *place = &lck->refused[lck->refused_count++ % REFUSED_KEPT];
+    object_close_handle(session, &LOCK, *place);
+    *place = id;
+    lock->is_refused = true;
+}
+
 struct asked {
     struct session *session;
     SaLckLockIdT id;
@@ -33,7 +49,7 @@ struct asked {
 static void decided(void *about, const void *reply) {
     struct asked *asked = about;
     asked->status = (SaLckLockStatusT)((const struct lck_lock_reply *)reply)->status;
-    if (asked->status != SA_LCK_LOCK_GRANTED) object_close_handle(asked->session, &LOCK, asked->id);
+    if (asked->status != SA_LCK_LOCK_GRANTED) refuse(asked->session, asked->id, asked->status);
 }
 
 SaAisErrorT saLckResourceLock(SaLckResourceHandleT lockResourceHandle, SaLckLockIdT *lockId, SaLckLockModeT lockMode,
@@ -48,7 +64,12 @@ SaAisErrorT saLckResourceLock(SaLckResourceHandleT lockResourceHandle, SaLckLock
     if (create_lock(resource, &request, lockId) == NULL) return object_leave(resource, SA_AIS_ERR_NO_MEMORY);
     struct session *session = resource->session;
     struct asked asked = {session, *lockId, SA_LCK_LOCK_GRANTED};
-    error = session_call(session, &LCK_LOCK, &request, timeout, decided, &asked);
+    /* With a timeout of 0 openais grants what is free, and times out otherwise. */
+    bool is_try = AIS_OPENAIS && timeout == 0;
+    if (is_try) request.flags |= SA_LCK_LOCK_NO_QUEUE;
+    error = session_call(session, &LCK_LOCK, &request, is_try ? SA_TIME_END : timeout, decided, &asked);
+    bool would_wait = asked.status == SA_LCK_LOCK_NOT_QUEUED && (lockFlags & SA_LCK_LOCK_NO_QUEUE) == 0;
+    if (error == SA_AIS_OK && would_wait) error = SA_AIS_ERR_TIMEOUT;
     if (error == SA_AIS_OK) *lockStatus = asked.status;
     else object_close_handle(session, &LOCK, asked.id);
     /* Nothing stays in the line, and a grant that is on its way is given back. */
@@ -71,7 +92,7 @@ static void grant_answered(struct callback *callback, SaAisErrorT error, const v
     struct grant *grant = (struct grant *)callback;
     grant->error = error;
     if (reply != NULL) grant->status = (SaLckLockStatusT)((const struct lck_lock_reply *)reply)->status;
-    if (grant->status != SA_LCK_LOCK_GRANTED) object_close_handle(callback->session, &LOCK, grant->lock);
+    if (grant->status != SA_LCK_LOCK_GRANTED) refuse(callback->session, grant->lock, grant->status);
 }
 
 static bool grant_valid(struct callback *callback) {
@@ -127,7 +148,12 @@ SaAisErrorT saLckResourceUnlock(SaLckLockIdT lockId, SaTimeT timeout) {
     struct lock *lock;
     SaAisErrorT error = enter_lock(lockId, &lock);
     if (error != SA_AIS_OK) return error;
+    if (lock->is_refused) {
+        object_close(lock);
+        return object_leave(lock, SA_AIS_OK);
+    }
     struct lck_unlock_request request = {lock->object.number};
+    timeout = lenient_timeout(timeout);
     return object_leave(lock, session_call(lock->object.session, &LCK_UNLOCK, &request, timeout, unlocked, lock));
 }
 
@@ -141,6 +167,8 @@ struct unlock {
 static void unlock_answered(struct callback *callback, SaAisErrorT error, const void *reply) {
     (void)reply;
     struct unlock *unlock = (struct unlock *)callback;
+    const struct lock *lock = object_find(callback->session, &LOCK, unlock->lock);
+    if (error == SA_AIS_ERR_NOT_EXIST && lock != NULL && lock->is_refused) error = SA_AIS_OK;
     unlock->error = error;
     if (error == SA_AIS_OK) object_close_handle(callback->session, &LOCK, unlock->lock);
 }

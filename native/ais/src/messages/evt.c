@@ -38,8 +38,9 @@ static const struct proto_field evt_subscribe_request_fields[] = {
     {1, PROTO_UINT32, false, offsetof(struct evt_subscribe_request, channel), PROTO_ALWAYS, NULL},
     {2, PROTO_UINT32, false, offsetof(struct evt_subscribe_request, subscription), PROTO_ALWAYS, NULL},
     {3, PROTO_MESSAGE, true, offsetof(struct evt_subscribe_request, filters), PROTO_ALWAYS, &evt_filter_type},
+    {4, PROTO_BOOL, false, offsetof(struct evt_subscribe_request, ignore_surplus_filters), PROTO_ALWAYS, NULL},
 };
-const struct proto_type evt_subscribe_request_type = {sizeof(struct evt_subscribe_request), evt_subscribe_request_fields, 3};
+const struct proto_type evt_subscribe_request_type = {sizeof(struct evt_subscribe_request), evt_subscribe_request_fields, 4};
 
 static const struct proto_field evt_filter_fields[] = {
     {1, PROTO_UINT32, false, offsetof(struct evt_filter, type), PROTO_ALWAYS, NULL},

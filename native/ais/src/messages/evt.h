@@ -46,6 +46,8 @@ struct evt_subscribe_request {
     /* The client's number for the subscription. */
     uint32_t subscription;
     struct { const struct evt_filter *items; size_t count; } filters;
+    /* As in openais: a filter for which an event has no pattern matches. */
+    bool ignore_surplus_filters;
 };
 extern const struct proto_type evt_subscribe_request_type;
 

@@ -16,8 +16,10 @@ static SaAisErrorT tell(SaMsgHandleT handle, const struct operation *operation, 
 SaAisErrorT saMsgQueueGroupCreate(SaMsgHandleT msgHandle, const SaNameT *queueGroupName,
                                   SaMsgQueueGroupPolicyT queueGroupPolicy) {
     struct msg_group_request request = {.policy = queueGroupPolicy};
-    if (queueGroupPolicy < SA_MSG_QUEUE_GROUP_ROUND_ROBIN || queueGroupPolicy > SA_MSG_QUEUE_GROUP_BROADCAST)
-        return SA_AIS_ERR_INVALID_PARAM;
+    if (queueGroupPolicy < SA_MSG_QUEUE_GROUP_ROUND_ROBIN || queueGroupPolicy > SA_MSG_QUEUE_GROUP_BROADCAST) {
+        if (!AIS_OPENAIS) return SA_AIS_ERR_INVALID_PARAM;
+        request.policy = SA_MSG_QUEUE_GROUP_ROUND_ROBIN;
+    }
     SaAisErrorT error = name_bytes(queueGroupName, &request.name);
     return error == SA_AIS_OK ? tell(msgHandle, &MSG_GROUP_CREATE, &request) : error;
 }
@@ -169,7 +171,8 @@ SaAisErrorT saMsgQueueGroupTrack(SaMsgHandleT msgHandle, const SaNameT *queueGro
                                  SaMsgQueueGroupNotificationBufferT *notificationBuffer) {
     struct tracking tracking = {0};
     SaAisErrorT error = name_bytes(queueGroupName, &tracking.request.name);
-    if (error == SA_AIS_OK) error = track_flags(trackFlags, &tracking.track);
+    if (AIS_OPENAIS) trackFlags &= SA_TRACK_CURRENT | SA_TRACK_CHANGES | SA_TRACK_CHANGES_ONLY;
+    if (error == SA_AIS_OK && !(AIS_OPENAIS && trackFlags == 0)) error = track_flags(trackFlags, &tracking.track);
     if (error != SA_AIS_OK) return error;
     tracking.request.changes = tracking.track.changes != 0;
     tracking.buffer = tracking.track.current ? notificationBuffer : NULL;
@@ -178,6 +181,7 @@ SaAisErrorT saMsgQueueGroupTrack(SaMsgHandleT msgHandle, const SaNameT *queueGro
         return SA_AIS_ERR_INVALID_PARAM;
     error = session_enter(&MSG, msgHandle, &tracking.msg);
     if (error != SA_AIS_OK) return error;
+    if (trackFlags == 0) return session_leave(tracking.msg, SA_AIS_OK);
     bool calls_back = tracking.track.changes != 0 || tracking.buffer == NULL;
     if (calls_back && tracking.msg->callbacks.saMsgQueueGroupTrackCallback == NULL)
         return session_leave(tracking.msg, SA_AIS_ERR_INIT);

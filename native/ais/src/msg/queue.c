@@ -71,7 +71,7 @@ SaAisErrorT saMsgQueueOpen(SaMsgHandleT msgHandle, const SaNameT *queueName,
     if (queueHandle == NULL) return SA_AIS_ERR_INVALID_PARAM;
     SaAisErrorT error = begin(&opening, msgHandle, queueName, creationAttributes, openFlags, false);
     if (error != SA_AIS_OK) return error;
-    return session_leave(opening.msg, opening_call(&opening.opening, open_timeout(timeout), queueHandle));
+    return session_leave(opening.msg, opening_call(&opening.opening, lenient_timeout(timeout), queueHandle));
 }
 
 SaAisErrorT saMsgQueueOpenAsync(SaMsgHandleT msgHandle, SaInvocationT invocation, const SaNameT *queueName,

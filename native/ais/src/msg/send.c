@@ -21,6 +21,7 @@ SaAisErrorT saMsgMessageSend(SaMsgHandleT msgHandle, const SaNameT *destination,
     struct sending sending;
     SaAisErrorT error = begin(&sending, msgHandle, destination, message);
     if (error != SA_AIS_OK) return error;
+    timeout = lenient_timeout(timeout);
     return session_leave(sending.msg,
                          session_call(&sending.msg->session, &MSG_SEND, &sending.request, timeout, NULL, NULL));
 }
@@ -47,7 +48,7 @@ static void delivered_run(struct callback *callback) {
 /* Asks, has the program told of the end if it wants to be, and leaves the library handle. */
 static SaAisErrorT start(struct msg *msg, const struct operation *operation, const void *request,
                          SaInvocationT invocation, SaMsgAckFlagsT ackFlags) {
-    bool is_told = ackFlags == SA_MSG_MESSAGE_DELIVERED_ACK;
+    bool is_told = (ackFlags & SA_MSG_MESSAGE_DELIVERED_ACK) != 0;
     if (is_told && msg->callbacks.saMsgMessageDeliveredCallback == NULL) return session_leave(msg, SA_AIS_ERR_INIT);
     struct delivered_callback *delivered =
         callback_create(&msg->session, sizeof *delivered, is_told ? delivered_run : NULL);
@@ -59,6 +60,7 @@ static SaAisErrorT start(struct msg *msg, const struct operation *operation, con
 }
 
 static SaAisErrorT check_flags(SaMsgAckFlagsT ackFlags) {
+    if (AIS_OPENAIS) return SA_AIS_OK;
     return (ackFlags & ~(SaUint32T)SA_MSG_MESSAGE_DELIVERED_ACK) == 0 ? SA_AIS_OK : SA_AIS_ERR_BAD_FLAGS;
 }
 
@@ -147,6 +149,7 @@ SaAisErrorT saMsgMessageReply(SaMsgHandleT msgHandle, const SaMsgMessageT *reply
     struct replying replying;
     SaAisErrorT error = begin_reply(&replying, msgHandle, replyMessage, senderId);
     if (error != SA_AIS_OK) return error;
+    timeout = lenient_timeout(timeout);
     return session_leave(replying.msg,
                          session_call(&replying.msg->session, &MSG_REPLY, &replying.request, timeout, NULL, NULL));
 }
