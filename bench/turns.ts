@@ -78,7 +78,7 @@ const cases: Record<string, Case> = {
       const program = all[i % all.length]!;
       ring.ask(program, Evt.open, { channel: i, name: name(`C${i >> 1}`), flags: 7 });
       const filters = [{ type: 4, pattern: none }];
-      ring.ask(program, Evt.subscribe, { channel: i, subscription: i, filters });
+      ring.ask(program, Evt.subscribe, { channel: i, subscription: i, ignoreSurplusFilters: false, filters });
     }
     return all;
   }),
@@ -92,7 +92,12 @@ const cases: Record<string, Case> = {
       ring.ask(all[(i % 4) * 16]!, Evt.retain, { channel: 1, retention: 10n ** 15n, ...about });
     }
     for (const program of all) {
-      ring.ask(program, Evt.subscribe, { channel: 1, subscription: 1, filters: [{ type: 4, pattern: none }] });
+      ring.ask(program, Evt.subscribe, {
+        channel: 1,
+        subscription: 1,
+        ignoreSurplusFilters: false,
+        filters: [{ type: 4, pattern: none }],
+      });
     }
     return all;
   }),

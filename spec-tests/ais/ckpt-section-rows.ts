@@ -76,7 +76,7 @@ export function sectionRows(table: ConformanceTable): void {
     await all.settled(c.sectionCreate({ sectionId: 'a' }, null));
     await all.settled(c.sectionCreate({ sectionId: 'b' }, bytes('')));
     expect([await all.read(c, 'a'), await all.read(c, 'b')]).to.deep.equal(['', '']);
-    for (const data of inTypeScript('text')) {
+    for (const data of inTypeScript(42)) {
       expect(await all.outcome(() => c.sectionCreate({ sectionId: 'c' }, data as never))).to.equal('INVALID_PARAM');
     }
   });

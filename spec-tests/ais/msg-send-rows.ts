@@ -32,7 +32,7 @@ export function sendRows(table: ConformanceTable): void {
     for (const [destination, message] of [
       ['Q', text('x', 4)],
       ['Q', text('x', 255)],
-      ...inTypeScript(['Q', { data: 'text' as never }] as const, ['Q', { ...text('x'), type: -1 }] as const),
+      ...inTypeScript(['Q', { data: 42 as never }] as const, ['Q', { ...text('x'), type: -1 }] as const),
       [none, text('x')],
       ['Q', none],
     ] as const) {

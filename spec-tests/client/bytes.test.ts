@@ -6,7 +6,7 @@ import ckpt, { CkptLibrary, CreationFlags, OpenFlags as CkptOpen } from 'chorale
 import evt, { ChannelOpenFlags, EvtLibrary } from 'chorale/evt';
 import type { EvtEvent } from 'chorale/evt';
 import msg, { MsgLibrary, OpenFlags as MsgOpen } from 'chorale/msg';
-import { CmapClient } from '../../core/client/cmap/client.js';
+import type { CmapClient } from '../../core/client/cmap/client.js';
 import { CpgClient } from '../../core/client/cpg/client.js';
 import { DirectChannel } from '../../core/client/direct/channel.js';
 import { EvsClient } from '../../core/client/evs/client.js';

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +5,7 @@ import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { loadConfig } from '../../core/config/load.js';
 import { openNodeTransport } from '../../core/daemon/node-transport.js';
+import { execFileSync } from '../support/commands.js';
 
 describe('the type of service of the ring’s sockets', () => {
   const port = 22_000 + (process.pid % 10_000);

@@ -1,4 +1,3 @@
-import { execSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createHmac } from 'node:crypto';
@@ -10,6 +9,7 @@ import type { ClusterEvent } from '../../core/notify/events.js';
 import { bodyOf } from '../../core/notify/webhook/event-body.js';
 import type { EventBody } from '../../core/notify/webhook/event-body.js';
 import { parseSecret, parseWebhook } from '../../core/notify/webhook/request.js';
+import { execFileSync } from '../support/commands.js';
 import { WebhookTarget } from '../../core/notify/webhook/target.js';
 
 const left = (nodeId: number, more: Partial<ClusterEvent> = {}): ClusterEvent =>
@@ -136,7 +136,9 @@ describe('a webhook', () => {
 
   it('signs with the key that Standard Webhooks libraries derive from the secret of the manual', () => {
     const manual = readFileSync(join(import.meta.dirname, '../../docs/notifications.md'), 'utf8');
-    const text = execSync(/`([^`]*openssl rand[^`]*) > FILE`/.exec(manual)![1]!, { encoding: 'utf8' });
+    const text = execFileSync('sh', ['-c', /`([^`]*openssl rand[^`]*) > FILE`/.exec(manual)![1]!], {
+      encoding: 'utf8',
+    });
     expect(parseSecret(text)).to.deep.equal(Buffer.from(text.replace(/^whsec_/, ''), 'base64'));
   });
 

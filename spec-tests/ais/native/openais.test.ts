@@ -88,7 +88,7 @@ describe('the C libraries for openais’s programs', () => {
       const ckpt = await CkptCluster.of();
       const checkpoints = await ckpt.process();
       expect(await checkpoints.tryOpen('C', { ...A1, creationFlags: 0 }, RWC)).to.equal('OK');
-      expect(await checkpoints.tryOpen('D', { ...A1, creationFlags: CreationFlags.COLLOCATED }, RWC)).to.equal('OK');
+      expect(await checkpoints.tryOpen('D', { ...A1, creationFlags: CreationFlags.CHECKPOINT_COLLOCATED }, RWC)).to.equal('OK');
       expect(await checkpoints.tryOpen('C', null, 0)).to.equal('OK');
 
       const events = await EvtCluster.of();
