@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { createHmac } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { IncomingHttpHeaders, Server } from 'node:http';
@@ -7,6 +9,7 @@ import type { ClusterEvent } from '../../core/notify/events.js';
 import { bodyOf } from '../../core/notify/webhook/event-body.js';
 import type { EventBody } from '../../core/notify/webhook/event-body.js';
 import { parseSecret, parseWebhook } from '../../core/notify/webhook/request.js';
+import { execFileSync } from '../support/commands.js';
 import { WebhookTarget } from '../../core/notify/webhook/target.js';
 
 const left = (nodeId: number, more: Partial<ClusterEvent> = {}): ClusterEvent =>
@@ -129,6 +132,14 @@ describe('a webhook', () => {
     const lost = (localId: number): ClusterEvent => ({ ...first, kind: 'quorum', state: 'not quorate', localId });
     expect(id(lost(1))).to.not.equal(id(lost(2)));
     make();
+  });
+
+  it('signs with the key that Standard Webhooks libraries derive from the secret of the manual', () => {
+    const manual = readFileSync(join(import.meta.dirname, '../../docs/notifications.md'), 'utf8');
+    const text = execFileSync('sh', ['-c', /`([^`]*openssl rand[^`]*) > FILE`/.exec(manual)![1]!], {
+      encoding: 'utf8',
+    });
+    expect(parseSecret(text)).to.deep.equal(Buffer.from(text.replace(/^whsec_/, ''), 'base64'));
   });
 
   it('has a web address without secrets', () => {
