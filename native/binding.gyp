@@ -76,6 +76,14 @@
             'ldflags': ['-fsanitize=address,undefined'],
           }],
         ],
+      }, {
+        'target_name': 'chorale-subreaper',
+        'type': 'executable',
+        'sources': ['src/subreaper/descendants.c', 'src/subreaper/launch.c', 'src/subreaper/main.c'],
+        'defines': ['_GNU_SOURCE'],
+        'cflags': ['-std=c11', '-Wall', '-Wextra', '-O2'],
+        # There is one for each running program: it does without the C++ library that the linker would add.
+        'ldflags': ['-Wl,--as-needed'],
       }],
     }, {
       'targets': [{

@@ -48,6 +48,10 @@ function build(folder, arch, compilers = {}) {
   if (status !== 0) return `The native addon for ${arch} was not built. ${NEEDS}`;
   mkdirSync(join(HERE, 'prebuilt'), { recursive: true });
   copyFileSync(join(folder, 'build/Release/chorale.node'), join(HERE, `prebuilt/linux-${arch}.node`));
+  // A running program cannot be overwritten.
+  const subreaper = join(HERE, `prebuilt/linux-${arch}.subreaper`);
+  rmSync(subreaper, { force: true });
+  copyFileSync(join(folder, 'build/Release/chorale-subreaper'), subreaper);
   return undefined;
 }
 

@@ -8,7 +8,7 @@ export interface ProcessCommand {
   /** It has none of the daemon's own variables but PATH. */
   readonly cleanEnvironment?: boolean;
   readonly directory?: string;
-  /** Ids to run with, or a user's name; missing: the daemon's. */
+  /** Ids to run with, or a user's name; missing: the daemon's. It gets that user's groups, HOME, USER and LOGNAME. */
   readonly user?: { readonly uid: number; readonly gid: number } | string;
   /** Most files that it may have open; missing: as the daemon. */
   readonly openFiles?: number;
@@ -19,6 +19,8 @@ export interface ProcessCommand {
    * others behind that go on printing.
    */
   readonly output?: boolean;
+  /** With `output`: what its descendants print after it has ended is reported too, after `ended`. */
+  readonly outputAfterEnd?: boolean;
   /** It goes on when the engine ends, which is not told of it any more. Missing: it is killed then, with all that it started. */
   readonly outlives?: boolean;
 }
@@ -26,7 +28,7 @@ export interface ProcessCommand {
 export type ProcessEvent =
   | { readonly kind: 'started'; readonly pid: number }
   | { readonly kind: 'output'; readonly bytes: Uint8Array }
-  /** The last event. One of these says how: an exit code, a signal, or why it could not start. */
+  /** The last event, except with `outputAfterEnd`. One of these says how: an exit code, a signal, or why it could not start. */
   | ({ readonly kind: 'ended' } & ProcessEnd);
 
 export interface ProcessEnd {
@@ -50,8 +52,11 @@ export interface WatchedEnd extends ProcessEnd {
 export interface Processes {
   /** Returns at once; everything else is told. */
   start(command: ProcessCommand, listener: (event: ProcessEvent) => void): RunningProcess;
-  /** Kills all that was started by this name, also by an earlier life of the engine, and tells when nothing of it is left. */
-  end(name: string, ended: () => void): void;
+  /**
+   * Kills all that was started by this name, also by an earlier life of the engine, and calls `ended` when nothing of it is left.
+   * `failed` is called before that, once, if a process may not be killed; `ended` still follows if that process exits.
+   */
+  end(name: string, ended: () => void, failed?: (reason: string) => void): void;
   /**
    * Tells when a process of this machine ends, whoever started it, and its descendants: those it has started itself with a `depth` of
    * 1, all with -1.

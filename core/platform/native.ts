@@ -243,6 +243,12 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
    * and a disk that hangs holds some for ever.
    */
   endWithin(milliseconds: number, exitCode: number): void;
+  /** Orphans among the descendants of this process become its children. */
+  becomeSubreaper(): void;
+  /** Removes such a child if it is a zombie. Not for children that Node.js started: it would miss their exit. */
+  reap(pid: number): void;
+  /** Whether a file has this extended attribute. */
+  hasAttribute(path: string, name: string): boolean;
 }
 
 let loaded: NativeAddon | undefined;

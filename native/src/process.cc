@@ -3,10 +3,13 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/wait.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -161,6 +164,22 @@ void EndWithin(const Napi::CallbackInfo& info) {
   }).detach();
 }
 
+void BecomeSubreaper(const Napi::CallbackInfo& info) {
+  if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) throw SystemError(info.Env(), errno, "prctl", "PR_SET_CHILD_SUBREAPER");
+}
+
+void Reap(const Napi::CallbackInfo& info) {
+  const int pid = IntArgument(info, "reap(pid) takes a number.");
+  if (pid > 0) waitpid(pid, nullptr, WNOHANG);
+}
+
+Napi::Value HasAttribute(const Napi::CallbackInfo& info) {
+  if (info.Length() < 2 || !info[0].IsString() || !info[1].IsString())
+    throw Napi::TypeError::New(info.Env(), "hasAttribute(path, name) takes two strings.");
+  const std::string path = info[0].ToString(), name = info[1].ToString();
+  return Napi::Boolean::New(info.Env(), getxattr(path.c_str(), name.c_str(), nullptr, 0) >= 0);
+}
+
 }  // namespace
 
 void DefineProcess(Napi::Env env, Napi::Object exports) {
@@ -173,6 +192,9 @@ void DefineProcess(Napi::Env env, Napi::Object exports) {
   exports.Set("sendDatagram", Napi::Function::New(env, SendDatagram, "sendDatagram"));
   exports.Set("sdNotify", Napi::Function::New(env, SdNotify, "sdNotify"));
   exports.Set("endWithin", Napi::Function::New(env, EndWithin, "endWithin"));
+  exports.Set("becomeSubreaper", Napi::Function::New(env, BecomeSubreaper, "becomeSubreaper"));
+  exports.Set("reap", Napi::Function::New(env, Reap, "reap"));
+  exports.Set("hasAttribute", Napi::Function::New(env, HasAttribute, "hasAttribute"));
   exports.Set("lockPidFile", Napi::Function::New(env, LockPidFile, "lockPidFile"));
 }
 

@@ -92,7 +92,8 @@ describe('processes of service engines', () => {
     await one.next('ended');
     const lines = textOf(one.events).trim().split('\n');
     const names = lines.flatMap((line) => /^(\w+)=/.exec(line)?.[1] ?? []);
-    expect(names.sort()).to.deep.equal(['CHORALE_PROCESS', 'CHORALE_SOCKET', 'PATH', 'PWD', 'WORD']);
+    const ofUser = me.uid === 0 ? ['HOME', 'LOGNAME', 'USER'] : [];
+    expect(names).to.have.members(['CHORALE_PROCESS', 'CHORALE_SOCKET', 'PATH', 'PWD', 'WORD', ...ofUser]);
     expect(lines.slice(-2)).to.deep.equal([me.uid === 0 ? '65534' : `${me.uid}`, '99']);
     if (me.uid === 0) {
       const unknown = await run({ program: 'true', user: 'no-such-user' }).next('ended');

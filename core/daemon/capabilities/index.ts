@@ -9,7 +9,7 @@ import { StoredFiles, StoredMachine } from '../machine/machine-store.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
 import type { ServerThread } from '../satellites/server-thread.js';
 import type { EventPorts } from './event-ports.js';
-import { LocalProcesses } from './local-processes.js';
+import { LocalProcesses, endListener } from './local-processes.js';
 import { LocalSockets } from './local-sockets.js';
 import { MapConfiguration } from './map-configuration.js';
 
@@ -48,7 +48,7 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
         ports.open(user, `process ${program}`, listener);
         return { signal: nothing };
       },
-      end: (name, ended) => void ports.open(user, `end of ${name}`, ended),
+      end: (name, ended, failed) => void ports.open(user, `end of ${name}`, endListener(ended, failed)),
       watch: (pid, _depth, ended) => {
         ports.open(user, `watch on ${pid}`, ended);
         return { stop: nothing };

@@ -1,7 +1,8 @@
 import type { ProcessCommand, Processes, ProcessEvent, RunningProcess, WatchedEnd } from '../../base/processes.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
-import { signalGroup } from '../process-helper/program.js';
+import type { EndEvent } from '../process-helper/messages.js';
+import { signalGroup } from '../process-helper/signals.js';
 import type { EventPorts } from './event-ports.js';
 
 /** Programs that an engine runs on this machine, each in a process group of its own, by the daemon's helper. */
@@ -27,19 +28,22 @@ export class LocalProcesses implements Processes {
     this.hasStarted = true;
     const port = this.ports.open(this.user, `process ${command.program}`, listener);
     let group: number | undefined;
+    let hasEnded = false;
     const waiting: string[] = [];
     const mark = command.outlives ? {} : { mark: this.markOf(command.name) };
     const id = this.helper.ask({ kind: 'start', command, ...mark }, (event) => {
-      if (event.kind === 'gone' || event.kind === 'watched') return;
       if (event.kind === 'started') {
         group = event.pid;
         if (!command.outlives) this.ours.add(group);
         for (const name of waiting) signalGroup(group, name);
+      } else if (event.kind === 'ended') {
+        if (group !== undefined) this.ours.delete(group);
+        group = undefined;
       }
-      port.tell(event);
-      if (event.kind !== 'ended') return;
-      if (group !== undefined) this.ours.delete(group);
-      group = undefined;
+      const isDue = event.kind === 'output' ? !hasEnded || command.outputAfterEnd : !hasEnded;
+      if (isDue && (event.kind === 'started' || event.kind === 'output' || event.kind === 'ended')) port.tell(event);
+      hasEnded ||= event.kind === 'ended';
+      if (event.kind !== 'closed') return;
       port.close();
       this.helper.forget(id);
     });
@@ -51,18 +55,22 @@ export class LocalProcesses implements Processes {
     };
   }
 
-  end(name: string, ended: () => void): void {
+  end(name: string, ended: () => void, failed?: (reason: string) => void): void {
     this.hasStarted = true;
-    const port = this.ports.open(this.user, `end of ${name}`, ended);
+    const port = this.ports.open(this.user, `end of ${name}`, endListener(ended, failed));
+    let isDenied = false;
     const ask = (): void => {
       const id = this.helper.ask({ kind: 'end', mark: this.markOf(name) }, (event) => {
-        this.helper.forget(id);
-        // A helper that died leaves it to the next one.
-        if (event.kind !== 'gone') {
-          ask();
+        if (event.kind === 'denied') {
+          if (!isDenied) port.tell(event);
+          isDenied = true;
           return;
         }
-        port.tell({ kind: 'gone' });
+        this.helper.forget(id);
+        // A helper that died leaves it to the next one.
+        if (event.kind === 'closed') ask();
+        if (event.kind !== 'gone') return;
+        port.tell(event);
         port.close();
       });
     };
@@ -90,4 +98,13 @@ export class LocalProcesses implements Processes {
   private markOf(name = ''): string {
     return `${this.engineMark}${name}/`;
   }
+}
+
+/** Passes the events of `Processes.end` to its callbacks. */
+export function endListener(ended: () => void, failed?: (reason: string) => void): (event: EndEvent) => void {
+  return (event) => {
+    if (event.kind === 'gone') ended();
+    else
+      failed?.(`process ${event.pid} cannot be killed (EPERM): it runs as another user, and the daemon lacks CAP_KILL`);
+  };
 }

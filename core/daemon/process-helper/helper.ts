@@ -45,7 +45,8 @@ export class ProcessHelper {
   private send(request: HelperRequest): void {
     this.child ??= this.begin();
     this.child.send(request, (error) => {
-      if (error !== null) this.listeners.get(request.id)?.({ kind: 'ended', failure: error.message });
+      const listener = this.listeners.get(request.id);
+      if (error !== null && listener !== undefined) abort(listener, error.message);
     });
   }
 
@@ -76,8 +77,13 @@ export class ProcessHelper {
     this.child = undefined;
     const listeners = [...this.listeners.values()];
     this.listeners.clear();
-    for (const listener of listeners) listener({ kind: 'ended', failure: 'the process that starts programs has died' });
+    for (const listener of listeners) abort(listener, 'the process that starts programs has died');
   }
+}
+
+function abort(listener: Listener, failure: string): void {
+  listener({ kind: 'ended', failure });
+  listener({ kind: 'closed' });
 }
 
 type WithoutId<T> = T extends unknown ? Omit<T, 'id'> : never;

@@ -1,9 +1,7 @@
-import type { ProcessEnd } from '../../base/processes.js';
-import { messageOf } from '../../base/errors.js';
-import { MarkedProcesses } from './marked-processes.js';
+import { loadNative } from '../../platform/native.js';
+import { Cgroups } from './cgroups.js';
 import type { HelperAnswer, HelperRequest } from './messages.js';
-import { OutputLimit } from './output-limit.js';
-import { prepareProgram, signalGroup } from './program.js';
+import { Programs } from './programs.js';
 import { WatchedProcesses } from './watched-processes.js';
 
 /*
@@ -12,50 +10,27 @@ import { WatchedProcesses } from './watched-processes.js';
  */
 
 const [socket = '', daemon = ''] = process.argv.slice(2);
-const marked = new MarkedProcesses();
-const watched = new WatchedProcesses();
-
-/** Process groups of programs that end with the daemon. */
-const groups = new Set<number>();
-
-const answer = (id: number, event: HelperAnswer['event']): void => {
-  if (process.connected) process.send!({ id, event } satisfies HelperAnswer, undefined, undefined, () => undefined);
-};
-
-async function start({ id, command, mark }: HelperRequest & { readonly kind: 'start' }): Promise<void> {
-  try {
-    const begin = await prepareProgram(command, socket, mark);
-    const child = begin();
-    let isOver = false;
-    const limit = new OutputLimit(Date.now, (bytes) => answer(id, { kind: 'output', bytes }));
-    const end = (how: ProcessEnd): void => {
-      if (isOver) return;
-      isOver = true;
-      limit.begin();
-      answer(id, { kind: 'ended', ...how });
-      if (child.pid === undefined) return;
-      groups.delete(child.pid);
-      watched.ended(child.pid, how);
-    };
-    if (child.pid !== undefined && mark !== undefined) groups.add(child.pid);
-    child.once('spawn', () => answer(id, { kind: 'started', pid: child.pid! }));
-    child.once('error', (error) => end({ failure: error.message }));
-    // Not "close": what it leaves behind may keep its output open.
-    child.once('exit', (exitCode, signal) => end(signal === null ? { exitCode: exitCode! } : { signal }));
-    // A flight recorder writes plain bytes, and no Buffer.
-    const take = (chunk: Buffer): void => limit.take(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
-    for (const stream of [child.stdout, child.stderr]) stream?.on('data', take);
-  } catch (error) {
-    answer(id, { kind: 'ended', failure: messageOf(error) });
-  }
-}
+const native = loadNative();
+// The processes of a subreaper that is killed then become children of this process, and not of init.
+native.becomeSubreaper();
+const watched: WatchedProcesses = new WatchedProcesses((pid) => programs.isRunning(pid));
+const programs = new Programs({
+  socket,
+  daemon,
+  cgroups: Cgroups.delegated(daemon, native),
+  reap: (pid) => native.reap(pid),
+  ended: (pid, how) => watched.ended(pid, how),
+});
 
 function take(request: HelperRequest): void {
   const { id } = request;
-  if (request.kind === 'start') void start(request);
-  else if (request.kind === 'end') marked.end(request.mark, () => answer(id, { kind: 'gone' }));
+  const answer = (event: HelperAnswer['event']): void => {
+    if (process.connected) process.send!({ id, event } satisfies HelperAnswer, undefined, undefined, () => undefined);
+  };
+  if (request.kind === 'start') programs.start(request.command, request.mark, answer);
+  else if (request.kind === 'end') programs.end(request.mark, answer);
   else if (request.kind === 'forget') watched.forget(id);
-  else watched.watch(id, request.pid, request.depth, (end) => answer(id, { kind: 'watched', end }));
+  else watched.watch(id, request.pid, request.depth, (end) => answer({ kind: 'watched', end }));
 }
 
 process.title = `chorale: processes of ${socket}`;
@@ -63,16 +38,7 @@ process.title = `chorale: processes of ${socket}`;
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 process.on('disconnect', () => {
   // At once: another node may begin what they do.
-  for (const group of groups) signalGroup(group, 'SIGKILL');
-  MarkedProcesses.kill(`${daemon}/`);
+  programs.killAllPrograms();
   process.exit();
 });
-// What a daemon and a helper have left that were killed together goes first.
-const early: HelperRequest[] = [];
-const wait = (request: HelperRequest): void => void early.push(request);
-process.on('message', wait);
-marked.end(`${daemon}/`, () => {
-  process.off('message', wait);
-  process.on('message', take);
-  for (const request of early) take(request);
-});
+process.on('message', take);

@@ -8,8 +8,14 @@ export type HelperRequest =
   | { readonly kind: 'watch'; readonly id: number; readonly pid: number; readonly depth: number }
   | { readonly kind: 'forget'; readonly id: number };
 
+/** `closed` comes last: the program has ended, and nothing holds its output open. */
+export type ProgramEvent = ProcessEvent | { readonly kind: 'closed' };
+
+/** `denied`: a process may not be killed. `gone` comes last: nothing is left. */
+export type EndEvent = { readonly kind: 'denied'; readonly pid: number } | { readonly kind: 'gone' };
+
 /** What the helper tells the daemon. */
 export interface HelperAnswer {
   readonly id: number;
-  readonly event: ProcessEvent | { readonly kind: 'gone' } | { readonly kind: 'watched'; readonly end: WatchedEnd };
+  readonly event: ProgramEvent | EndEvent | { readonly kind: 'watched'; readonly end: WatchedEnd };
 }

@@ -1,5 +1,5 @@
-import { readFileSync, readdirSync } from 'node:fs';
 import type { ProcessEnd, WatchedEnd } from '../../base/processes.js';
+import { processTable } from './process-table.js';
 
 const LOOK_MS = 100;
 
@@ -14,6 +14,9 @@ interface Watch {
 export class WatchedProcesses {
   private readonly watches = new Map<number, Watch>();
   private timer: NodeJS.Timeout | undefined;
+
+  /** `isProgram`: the helper started it, and has yet to learn how it ended. */
+  constructor(private readonly isProgram: (pid: number) => boolean) {}
 
   watch(id: number, pid: number, depth: number, tell: (end: WatchedEnd) => void): void {
     this.watches.set(id, { pid, depth, tell, known: new Set([pid]) });
@@ -32,10 +35,12 @@ export class WatchedProcesses {
   private look(): void {
     clearTimeout(this.timer);
     if (this.watches.size === 0) return;
-    const parents = parentsByPid();
+    const parents = new Map(
+      processTable().flatMap(({ pid, parent, isZombie }) => (isZombie ? [] : [[pid, parent] as const])),
+    );
     for (const { pid, depth, tell, known } of this.watches.values()) {
       for (const one of known) {
-        if (parents.has(one)) continue;
+        if (parents.has(one) || this.isProgram(one)) continue;
         known.delete(one);
         tell({ pid: one });
       }
@@ -52,21 +57,4 @@ function isWithin(pid: number, of: number, depth: number, parents: ReadonlyMap<n
     at = parents.get(at);
   }
   return false;
-}
-
-/** Of all processes that run: who started them. */
-function parentsByPid(): Map<number, number> {
-  const parents = new Map<number, number>();
-  for (const name of readdirSync('/proc')) {
-    if (!/^\d+$/.test(name)) continue;
-    try {
-      // "pid (name) state parent"; the name may hold anything.
-      const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
-      const [state, parent] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-      if (state !== 'Z') parents.set(Number(name), Number(parent));
-    } catch {
-      // It has ended meanwhile.
-    }
-  }
-  return parents;
 }

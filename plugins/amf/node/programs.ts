@@ -14,6 +14,9 @@ interface Life {
 /** Runs what starts, is, and ends the components of this node. */
 export class Programs {
   private readonly lives = new Map<string, Life>();
+  /** Components that may have processes, each with the number of the last program started for it. */
+  private readonly started = new Map<string, number>();
+  private starts = 0;
 
   constructor(
     private readonly processes: Processes,
@@ -53,7 +56,14 @@ export class Programs {
   terminate(component: Component, variables: Readonly<Record<string, string>>, done: Done): void {
     const { terminate, terminateTimeout } = component.configuration;
     const finish = this.within(terminateTimeout, done);
-    const isGone = (): void => this.whenEnded(component, () => this.processes.end(component.name, () => finish(true)));
+    const isGone = (): void =>
+      this.whenEnded(component, () =>
+        this.end(
+          component.name,
+          () => finish(true),
+          (reason) => finish(false, reason),
+        ),
+      );
     if (terminate.length === 0) {
       this.lives.get(component.name)?.main?.signal('SIGTERM');
       isGone();
@@ -69,7 +79,11 @@ export class Programs {
   /** Waits for a component that ends by itself; what is left of it after a while is killed. */
   leave(component: Component, done: Done): void {
     const finish = this.within(component.configuration.terminateTimeout, () => {
-      this.kill(component.name, () => done(true));
+      this.kill(
+        component.name,
+        () => done(true),
+        (reason) => done(false, reason),
+      );
       return true;
     });
     this.whenEnded(component, () => finish(true));
@@ -79,7 +93,9 @@ export class Programs {
   cleanup(component: Component, variables: Readonly<Record<string, string>>, done: Done): void {
     const { cleanup, cleanupTimeout } = component.configuration;
     const finish = this.within(cleanupTimeout, done);
-    this.kill(component.name, () => {
+    let isDenied = false;
+    const killed = (): void => {
+      if (isDenied) return;
       if (cleanup.length === 0) {
         finish(true);
         return;
@@ -87,6 +103,10 @@ export class Programs {
       this.run(component, cleanup, variables, (event) => {
         if (event.kind === 'ended') finish(event.exitCode === 0, `${cleanup[0]} ${endOf(event)}`);
       });
+    };
+    this.kill(component.name, killed, (reason) => {
+      isDenied = true;
+      finish(false, reason);
     });
   }
 
@@ -97,25 +117,36 @@ export class Programs {
     else life.ends.push(then);
   }
 
-  kill(name: string, gone: () => void): void {
+  /** Ends everything at once. A process that cannot be killed holds `gone` back for as long as it runs. */
+  killAll(gone: () => void): void {
+    const names = [...new Set([...this.lives.keys(), ...this.started.keys()])];
+    const lives = [...this.lives.values()];
+    let left = names.length;
+    if (left === 0) gone();
+    this.lives.clear();
+    for (const { main } of lives) main?.signal('SIGKILL');
+    const ended = (): void => {
+      if (--left === 0) gone();
+    };
+    for (const name of names) {
+      this.end(name, ended, (reason) => this.log.log('error', `${name} still runs: ${reason}. Kill it by hand`));
+    }
+  }
+
+  private kill(name: string, gone: () => void, failed: (reason: string) => void): void {
     const life = this.lives.get(name);
     this.lives.delete(name);
     life?.main?.signal('SIGKILL');
-    this.processes.end(name, gone);
+    this.end(name, gone, failed);
   }
 
-  /** Ends everything at once. */
-  killAll(gone: () => void): void {
-    const lives = [...this.lives];
-    let left = lives.length;
-    if (left === 0) gone();
-    this.lives.clear();
-    for (const [, { main }] of lives) main?.signal('SIGKILL');
-    for (const [name] of lives) {
-      this.processes.end(name, () => {
-        if (--left === 0) gone();
-      });
-    }
+  private end(name: string, gone: () => void, failed: (reason: string) => void): void {
+    const last = this.started.get(name);
+    const ended = (): void => {
+      if (this.started.get(name) === last) this.started.delete(name);
+      gone();
+    };
+    this.processes.end(name, ended, failed);
   }
 
   private run(
@@ -133,10 +164,12 @@ export class Programs {
       cleanEnvironment: true,
       name,
       output: true,
+      outputAfterEnd: true,
       directory: directory.startsWith('/') ? directory : `${this.folder}/${directory}`,
       ...(user !== '' && { user }),
       ...(openFiles > 0 && { openFiles }),
     };
+    this.started.set(name, ++this.starts);
     return this.processes.start(command, (event) => {
       if (event.kind === 'output') lines.take(event.bytes);
       if (event.kind === 'ended') lines.end();

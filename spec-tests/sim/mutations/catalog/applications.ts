@@ -26,7 +26,7 @@ export const applicationMutations: readonly Mutation[] = [
     id: 'killed-component-not-waited-for',
     breaks: 'what failed is gone before another one takes over',
     file: 'plugins/amf/node/programs.ts',
-    find: 'this.processes.end(name, gone);',
+    find: 'this.end(name, gone, failed);',
     replace: 'gone();',
     properties: ONE_OWNER,
     runs: 'applications',

@@ -1,0 +1,35 @@
+import { readFileSync, readdirSync } from 'node:fs';
+
+export interface ProcessEntry {
+  readonly pid: number;
+  readonly parent: number;
+  readonly isZombie: boolean;
+  /** Differs from that of an earlier process with the same pid. */
+  readonly identity: string;
+}
+
+/** Fields of /proc/PID/stat, counted from the one after the name. */
+const THREADS = 17;
+const START_TIME = 19;
+
+/** All processes of the machine. */
+export function processTable(): ProcessEntry[] {
+  return readdirSync('/proc').flatMap((name) => {
+    const stat = /^\d+$/.test(name) ? readProcessFile(Number(name), 'stat') : '';
+    if (stat === '') return [];
+    // "pid (name) state parent"; the name may hold anything.
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    // The state is that of the first thread, which may exit before the others.
+    const isZombie = fields[0] === 'Z' && Number(fields[THREADS]) <= 1;
+    return [{ pid: Number(name), parent: Number(fields[1]), isZombie, identity: `${name}@${fields[START_TIME]}` }];
+  });
+}
+
+/** Empty if the process has exited, or may not be inspected. */
+export function readProcessFile(pid: number, name: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,147 @@
+import { messageOf } from '../../base/errors.js';
+import type { ProcessCommand, ProcessEnd } from '../../base/processes.js';
+import { removeCgroup } from './cgroups.js';
+import type { Cgroups } from './cgroups.js';
+import type { EndEvent, ProgramEvent } from './messages.js';
+import { Orphans } from './orphans.js';
+import { Subreaper } from './subreaper.js';
+
+export interface ProgramsOptions {
+  /** Where the daemon listens. */
+  readonly socket: string;
+  /** The mark of the daemon. Those of its programs begin with it and a slash. */
+  readonly daemon: string;
+  readonly cgroups?: Cgroups | undefined;
+  /** Given if this process is a subreaper itself. It then kills every child that it did not start here. */
+  readonly reap?: (pid: number) => void;
+  /** A program has ended. */
+  readonly ended?: (pid: number, how: ProcessEnd) => void;
+}
+
+interface StartRequest {
+  readonly command: ProcessCommand;
+  /** Undefined: the program outlives the daemon. */
+  readonly mark: string | undefined;
+  readonly listener: (event: ProgramEvent) => void;
+}
+
+interface EndRequest {
+  readonly mark: string;
+  readonly listener: (event: EndEvent) => void;
+  /** Those that are still running; later programs with the same mark do not count. */
+  readonly subreapers: Set<Subreaper>;
+  isDenied: boolean;
+}
+
+/** All programs of a daemon. Begins by killing what an earlier helper has left. */
+export class Programs {
+  private readonly subreapers = new Set<Subreaper>();
+  private readonly orphans: Orphans;
+  private readonly ends = new Set<EndRequest>();
+  private readonly postponed = new Set<StartRequest>();
+
+  constructor(private readonly options: ProgramsOptions) {
+    this.orphans = new Orphans({
+      isSubreaper: (pid) => [...this.subreapers].some((one) => one.pid === pid),
+      reap: options.reap,
+      swept: () => this.proceed(),
+    });
+    this.orphans.recover(options.daemon, options.cgroups?.root);
+  }
+
+  start(command: ProcessCommand, mark: string | undefined, listener: (event: ProgramEvent) => void): void {
+    const request = { command, mark, listener };
+    if (this.orphans.isRecovering) this.postponed.add(request);
+    else this.launch(request);
+  }
+
+  /** Kills the programs whose mark begins with `mark`, and reports when no process of them is left. */
+  end(mark: string, listener: (event: EndEvent) => void): void {
+    const request = { mark, listener, subreapers: new Set(this.kill(mark)), isDenied: false };
+    this.ends.add(request);
+    this.answer(request);
+  }
+
+  /**
+   * Sends SIGKILL to every program and its descendants at once, except to programs that outlive the daemon. It waits for nothing and
+   * scans nothing. Each program is reported as ended by SIGKILL, and later ones start as usual.
+   */
+  killAllPrograms(): void {
+    this.kill('');
+  }
+
+  isRunning(pid: number): boolean {
+    return [...this.subreapers].some(({ programPid }) => programPid === pid);
+  }
+
+  private kill(prefix: string): Subreaper[] {
+    const matching = [...this.subreapers].filter(({ launch }) => launch.mark?.startsWith(prefix));
+    for (const subreaper of matching) subreaper.kill();
+    for (const request of this.postponed) {
+      if (!request.mark?.startsWith(prefix)) continue;
+      this.postponed.delete(request);
+      abort(request, { signal: 'SIGKILL' });
+    }
+    return matching;
+  }
+
+  private launch(request: StartRequest): void {
+    const { command, mark, listener } = request;
+    const { socket, cgroups, ended } = this.options;
+    const cgroup = mark === undefined ? undefined : cgroups?.create(command.name ?? '');
+    try {
+      const subreaper: Subreaper = new Subreaper(
+        { command, socket, mark, cgroup },
+        {
+          event: (event) => {
+            listener(event);
+            if (event.kind !== 'ended') return;
+            const { kind: _kind, ...how } = event;
+            if (subreaper.programPid !== undefined) ended?.(subreaper.programPid, how);
+          },
+          denied: () => this.proceed(),
+          exited: (isEmpty) => this.exited(subreaper, isEmpty),
+        },
+      );
+      this.subreapers.add(subreaper);
+    } catch (error) {
+      if (cgroup !== undefined) removeCgroup(cgroup);
+      abort(request, { failure: messageOf(error) });
+    }
+  }
+
+  private exited(subreaper: Subreaper, isEmpty: boolean): void {
+    const { cgroup } = subreaper.launch;
+    this.subreapers.delete(subreaper);
+    if (!isEmpty) this.orphans.collect(cgroup);
+    else if (cgroup !== undefined) removeCgroup(cgroup);
+    for (const request of this.ends) if (request.subreapers.delete(subreaper)) this.answer(request);
+  }
+
+  private proceed(): void {
+    for (const request of this.ends) this.answer(request);
+    if (this.orphans.isRecovering) return;
+    for (const request of this.postponed) this.launch(request);
+    this.postponed.clear();
+  }
+
+  private answer(request: EndRequest): void {
+    const orphans = this.orphans.remaining.filter(({ mark }) => mark?.startsWith(request.mark) ?? true);
+    if (request.subreapers.size + orphans.length === 0) {
+      this.ends.delete(request);
+      request.listener({ kind: 'gone' });
+      return;
+    }
+    const pid =
+      [...request.subreapers].find(({ deniedPid }) => deniedPid !== undefined)?.deniedPid ??
+      orphans.find(({ isDenied }) => isDenied)?.pid;
+    if (pid === undefined || request.isDenied) return;
+    request.isDenied = true;
+    request.listener({ kind: 'denied', pid });
+  }
+}
+
+function abort({ listener }: StartRequest, how: ProcessEnd): void {
+  listener({ kind: 'ended', ...how });
+  listener({ kind: 'closed' });
+}

@@ -1,0 +1,190 @@
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { constants } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { getSystemErrorName } from 'node:util';
+import type { ProcessCommand, ProcessEnd } from '../../base/processes.js';
+import { packageFolder } from '../../platform/package-folder.js';
+import { killCgroup } from './cgroups.js';
+import type { ProgramEvent } from './messages.js';
+import { OutputLimit } from './output-limit.js';
+import { signalGroup } from './signals.js';
+
+/** Variables that hold the mark of a program and of its subreaper, by which the next helper finds what this one left. */
+export const PROGRAM_MARK = 'CHORALE_PROCESS';
+export const SUBREAPER_MARK = 'CHORALE_SUBREAPER';
+
+/** Where programs are looked for when the daemon has no PATH. */
+const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const USER_VARIABLES = ['HOME', 'USER', 'LOGNAME'];
+const NEWLINE = 10;
+
+export interface Launch {
+  readonly command: ProcessCommand;
+  /** Of the daemon, for a program that is its client. */
+  readonly socket: string;
+  /** Undefined: the program outlives the daemon. */
+  readonly mark: string | undefined;
+  readonly cgroup: string | undefined;
+}
+
+export interface SubreaperListener {
+  event(event: ProgramEvent): void;
+  /** `deniedPid` has been set. */
+  denied(): void;
+  /** `isEmpty`: no process of the program is left. Otherwise the subreaper was killed, and has left orphans to the helper. */
+  exited(isEmpty: boolean): void;
+}
+
+/** One program with all its descendants, below a process of native/src/subreaper. */
+export class Subreaper {
+  /** Of the program itself, while it runs. */
+  programPid: number | undefined;
+  /** A process that may not be killed. */
+  deniedPid: number | undefined;
+  private readonly child: ChildProcess;
+  private readonly control: Socket;
+  private readonly output: OutputLimit;
+  private hasEnded = false;
+  private isKilled = false;
+  private isInLine = false;
+
+  /** Throws if the command is invalid, or the helper is out of file descriptors. */
+  constructor(
+    readonly launch: Launch,
+    private readonly listener: SubreaperListener,
+  ) {
+    const request = encode(launch);
+    const out = launch.command.output ? 'pipe' : 'ignore';
+    const env = launch.mark === undefined ? {} : { [SUBREAPER_MARK]: launch.mark };
+    this.child = spawn(executable(), {
+      argv0: 'chorale-subreaper',
+      env,
+      stdio: ['ignore', out, out, 'pipe'],
+      detached: true,
+    });
+    this.child.on('error', (error) => this.end({ failure: error.message }));
+    this.output = new OutputLimit(Date.now, (bytes) => {
+      this.isInLine = bytes.at(-1) !== NEWLINE;
+      listener.event({ kind: 'output', bytes });
+    });
+    const control = (this.child.stdio as ChildProcess['stdio'] | undefined)?.[3];
+    if (!control) {
+      this.hasEnded = true;
+      throw new Error('the process that starts programs has too many open files');
+    }
+    this.control = control as Socket;
+    this.control.on('error', () => undefined).write(request);
+    this.follow();
+  }
+
+  get pid(): number | undefined {
+    return this.child.pid;
+  }
+
+  /** Kills the whole tree. The cgroup and the process group are killed before this returns, the rest when the subreaper runs. */
+  kill(): void {
+    if (this.isKilled) return;
+    this.isKilled = true;
+    if (this.launch.cgroup !== undefined) killCgroup(this.launch.cgroup);
+    if (this.programPid !== undefined) signalGroup(this.programPid, 'SIGKILL');
+    this.control.write('k');
+    this.child.kill('SIGCONT');
+  }
+
+  private follow(): void {
+    const { child, control, listener } = this;
+    // A flight recorder writes plain bytes, and no Buffer.
+    const take = (chunk: Buffer): void =>
+      this.output.take(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
+    for (const stream of [child.stdout, child.stderr]) stream?.on('data', take);
+    // Deferred, so that output that is ready in the same turn of the event loop comes before the end.
+    createInterface(control)
+      .on('line', (line) => setImmediate(() => this.report(line)))
+      .on('error', () => undefined);
+    const when = (emitter: NodeJS.EventEmitter, ...events: string[]): Promise<unknown> =>
+      new Promise((resolve) => events.forEach((event) => emitter.once(event, () => setImmediate(resolve))));
+    const exited = Promise.all([when(control, 'close'), when(child, 'exit', 'error')]).then(() => {
+      // A request to kill that comes after the subreaper's exit breaks the socket, and its last report is lost.
+      this.end(this.isKilled ? { signal: 'SIGKILL' } : { failure: 'the subreaper of the program has died' });
+      listener.exited(child.exitCode === 0 || child.pid === undefined);
+    });
+    void Promise.all([exited, when(child, 'close')]).then(() => {
+      this.output.begin();
+      if (this.isInLine) listener.event({ kind: 'output', bytes: Uint8Array.of(NEWLINE) });
+      listener.event({ kind: 'closed' });
+    });
+  }
+
+  private report(line: string): void {
+    const [kind, word, ...rest] = line.split(' ');
+    const number = Number(word);
+    if (kind === 'started') {
+      this.programPid = number;
+      this.listener.event({ kind, pid: number });
+    } else if (kind === 'denied') {
+      this.deniedPid = number;
+      this.listener.denied();
+    } else if (kind === 'failed') {
+      this.end({ failure: [...rest, ...(number > 0 ? [getSystemErrorName(-number)] : [])].join(' ') });
+    } else this.end(kind === 'exited' ? { exitCode: number } : { signal: signalName(number) });
+  }
+
+  private end(how: ProcessEnd): void {
+    if (this.hasEnded) return;
+    this.hasEnded = true;
+    this.output.begin();
+    this.isInLine = false;
+    this.listener.event({ kind: 'ended', ...how });
+    this.programPid = undefined;
+  }
+}
+
+/** As for the addon, the one built on this machine takes precedence over the one from the package. */
+function executable(): string {
+  const built = join(packageFolder(), 'native/build/Release/chorale-subreaper');
+  return existsSync(built) ? built : join(packageFolder(), `native/prebuilt/linux-${process.arch}.subreaper`);
+}
+
+/** The format that read_command in native/src/subreaper/main.c reads. */
+function encode(launch: Launch): Buffer {
+  const { program, directory = '', user = '', openFiles = '' } = launch.command;
+  const words = [program, ...(launch.command.arguments ?? [])];
+  const fields = [
+    launch.cgroup ?? '',
+    directory,
+    typeof user === 'string' ? user : `${user.uid}:${user.gid}`,
+    `${openFiles}`,
+    launch.mark === undefined ? 'outlives' : '',
+    `${words.length}`,
+    ...words,
+    ...Object.entries(environmentOf(launch)).flatMap(([name, value]) =>
+      value === undefined ? [] : `${name}=${value}`,
+    ),
+  ];
+  if (fields.some((field) => field.includes('\0')))
+    throw new Error('a command and its variables cannot contain null bytes');
+  const request = Buffer.from(`\0\0\0\0${fields.join('\0')}\0`);
+  request.writeUInt32LE(request.length - 4);
+  return request;
+}
+
+function environmentOf({ command, socket, mark }: Launch): NodeJS.ProcessEnv {
+  const { PATH = DEFAULT_PATH } = process.env;
+  const inherited = Object.entries(command.cleanEnvironment ? { PATH } : process.env).filter(
+    ([name]) => command.user === undefined || !USER_VARIABLES.includes(name),
+  );
+  return {
+    ...Object.fromEntries(inherited),
+    CHORALE_SOCKET: socket,
+    ...command.environment,
+    ...(mark !== undefined && { [PROGRAM_MARK]: mark }),
+  };
+}
+
+function signalName(number: number): string {
+  return Object.entries(constants.signals).find(([, value]) => value === number)?.[0] ?? `signal ${number}`;
+}

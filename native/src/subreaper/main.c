@@ -1,0 +1,145 @@
+/*
+ * chorale-subreaper: the parent of one program. As a child subreaper it inherits every orphan below it, so no process of the program
+ * can leave its tree, whatever it does to its session, title or environment. It exits when that tree is empty.
+ *
+ * File descriptor 3 is a socket to the process helper (core/daemon/process-helper/subreaper.ts). The command arrives there, and not in
+ * arguments or variables, so that ps and pkill do not take this process for the program, and LD_PRELOAD does not apply to it as root.
+ *
+ *   in:  a 32-bit length, then NUL-terminated fields (read_command); after that any byte, or the end of the stream, means "kill all"
+ *   out: lines: "started PID", "failed ERRNO TEXT", "exited CODE", "signaled NUMBER", "denied PID"
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "subreaper.h"
+
+enum {
+  HELPER = 3,
+  /** Fields before the arguments. */
+  SETTINGS = 6,
+  RETRY_MS = 10,
+  /** A process that is exiting anyway can refuse a signal too: only a refusal that lasts is reported. */
+  MAX_DENIALS = 20,
+  SLOW_RETRY_MS = 500,
+};
+
+static bool read_exactly(void* into, size_t length) {
+  for (size_t done = 0; done < length;) {
+    const ssize_t count = read(HELPER, (char*)into + done, length - done);
+    if (count <= 0) return false;
+    done += (size_t)count;
+  }
+  return true;
+}
+
+/** Fields: cgroup, directory, user, open files, outlives, number of arguments, the arguments, the environment. */
+static bool read_command(struct command* command) {
+  uint32_t length;
+  if (!read_exactly(&length, sizeof length)) return false;
+  char* text = calloc((size_t)length + 1, 1);
+  if (text == NULL || !read_exactly(text, length)) return false;
+  size_t count = 0;
+  for (char* at = text; at < text + length; at += strlen(at) + 1) count++;
+  char** fields = calloc(count + 2, sizeof *fields);
+  if (fields == NULL || count <= SETTINGS) return false;
+  for (size_t i = 0; i < count; i++, text += strlen(text) + 1) fields[i] = text;
+  const size_t arguments = strtoul(fields[SETTINGS - 1], NULL, 10);
+  if (arguments == 0 || arguments > count - SETTINGS) return false;
+  char** end = fields + SETTINGS + arguments;
+  memmove(end + 1, end, (count - SETTINGS - arguments) * sizeof *fields);
+  *end = NULL;
+  *command = (struct command){fields[0], fields[1], fields[2], fields[3], *fields[4] != '\0', fields + SETTINGS, end + 1};
+  return true;
+}
+
+/** `errors` is closed by a successful exec, and carries the reason otherwise. */
+static void report_launch(struct pollfd* errors, pid_t program) {
+  if (errors->fd < 0) return;
+  char reason[512];
+  const ssize_t length = read(errors->fd, reason, sizeof reason);
+  if (length > 0) dprintf(HELPER, "failed %.*s\n", (int)length, reason);
+  else dprintf(HELPER, "started %d\n", program);
+  close(errors->fd);
+  errors->fd = -1;
+}
+
+/** Returns false when no child is left. */
+static bool reap(pid_t* program, struct pollfd* errors) {
+  for (;;) {
+    int status;
+    const pid_t pid = waitpid(-1, &status, WNOHANG | __WALL);
+    if (pid <= 0) return pid == 0;
+    if (pid != *program) continue;
+    report_launch(errors, pid);
+    if (WIFEXITED(status)) dprintf(HELPER, "exited %d\n", WEXITSTATUS(status));
+    else dprintf(HELPER, "signaled %d\n", WTERMSIG(status));
+    *program = 0;
+  }
+}
+
+static void supervise(const struct command* command, pid_t program, int signals, int launch_errors) {
+  struct pollfd sources[] = {{signals, POLLIN, 0}, {launch_errors, POLLIN, 0}, {command->outlives ? -1 : HELPER, POLLIN, 0}};
+  struct pollfd *children = &sources[0], *errors = &sources[1], *helper = &sources[2];
+  bool killing = false;
+  int denials = 0;
+  for (unsigned rounds = 0;;) {
+    poll(sources, 3, !killing ? -1 : rounds < 100 ? RETRY_MS : SLOW_RETRY_MS);
+    struct signalfd_siginfo info;
+    if (children->revents != 0 && read(signals, &info, sizeof info) < 0) continue;
+    if (errors->revents != 0) report_launch(errors, program);
+    if (helper->revents != 0) {
+      helper->fd = -1;
+      killing = true;
+    }
+    if (!reap(&program, errors)) return;
+    if (!killing) continue;
+    rounds++;
+    // The cgroup needs no right to signal, and no fork outruns it.
+    const bool by_cgroup = *command->cgroup != '\0' && write_setting(command->cgroup, "cgroup.kill", "1");
+    const int denied = kill_descendants();
+    if (denied != 0 && !by_cgroup && children->revents == 0 && ++denials == MAX_DENIALS)
+      dprintf(HELPER, "denied %d\n", denied);
+  }
+}
+
+static int fail(const char* step) {
+  dprintf(HELPER, "failed %d %s\n", errno, step);
+  return 0;
+}
+
+int main(void) {
+  // Only the helper ends this process, by way of its tree; a report to a dead helper must not either.
+  sigset_t set;
+  sigfillset(&set);
+  sigprocmask(SIG_SETMASK, &set, NULL);
+  struct command command;
+  if (fcntl(HELPER, F_SETFD, FD_CLOEXEC) != 0 || fcntl(HELPER, F_SETFL, 0) != 0 || !read_command(&command)) {
+    fputs("chorale-subreaper is started by choraled only\n", stderr);
+    return 2;
+  }
+  if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) return fail("prctl(PR_SET_CHILD_SUBREAPER)");
+  sigemptyset(&set);
+  sigaddset(&set, SIGCHLD);
+  const int signals = signalfd(-1, &set, SFD_CLOEXEC);
+  if (signals < 0) return fail("signalfd");
+  int errors[2];
+  if (pipe2(errors, O_CLOEXEC) != 0) return fail("pipe");
+  const pid_t self = getpid(), program = fork();
+  if (program < 0) return fail("fork");
+  if (program == 0) launch(&command, errors[1], self);
+  close(errors[1]);
+  close(STDOUT_FILENO);
+  close(STDERR_FILENO);
+  supervise(&command, program, signals, errors[0]);
+  return 0;
+}

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <stdbool.h>
+
+/** The settings of one program, as the process helper sends them. An empty string means "not set". */
+struct command {
+  const char* cgroup;
+  const char* directory;
+  /** `user` or `user:group`, as names or numbers. */
+  char* user;
+  const char* open_files;
+  /** The program keeps running when the helper is gone. */
+  bool outlives;
+  char** arguments;
+  char** environment;
+};
+
+/** Turns the calling process into the program. On failure it writes the reason to `errors` and exits. */
+_Noreturn void launch(const struct command* command, int errors, int subreaper);
+
+/** Writes a value to a file of /proc or of a cgroup. */
+bool write_setting(const char* directory, const char* name, const char* value);
+
+/** Sends SIGKILL to every descendant of this process. Returns a process that may not be signalled, or 0. */
+int kill_descendants(void);

@@ -1,0 +1,113 @@
+import { readdirSync } from 'node:fs';
+import { expect } from 'chai';
+import { eventually, needsLab } from '../interop/lab.js';
+import { DebianHosts } from './debian-hosts.js';
+
+const CONFIGURATION = `totem {
+  version: 2
+  cluster_name: shop
+}
+nodelist {
+${[1, 2].map((id) => `  node {\n    ring0_addr: 10.77.0.${id}\n    name: n${id}\n    nodeid: ${id}\n  }`).join('\n')}
+}
+quorum {
+  provider: corosync_votequorum
+  two_node: 1
+}
+system {
+  sched_rr: no
+}
+service {
+  name: chorale/amf
+}
+`;
+/** The hosts are copies of this machine, which needs Debian's nginx and postgresql. */
+const PG_CTL = `/usr/bin/pg_ctlcluster --skip-systemctl-redirect ${readdirSync('/etc/postgresql')[0]} main`;
+const nodes = ['n1', 'n2'];
+const APPLICATIONS = {
+  web: {
+    nodes,
+    components: { nginx: { command: ['/usr/sbin/nginx', '-g', 'daemon off;'], recovery: 'component_failover' } },
+  },
+  // pg_ctl exits and leaves the server behind.
+  db: {
+    nodes,
+    components: {
+      postgres: {
+        user: 'postgres',
+        instantiate: `${PG_CTL} start`,
+        terminate: `${PG_CTL} stop`,
+        commandTimeout: 60_000,
+      },
+    },
+  },
+  probes: {
+    nodes,
+    components: {
+      root: { command: ['sh', '-c', 'touch /etc/written && exec sleep 1000'] },
+      user: { user: 'postgres', command: ['sh', '-c', 'echo $HOME $(id -Gn) > /tmp/user && exec sleep 1000'] },
+    },
+  },
+};
+
+describe("AMF with Debian's nginx and PostgreSQL, under the shipped systemd unit", function () {
+  this.timeout(600_000);
+  needsLab(this);
+  const hosts = new DebianHosts([1, 2]);
+  const pidsOf = async (host: number, name: string): Promise<string[]> =>
+    (await hosts.exec(host, `pgrep -x ${name} || true`)).split('\n').filter(Boolean);
+  const serves = (host: number): Promise<void> => hosts.untilShown(host, 'curl -sI localhost', '200 OK');
+  const answers = (host: number): Promise<void> =>
+    hosts.untilShown(host, 'runuser -u postgres -- psql -Atc "select 6 * 7"', '42\n');
+
+  before(async () => {
+    await hosts.start();
+    for (const host of [1, 2]) {
+      await hosts.exec(host, 'dpkg --force-depends --install /mnt/chorale_*.deb && usermod -G games postgres');
+      await hosts.write(host, '/etc/corosync/corosync.conf', CONFIGURATION);
+      await hosts.write(host, '/etc/corosync/amf.json', JSON.stringify({ applications: APPLICATIONS }));
+    }
+    await Promise.all([1, 2].map((host) => hosts.exec(host, 'systemctl daemon-reload && systemctl start choraled')));
+    await serves(1);
+    await answers(1);
+  });
+  after(() => hosts.close());
+
+  it("runs components in their own cgroups, without the daemon's sandbox, OOM score and limits", async () => {
+    const [pid] = await pidsOf(1, 'postgres');
+    const read = (file: string): Promise<string> => hosts.exec(1, `cat /proc/${pid}/${file}`);
+    expect(await read('cgroup')).to.match(/^0::.*choraled\.service\/programs-\w+\/\d+-safComp=postgres,/m);
+    expect(await read('oom_score_adj')).to.equal('0\n');
+    expect(await read('limits')).to.match(/realtime priority +0 +0/);
+    expect(await read('status')).to.match(/NoNewPrivs:\t0/);
+    await hosts.untilShown(1, 'ls /etc/written', '/etc/written\n');
+    await hosts.untilShown(1, 'cat /tmp/user', '/var/lib/postgresql postgres games\n');
+    const settings = await hosts.exec(1, 'systemctl show choraled -p OOMPolicy -p TasksMax');
+    expect(settings).to.include('OOMPolicy=continue').and.to.include('TasksMax=infinity');
+    await hosts.exec(1, 'systemctl reload choraled');
+  });
+
+  it("kills nginx's workers before another node takes over from its killed master", async () => {
+    await hosts.exec(1, 'kill -9 $(cat /run/nginx.pid)');
+    await serves(2);
+    expect(await pidsOf(1, 'nginx')).to.deep.equal([]);
+  });
+
+  it('moves a daemonized PostgreSQL', async () => {
+    await hosts.exec(1, 'chorale amf lock safSu=n1,safSg=db,safApp=db');
+    expect(await pidsOf(1, 'postgres')).to.deep.equal([]);
+    await answers(2);
+  });
+
+  it('leaves nothing running when the daemon and its helper are killed', async () => {
+    // Otherwise systemd would clean up.
+    await hosts.exec(2, 'mkdir /run/systemd/system/choraled.service.d');
+    await hosts.write(2, '/run/systemd/system/choraled.service.d/keep.conf', '[Service]\nKillMode=process\n');
+    await hosts.exec(2, 'systemctl daemon-reload');
+    const both = '$(systemctl show choraled -P MainPID) $(pgrep -f "^chorale: processes")';
+    await hosts.exec(2, `both="${both}"; kill -STOP $both; kill -KILL $both`);
+    const isEmpty = async (): Promise<boolean> => (await pidsOf(2, '"nginx|postgres"')).length === 0;
+    await eventually('no component on n2', isEmpty);
+    await serves(1);
+  });
+});
