@@ -1244,6 +1244,8 @@ export interface OverviewReply {
   parent?: ParentView;
   /** Missing where no satellites are taken. */
   satellites?: SatellitesView;
+  /** Missing without AMF. */
+  amf?: ApplicationsView;
 }
 
 export const OverviewReply = codec('OverviewReply', writeOverviewReply, readOverviewReply, false);
@@ -1273,6 +1275,7 @@ function writeOverviewReply(writer: protobuf.Writer, message: OverviewReply): vo
   if (message.changeTookMs !== undefined) writer.uint32(177).double(message.changeTookMs);
   if (message.parent !== undefined) nested(writer.uint32(186), message.parent, writeParentView);
   if (message.satellites !== undefined) nested(writer.uint32(194), message.satellites, writeSatellitesView);
+  if (message.amf !== undefined) nested(writer.uint32(322), message.amf, writeApplicationsView);
 }
 
 function readOverviewReply(reader: protobuf.Reader, length: number): OverviewReply {
@@ -1367,6 +1370,9 @@ function readOverviewReply(reader: protobuf.Reader, length: number): OverviewRep
       case 194:
         message.satellites = readSatellitesView(reader, reader.uint32());
         break;
+      case 322:
+        message.amf = readApplicationsView(reader, reader.uint32());
+        break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
     }
@@ -1396,6 +1402,98 @@ function readLogRequest(reader: protobuf.Reader, length: number): LogRequest {
     switch (tag) {
       case 8:
         message.after = whole(reader.uint64());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+export interface ApplicationsView {
+  applications: ApplicationView[];
+}
+
+export const ApplicationsView = codec('ApplicationsView', writeApplicationsView, readApplicationsView, false);
+
+function writeApplicationsView(writer: protobuf.Writer, message: ApplicationsView): void {
+  for (const one of message.applications) nested(writer.uint32(10), one, writeApplicationView);
+}
+
+function readApplicationsView(reader: protobuf.Reader, length: number): ApplicationsView {
+  const end = reader.pos + length;
+  const message: ApplicationsView = {
+    applications: [],
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.applications.push(readApplicationView(reader, reader.uint32()));
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** An application of AMF. */
+export interface ApplicationView {
+  name: string;
+  instances: number;
+  /** Those that have an active unit. */
+  assignedInstances: number;
+  /** Errors of its components on any node, since this daemon started. */
+  failures: number;
+  /** Components, by name. */
+  crashLooping: string[];
+  failed: string[];
+}
+
+export const ApplicationView = codec('ApplicationView', writeApplicationView, readApplicationView, false);
+
+function writeApplicationView(writer: protobuf.Writer, message: ApplicationView): void {
+  if (message.name !== '') writer.uint32(10).string(message.name);
+  if (message.instances !== 0) writer.uint32(16).uint32(message.instances);
+  if (message.assignedInstances !== 0) writer.uint32(24).uint32(message.assignedInstances);
+  if (message.failures !== 0) writer.uint32(32).uint64(whole(message.failures));
+  for (const one of message.crashLooping) writer.uint32(42).string(one);
+  for (const one of message.failed) writer.uint32(50).string(one);
+}
+
+function readApplicationView(reader: protobuf.Reader, length: number): ApplicationView {
+  const end = reader.pos + length;
+  const message: ApplicationView = {
+    name: '',
+    instances: 0,
+    assignedInstances: 0,
+    failures: 0,
+    crashLooping: [],
+    failed: [],
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.name = reader.string();
+        break;
+      case 16:
+        message.instances = reader.uint32();
+        break;
+      case 24:
+        message.assignedInstances = reader.uint32();
+        break;
+      case 32:
+        message.failures = whole(reader.uint64());
+        break;
+      case 42:
+        message.crashLooping.push(reader.string());
+        break;
+      case 50:
+        message.failed.push(reader.string());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -1,4 +1,5 @@
 import { duration } from '../base/duration.js';
+import { applicationWarnings } from './application-warnings.js';
 import { DEAF_AFTER } from './node-status.js';
 import type { Overview } from './overview.js';
 
@@ -16,6 +17,7 @@ export function warningsOf(overview: Overview): string[] {
     ...memberWarnings(overview),
     ...networkWarnings(overview),
     ...serviceWarnings(overview),
+    ...applicationWarnings(overview),
     ...clientWarnings(overview),
   ];
 }

@@ -11,6 +11,7 @@ import {
   readTrackFlags,
 } from 'chorale/sdk/library';
 import type { LibraryOptions, SaName, SaTime, Session, TrackBuffer, TrackMode } from 'chorale/sdk/library';
+import { configurationOf } from './configuration/request.js';
 import type { Callback, HealthCheck, Member, ProtectionGroup } from './messages.proto.js';
 import type { AdminOperation } from './states.js';
 import type { AmfTree } from './model/tree.js';
@@ -292,6 +293,8 @@ export class Amf extends AisHandle<AmfCallbacks> {
 
   /** Has the cluster keep up what a text says, in any of the formats. `preview`: only tells what would happen. */
   async load(text: string, file: string, { preview = false } = {}): Promise<readonly string[]> {
+    // A wrong text is refused here, and costs the daemons no time.
+    configurationOf(text, file);
     return (await this.call(preview ? Operations.preview : Operations.configure, { file, text })).lines;
   }
 

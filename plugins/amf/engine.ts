@@ -15,15 +15,19 @@ import type {
 } from 'chorale/sdk/engine';
 import type { Severity } from 'chorale/sdk/engine';
 import { readInitial } from './configuration/initial.js';
-import { AmfConfigurationError, readConfiguration } from './configuration/index.js';
+import { readConfiguration } from './configuration/index.js';
+import { configurationOf } from './configuration/request.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { RecommendedRecovery } from './states.js';
 import type { AdminOperation } from './states.js';
+import { healthOf } from './health.js';
+import type { ApplicationHealth } from './health.js';
 import type { Effects } from './model/effects.js';
 import type { AmfNode, Component } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
 import { registered, registrable } from './model/registration.js';
 import { treeOf } from './model/tree.js';
+import { CrashLoops } from './node/crash-loops.js';
 import { NodeDuty } from './node/duty.js';
 import { Operations, SERVICE, callback, change, protectionGroup } from './operations.js';
 import { ProtectionGroups, protectionGroupOf } from './protection-groups.js';
@@ -44,6 +48,7 @@ const decoder = new TextDecoder();
 export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly files: Files;
   private readonly machineView: Machine;
+  private readonly crashLoops = new CrashLoops(this.clock);
   private readonly duty: NodeDuty;
   private readonly groups: ProtectionGroups;
   private readonly followers = new Set<OwnerId>();
@@ -64,6 +69,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   dump(): unknown {
     const { model } = this.state;
     return model === undefined ? {} : treeOf(model.cluster, (instance) => model.assignmentOf(instance));
+  }
+
+  /** For the daemon's status and metrics. */
+  health(): ApplicationHealth[] {
+    return this.state.model === undefined ? [] : healthOf(this.state.model, this.crashLoops);
   }
 
   /** Others may be going on without this node. */
@@ -307,6 +317,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     if (state.model !== undefined) {
       const lines = planOf(state.model, configuration);
       state.next = configuration;
+      for (const component of state.model.cluster.components.values()) this.crashLoops.reset(component);
       return lines;
     }
     state.configure(configuration, this.effectsOf(state));
@@ -362,6 +373,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       clock,
       log,
       quorum: context.quorum,
+      crashLoops: this.crashLoops,
       processes: context.capability<Processes>('processes'),
       power: context.settings['reboot'] === 'yes' ? context.capability<Power>('power') : undefined,
       folder: this.files.configuration.replace(/\/[^/]*$/, '') || '/',
@@ -382,6 +394,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       nextId: () => ++state.lastId,
       timer: (key, milliseconds) => this.expiries.start(key, milliseconds, ++state.lastId),
       log: (severity, node, text) => this.say(severity, node, text),
+      failed: (component) => this.crashLoops.failed(component),
     };
   }
 
@@ -395,16 +408,6 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 /** Whether an operation is of a node itself, and not of a client. */
 function isOfNode({ owner }: OrderedContext): boolean {
   return owner.endsWith('.0');
-}
-
-/** Throws an SaError that says where the text is wrong. */
-function configurationOf(text: string, file: string): ClusterConfiguration {
-  try {
-    return readConfiguration(text, file);
-  } catch (error) {
-    if (error instanceof AmfConfigurationError) throw new SaError('ERR_INVALID_PARAM', error.message);
-    throw error;
-  }
 }
 
 /** Of a client. */

@@ -37,6 +37,30 @@ describe('AMF: its configuration in other formats', () => {
     expect(instances[0]!.work.map(({ name }) => name)).to.deep.equal(['web']);
   });
 
+  it('keeps quoted words and JSON strings whole', () => {
+    const file = (command: string): string => {
+      const instances = { page: { work: { web: { attributes: { title: 'Corner shop, Ltd' } } } } };
+      return JSON.stringify({ applications: { shop: { ...shop, components: { web: { command } }, instances } } });
+    };
+    const { groups, instances } = read(file(`sh -c 'echo "up"; sleep 9' a="b c" ''`)).applications[0]!;
+    expect(groups[0]!.units[0]!.components[0]!.command).to.deep.equal(['sh', '-c', 'echo "up"; sleep 9', 'a=b c', '']);
+    expect(instances[0]!.work[0]!.attributes[0]!.values).to.deep.equal(['Corner shop, Ltd']);
+    expect(complaint(file("sh -c 'echo"))).to.include('unclosed quote');
+  });
+
+  it('is read in a time that does not grow with the line of a setting', () => {
+    const applications = Object.fromEntries(Array.from({ length: 500 }, (_, at) => [`a${at}`, shop]));
+    const before = process.cpuUsage();
+    expect(complaint(`${'\n'.repeat(900_000)}${JSON.stringify({ applications })}`)).to.equal('none');
+    expect(process.cpuUsage(before).user).to.be.below(3_000_000);
+  });
+
+  it('is refused where it is too long to be loaded', () => {
+    expect(complaint(`${JSON.stringify({ applications: { shop } })}${' '.repeat(1_100_000)}`)).to.include(
+      'the limit is',
+    );
+  });
+
   it('has all units work where several may', () => {
     const all = { ...shop, model: 'nwayactive' };
     expect(read(JSON.stringify({ applications: { all } })).applications[0]!.instances[0]!.active).to.equal(2);

@@ -7,6 +7,9 @@ export const withTotals = (changes: Partial<Overview['totals']>): Overview =>
   overview({ totals: { ...overview().totals, ...changes } });
 export const withQuorum = (changes: Partial<Overview['quorum']>): Overview =>
   overview({ quorum: { ...overview().quorum, ...changes } });
+const healthy = { name: 'shop', instances: 1, assignedInstances: 1, failures: 0, crashLooping: [], failed: [] };
+const withApplication = (changes: object): Overview =>
+  overview({ amf: { applications: [{ ...healthy, ...changes }] } });
 
 const missing = overview().nodes.map((node) => (node.nodeId === 3 ? { ...node, member: false } : node));
 const stranger = [...overview().nodes, { nodeId: 9, addresses: [], local: false, member: true }];
@@ -37,6 +40,8 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     withStatus({ rates: { sent: 0, delivered: 0, retransmitted: 5, tokens: 1 } }),
     /5 frames a second are sent again/,
   ],
+  ['a crash loop', withApplication({ crashLooping: ['safComp=web'] }), /crash loop of safComp=web/],
+  ['a failed component', withApplication({ failed: ['safComp=web'] }), /cannot start or stop safComp=web/],
   ['a node that lacks messages', withStatus({ trouble: 'long frames do not arrive' }), /long frames do not arrive/],
   ['a slow token', withStatus({ rotationMs: 400 }), /token takes 400 of 1000 ms/],
   [

@@ -8,8 +8,12 @@ import { WARNED } from '../cli/warnings.js';
 const ROOT = resolve(import.meta.dirname, '../..');
 const PAGE = readFileSync(join(ROOT, 'docs/warnings.md'), 'utf8');
 const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => heading!);
-/** Where the texts of warnings are; the second has what a ring says of its own trouble. */
-const SOURCES = ['core/protocol/node-warnings.ts', 'core/totem/srp/standstill.ts'];
+/** Where the texts of warnings are; the last has what a ring says of its own trouble. */
+const SOURCES = [
+  'core/protocol/node-warnings.ts',
+  'core/protocol/application-warnings.ts',
+  'core/totem/srp/standstill.ts',
+];
 
 /** What is fixed in a text, without single words. */
 const partsOf = (text: string): string[] =>

@@ -96,7 +96,8 @@ export class Programs {
           event: (event) => {
             listener(event);
             if (event.kind !== 'ended') return;
-            const { kind: _kind, ...how } = event;
+            const how: ProcessEnd & { kind?: string } = { ...event };
+            delete how.kind;
             if (subreaper.programPid !== undefined) ended?.(subreaper.programPid, how);
           },
           denied: () => this.proceed(),

@@ -1,6 +1,6 @@
 import { ARGUMENTS, CLUSTER } from './directives.js';
 import type { Directive, EntityClass } from './directives.js';
-import { AmfConfigurationError, wordsOf } from './tree.js';
+import { AmfConfigurationError, quotedWordsOf, wordsOf } from './tree.js';
 import type { Entry, Value } from './tree.js';
 import type { ClusterConfiguration } from './types.js';
 
@@ -33,23 +33,32 @@ export class Builder {
     }
     // A plain value is that of the first setting.
     const [first] = of.directives;
-    const entries = entry.entries ?? (entry.value === undefined ? [] : [{ key: first!.key, line, value: entry.value }]);
+    const entries =
+      entry.entries ??
+      (entry.value === undefined ? [] : [{ key: first!.key, line, value: entry.value, isJson: entry.isJson === true }]);
     const thing: Thing = { name };
     const own = entries.find(({ key }) => key === 'path');
     const commandPath = own === undefined ? path : String(own.value);
-    for (const directive of of.directives) thing[directive.key] = this.setting(of, directive, entries, name, line);
+    const given = new Set(entries.map(({ key }) => key));
+    for (const directive of of.directives) {
+      const isDefault = !given.has(directive.key) && !(this.strict && directive.required);
+      thing[directive.key] = isDefault ? directive.initial : this.setting(of, directive, entries, name, line);
+    }
     for (const child of of.children) {
       const things = entries.filter(
         ({ key, entries: inner, name: own }) => key === child.name && (inner ?? own) !== undefined,
       );
-      const twice = things.find((one, i) => things.findIndex((other) => other.name === one.name) !== i);
+      const names = new Set<string | undefined>();
+      const twice = things.find((one) => names.size === names.add(one.name).size);
       if (twice !== undefined)
         throw this.bad(twice.line, `${of.name} "${name}" has two ${child.plural} "${twice.name}"`);
       thing[child.plural] = things.map((one) => this.thing(child, one, commandPath));
     }
     for (const { key, line: at } of entries) this.known(of, key, at);
     if (of.name === 'component') this.commands(thing, entries, commandPath);
-    return Object.fromEntries(Object.entries(thing).filter(([key]) => !WITHOUT_EFFECT.has(key)));
+    const used: Thing = {};
+    for (const key in thing) if (!WITHOUT_EFFECT.has(key)) used[key] = thing[key];
+    return used;
   }
 
   private setting(
@@ -70,7 +79,10 @@ export class Builder {
       if (!this.strict || !required) return initial;
       throw this.bad(line, `${of.name} "${name}" needs ${amf}`);
     }
-    return this.read(directive, found[0]!.value!, found[0]!.line);
+    const { value, isJson, line: at } = found[0]!;
+    // Names have no spaces, so only the values of an attribute can be mistaken for a list.
+    const isOneValue = isJson === true && of.name === 'attribute' && typeof value === 'string';
+    return isOneValue ? [value] : this.read(directive, value!, at);
   }
 
   private read({ key, amf, kind, synonyms }: Directive, value: Value, line: number): unknown {
@@ -86,11 +98,11 @@ export class Builder {
       case 'text':
         return text;
       case 'words':
-        return typeof value === 'object' ? [...value] : wordsOf(text);
+        return typeof value === 'object' ? [...value] : this.words(label, text, line);
       case 'list':
         return typeof value === 'object' ? [...value] : this.strict ? [text] : wordsOf(text.replaceAll(',', ' '));
       case 'pairs':
-        return this.pairs(typeof value === 'object' ? value : wordsOf(text), line);
+        return this.pairs(typeof value === 'object' ? value : this.words(label, text, line), line);
       case 'flag':
         if (/^(true|1|yes|on)$/i.test(text)) return true;
         if (/^(false|0|no|off)$/i.test(text)) return false;
@@ -102,6 +114,12 @@ export class Builder {
         throw this.bad(line, `${label} is "${text}"; give ${what} from 0 to ${most}`);
       }
     }
+  }
+
+  private words(label: string | undefined, text: string, line: number): string[] {
+    const words = this.strict ? wordsOf(text) : quotedWordsOf(text);
+    if (words === undefined) throw this.bad(line, `${label} has an unclosed quote: close it, or write an array`);
+    return words;
   }
 
   private pairs(lines: readonly string[], line: number): Record<string, string> {
@@ -135,8 +153,9 @@ export class Builder {
   }
 
   private known(of: EntityClass, key: string, line: number): void {
+    if (of.directives.some((one) => one.key === key) || of.children.some((one) => one.name === key)) return;
     const keys = [...of.directives.map((one) => one.key), ...of.children.map((one) => one.name)];
-    if (keys.includes(key) || keys.includes(key.replace(ARGUMENTS, ''))) return;
+    if (keys.includes(key.replace(ARGUMENTS, ''))) return;
     const plural = of.children.find((child) => child.plural === key);
     if (plural !== undefined) throw this.bad(line, `${key} has names, each with its settings`);
     const all = [...of.directives.map((one) => one.key), ...of.children.map((one) => one.plural)];

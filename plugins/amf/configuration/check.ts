@@ -25,13 +25,13 @@ export function checked(cluster: ClusterConfiguration, complain: Complaint): Clu
   const given = cluster.nodes.map((node) => ({ ...node, host: node.host || node.name }));
   // Without nodes the units name those of the cluster.
   const nodes = given.length > 0 ? given : [...new Set(units.map(({ node }) => node))].filter(Boolean).map(plainNode);
-  const known = nodes.map(({ name }) => name);
+  const known = new Set(nodes.map(({ name }) => name));
   for (const { name, groups } of applications) {
     for (const group of groups) {
       for (const unit of group.units) {
-        if (known.includes(unit.node)) continue;
+        if (known.has(unit.node)) continue;
         const what = unit.node === '' ? 'it has no node' : `there is no node "${unit.node}"`;
-        complain([name, group.name, unit.name], `${what}; there are ${known.join(', ') || 'none'}`);
+        complain([name, group.name, unit.name], `${what}; there are ${[...known].join(', ') || 'none'}`);
       }
     }
   }
@@ -91,11 +91,19 @@ function checkedInstance(
     if (comesBack(name, (one) => instance.work.find((work) => work.name === one)?.dependencies)) {
       complain([...names, name], 'it depends on itself');
     }
-    const unable = group.units.find(({ components }) => !components.some(({ types }) => types.includes(type)));
+    const unable = group.units.find((unit) => !typesOf(unit).has(type));
     if (unable !== undefined)
       complain([...names, name], `unit "${unable.name}" has no component for work of type "${type}"`);
   }
   return instance;
+}
+
+const TYPES = new WeakMap<UnitConfiguration, ReadonlySet<string>>();
+
+/** The kinds of work that a unit can do. */
+function typesOf(unit: UnitConfiguration): ReadonlySet<string> {
+  if (!TYPES.has(unit)) TYPES.set(unit, new Set(unit.components.flatMap(({ types }) => types)));
+  return TYPES.get(unit)!;
 }
 
 function comesBack(name: string, next: (name: string) => readonly string[] | undefined): boolean {

@@ -11,13 +11,24 @@ import type { ClusterConfiguration } from './types.js';
 export { AmfConfigurationError } from './tree.js';
 export type * from './types.js';
 
+/** What one request to the daemon holds, with room for the file's name. */
+const MAX_BYTES = 1_040_000;
+
 /**
  * Reads what AMF keeps up: JSON, openais's amf.conf, or the section `amf` of a corosync.conf. Throws an AmfConfigurationError that
  * names the line.
  */
 export function readConfiguration(text: string, file: string): ClusterConfiguration {
+  const { length } = new TextEncoder().encode(text);
+  if (length > MAX_BYTES) {
+    throw new AmfConfigurationError(
+      file,
+      1,
+      `it has ${length} bytes, and the limit is ${MAX_BYTES}: remove indentation or comments`,
+    );
+  }
   const plain = text.replace(/^\uFEFF/, '');
-  const isAmfConf = /^\s*safAmfCluster\s*=/m.test(plain);
+  const isAmfConf = /^[^\S\r\n]*safAmfCluster\s*=/m.test(plain);
   if (isAmfConf) {
     const [cluster, ...more] = readAmfConf(plain, file);
     if (more.length > 0) throw new AmfConfigurationError(file, more[0]!.line, 'there are two clusters: keep one');

@@ -5,7 +5,7 @@ import type { Entry, Value } from './tree.js';
 
 /** Reads the plain format: JSON, in which comments may stand. */
 export function readJson(text: string, file: string): Entry[] {
-  const lineAt = (offset: number): number => text.slice(0, offset).split('\n').length;
+  const lineAt = lineCounter(text);
   const errors: ParseError[] = [];
   const root = parseTree(text, errors, { allowTrailingComma: true });
   const [error] = errors;
@@ -22,7 +22,7 @@ export function readJson(text: string, file: string): Entry[] {
       const entry = { key: String(key.value), line: lineAt(key.offset) };
       if (entry.key === '$schema') return { ...entry, value: '' };
       if (value.type === 'object') return { ...entry, entries: entriesOf(value) };
-      return { ...entry, value: valueOf(value, entry.key, entry.line) };
+      return { ...entry, isJson: true, value: valueOf(value, entry.key, entry.line) };
     });
   const valueOf = (node: Node, key: string, line: number): Value => {
     if (node.type === 'array') {
@@ -37,4 +37,14 @@ export function readJson(text: string, file: string): Entry[] {
   };
   if (root?.type !== 'object') throw new AmfConfigurationError(file, 1, 'give an object: { "applications": { ... } }');
   return entriesOf(root).filter(({ key }) => key !== '$schema');
+}
+
+/** Gives the line of an offset. Offsets must not decrease, so that the text is read once. */
+function lineCounter(text: string): (offset: number) => number {
+  let at = 0;
+  let line = 1;
+  return (offset) => {
+    for (; at < offset; at++) if (text[at] === '\n') line++;
+    return line;
+  };
 }

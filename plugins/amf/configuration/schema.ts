@@ -58,7 +58,7 @@ function settingSchema({ kind, initial, text, amf }: Directive): Schema {
   const kinds: Readonly<Record<typeof kind, Schema>> = {
     text: { type: 'string' },
     words: { anyOf: [{ type: 'string' }, LIST] },
-    list: { anyOf: [{ type: 'string' }, LIST] },
+    list: { anyOf: [{ type: 'string' }, { type: 'number' }, LIST] },
     pairs: { anyOf: [{ type: 'object', additionalProperties: { type: ['string', 'number'] } }, LIST] },
     flag: { type: 'boolean' },
     count: NUMBER,

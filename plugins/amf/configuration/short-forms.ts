@@ -42,7 +42,7 @@ function application(entry: Entry): Entry {
   const belongsToGroup = ({ key }: Entry): boolean =>
     key === 'nodes' || key === 'component' || (key !== 'path' && GROUP.directives.some((one) => one.key === key));
   const ofGroup = entries.filter(belongsToGroup);
-  const rest = entries.filter((one) => !ofGroup.includes(one));
+  const rest = entries.filter((one) => !belongsToGroup(one));
   const own: Entry[] = ofGroup.length > 0 ? [{ key: 'group', name: entry.name!, line, entries: ofGroup }] : [];
   const all = [...rest, ...own].map((one) => (one.key === 'group' ? group(one) : one));
   const instances = all.some(({ key }) => key === 'instance')
@@ -61,7 +61,7 @@ function group(entry: Entry): Entry {
     const { line } = nodes;
     return { key: 'unit', name: node, line, entries: [{ key: 'node', line, value: node }, ...components] };
   });
-  return { ...entry, entries: [...entries.filter((one) => one !== nodes && !components.includes(one)), ...units] };
+  return { ...entry, entries: [...entries.filter((one) => one !== nodes && one.key !== 'component'), ...units] };
 }
 
 /** The work of a group that names none: one piece for each component. Where several units may work, all do. */

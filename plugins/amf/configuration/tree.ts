@@ -18,6 +18,8 @@ export interface Entry {
   /** Of a thing. */
   readonly name?: string;
   readonly value?: Value;
+  /** A string in JSON is one value; the other formats have no arrays, and separate values by spaces. */
+  readonly isJson?: boolean;
   readonly entries?: readonly Entry[];
 }
 
@@ -26,4 +28,17 @@ export type Value = string | number | boolean | readonly string[];
 /** The words of a line; openais knows no quotes. */
 export function wordsOf(text: string): string[] {
   return text.split(/\s+/).filter(Boolean);
+}
+
+/** The words of a command line, in which single and double quotes group as in a shell. Undefined: a quote is not closed. */
+export function quotedWordsOf(text: string): string[] | undefined {
+  const words: string[] = [];
+  let isInWord = false;
+  for (const [part] of text.matchAll(/\s+|'[^']*'|"[^"]*"|[^\s'"]+|['"]/g)) {
+    if (part === '"' || part === "'") return undefined;
+    const isSpace = /^\s/.test(part);
+    if (!isSpace) words.push(`${isInWord ? words.pop()! : ''}${/^['"]/.test(part) ? part.slice(1, -1) : part}`);
+    isInWord = !isSpace;
+  }
+  return words;
 }

@@ -1,5 +1,5 @@
 import type { Severity } from 'chorale/sdk/engine';
-import type { AmfNode } from './entities.js';
+import type { AmfNode, Component } from './entities.js';
 
 /** What the model needs of its surroundings. All of it is the same on every node. */
 export interface Effects {
@@ -9,4 +9,6 @@ export interface Effects {
   log(severity: Severity, node: AmfNode | undefined, text: string): void;
   /** A number that no order and no call has had. */
   nextId(): number;
+  /** An error of this component is being recovered from. */
+  failed?(component: Component): void;
 }

@@ -28,6 +28,7 @@ export class Recovery {
     const isDownAlready = state.order?.kind === 'cleanup' && state.presence === Presence.RESTARTING;
     if (isDownAlready && wanted === 'component_restart') return;
     this.effects.log('warning', node, `${component.name} has failed: ${cause}`);
+    this.effects.failed?.(component);
     switch (wanted) {
       case 'node_switchover':
         node.state.disabled = true;

@@ -3,6 +3,7 @@ import type { Callback, ErrorReport, Report } from '../messages.proto.js';
 import type { Cluster } from '../model/entities.js';
 import { RecommendedRecovery } from '../states.js';
 import { Callbacks } from './callbacks.js';
+import type { CrashLoops } from './crash-loops.js';
 import { HealthChecks } from './health-checks.js';
 import { Monitors } from './monitors.js';
 import { Reports } from './reports.js';
@@ -18,6 +19,7 @@ export interface DutySurroundings {
   readonly log: Logger;
   readonly quorum: QuorumView;
   readonly processes: Processes;
+  readonly crashLoops: CrashLoops;
   /** Missing: a node that is to be restarted ends what it runs, and begins anew. */
   readonly power: Power | undefined;
   /** Of the node's configuration. */

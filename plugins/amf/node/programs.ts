@@ -89,8 +89,11 @@ export class Programs {
     this.whenEnded(component, () => finish(true));
   }
 
-  /** Kills all that is left of a component, and runs the command that cleans up after it. */
-  cleanup(component: Component, variables: Readonly<Record<string, string>>, done: Done): void {
+  /**
+   * Kills all that is left of a component, and runs the command that cleans up after it. `isPrecaution`: it has not run, so a command that
+   * fails for lack of a pid file is no error.
+   */
+  cleanup(component: Component, variables: Readonly<Record<string, string>>, isPrecaution: boolean, done: Done): void {
     const { cleanup, cleanupTimeout } = component.configuration;
     const finish = this.within(cleanupTimeout, done);
     let isDenied = false;
@@ -101,7 +104,11 @@ export class Programs {
         return;
       }
       this.run(component, cleanup, variables, (event) => {
-        if (event.kind === 'ended') finish(event.exitCode === 0, `${cleanup[0]} ${endOf(event)}`);
+        if (event.kind !== 'ended') return;
+        const outcome = `${cleanup[0]} ${endOf(event)}`;
+        if (isPrecaution && event.exitCode !== 0)
+          this.log.log('notice', `${component.name} has not run; ignored: ${outcome}`);
+        finish(event.exitCode === 0 || isPrecaution, outcome);
       });
     };
     this.kill(component.name, killed, (reason) => {

@@ -1,0 +1,20 @@
+import type { Overview } from './overview.js';
+
+const MAX_NAMES = 3;
+
+/** Components of AMF that keep failing, or that it has given up. */
+export function applicationWarnings({ amf }: Overview): string[] {
+  const failed = amf?.applications.flatMap((one) => one.failed) ?? [];
+  const looping = amf?.applications.flatMap((one) => one.crashLooping) ?? [];
+  const warnings: string[] = [];
+  if (failed.length > 0) {
+    warnings.push(`AMF cannot start or stop ${listOf(failed)}: see the log of that node, then chorale amf repaired`);
+  }
+  if (looping.length > 0) warnings.push(`crash loop of ${listOf(looping)}: see its output in the log of that node`);
+  return warnings;
+}
+
+function listOf(names: readonly string[]): string {
+  const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
+  return `${names.slice(0, MAX_NAMES).join('; ')}${more}`;
+}

@@ -1,0 +1,13 @@
+import { SaError } from 'chorale/sdk/library';
+import { AmfConfigurationError, readConfiguration } from './index.js';
+import type { ClusterConfiguration } from './types.js';
+
+/** Throws an SaError that says where the text is wrong. */
+export function configurationOf(text: string, file: string): ClusterConfiguration {
+  try {
+    return readConfiguration(text, file);
+  } catch (error) {
+    if (error instanceof AmfConfigurationError) throw new SaError('ERR_INVALID_PARAM', error.message);
+    throw error;
+  }
+}

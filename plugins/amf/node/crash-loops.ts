@@ -1,0 +1,65 @@
+import type { Clock } from 'chorale/sdk/engine';
+import type { Component } from '../model/entities.js';
+
+/** A component that fails sooner after its start has not really come up. */
+const MIN_UPTIME_MS = 10_000;
+/** The delay of a start, by the number of such failures in a row. After the last one the component is given up. */
+const DELAYS_MS = [0, 0, 0, 250, 500, 1000, 2000, 4000, 8000];
+/** So many failures, each this soon after the previous one, are reported as a crash loop. */
+const MIN_LOOP_FAILURES = 3;
+const LOOP_INTERVAL_MS = 60_000;
+
+interface History {
+  startedAt: number;
+  failedAt: number;
+  earlyFailures: number;
+  recentFailures: number;
+}
+
+/**
+ * Counts the failures of components, and derives how long a start has to wait. It is not replicated: a node only delays or fails its
+ * own starts, so nodes of earlier versions keep the same model.
+ */
+export class CrashLoops {
+  /** By application, since this engine started. */
+  readonly failures = new Map<string, number>();
+  private readonly histories = new Map<string, History>();
+
+  constructor(private readonly clock: Clock) {}
+
+  started({ name }: Component): void {
+    this.historyOf(name).startedAt = this.clock.now();
+  }
+
+  failed({ name, unit }: Component): void {
+    const history = this.historyOf(name);
+    const now = this.clock.now();
+    history.earlyFailures = now - history.startedAt < MIN_UPTIME_MS ? history.earlyFailures + 1 : 0;
+    history.recentFailures = now - history.failedAt < LOOP_INTERVAL_MS ? history.recentFailures + 1 : 1;
+    history.failedAt = now;
+    const application = unit.group.application.name;
+    this.failures.set(application, (this.failures.get(application) ?? 0) + 1);
+  }
+
+  /** Milliseconds that its start has to wait; undefined: it has failed too often to be started. */
+  delayOf({ name }: Component): number | undefined {
+    return DELAYS_MS[this.histories.get(name)?.earlyFailures ?? 0];
+  }
+
+  isLooping({ name }: Component): boolean {
+    const { recentFailures = 0, failedAt = 0 } = this.histories.get(name) ?? {};
+    return recentFailures >= MIN_LOOP_FAILURES && this.clock.now() - failedAt < LOOP_INTERVAL_MS;
+  }
+
+  /** Its next start is that of a repaired or reconfigured component. */
+  reset({ name }: Component): void {
+    this.histories.delete(name);
+  }
+
+  private historyOf(name: string): History {
+    const fresh = { startedAt: -Infinity, failedAt: -Infinity, earlyFailures: 0, recentFailures: 0 };
+    const history = this.histories.get(name) ?? fresh;
+    this.histories.set(name, history);
+    return history;
+  }
+}
