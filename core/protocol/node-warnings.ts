@@ -1,4 +1,5 @@
 import { duration } from '../base/duration.js';
+import { applicationWarnings } from './application-warnings.js';
 import { DEAF_AFTER } from './node-status.js';
 import type { Overview } from './overview.js';
 
@@ -17,6 +18,7 @@ export function warningsOf(overview: Overview): string[] {
     ...networkWarnings(overview),
     ...leaseWarnings(overview),
     ...serviceWarnings(overview),
+    ...applicationWarnings(overview),
     ...clientWarnings(overview),
   ];
 }
