@@ -29,17 +29,18 @@ import type { RecentLines } from '../log/recent-lines.js';
 import { FrameMemory } from '../net/frame-memory.js';
 import { IdleTransport } from '../net/idle-transport.js';
 import { loadNative } from '../platform/native.js';
+import type { SuspectSender } from '../platform/native.js';
 import { slotBytesFor } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
 import { HostWitness } from '../net/witness/host-witness.js';
 import { Icmap } from '../services/cmap/index.js';
-import type { CfgEngine, ReloadProgress } from '../services/cfg/index.js';
+import type { CfgEngine, KeyId, ReloadProgress } from '../services/cfg/index.js';
 import { EventPorts } from './capabilities/event-ports.js';
 import { daemonCapabilities } from './capabilities/index.js';
 import { CoreServices } from './core-services.js';
 import type { CoreSurroundings } from './core-services.js';
 import { stateLines } from './process/state-dump.js';
-import { openFlightRecorder } from './flight-recorder.js';
+import { openFlightRecorder, withoutKey } from './flight-recorder.js';
 import type { HttpService } from './http/http-service.js';
 import type { DaemonCommands } from './flight-recorder.js';
 import { checkClientSockets, openLibqbServer } from './libqb-server.js';
@@ -50,7 +51,7 @@ import { MachineStore } from './machine/machine-store.js';
 import { ZeroCopyFiles } from './machine/zero-copy-files.js';
 import { NodePlugins, importServices } from './node-plugins.js';
 import { KeyRing } from './encryption/key-ring.js';
-import { MissedKey } from './encryption/missed-key.js';
+import { PacketWatch } from './encryption/packet-watch.js';
 import { ProcessHelper } from './process-helper/helper.js';
 import { NodeOverview } from './overview/node-overview.js';
 import { FlightData } from './overview/flight-data.js';
@@ -117,11 +118,16 @@ export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> 
   checkStateDirectory(config.system.stateDir);
   const configured = await importServices(config, config.services);
   // Nothing arrives before the node has started.
-  const extras = { ...options.transport, beforeFrames: () => daemon.serveClientsEarly() };
+  const extras = {
+    ...options.transport,
+    beforeFrames: () => daemon.serveClientsEarly(),
+    looked: (suspects: readonly SuspectSender[]) => daemon.packets.poll(suspects),
+  };
   const opened = await openNodeTransport(config, extras, options.logging.loggerOf);
   const { transport } = opened;
   const recorder = openFlightRecorder(
     config,
+    opened.keys.wanted,
     optionsOf(config, transport),
     transport.frames,
     options.logging.loggerOf('MAIN'),
@@ -172,6 +178,7 @@ class RunningDaemon implements Daemon {
   readonly node: ChoraleNode;
   readonly socketPath: string;
   readonly ended: Promise<DaemonEnd>;
+  readonly packets: PacketWatch;
   config: ClusterConfig;
   private readonly log: Logger;
   private readonly map = new Icmap();
@@ -263,6 +270,13 @@ class RunningDaemon implements Daemon {
       log: () => logging.counters,
       storeFailure: () => this.store.failure,
       sealing: () => keys.name,
+      keys: () => ({
+        sending: keys.sending,
+        wanted: keys.wanted,
+        accepted: keys.accepted,
+        stalledBy: this.cfg?.keyRotation.stalledBy ?? [],
+      }),
+      rejected: () => this.packets.rejected.view,
       links: () => knet?.transport.status,
       onLinkChange: (listener) => knet?.transport.links.onChange(listener),
       witness: this.witness,
@@ -270,13 +284,14 @@ class RunningDaemon implements Daemon {
     });
     const lines = () => (this.config.logging.blackbox ? (this.options.recent?.after(0) ?? []) : []);
     this.flightData = new FlightData(options.config.system.stateDir, lines, this.log);
-    const missedKey = new MissedKey({
+    this.packets = new PacketWatch({
+      keys,
+      totem: () => this.config.totem,
+      readEncryption: () => this.readEncryption(),
+      keysSeen: (seen) => this.keysSeen(seen),
       now: () => nodeClock.now(),
-      isChanged: async () => keys.isOther(await this.readEncryption()),
-      reload: () => this.reload(),
       log: logging.loggerOf('KNET'),
     });
-    keys.foreignCame = () => void missedKey.foreignCame();
   }
 
   async start(): Promise<void> {
@@ -327,12 +342,22 @@ class RunningDaemon implements Daemon {
   /** By the cfg service, so that votequorum and clients that follow `config.*` keys notice. */
   reload(): Promise<string> {
     return new Promise((resolve, reject) => {
-      const cfg = this.node.host.services.find((service) => service.name === 'cfg')!.engine as CfgEngine;
+      const cfg = this.cfg!;
       // Reloads wait for each other in the service; this is called at the end of the one it asked for.
       const done = (error: number, problem = this.reloadOutcome): void =>
         error === CsErrorCode.OK ? resolve(this.reloadOutcome) : reject(new Error(problem));
       this.tell('reloadHere', null, () => cfg.reloadHere(done));
     });
+  }
+
+  /** Missing once the node has left. */
+  private get cfg(): CfgEngine | undefined {
+    return this.node.host.service('cfg')?.engine as CfgEngine | undefined;
+  }
+
+  private keysSeen(seen: readonly KeyId[]): void {
+    const { cfg } = this;
+    if (cfg !== undefined) this.tell('keysSeen', { wanted: this.keys.wanted, seen }, () => cfg.keyRotation.seen(seen));
   }
 
   /** What the file says, for a service; one after the other. */
@@ -362,7 +387,7 @@ class RunningDaemon implements Daemon {
     const finished = (error: number): void => this.tell('reloadFinished', { error }, () => progress.finished(error));
     try {
       const steps = {
-        keyLoaded: () => this.tell('reloadKey', null, () => progress.keyLoaded()),
+        keyLoaded: () => this.tell('reloadKey', { wanted: this.keys.wanted }, () => progress.keyLoaded()),
         parsed: () => this.tell('reloadParsed', null, () => progress.parsed()),
       };
       const text = await this.applyConfiguration(steps, read);
@@ -383,7 +408,8 @@ class RunningDaemon implements Daemon {
   ): Promise<string> {
     const { logging } = this.options;
     // Before anything that may take its time: the other nodes change their keys now.
-    if (this.keys.load(await this.readEncryption())) keyLoaded();
+    this.keys.load(await this.readEncryption());
+    keyLoaded();
     const next = read ?? (await this.readConfiguration());
     const { config, changes, notApplied } = reloadConfig(this.config, next);
     // Everything that can be refused is asked for before the first change.
@@ -402,7 +428,7 @@ class RunningDaemon implements Daemon {
     }
     this.knet?.reconfigure(config, sockets);
     this.witness.configure(witnessOptionsOf(config, this.strangers.met));
-    this.tell('reloadConfig', { config }, () => {
+    this.tell('reloadConfig', { config: withoutKey(config) }, () => {
       this.config = config;
       this.core.reconfigured(config);
     });
@@ -446,12 +472,13 @@ class RunningDaemon implements Daemon {
         readNext: (done) => {
           this.reading = this.reading
             .then(() => this.readNext())
-            .then((said) => this.tell('nextRead', said, () => done(said.config, said.problem)));
+            .then((said) =>
+              this.tell('nextRead', { ...said, ...(said.config && { config: withoutKey(said.config) }) }, () =>
+                done(said.config, said.problem),
+              ),
+            );
         },
-        changeKey: (step) => {
-          this.keys.change(step);
-          this.knet?.keyChanged();
-        },
+        keys: this.keys,
         reopenLogs: () => {
           this.options.logging.reopen();
           return CsErrorCode.OK;

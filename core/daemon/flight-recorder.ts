@@ -1,4 +1,5 @@
 import type { Logger } from '../base/logger.js';
+import { DOCUMENT_KEY } from '../config/cluster-conf/document.js';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { nodeClock } from '../platform/node-clock.js';
 import { messageOf } from '../base/errors.js';
@@ -6,6 +7,7 @@ import { FlightRecorder } from '../host/recorder/flight-recorder.js';
 import { CONTROL_SERVICE } from '../protocol/control.js';
 import type { NodeOptions } from '../host/node-options.js';
 import type { OutsideEvent } from './capabilities/event-ports.js';
+import type { KeyId } from '../services/cfg/index.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import { packageVersion } from '../platform/version.js';
 
@@ -13,6 +15,8 @@ import { packageVersion } from '../platform/version.js';
 export interface DaemonComposition {
   readonly kind: 'choraled';
   readonly config: ClusterConfig;
+  /** The key that the node started with. Missing in old recordings. */
+  readonly key?: KeyId;
 }
 
 /** What the daemon does to its node, as a recording has it: the name of each command and its data. */
@@ -29,7 +33,7 @@ export interface DaemonCommands {
   /** A signal, or a command, asked for a reload. */
   reloadHere: null;
   /** The reload under way: the file is read and good; services change; the rest changes; it is done. */
-  reloadKey: null;
+  reloadKey: { readonly wanted: KeyId } | null;
   reloadParsed: null;
   reloadServices: {
     readonly gone: readonly ServiceConfig[];
@@ -39,8 +43,25 @@ export interface DaemonCommands {
   };
   reloadConfig: { readonly config: ClusterConfig };
   reloadFinished: { readonly error: number };
+  /** Packets have arrived with keys that this node does not send with. */
+  keysSeen: { readonly wanted: KeyId; readonly seen: readonly KeyId[] };
   /** A process, or a socket, that a service engine has outside. */
   outside: OutsideEvent;
+}
+
+/** The configuration for a recording, with asterisks in place of an inline key: recordings end up in bug reports. */
+export function withoutKey(config: ClusterConfig): ClusterConfig {
+  const key = config.entries.find(({ path }) => path === 'totem.key')?.value;
+  if (typeof key !== 'string' || key === '') return config;
+  const text = '*'.repeat(key.length);
+  const entries = config.entries.map((entry) => {
+    if (entry.type !== 'str') return entry;
+    if (entry.path === 'totem.key') return { ...entry, value: text };
+    if (entry.path !== DOCUMENT_KEY) return entry;
+    return { ...entry, value: entry.value.replaceAll(JSON.stringify(key), JSON.stringify(text)) };
+  });
+  const isInline = config.totem.keySource !== undefined && 'text' in config.totem.keySource;
+  return { ...config, entries, totem: { ...config.totem, ...(isInline && { keySource: { text } }) } };
 }
 
 /**
@@ -49,6 +70,7 @@ export interface DaemonCommands {
  */
 export function openFlightRecorder(
   config: ClusterConfig,
+  key: KeyId,
   options: NodeOptions,
   frames: FrameMemory,
   log: Logger,
@@ -56,7 +78,7 @@ export function openFlightRecorder(
   const { flightRecorder } = config.system;
   if (flightRecorder === undefined) return undefined;
   const { file, limitBytes } = flightRecorder;
-  const composition: DaemonComposition = { kind: 'choraled', config };
+  const composition: DaemonComposition = { kind: 'choraled', config: withoutKey(config), key };
   try {
     const recorder = new FlightRecorder({
       file,

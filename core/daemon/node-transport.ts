@@ -14,7 +14,10 @@ import { transportOptionsOf } from './node-options.js';
 
 /** What a transport is opened with besides the configuration; what is missing is as usual. */
 export type TransportExtras = Partial<
-  Pick<TransportOptions, 'firstCheck' | 'slots' | 'largeSlots' | 'bindAttempts' | 'segmentation' | 'beforeFrames'>
+  Pick<
+    TransportOptions,
+    'firstCheck' | 'slots' | 'largeSlots' | 'bindAttempts' | 'segmentation' | 'beforeFrames' | 'looked'
+  >
 >;
 
 /** The transport that a configuration names. */
@@ -37,13 +40,12 @@ export async function openNodeTransport(
   const usual = { slots: DEFAULT_SLOTS, largeSlots: isKnet ? KNET_LARGE_SLOTS : DEFAULT_LARGE_SLOTS, ...extras };
   try {
     if (!isKnet) {
-      const sealing = { sealer: keys.sealer, looked: keys.tellOf.bind(keys) };
       const options = {
         ...transportOptionsOf(config),
         // Corosync's wait before its first frame is of no use without links that have to come up.
         firstCheck: 0,
         ...usual,
-        ...sealing,
+        sealer: keys.sealer,
         log: loggerOf('TOTEM'),
       };
       return { transport: await openTransport(options), keys };

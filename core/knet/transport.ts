@@ -71,7 +71,9 @@ export interface KnetSurroundings {
 /** Frames between nodes over several links, as Kronosnet carries them: whole ones cut into packets that every link takes. */
 export class KnetTransport implements Transport {
   readonly frames: FrameMemory;
-  readonly counters = {
+  /** Its own counters and the sums of its sockets'. */
+  readonly counters: Readonly<Record<string, number>>;
+  private readonly counts = {
     receivedFrames: 0,
     copies: 0,
     malformed: 0,
@@ -89,6 +91,8 @@ export class KnetTransport implements Transport {
   };
   readonly links: Links;
   readonly handling = new Handling();
+  /** All sockets, including those of removed links, so that no counter goes back. */
+  private readonly counted: LinkSocket[];
   private readonly looped = new Traffic();
   private readonly log: Logger;
   private readonly packet = new KnetPacket();
@@ -121,6 +125,8 @@ export class KnetTransport implements Transport {
       () => this.ticking.start(0),
     );
     this.links.configure(sockets);
+    this.counted = [...sockets.values()];
+    this.counters = this.describeCounters();
     this.ticking = surroundings.clock.timer(() => this.tick());
     this.beginning = surroundings.clock.timer(() => this.receiver!.interfaceChanged(true));
   }
@@ -142,6 +148,7 @@ export class KnetTransport implements Transport {
     this.flush();
     this.options = options;
     this.links.configure(sockets);
+    this.counted.push(...sockets.values());
     for (const link of this.links.own) if (!known.has(link)) this.listen(link);
   }
 
@@ -165,7 +172,7 @@ export class KnetTransport implements Transport {
     }
     const host = this.links.hosts.get(nodeId);
     if (host === undefined) {
-      this.counters.sendNoPeer++;
+      this.counts.sendNoPeer++;
       return false;
     }
     this.frames.view.setUint32(this.frames.offsetOf(frame) + TARGET_AT, nodeId, true);
@@ -186,7 +193,7 @@ export class KnetTransport implements Transport {
   discardPending(): number {
     if (this.closed) return 0;
     const looped = this.loop.discard();
-    this.counters.selfDiscarded += looped;
+    this.counts.selfDiscarded += looped;
     return this.links.own.reduce((sum, { socket }) => sum + socket.discardPending(), looped);
   }
 
@@ -210,6 +217,17 @@ export class KnetTransport implements Transport {
     return statisticsOf(this.links, this.options, nodeId, link);
   }
 
+  private describeCounters(): Readonly<Record<string, number>> {
+    const own: Readonly<Record<string, number>> = this.counts;
+    const described = {};
+    for (const name of new Set([own, ...this.counted.map(({ counters }) => counters ?? {})].flatMap(Object.keys))) {
+      const get = (): number =>
+        this.counted.reduce((sum, { counters }) => sum + (counters?.[name] ?? 0), own[name] ?? 0);
+      Object.defineProperty(described, name, { get, enumerable: true });
+    }
+    return described;
+  }
+
   private listen(link: Link): void {
     link.socket.open((batch) => this.arrived(link, batch));
   }
@@ -226,9 +244,9 @@ export class KnetTransport implements Transport {
 
   private loopBack(frame: number, length: number): void {
     if (this.loop.add(frame, length)) {
-      this.counters.selfFrames++;
+      this.counts.selfFrames++;
       this.looped.add(1, length);
-    } else this.counters.selfNoFrame++;
+    } else this.counts.selfNoFrame++;
   }
 
   /** Cuts a frame into packets and queues them on the links that it takes. `only`: missing: it is for all. */
@@ -237,7 +255,7 @@ export class KnetTransport implements Transport {
     // With nobody there yet it is no loss that nobody gets a message for all.
     if (only === undefined && links.reachable === 0) return;
     if (only?.isReachable === false) {
-      this.counters.sendUnreachable++;
+      this.counts.sendUnreachable++;
       return;
     }
     const packed = this.compress(frame, length);
@@ -245,7 +263,7 @@ export class KnetTransport implements Transport {
     const piece = links.payload;
     const fragments = Math.ceil(length / piece);
     if (fragments > FRAGMENTS_MOST) {
-      this.counters.sendTooLong++;
+      this.counts.sendTooLong++;
       return;
     }
     this.seq = this.seq === SEQ_LAST ? 1 : this.seq + 1;
@@ -330,12 +348,12 @@ export class KnetTransport implements Transport {
 
   /** Every packet's frame is released, or handed on. */
   private take(link: Link, frame: number, length: number, source: number): void {
-    const { frames, packet, counters } = this;
+    const { frames, packet, counts } = this;
     const offset = frames.offsetOf(frame);
-    if (!packet.read(frames.view, offset, length)) counters.malformed++;
+    if (!packet.read(frames.view, offset, length)) counts.malformed++;
     else {
       const over = this.links.senderOf(link, packet, source);
-      if (over === undefined) counters.rejected++;
+      if (over === undefined) counts.rejected++;
       else if (packet.type !== PacketType.DATA) this.control(over, frame, length);
       else if (this.data(over, frame, length)) return;
     }
@@ -344,16 +362,16 @@ export class KnetTransport implements Transport {
 
   /** True: the packet was a whole message, and its frame is the ring's now. */
   private data(over: HostLink, frame: number, length: number): boolean {
-    const { frames, packet, counters } = this;
+    const { frames, packet, counts } = this;
     const { host } = over;
     over.traffic.received.data.add(1, length);
     this.handling.opened.packets++;
     if (!host.isHeard && !this.links.heardData(over)) {
-      counters.notReachable++;
+      counts.notReachable++;
       return false;
     }
     if (!host.window.isNew(packet.seq)) {
-      counters.copies++;
+      counts.copies++;
       return false;
     }
     const from = frames.offsetOf(frame) + DATA_HEADER_BYTES;
@@ -381,10 +399,10 @@ export class KnetTransport implements Transport {
   }
 
   private decompress(host: RemoteHost, from: number, length: number): void {
-    const { frames, packet, counters } = this;
+    const { frames, packet, counts } = this;
     const to = frames.allocate(LARGE_FRAME_BYTES);
     if (to < 0) {
-      counters.noFrame++;
+      counts.noFrame++;
       return;
     }
     const { codec } = this.surroundings;
@@ -392,7 +410,7 @@ export class KnetTransport implements Transport {
     if (bytes > 0) {
       count(this.handling.decompressed, bytes, length);
       host.window.delivered(packet.seq);
-    } else if (worthALine(++counters.notDecompressed)) {
+    } else if (worthALine(++counts.notDecompressed)) {
       const text = `A message of host ${host.nodeId} cannot be decompressed (method ${packet.compression}) and is lost`;
       this.log.log('warning', `${text}: ${this.surroundings.codec.advice(packet.compression)}`);
     }
@@ -403,13 +421,13 @@ export class KnetTransport implements Transport {
   private handOn(frame: number, length: number): boolean {
     const target = length < TARGET_END ? 0 : this.frames.view.getUint32(this.frames.offsetOf(frame) + TARGET_AT, true);
     if (target !== 0 && target !== this.options.nodeId) {
-      this.counters.otherTarget++;
+      this.counts.otherTarget++;
       return false;
     }
     const { out } = this;
     out.frames[out.count] = frame;
     out.lengths[out.count++] = length;
-    this.counters.receivedFrames++;
+    this.counts.receivedFrames++;
     return true;
   }
 

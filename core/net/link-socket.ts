@@ -34,6 +34,8 @@ export interface LinkSocket {
   readonly headAt: number;
   /** Bytes that the system granted to what packets wait in until they are read. */
   readonly receiveBuffer: number;
+  /** Datagrams, bytes and errors so far, by name. */
+  readonly counters?: Readonly<Record<string, number>>;
   /** Starts to receive. Packets are handed over from the event loop, never from inside another call. */
   open(receive: (batch: PacketBatch) => void): void;
   setHosts(hosts: readonly LinkHost[]): void;

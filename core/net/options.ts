@@ -1,7 +1,7 @@
 import { isIPv4 } from 'node:net';
 import { LARGE_FRAME_BYTES } from './frame-memory.js';
 import type { Logger } from '../base/logger.js';
-import type { NativeSealer, NativeUdpEndpoints } from '../platform/native.js';
+import type { NativeSealer, SuspectSender } from '../platform/native.js';
 import type { Peer } from './transport.js';
 
 /** What `openTransport` is told: plain values, as the configuration has them. */
@@ -45,8 +45,8 @@ export interface TransportOptions {
   readonly beforeFrames?: () => void;
   /** Frames are sealed with its keys. */
   readonly sealer?: NativeSealer;
-  /** Called after each look at the interface, with the last frame since that no key opened. */
-  readonly looked?: (foreign: ReturnType<NativeUdpEndpoints['notOpened']>) => void;
+  /** Called after each look at the interface, with the senders of suspect packets since the last one. */
+  readonly looked?: (suspects: readonly SuspectSender[]) => void;
   /** `iba` only: what happens to the device, and who cannot be reached over it. */
   readonly log?: Logger;
   /** Small frames in memory; 40960 if not given. */

@@ -69,7 +69,7 @@ export class UdpCarrier implements Carrier {
   }
 
   isUp(): boolean {
-    if (this.options.sealer !== undefined) this.options.looked?.(this.endpoints.notOpened());
+    this.options.looked?.(this.endpoints.takeSuspects());
     const found = this.native.interfaceOf(this.options.localAddress);
     if (found?.up !== true) {
       this.interfaceIndex = 0;

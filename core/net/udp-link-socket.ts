@@ -1,4 +1,4 @@
-import type { FrameBuffers, NativeAddon, NativeSealer, NativeUdpEndpoints } from '../platform/native.js';
+import type { FrameBuffers, NativeAddon, NativeSealer, NativeUdpEndpoints, SuspectSender } from '../platform/native.js';
 import { ALL_DESTINATIONS, HEAD_BYTES, TRANSMIT_FIELDS, loadNative } from '../platform/native.js';
 import { bindAgain } from './bind.js';
 import type { LinkAddress, LinkHost, LinkSocket, PacketBatch } from './link-socket.js';
@@ -24,8 +24,6 @@ export class UdpLinkSocket implements LinkSocket {
   readonly heads: DataView;
   headAt = 0;
   receiveBuffer = 0;
-  /** See NativeUdpEndpoints.counters. */
-  readonly counters: Float64Array;
   private readonly native: NativeAddon = loadNative();
   private readonly endpoints: NativeUdpEndpoints;
   private readonly transmit: Int32Array;
@@ -42,12 +40,11 @@ export class UdpLinkSocket implements LinkSocket {
       this.batch.count = count;
       this.receive!(this.batch);
     });
-    const { frames, lengths, sources, transmit, heads, counters } = this.endpoints;
+    const { frames, lengths, sources, transmit, heads } = this.endpoints;
     this.batch = { count: 0, frames, lengths, sources };
     this.transmit = transmit;
     this.transmitMost = transmit.length / TRANSMIT_FIELDS;
     this.heads = new DataView(heads);
-    this.counters = counters;
     this.endpoints.setSealer(options.sealer);
   }
 
@@ -82,6 +79,11 @@ export class UdpLinkSocket implements LinkSocket {
       socket.close();
       throw error;
     }
+  }
+
+  get counters(): Readonly<Record<string, number>> {
+    const { counters } = this.endpoints;
+    return Object.fromEntries(this.native.counterNames.map((name, place) => [name, counters[place]!]));
   }
 
   open(receive: (batch: PacketBatch) => void): void {
@@ -135,9 +137,8 @@ export class UdpLinkSocket implements LinkSocket {
     this.endpoints.expecting[0] = members;
   }
 
-  /** The last packet that no key opens, once. */
-  notOpened(): { readonly address: string; readonly port: number; readonly bytes: number } | null {
-    return this.endpoints.notOpened();
+  takeSuspects(): SuspectSender[] {
+    return this.endpoints.takeSuspects();
   }
 
   discardPending(): number {

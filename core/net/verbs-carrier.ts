@@ -80,7 +80,7 @@ export class VerbsCarrier implements Carrier {
   }
 
   isUp(): boolean {
-    this.options.looked?.(this.socket!.notOpened());
+    this.options.looked?.(this.socket!.takeSuspects());
     if (this.device === undefined && !this.findDevice()) return false;
     const port = this.device!.port();
     if (port?.isUp !== true) {

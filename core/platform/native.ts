@@ -115,8 +115,8 @@ export interface NativeUdpEndpoints {
   dropOwn(address: string, port: number): void;
   /** From now on packets are sealed and opened with its keys; there may be one for the endpoints of several networks. */
   setSealer(sealer: NativeSealer): void;
-  /** The last packet that no key opened, once. */
-  notOpened(): { readonly address: string; readonly port: number; readonly bytes: number } | null;
+  /** Who has sent suspect packets since the last call. */
+  takeSuspects(): SuspectSender[];
   /** While `expecting`, looks for the next datagram for so many microseconds instead of sleeping; 0 always sleeps. */
   start(pollMicroseconds?: number): void;
   /** Sends the first `count` transmit entries. */
@@ -126,14 +126,29 @@ export interface NativeUdpEndpoints {
   close(): void;
 }
 
+/** A host that is not among the sources, or a source whose packets no key decrypts. */
+export interface SuspectSender {
+  /** Empty: the rest of too many unlisted hosts. */
+  readonly address: string;
+  readonly port: number;
+  readonly packets: number;
+  /** The first of these packets. Missing: the host is not listed. */
+  readonly undecryptable?: Uint8Array;
+}
+
 /** How packets are sealed: names of totem.crypto_cipher and totem.crypto_hash; ciphers of Chorale's own have no hash. */
 export interface SealingOptions {
   readonly cipher: string;
   readonly hash: string;
   readonly key: Uint8Array;
+  /** Another form of the key, which is accepted too and used towards the hosts that use it. */
+  readonly legacyKey?: Uint8Array;
 }
 
-/** The keys of a node, in two places: while keys change, packets are sealed with one and opened with either. */
+/** How many keys a NativeSealer holds. */
+export const KEY_PLACES = 8;
+
+/** The keys of a node: during a key rotation packets are encrypted with one and decrypted with any. */
 export interface NativeSealer {
   /** Throws an Error that says what to do if it cannot be. */
   set(place: number, options: SealingOptions): void;
@@ -143,8 +158,12 @@ export interface NativeSealer {
   sendWith(place: number | null): void;
   /** Whether what no key opens is taken as it is; so it is at first. */
   acceptClear(accept: boolean): void;
-  /** Whether the key that was set last has opened a packet while another one was sent with. */
-  othersUseNewest(): boolean;
+  /** A bit for each place whose key, while it was not the one for sending, has decrypted a packet since the last call. */
+  takeSeen(): number;
+  /** Chorale's own ciphers start a new session when the wall clock has moved by more than this between two packets. */
+  setMaxGap(milliseconds: number): void;
+  /** How many such sessions were started since the last call, also because a peer reported a rollback. */
+  takeRenewals(): number;
   /** What endpoints do with a packet; for tools and tests. Null: there is none for anybody. `reply` goes back to the sender. */
   seal(packet: Uint8Array): Uint8Array;
   open(sealed: Uint8Array, reply?: (sealed: Uint8Array) => void): Uint8Array | null;

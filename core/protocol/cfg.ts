@@ -1,3 +1,4 @@
+import type { MessageView } from '../base/message-view.js';
 import { ringMessage } from './packet.js';
 
 /** The functions of cfg's messages on the ring. */
@@ -25,9 +26,31 @@ export function shutdownBody(): Uint8Array {
   return ringMessage(Size.SHUTDOWN).body;
 }
 
-/** Body of CRYPTO RECONFIGURE: how far the sender is with a new key. */
-export function keyPhaseBody(phase: number): Uint8Array {
-  return ringMessage(Size.CRYPTO_RECONFIGURE).u32(16, phase).body;
+/** How far the sender of CRYPTO RECONFIGURE is with a new key. NONE is Chorale's own. */
+export const KeyPhase = { NONE: 0, LOADED: 1, USED: 2 } as const;
+export type KeyPhase = (typeof KeyPhase)[keyof typeof KeyPhase];
+
+/** What Chorale appends to CRYPTO RECONFIGURE. Keys are named by 16 hexadecimal digits. */
+export interface KeyReport {
+  readonly wanted: string;
+  readonly sending: string;
+}
+
+const KEY_REPORT_SIZE = 40;
+
+/** Body of CRYPTO RECONFIGURE. Corosync and earlier versions of Chorale read the phase alone. */
+export function keyPhaseBody(phase: KeyPhase, { wanted, sending }: KeyReport): Uint8Array {
+  return ringMessage(KEY_REPORT_SIZE)
+    .u32(16, phase)
+    .u64(24, BigInt(`0x${wanted}`))
+    .u64(32, BigInt(`0x${sending}`)).body;
+}
+
+/** The report in a CRYPTO RECONFIGURE, if it has one. */
+export function keyReportOf(message: MessageView): KeyReport | undefined {
+  if (message.length < KEY_REPORT_SIZE) return undefined;
+  const keyAt = (at: number): string => message.u64(at).toString(16).padStart(16, '0');
+  return { wanted: keyAt(24), sending: keyAt(32) };
 }
 
 /** Body of RELOAD: who asked, so that the node that sent it can answer its client. */

@@ -1244,6 +1244,9 @@ export interface OverviewReply {
   parent?: ParentView;
   /** Missing where no satellites are taken. */
   satellites?: SatellitesView;
+  /** Missing from older daemons, as the next. */
+  keys?: KeysView;
+  rejected?: RejectedView;
 }
 
 export const OverviewReply = codec('OverviewReply', writeOverviewReply, readOverviewReply, false);
@@ -1273,6 +1276,8 @@ function writeOverviewReply(writer: protobuf.Writer, message: OverviewReply): vo
   if (message.changeTookMs !== undefined) writer.uint32(177).double(message.changeTookMs);
   if (message.parent !== undefined) nested(writer.uint32(186), message.parent, writeParentView);
   if (message.satellites !== undefined) nested(writer.uint32(194), message.satellites, writeSatellitesView);
+  if (message.keys !== undefined) nested(writer.uint32(242), message.keys, writeKeysView);
+  if (message.rejected !== undefined) nested(writer.uint32(250), message.rejected, writeRejectedView);
 }
 
 function readOverviewReply(reader: protobuf.Reader, length: number): OverviewReply {
@@ -1366,6 +1371,156 @@ function readOverviewReply(reader: protobuf.Reader, length: number): OverviewRep
         break;
       case 194:
         message.satellites = readSatellitesView(reader, reader.uint32());
+        break;
+      case 242:
+        message.keys = readKeysView(reader, reader.uint32());
+        break;
+      case 250:
+        message.rejected = readRejectedView(reader, reader.uint32());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** The keys of the ring's packets, by ids that reveal nothing of them. An id of zeros stands for no encryption. */
+export interface KeysView {
+  sending: string;
+  /** The one that was loaded last. */
+  wanted: string;
+  /** More than one during a key rotation. */
+  accepted: string[];
+  /** Members that have held up the rotation for seconds. */
+  stalledBy: number[];
+}
+
+export const KeysView = codec('KeysView', writeKeysView, readKeysView, false);
+
+function writeKeysView(writer: protobuf.Writer, message: KeysView): void {
+  if (message.sending !== '') writer.uint32(10).string(message.sending);
+  if (message.wanted !== '') writer.uint32(18).string(message.wanted);
+  for (const one of message.accepted) writer.uint32(26).string(one);
+  if (message.stalledBy.length > 0) {
+    writer.uint32(34).fork();
+    for (const one of message.stalledBy) writer.uint32(one);
+    writer.ldelim();
+  }
+}
+
+function readKeysView(reader: protobuf.Reader, length: number): KeysView {
+  const end = reader.pos + length;
+  const message: KeysView = {
+    sending: '',
+    wanted: '',
+    accepted: [],
+    stalledBy: [],
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.sending = reader.string();
+        break;
+      case 18:
+        message.wanted = reader.string();
+        break;
+      case 26:
+        message.accepted.push(reader.string());
+        break;
+      case 32:
+        message.stalledBy.push(reader.uint32());
+        break;
+      case 34:
+        for (const last = packedEnd(reader); reader.pos < last;) message.stalledBy.push(reader.uint32());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** Packets that point to a wrong configuration: totals since the start, and the senders of the last minute. */
+export interface RejectedView {
+  /** From addresses of the nodelist; no key decrypts them. */
+  undecryptablePackets: number;
+  undecryptable: RejectedSender[];
+  /** From other addresses. */
+  unlistedPackets: number;
+  unlisted: RejectedSender[];
+}
+
+export const RejectedView = codec('RejectedView', writeRejectedView, readRejectedView, false);
+
+function writeRejectedView(writer: protobuf.Writer, message: RejectedView): void {
+  if (message.undecryptablePackets !== 0) writer.uint32(8).uint64(whole(message.undecryptablePackets));
+  for (const one of message.undecryptable) nested(writer.uint32(18), one, writeRejectedSender);
+  if (message.unlistedPackets !== 0) writer.uint32(24).uint64(whole(message.unlistedPackets));
+  for (const one of message.unlisted) nested(writer.uint32(34), one, writeRejectedSender);
+}
+
+function readRejectedView(reader: protobuf.Reader, length: number): RejectedView {
+  const end = reader.pos + length;
+  const message: RejectedView = {
+    undecryptablePackets: 0,
+    undecryptable: [],
+    unlistedPackets: 0,
+    unlisted: [],
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.undecryptablePackets = whole(reader.uint64());
+        break;
+      case 18:
+        message.undecryptable.push(readRejectedSender(reader, reader.uint32()));
+        break;
+      case 24:
+        message.unlistedPackets = whole(reader.uint64());
+        break;
+      case 34:
+        message.unlisted.push(readRejectedSender(reader, reader.uint32()));
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+export interface RejectedSender {
+  address: string;
+  /** It has kept sending for seconds, as a node does and a stray packet does not. */
+  persistent: boolean;
+}
+
+export const RejectedSender = codec('RejectedSender', writeRejectedSender, readRejectedSender, false);
+
+function writeRejectedSender(writer: protobuf.Writer, message: RejectedSender): void {
+  if (message.address !== '') writer.uint32(10).string(message.address);
+  if (message.persistent !== false) writer.uint32(16).bool(message.persistent);
+}
+
+function readRejectedSender(reader: protobuf.Reader, length: number): RejectedSender {
+  const end = reader.pos + length;
+  const message: RejectedSender = {
+    address: '',
+    persistent: false,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.address = reader.string();
+        break;
+      case 16:
+        message.persistent = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

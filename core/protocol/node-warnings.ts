@@ -13,6 +13,7 @@ export function warningsOf(overview: Overview): string[] {
     ...stateWarnings(overview),
     ...parentWarnings(overview),
     ...quorumWarnings(overview),
+    ...packetWarnings(overview),
     ...memberWarnings(overview),
     ...networkWarnings(overview),
     ...serviceWarnings(overview),
@@ -57,6 +58,32 @@ function quorumWarnings({ quorum }: Overview): string[] {
       ? [`the quorum device ${qdevice.name} is not alive: see corosync-qdevice on this node`]
       : []),
   ];
+}
+
+/** Stray packets are only counted, and so are those of a member that was briefly ahead in a key rotation. */
+function packetWarnings({ rejected, keys, nodes }: Overview): string[] {
+  const warnings: string[] = [];
+  const undecryptable = nodes.filter(
+    ({ member, addresses }) => !member && rejected?.undecryptable.some(({ address }) => addresses.includes(address)),
+  );
+  if (undecryptable.length > 0) {
+    const ids = undecryptable.map(({ nodeId }) => nodeId).join(', ');
+    warnings.push(
+      `packets of node ${ids} cannot be decrypted: give all nodes the same key, crypto_cipher and crypto_hash`,
+    );
+  }
+  const unlisted = rejected?.unlisted.filter(({ persistent }) => persistent).map(({ address }) => address) ?? [];
+  if (unlisted.length > 0) {
+    warnings.push(
+      `packets from ${unlisted.join(', ')} are rejected, as the nodelist has no such address: add that node and reload, or stop the sender`,
+    );
+  }
+  if (keys !== undefined && keys.stalledBy.length > 0) {
+    warnings.push(
+      `the key rotation waits for node ${keys.stalledBy.join(', ')}: copy the key there and reload, or restore the previous key and reload`,
+    );
+  }
+  return warnings;
 }
 
 function memberWarnings({ nodes, status, lastChange, nowMs }: Overview): string[] {

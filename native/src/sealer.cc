@@ -1,6 +1,9 @@
 #include "sealer.h"
 
+#include <time.h>
+
 #include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -13,7 +16,7 @@ constexpr size_t kPacketMost = 65536;
 
 size_t PlaceArgument(Napi::Value value) {
   const uint32_t place = value.IsNumber() ? value.As<Napi::Number>().Uint32Value() : UINT32_MAX;
-  if (place >= Keys::kPlaces) throw Napi::RangeError::New(value.Env(), "A key's place is 0 or 1.");
+  if (place >= Keys::kPlaces) throw Napi::RangeError::New(value.Env(), "A key's place is 0 to 7.");
   return place;
 }
 
@@ -23,30 +26,73 @@ Napi::Uint8Array BytesArgument(Napi::Value value) {
   return value.As<Napi::Uint8Array>();
 }
 
-}  // namespace
-
-size_t Keys::Seal(const iovec* parts, size_t count, uint8_t* out) {
-  return sending_->Seal(parts, count, out);
+std::unique_ptr<Sealing> MakeSealing(Napi::Object options, Napi::Value secret) {
+  const Napi::Uint8Array key = BytesArgument(secret);
+  std::string error;
+  const SealingOptions given = {options.Get("cipher").ToString(), options.Get("hash").ToString(), key.Data(),
+                                key.ByteLength()};
+  auto sealing = MakeSessionSealing(given, &error);
+  if (!sealing && error.empty()) sealing = MakeKnetSealing(given, &error);
+  if (!sealing) throw Napi::Error::New(options.Env(), error);
+  return sealing;
 }
 
-int Keys::Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) {
-  int opened = sending_ == nullptr ? kForeign : sending_->Open(in, bytes, out, reply);
-  for (const auto& other : places_) {
-    if (opened != kForeign) return opened;
-    if (!other || other.get() == sending_) continue;
-    opened = other->Open(in, bytes, out, reply);
-    othersUseNewest_ = othersUseNewest_ || (opened > 0 && other.get() == newest_);
+}  // namespace
+
+size_t Keys::Seal(const iovec* parts, size_t count, uint8_t* out, bool legacy) {
+  RenewAfterGap();
+  return (legacy ? sending_->legacy : sending_->standard)->Seal(parts, count, out);
+}
+
+int Keys::Place::Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form) {
+  int opened = standard->Open(in, bytes, out, reply);
+  if (!legacy) return opened;
+  const bool isStandard = opened != kForeign;
+  if (!isStandard) opened = legacy->Open(in, bytes, out, reply);
+  if (opened > 0 && form != nullptr) *form = isStandard ? KeyForm::kStandard : KeyForm::kLegacy;
+  return opened;
+}
+
+int Keys::Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form) {
+  // Replies are encrypted too.
+  RenewAfterGap();
+  int opened = sending_ == nullptr ? kForeign : sending_->Open(in, bytes, out, reply, form);
+  for (size_t place = 0; opened == kForeign && place < kPlaces; place++) {
+    Place& other = places_[place];
+    if (!other.standard || &other == sending_) continue;
+    opened = other.Open(in, bytes, out, reply, form);
+    if (opened > 0) seen_ |= 1u << place;
   }
   if (opened != kForeign || !acceptsClear_) return opened;
   std::copy_n(in, bytes, out);
   return static_cast<int>(bytes);
 }
 
-void Keys::Set(size_t place, std::unique_ptr<Sealing> sealing) {
-  if (places_[place] && places_[place].get() == sending_) sending_ = nullptr;
-  places_[place] = std::move(sealing);
-  newest_ = places_[place].get();
-  othersUseNewest_ = false;
+void Keys::Set(size_t place, std::unique_ptr<Sealing> standard, std::unique_ptr<Sealing> legacy) {
+  const uint32_t bit = 1u << place;
+  if (&places_[place] == sending_) sending_ = nullptr;
+  loaded_ = standard ? loaded_ | bit : loaded_ & ~bit;
+  seen_ &= ~bit;
+  places_[place] = {std::move(standard), std::move(legacy)};
+}
+
+/** A machine that resumes from a snapshot has its old counters. The wall clock is the one that hypervisors correct on resume. */
+void Keys::RenewAfterGap() {
+  if (maxGapMs_ == 0) return;
+  timespec time;
+  clock_gettime(CLOCK_REALTIME_COARSE, &time);
+  const int64_t now = int64_t{time.tv_sec} * 1000 + time.tv_nsec / 1'000'000;
+  const int64_t last = std::exchange(lastPacketMs_, now);
+  if (last == 0 || std::abs(now - last) <= maxGapMs_) return;
+  for (Place& place : places_)
+    if (place.standard) place.standard->Renew();
+}
+
+uint32_t Keys::TakeRenewals() {
+  uint32_t renewals = 0;
+  for (Place& place : places_)
+    if (place.standard) renewals += place.standard->TakeRenewals();
+  return renewals;
 }
 
 void SealerObject::Define(Napi::Env env, Napi::Object exports) {
@@ -56,7 +102,9 @@ void SealerObject::Define(Napi::Env env, Napi::Object exports) {
                                         InstanceMethod<&SealerObject::Forget>("forget"),
                                         InstanceMethod<&SealerObject::SendWith>("sendWith"),
                                         InstanceMethod<&SealerObject::AcceptClear>("acceptClear"),
-                                        InstanceMethod<&SealerObject::OthersUseNewest>("othersUseNewest"),
+                                        InstanceMethod<&SealerObject::TakeSeen>("takeSeen"),
+                                        InstanceMethod<&SealerObject::SetMaxGap>("setMaxGap"),
+                                        InstanceMethod<&SealerObject::TakeRenewals>("takeRenewals"),
                                         InstanceMethod<&SealerObject::Seal>("seal"),
                                         InstanceMethod<&SealerObject::Open>("open"),
                                     }));
@@ -77,17 +125,12 @@ void SealerObject::Set(const Napi::CallbackInfo& info) {
   const size_t place = PlaceArgument(info[0]);
   if (!info[1].IsObject()) throw Napi::TypeError::New(info.Env(), "set(place, { cipher, hash, key }) takes an object.");
   const auto options = info[1].As<Napi::Object>();
-  const Napi::Uint8Array key = BytesArgument(options.Get("key"));
-  std::string error;
-  const SealingOptions given = {options.Get("cipher").ToString(), options.Get("hash").ToString(), key.Data(),
-                                key.ByteLength()};
-  auto sealing = MakeSessionSealing(given, &error);
-  if (!sealing && error.empty()) sealing = MakeKnetSealing(given, &error);
-  if (!sealing) throw Napi::Error::New(info.Env(), error);
-  keys_->Set(place, std::move(sealing));
+  const Napi::Value legacyKey = options.Get("legacyKey");
+  auto standard = MakeSealing(options, options.Get("key"));
+  keys_->Set(place, std::move(standard), legacyKey.IsUndefined() ? nullptr : MakeSealing(options, legacyKey));
 }
 
-void SealerObject::Forget(const Napi::CallbackInfo& info) { keys_->Set(PlaceArgument(info[0]), nullptr); }
+void SealerObject::Forget(const Napi::CallbackInfo& info) { keys_->Set(PlaceArgument(info[0]), nullptr, nullptr); }
 
 void SealerObject::SendWith(const Napi::CallbackInfo& info) {
   keys_->SendWith(info[0].IsNull() ? Keys::kPlaces : PlaceArgument(info[0]));
@@ -95,8 +138,12 @@ void SealerObject::SendWith(const Napi::CallbackInfo& info) {
 
 void SealerObject::AcceptClear(const Napi::CallbackInfo& info) { keys_->AcceptClear(info[0].ToBoolean()); }
 
-Napi::Value SealerObject::OthersUseNewest(const Napi::CallbackInfo& info) {
-  return Napi::Boolean::New(info.Env(), keys_->othersUseNewest());
+Napi::Value SealerObject::TakeSeen(const Napi::CallbackInfo& info) { return Napi::Number::New(info.Env(), keys_->TakeSeen()); }
+
+void SealerObject::SetMaxGap(const Napi::CallbackInfo& info) { keys_->SetMaxGap(info[0].ToNumber().Int64Value()); }
+
+Napi::Value SealerObject::TakeRenewals(const Napi::CallbackInfo& info) {
+  return Napi::Number::New(info.Env(), keys_->TakeRenewals());
 }
 
 Napi::Value SealerObject::Seal(const Napi::CallbackInfo& info) {

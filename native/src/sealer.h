@@ -4,38 +4,56 @@
 
 #include <array>
 #include <memory>
+#include <utility>
 
 #include "sealing.h"
 
 namespace chorale {
 
 /**
- * The keys of a node. There are two places: while keys change, packets are sealed with one and opened with either. Shared by all that
- * sends and receives.
+ * The keys of a node. During a key rotation packets are encrypted with one and decrypted with any. Shared by all that sends and
+ * receives.
  */
 class Keys {
  public:
-  static constexpr size_t kPlaces = 2;
+  static constexpr size_t kPlaces = 8;
 
   /** Whether packets are as they are on the wire: nothing is sealed, and nothing needs to be opened. */
-  bool none() const { return sending_ == nullptr && !places_[0] && !places_[1]; }
-  size_t Overhead() const { return sending_ == nullptr ? 0 : sending_->Overhead(); }
-  size_t Seal(const iovec* parts, size_t count, uint8_t* out);
+  bool none() const { return loaded_ == 0; }
+  size_t Overhead() const { return sending_ == nullptr ? 0 : sending_->standard->Overhead(); }
+  bool HasLegacyForm() const { return sending_ != nullptr && sending_->legacy != nullptr; }
+  /** `legacy` requires HasLegacyForm(). */
+  size_t Seal(const iovec* parts, size_t count, uint8_t* out, bool legacy = false);
   /** The packet's length, or an Opening. */
-  int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply);
+  int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form = nullptr);
 
-  void Set(size_t place, std::unique_ptr<Sealing> sealing);
+  /** Without `standard` the place is emptied. */
+  void Set(size_t place, std::unique_ptr<Sealing> standard, std::unique_ptr<Sealing> legacy);
   /** `place`: kPlaces for none. */
-  void SendWith(size_t place) { sending_ = place < kPlaces ? places_[place].get() : nullptr; }
+  void SendWith(size_t place) { sending_ = place < kPlaces && places_[place].standard ? &places_[place] : nullptr; }
   void AcceptClear(bool accept) { acceptsClear_ = accept; }
-  /** Whether the key that was set last has opened a packet while another one was sent with. */
-  bool othersUseNewest() const { return othersUseNewest_; }
+  /** A bit for each place whose key, while it was not the one for sending, has decrypted a packet since the last call. */
+  uint32_t TakeSeen() { return std::exchange(seen_, 0); }
+  /** Sessions are renewed when the wall clock has moved by more than this between two packets; 0: never. */
+  void SetMaxGap(int64_t milliseconds) { maxGapMs_ = milliseconds; }
+  uint32_t TakeRenewals();
 
  private:
-  std::array<std::unique_ptr<Sealing>, kPlaces> places_;
-  Sealing* sending_ = nullptr;
-  const Sealing* newest_ = nullptr;
-  bool othersUseNewest_ = false;
+  struct Place {
+    std::unique_ptr<Sealing> standard;
+    std::unique_ptr<Sealing> legacy;
+    int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form);
+  };
+
+  void RenewAfterGap();
+
+  std::array<Place, kPlaces> places_;
+  Place* sending_ = nullptr;
+  /** A bit for each place that has a key. */
+  uint32_t loaded_ = 0;
+  uint32_t seen_ = 0;
+  int64_t maxGapMs_ = 0;
+  int64_t lastPacketMs_ = 0;
   bool acceptsClear_ = true;
 };
 
@@ -52,7 +70,9 @@ class SealerObject : public Napi::ObjectWrap<SealerObject> {
   void Forget(const Napi::CallbackInfo& info);
   void SendWith(const Napi::CallbackInfo& info);
   void AcceptClear(const Napi::CallbackInfo& info);
-  Napi::Value OthersUseNewest(const Napi::CallbackInfo& info);
+  Napi::Value TakeSeen(const Napi::CallbackInfo& info);
+  void SetMaxGap(const Napi::CallbackInfo& info);
+  Napi::Value TakeRenewals(const Napi::CallbackInfo& info);
   Napi::Value Seal(const Napi::CallbackInfo& info);
   Napi::Value Open(const Napi::CallbackInfo& info);
 

@@ -26,6 +26,9 @@ struct Reply {
   size_t bytes = 0;
 };
 
+/** Which form of an inline key a packet is encrypted with. Other keys have a single one. */
+enum class KeyForm { kSingle, kStandard, kLegacy };
+
 constexpr char kNoOpenSsl[] =
     "There is no OpenSSL 3 to encrypt with: use Node.js as nodejs.org has it, or install libcrypto.so.3.";
 
@@ -39,6 +42,10 @@ class Sealing {
   virtual size_t Seal(const iovec* parts, size_t count, uint8_t* out) = 0;
   /** Writes the packet that was sealed; `out` has room for `bytes`. Returns its length, or an Opening. */
   virtual int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) = 0;
+  /** Starts a new session, if the format has sessions: the counter of the current one may have been rolled back. */
+  virtual void Renew() {}
+  /** How many sessions were started after the first, since the last call. */
+  virtual uint32_t TakeRenewals() { return 0; }
 };
 
 /** Names as totem.crypto_cipher and totem.crypto_hash have them. */

@@ -1,3 +1,4 @@
+#include <sys/random.h>
 #include <time.h>
 
 #include <algorithm>
@@ -5,6 +6,7 @@
 #include <bitset>
 #include <cstring>
 #include <unordered_map>
+#include <utility>
 
 #include "openssl.h"
 #include "sealing.h"
@@ -21,6 +23,8 @@ constexpr size_t kKey = 32;
 constexpr size_t kNonce = 12;
 /** Questions and answers: a session, and what was drawn for the question. */
 constexpr size_t kProof = 16;
+/** A rollback report: a session, its highest counter so far, and a zero byte. It is a question that earlier versions ignore. */
+constexpr size_t kReport = kProof + 1;
 constexpr uint64_t kCounterMost = (uint64_t{1} << 56) - 1;
 /** Packets of one session may come out of order by so much. */
 constexpr size_t kWindow = 16384;
@@ -53,9 +57,30 @@ uint64_t Now() {
   return 1'000'000'000 * static_cast<uint64_t>(time.tv_sec) + static_cast<uint64_t>(time.tv_nsec);
 }
 
+/**
+ * Eight bytes that must differ between two resumes of one snapshot. OpenSSL's generator is part of the snapshot; the kernel reseeds its
+ * own when the hypervisor announces a resume, and the time of the call covers hypervisors that do not.
+ */
+bool Draw(std::array<uint8_t, 8>* out) {
+  if (getrandom(out->data(), out->size(), 0) != static_cast<ssize_t>(out->size())) return false;
+  timespec time;
+  clock_gettime(CLOCK_REALTIME, &time);
+  const uint64_t now = 1'000'000'000 * static_cast<uint64_t>(time.tv_sec) + static_cast<uint64_t>(time.tv_nsec);
+  WriteNumber(NumberOf(out->data()) ^ now, out->data());
+  return true;
+}
+
 /** Which packets of a session have come. */
 class Window {
  public:
+  /** Refuses all counters up to this one. */
+  void StartAfter(uint64_t counter) {
+    highest_ = counter;
+    seen_.set();
+  }
+
+  uint64_t highest() const { return highest_; }
+
   /** False if it has come before, or is so old that nobody knows. */
   bool Take(uint64_t counter) {
     if (counter + kWindow <= highest_) return false;
@@ -81,6 +106,7 @@ struct Session {
   bool isProven = false;
   std::array<uint8_t, 8> question{};
   uint64_t askedAt = 0;
+  uint64_t reportedAt = 0;
   uint64_t usedAt = 0;
   Window window;
 };
@@ -94,12 +120,8 @@ class SessionSealing : public Sealing {
     ssl.EVP_MAC_free(hmac);
     const OpenSslParameter parameters[] = {{"digest", kUtf8String, "SHA256", 6, SIZE_MAX}, {}};
     encryption_ = ssl.EVP_CIPHER_CTX_new();
-    std::array<uint8_t, kKey> key;
     usable_ = cipher_ != nullptr && derivation_ != nullptr &&
-              ssl.EVP_MAC_init(derivation_, options.key, options.keyBytes, parameters) == 1 &&
-              ssl.RAND_bytes(own_.data(), own_.size()) == 1 && Derive(own_, &key) &&
-              ssl.EVP_EncryptInit_ex(encryption_, cipher_, nullptr, key.data(), nullptr) == 1;
-    Wipe(key.data(), key.size());
+              ssl.EVP_MAC_init(derivation_, options.key, options.keyBytes, parameters) == 1 && StartSession();
   }
 
   ~SessionSealing() override {
@@ -139,22 +161,49 @@ class SessionSealing : public Sealing {
     return result;
   }
 
+  void Renew() override {
+    StartSession();
+    renewals_++;
+  }
+
+  uint32_t TakeRenewals() override { return std::exchange(renewals_, 0); }
+
  private:
+  /** After a failure nothing is encrypted until a later call succeeds. */
+  bool StartSession() {
+    std::array<uint8_t, kKey> key;
+    const bool isReady = Draw(&own_) && Derive(own_, &key) &&
+                         ssl_.EVP_EncryptInit_ex(encryption_, cipher_, nullptr, key.data(), nullptr) == 1;
+    Wipe(key.data(), key.size());
+    counter_ = isReady ? 0 : kCounterMost;
+    return isReady;
+  }
+
   int Judge(Session* session, const SessionId& id, const uint8_t* in, const uint8_t* packet, int bytes, Reply* reply) {
-    const bool isForUs = bytes == kProof && std::equal(own_.begin(), own_.end(), packet);
+    const bool namesUs = bytes >= static_cast<int>(kProof) && std::equal(own_.begin(), own_.end(), packet);
+    const bool isForUs = namesUs && bytes == kProof;
+    const uint64_t counter = NumberOf(in + kSession) & kCounterMost;
     switch (in[kSession]) {
       case kPacket:
         if (!session->isProven) {
           Ask(session, id, reply);
           return kNothing;
         }
-        return session->window.Take(NumberOf(in + kSession) & kCounterMost) ? bytes : kRepeated;
+        if (session->window.Take(counter)) return bytes;
+        ReportRepeat(session, id, reply);
+        return kRepeated;
       case kQuestion:
         if (isForUs) SealProof(kAnswer, id, packet + kSession, reply);
+        // A peer has seen a counter that this node has not reached. A replayed report can never say that.
+        if (namesUs && bytes == kReport && NumberOf(packet + kSession) > counter_) Renew();
         return kNothing;
       case kAnswer:
-        if (isForUs && session->askedAt != 0 && std::equal(session->question.begin(), session->question.end(), packet + kSession))
+        if (isForUs && !session->isProven && session->askedAt != 0 &&
+            std::equal(session->question.begin(), session->question.end(), packet + kSession)) {
           session->isProven = true;
+          // Only what was sent after the answer is known not to be a replay.
+          session->window.StartAfter(counter);
+        }
         return kNothing;
       default:
         return kForeign;
@@ -164,9 +213,20 @@ class SessionSealing : public Sealing {
   /** Anybody may have recorded the packet: only who has the key now can answer a question that was drawn now. */
   void Ask(Session* session, const SessionId& id, Reply* reply) {
     if (session->askedAt != 0 && session->usedAt - session->askedAt < kAskAgain) return;
-    if (session->askedAt == 0 && ssl_.RAND_bytes(session->question.data(), session->question.size()) != 1) return;
+    if (session->askedAt == 0 && !Draw(&session->question)) return;
     session->askedAt = session->usedAt;
     SealProof(kQuestion, id, session->question.data(), reply);
+  }
+
+  /** The packet is a replay, or its sender was rolled back. The sender can tell which from the highest counter. */
+  void ReportRepeat(Session* session, const SessionId& id, Reply* reply) {
+    if (reply == nullptr || session->usedAt - session->reportedAt < kAskAgain) return;
+    session->reportedAt = session->usedAt;
+    uint8_t report[kReport] = {};
+    std::copy_n(id.begin(), kSession, report);
+    WriteNumber(session->window.highest(), report + kSession);
+    const iovec part = {report, kReport};
+    reply->bytes = SealAs(kQuestion, &part, 1, reply->data);
   }
 
   void SealProof(Kind kind, const SessionId& to, const uint8_t* question, Reply* reply) {
@@ -179,7 +239,7 @@ class SessionSealing : public Sealing {
   }
 
   size_t SealAs(Kind kind, const iovec* parts, size_t count, uint8_t* out) {
-    if (counter_ == kCounterMost) return 0;
+    if (counter_ == kCounterMost && !StartSession()) return 0;
     std::copy(own_.begin(), own_.end(), out);
     WriteNumber(uint64_t{kind} << 56 | ++counter_, out + kSession);
     uint8_t nonce[kNonce];
@@ -260,6 +320,7 @@ class SessionSealing : public Sealing {
   void* encryption_ = nullptr;
   SessionId own_{};
   uint64_t counter_ = 0;
+  uint32_t renewals_ = 0;
   bool usable_ = false;
   std::unordered_map<uint64_t, std::unique_ptr<Session>> sessions_;
 };

@@ -49,7 +49,7 @@ void UdpEndpoints::Define(Napi::Env env, Napi::Object exports) {
                                               InstanceMethod<&UdpEndpoints::SetSources>("setSources"),
                                               InstanceMethod<&UdpEndpoints::DropOwn>("dropOwn"),
                                               InstanceMethod<&UdpEndpoints::SetSealer>("setSealer"),
-                                              InstanceMethod<&UdpEndpoints::NotOpened>("notOpened"),
+                                              InstanceMethod<&UdpEndpoints::TakeSuspects>("takeSuspects"),
                                               InstanceMethod<&UdpEndpoints::Start>("start"),
                                               InstanceMethod<&UdpEndpoints::CloseFromScript>("close"),
                                               PropertyDescriptor(CountMethod<UdpEndpoints, &UdpEndpoints::SendQueued>("flush")),
@@ -146,6 +146,15 @@ void UdpEndpoints::SetDestinations(const Napi::CallbackInfo& info) {
     GiveScope(entry.Get("scopeOf"), &destinations[i].address);
   }
   destinations_ = std::move(destinations);
+  MarkLegacyDestinations();
+}
+
+void UdpEndpoints::MarkLegacyDestinations() {
+  legacyDestinations_ = 0;
+  for (Destination& destination : destinations_) {
+    destination.isLegacy = legacyHosts_.Has(destination.address);
+    if (destination.isLegacy) legacyDestinations_++;
+  }
 }
 
 void UdpEndpoints::SetSources(const Napi::CallbackInfo& info) {
@@ -163,13 +172,18 @@ void UdpEndpoints::DropOwn(const Napi::CallbackInfo& info) {
 
 void UdpEndpoints::SetSealer(const Napi::CallbackInfo& info) { keys_ = SealerObject::From(info[0]); }
 
-Napi::Value UdpEndpoints::NotOpened(const Napi::CallbackInfo& info) {
-  if (notOpened_.length == 0) return info.Env().Null();
-  Napi::Object result = Napi::Object::New(info.Env());
-  result.Set("address", Napi::String::New(info.Env(), notOpened_.Text()));
-  result.Set("port", Napi::Number::New(info.Env(), notOpened_.port()));
-  result.Set("bytes", Napi::Number::New(info.Env(), notOpenedBytes_));
-  notOpened_ = Address();
+Napi::Value UdpEndpoints::TakeSuspects(const Napi::CallbackInfo& info) {
+  Napi::Env env = info.Env();
+  Napi::Array result = Napi::Array::New(env);
+  for (const SuspectSender& sender : suspects_.Take()) {
+    const bool isKnown = sender.address.length != 0;
+    Napi::Object one = Napi::Object::New(env);
+    one.Set("address", isKnown ? sender.address.Text() : "");
+    one.Set("port", isKnown ? sender.address.port() : 0);
+    one.Set("packets", sender.packets);
+    if (sender.isListed) one.Set("undecryptable", Napi::Buffer<uint8_t>::Copy(env, sender.sample.data(), sender.sample.size()));
+    result.Set(result.Length(), one);
+  }
   return result;
 }
 

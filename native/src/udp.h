@@ -11,7 +11,9 @@
 #include "busy_poll.h"
 #include "counters.h"
 #include "gathering.h"
+#include "legacy_sealing_hosts.h"
 #include "sealer.h"
+#include "suspect_senders.h"
 #include "udp_socket.h"
 
 namespace chorale {
@@ -49,6 +51,8 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   struct Destination {
     Address address;
     bool inAll;
+    /** It needs the legacy form of an inline key. */
+    bool isLegacy = false;
   };
 
   // What JavaScript calls (udp.cc).
@@ -60,7 +64,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   void SetSources(const Napi::CallbackInfo& info);
   void DropOwn(const Napi::CallbackInfo& info);
   void SetSealer(const Napi::CallbackInfo& info);
-  Napi::Value NotOpened(const Napi::CallbackInfo& info);
+  Napi::Value TakeSuspects(const Napi::CallbackInfo& info);
   void Start(const Napi::CallbackInfo& info);
   void CloseFromScript(const Napi::CallbackInfo& info);
   static napi_value DiscardPending(napi_env env, napi_callback_info info);
@@ -84,7 +88,8 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   int Accept(int arrived, const UdpSocket& socket, Received* out);
   int Split(int message, uint32_t segment, const Received& like, Received* out);
   int32_t Place(int message, uint32_t offset, uint32_t length);
-  int32_t Open(int message, uint32_t offset, uint32_t* length, int32_t own, int socket);
+  int32_t Open(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like);
+  void MarkLegacyDestinations();
   void ReadRefusals(const UdpSocket& socket);
   void SendReply(const Reply& reply, const Address& sender, int socket);
   bool Discard(UdpSocket& socket, uint32_t batches, Counter counter);
@@ -96,6 +101,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
 
   // Sending (udp_send.cc).
   void SendQueued(uint32_t count);
+  void SendPass(uint32_t count);
   uint32_t Prepare(uint32_t from, uint32_t count);
   bool PointAt(uint32_t entry);
   void SealEntry(uint32_t entry);
@@ -136,9 +142,11 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   std::vector<Address> sources_;
   /** Null: packets are as they are on the wire. */
   std::shared_ptr<Keys> keys_;
-  /** Whose packet nobody could open, and its length. */
-  Address notOpened_;
-  uint32_t notOpenedBytes_ = 0;
+  SuspectSenders suspects_;
+  LegacyHosts legacyHosts_;
+  size_t legacyDestinations_ = 0;
+  /** Which destinations the current pass over the transmit queue serves. kSingle: all. */
+  KeyForm pass_ = KeyForm::kSingle;
   uv_loop_t* loop_ = nullptr;
   Handles* handles_ = nullptr;
   /** Whose datagrams are dropped as copies of this node's; without length there is none such. */

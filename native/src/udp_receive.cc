@@ -250,7 +250,9 @@ int UdpEndpoints::Accept(int arrived, const UdpSocket& socket, Received* out) {
     const uint32_t datagrams = DatagramsOf(message, segment);
     reading.senders[i].length = message.msg_hdr.msg_namelen;
     const int source = SourceOf(reading.senders[i]);
-    if (IsOwn(reading.senders[i])) {
+    const bool isOwn = IsOwn(reading.senders[i]);
+    if (source == -1 && !isOwn) suspects_.Unlisted(reading.senders[i], datagrams);
+    if (isOwn) {
       Count(kReceiveOwn, datagrams);
     } else if (filter_ && source == -1) {
       Count(kReceiveUnlisted, datagrams);
@@ -287,7 +289,7 @@ int UdpEndpoints::Split(int message, uint32_t segment, const Received& like, Rec
     const bool first = at == 0 && length <= arena_->slotBytes;
     const int32_t own = first ? like.frame : -1;
     const int32_t frame = datagrams >= kCoalescedMost ? -1
-                          : isSealed                  ? Open(message, at, &length, own, like.socket)
+                          : isSealed                  ? Open(message, at, &length, own, like)
                           : first                     ? own
                                                       : Place(message, at, length);
     if (frame == kNotOpened) continue;
@@ -326,15 +328,19 @@ int32_t UdpEndpoints::Place(int message, uint32_t offset, uint32_t length) {
  * Opens the sealed packet at `offset` of a message into `own` or a free frame; `length` becomes the packet's. Returns the frame, -1 if
  * none is free, kNotOpened if no key opens it.
  */
-int32_t UdpEndpoints::Open(int message, uint32_t offset, uint32_t* length, int32_t own, int socket) {
+int32_t UdpEndpoints::Open(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like) {
   const int32_t frame = own != -1 ? own : (*length <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
   uint32_t room = 0;
   uint8_t* to = arena_->Find(frame, &room);
   if (to == nullptr) return -1;
   const auto* sealed = static_cast<const uint8_t*>(reading_->parts[message][0].iov_base) + offset;
   Reply reply;
-  const int opened = keys_->Open(sealed, *length, to, &reply);
-  if (reply.bytes > 0) SendReply(reply, reading_->senders[message], socket);
+  KeyForm form = KeyForm::kSingle;
+  const Address& sender = reading_->senders[message];
+  const int opened = keys_->Open(sealed, *length, to, &reply, &form);
+  if (reply.bytes > 0) SendReply(reply, sender, like.socket);
+  if (form != KeyForm::kSingle && like.source != -1 && legacyHosts_.Note(sender, form == KeyForm::kLegacy))
+    MarkLegacyDestinations();
   if (opened > 0) {
     *length = static_cast<uint32_t>(opened);
     return frame;
@@ -342,8 +348,7 @@ int32_t UdpEndpoints::Open(int message, uint32_t offset, uint32_t* length, int32
   if (opened == kRepeated) Count(kReceiveRepeated);
   if (opened == kForeign) {
     Count(kReceiveNotOpened);
-    notOpened_ = reading_->senders[message];
-    notOpenedBytes_ = *length;
+    if (like.source != -1) suspects_.Undecryptable(sender, sealed, *length);
   }
   if (own == -1) arena_->Release(frame);
   return kNotOpened;

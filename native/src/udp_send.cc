@@ -29,6 +29,15 @@ void UdpEndpoints::SendQueued(uint32_t count) {
     Count(kSendInvalid, count - kTransmitMost);
     count = kTransmitMost;
   }
+  if (legacyDestinations_ == 0 || !keys_->HasLegacyForm()) return SendPass(count);
+  for (const KeyForm form : {KeyForm::kStandard, KeyForm::kLegacy}) {
+    pass_ = form;
+    if (form == KeyForm::kLegacy || legacyDestinations_ < destinations_.size()) SendPass(count);
+  }
+  pass_ = KeyForm::kSingle;
+}
+
+void UdpEndpoints::SendPass(uint32_t count) {
   for (uint32_t from = 0; from < count;) {
     const uint32_t to = Prepare(from, count);
     SendRange(from, to);
@@ -80,7 +89,7 @@ void UdpEndpoints::SealEntry(uint32_t index) {
   Sending& sending = *sending_;
   iovec* parts = sending.parts + sending.first[index];
   uint8_t* sealed = sending.sealed->data() + sending.sealedBytes;
-  sending.bytes[index] = keys_->Seal(parts, sending.first[index + 1] - sending.first[index], sealed);
+  sending.bytes[index] = keys_->Seal(parts, sending.first[index + 1] - sending.first[index], sealed, pass_ == KeyForm::kLegacy);
   sending.sealedBytes += sending.bytes[index];
   *parts = {sealed, sending.bytes[index]};
   sending.first[index + 1] = sending.first[index] + 1;
@@ -137,6 +146,7 @@ uint32_t UdpEndpoints::ServeNext(uint32_t from, uint32_t to, Destination** next)
 /** Whether a valid entry goes to `destination`. */
 bool UdpEndpoints::Reaches(uint32_t index, const Destination& destination) const {
   if (sending_->bytes[index] == 0) return false;
+  if (pass_ != KeyForm::kSingle && destination.isLegacy != (pass_ == KeyForm::kLegacy)) return false;
   const int32_t to = transmit_[index * kTransmitFields + kDestination];
   return to == kAllPeers ? destination.inAll : &destinations_[to] == &destination;
 }

@@ -12,6 +12,8 @@ const missing = overview().nodes.map((node) => (node.nodeId === 3 ? { ...node, m
 const stranger = [...overview().nodes, { nodeId: 9, addresses: [], local: false, member: true }];
 const failed = { ...overview().status.services[0]!, state: 'failed' as const, failure: 'threw too often', bugs: 3 };
 const qdevice = { name: 'Qdevice', votes: 1, alive: false, castsVote: false, masterWins: false };
+const NOTHING_REJECTED = { undecryptablePackets: 0, undecryptable: [], unlistedPackets: 0, unlisted: [] };
+const sender = (address: string, persistent = true) => ({ address, persistent });
 /** What a node sees that is worth attention, and its warning. */
 export const WARNED: readonly [what: string, overview: Overview, text: RegExp][] = [
   ['no ring', withStatus({ state: 'gather' }), /state gather/],
@@ -25,6 +27,21 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
   ['no quorum', withQuorum({ quorate: false, totalVotes: 1 }), /not quorate: 1 of 2 votes needed/],
   ['wait_for_all', withQuorum({ quorate: false, waitingForAll: true }), /wait_for_all/],
   ['a dead quorum device', withQuorum({ qdevice }), /Qdevice is not alive/],
+  [
+    'a node with another key',
+    overview({ nodes: missing, rejected: { ...NOTHING_REJECTED, undecryptable: [sender(missing[2]!.addresses[0]!)] } }),
+    /packets of node 3 cannot be decrypted/,
+  ],
+  [
+    'an unlisted host that keeps sending',
+    overview({ rejected: { ...NOTHING_REJECTED, unlisted: [sender('10.9.9.9'), sender('10.9.9.8', false)] } }),
+    /packets from 10.9.9.9 are rejected/,
+  ],
+  [
+    'a stalled key rotation',
+    overview({ keys: { sending: 'a', wanted: 'b', accepted: ['a', 'b'], stalledBy: [2] } }),
+    /key rotation waits for node 2/,
+  ],
   ['a missing node', overview({ nodes: missing }), /not on this ring: node 3 \(n3\)/],
   ['a node that is not configured', overview({ nodes: stranger }), /not in the nodelist: node 9/],
   [

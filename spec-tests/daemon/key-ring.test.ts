@@ -2,9 +2,14 @@ import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import type { Encryption } from '../../core/config/encryption.js';
 import { KeyRing } from '../../core/daemon/encryption/key-ring.js';
+import { loadNative } from '../../core/platform/native.js';
 
-const OLD: Encryption = { cryptoCipher: 'aes256', cryptoHash: 'sha256', keySource: { text: 'o'.repeat(128) } };
-const NEW: Encryption = { cryptoCipher: 'aes128', cryptoHash: 'sha512', keySource: { text: 'n'.repeat(128) } };
+const inline = (letter: string, cryptoCipher: Encryption['cryptoCipher'] = 'aes256'): Encryption => ({
+  cryptoCipher,
+  cryptoHash: cryptoCipher === 'aes256-gcm' ? 'none' : 'sha256',
+  keySource: { text: letter.repeat(128) },
+});
+const CLEAR: Encryption = { cryptoCipher: 'none', cryptoHash: 'none' };
 
 function nodeWith(encryption: Encryption): KeyRing {
   const keys = new KeyRing(silentLogger);
@@ -12,33 +17,88 @@ function nodeWith(encryption: Encryption): KeyRing {
   return keys;
 }
 
-const reaches = (from: KeyRing, to: KeyRing): boolean => to.sealer.open(from.sealer.seal(Uint8Array.of(1))) !== null;
+type Sender = Pick<KeyRing, 'sealer'>;
 
-describe('a node that has loaded a new key (knet.md 4.5)', () => {
-  let node: KeyRing;
-  beforeEach(() => (node = nodeWith(OLD)).load(NEW));
+function reaches(from: Sender, to: Sender): boolean {
+  let isAuthentic = false;
+  return to.sealer.open(from.sealer.seal(Uint8Array.of(1)), () => (isAuthentic = true)) !== null || isAuthentic;
+}
 
-  it('uses it when another does, which may have forgotten the old one already', () => {
-    const hasty = nodeWith(NEW);
-    expect([reaches(hasty, node), reaches(node, hasty)]).to.deep.equal([true, false]);
-    expect([node.followOthers(), node.followOthers()]).to.deep.equal([true, false]);
-    expect([reaches(node, hasty), reaches(nodeWith(OLD), node)]).to.deep.equal([true, true]);
-    node.change('use');
-    node.change('forget old');
-    expect([reaches(node, hasty), reaches(nodeWith(OLD), node)]).to.deep.equal([true, false]);
+describe('the keys of a node', () => {
+  it('decrypt with every accepted key, and report which ones were seen', () => {
+    const [node, ...others] = ['a', 'a', 'b', 'c', 'd'].map((letter) => nodeWith(inline(letter))) as [
+      KeyRing,
+      ...KeyRing[],
+    ];
+    node.load(inline('b'));
+    node.load(inline('c'));
+    expect(others.map((other) => reaches(other, node))).to.deep.equal([true, true, true, false]);
+    expect([node.takeSeen(), node.takeSeen()]).to.deep.equal([[others[1]!.sending, others[2]!.sending], []]);
+    node.sendWith(node.wanted);
+    node.retire(others[0]!.sending);
+    expect(others.map((other) => reaches(other, node))).to.deep.equal([false, true, true, false]);
+    expect(others.map((other) => reaches(node, other))).to.deep.equal([false, false, true, false]);
   });
 
-  it('keeps to the old one for packets of that, and for those of a stranger', () => {
-    const stranger = nodeWith({ ...NEW, keySource: { text: 's'.repeat(128) } });
-    expect([reaches(nodeWith(OLD), node), reaches(stranger, node)]).to.deep.equal([true, false]);
-    expect([node.followOthers(), reaches(node, nodeWith(OLD))]).to.deep.equal([false, true]);
+  it('accept cleartext only while no encryption is among them', () => {
+    const node = nodeWith(inline('a'));
+    const acceptsClear = (): boolean => node.sealer.open(Uint8Array.of(1)) !== null;
+    expect(acceptsClear()).to.equal(false);
+    node.load(CLEAR);
+    const none = node.wanted;
+    expect(acceptsClear()).to.equal(true);
+    node.load(inline('a'));
+    node.retire(none);
+    expect(acceptsClear()).to.equal(false);
   });
 
-  it('does not take what it saw in one change for a sign in the next', () => {
-    reaches(nodeWith(NEW), node);
-    node.change('use');
-    node.change('forget old');
-    node.load(OLD);
-    expect(node.followOthers()).to.equal(false);
+  it('have a lease key each, the one for sending first, and announce every change', () => {
+    const [a, b] = [nodeWith(inline('a')).leaseKeys[0], nodeWith(inline('b')).leaseKeys[0]];
+    const node = nodeWith(inline('a'));
+    const first = node.sending;
+    const announced: unknown[] = [];
+    node.keysChanged = () => announced.push(node.leaseKeys);
+    node.load(CLEAR);
+    node.load(inline('b'));
+    node.sendWith(node.wanted);
+    node.retire(first);
+    expect(announced).to.deep.equal([
+      [a, null],
+      [a, null, b],
+      [b, a, null],
+      [b, null],
+    ]);
+  });
+
+  it('are limited in number, and stay as they are when one more is refused', () => {
+    const node = nodeWith(inline('a'));
+    for (const letter of 'bcdefgh') node.load(inline(letter));
+    const { wanted } = node;
+    expect(() => node.load(inline('i'))).to.throw('8 keys are still in use');
+    expect([node.wanted, node.accepted.length]).to.deep.equal([wanted, 8]);
+  });
+
+  describe('with an inline key', () => {
+    function endingIn(byte: number, cipher: string, hash: string): Sender {
+      const sealer = new (loadNative().Sealer)();
+      sealer.set(0, { cipher, hash, key: Buffer.concat([Buffer.from('a'.repeat(128)), Uint8Array.of(byte)]) });
+      sealer.sendWith(0);
+      sealer.acceptClear(false);
+      return { sealer };
+    }
+
+    it('send as Corosync does, and also accept the form of earlier versions', () => {
+      const node = nodeWith(inline('a'));
+      const [corosync, earlier] = [endingIn(0, 'aes256', 'sha256'), endingIn(0xdb, 'aes256', 'sha256')];
+      expect([reaches(node, corosync), reaches(corosync, node), reaches(earlier, node)]).to.deep.equal([
+        true,
+        true,
+        true,
+      ]);
+    });
+
+    it("keep the form of earlier versions for Chorale's own ciphers", () => {
+      expect(reaches(nodeWith(inline('a', 'aes256-gcm')), endingIn(0xdb, 'aes256-gcm', 'none'))).to.equal(true);
+    });
   });
 });

@@ -82,6 +82,11 @@ describe('two links between Chorale and Corosync 3.1.7 (knet.md 3)', function ()
     });
   }
 
+  it('an inline key is the same key to both', async () => {
+    const totem = ['secauth: on', `key: ${'k'.repeat(128)}`];
+    await cluster(['chorale', 'corosync'], { nodes: 2, transport: 'knet', token: 3000, totem });
+  });
+
   it('a node that was cut off when the key changed takes the new one from its file', async () => {
     const [here, there] = await cluster(['chorale', 'corosync']);
     lab.split([1], [2]);
@@ -113,7 +118,7 @@ describe('two links between Chorale and Corosync 3.1.7 (knet.md 3)', function ()
         daemons[0]!.exec('corosync-cfgtool', '-R');
       });
       await eventually('the new cipher in both logs', () =>
-        daemons.every(({ output }) => output.text.includes('the old key is forgotten; now chacha20-poly1305')),
+        daemons.every(({ output }) => output.text.includes('complete, now chacha20-poly1305')),
       );
     });
   }

@@ -65,7 +65,7 @@ describe('knet: sealing in the addon (knet.md 4)', () => {
     const key = new Uint8Array(16);
     expect(() => sealer.set(0, { cipher: 'aes256', hash: 'sha256', key })).to.throw('The key is too short for aes256.');
     expect(() => sealer.set(0, { cipher: 'des', hash: 'sha256', key })).to.throw('There is no cipher des');
-    expect(() => sealer.set(2, { cipher: 'aes128', hash: 'sha256', key })).to.throw("A key's place is 0 or 1.");
+    expect(() => sealer.set(8, { cipher: 'aes128', hash: 'sha256', key })).to.throw("A key's place is 0 to 7.");
     expect(() => sealer.set(0, { cipher: 'aes128', hash: 'sha256', key: 'text' as never })).to.throw('Uint8Array');
   });
 

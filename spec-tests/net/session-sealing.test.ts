@@ -1,4 +1,5 @@
-import { createDecipheriv, createHmac } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { loadNative } from '../../core/platform/native.js';
@@ -29,6 +30,20 @@ class Life {
     const opened = this.sealer.open(packet, (reply) => from.hear(reply, this));
     if (opened !== null) this.got.push(Buffer.from(opened).toString());
   }
+}
+
+const sessionOf = (packet: Uint8Array): Buffer => Buffer.from(packet.subarray(0, 8));
+
+/** The packet that the sender of `packet` encrypts with this counter. */
+function laterPacket(cipher: string, packet: Uint8Array, counter: number): Uint8Array {
+  const header = Buffer.concat([sessionOf(packet), Buffer.alloc(8)]);
+  header.writeUInt32BE(counter, 12);
+  const key = createHmac('sha256', KEY).update('chorale session 1').update(sessionOf(packet)).digest();
+  const nonce = Buffer.concat([Buffer.alloc(4), header.subarray(8)]);
+  const name = cipher === 'aes256-gcm' ? 'aes-256-gcm' : cipher;
+  const encryption = createCipheriv(name as 'aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
+  encryption.setAAD(header, { plaintextLength: 5 });
+  return Buffer.concat([header, encryption.update('later'), encryption.final(), encryption.getAuthTag()]);
 }
 
 for (const cipher of CIPHERS) {
@@ -67,6 +82,38 @@ for (const cipher of CIPHERS) {
       }
       expect(b.got).to.deep.equal(['old 0', ...recorded.slice(1).map((_, i) => `old ${i + 1}`)]);
       expect(restarted.got).to.deep.equal([]);
+    });
+
+    it('that an earlier life of the receiver took are refused after its restart', () => {
+      const [a, restarted] = [new Life(cipher), new Life(cipher)];
+      const recorded = Array.from({ length: 5 }, (_, i) => a.say(`old ${i}`));
+      restarted.hear(a.say('proof'), a);
+      for (const packet of recorded) restarted.hear(packet, a);
+      restarted.hear(a.say('new'), a);
+      expect([restarted.got, a.sealer.takeRenewals()]).to.deep.equal([['new'], 0]);
+    });
+
+    it('of a sender that was rolled back come in a new session after the first repeated counter', () => {
+      const [a, b] = [new Life(cipher), new Life(cipher)];
+      const first = a.say('proof');
+      b.hear(first, a);
+      // What it had sent between the snapshot and its restoration.
+      for (let counter = 3; counter < 50; counter++) b.hear(laterPacket(cipher, first, counter), a);
+      b.got.length = 0;
+      for (const text of ['repeated', 'proof', 'back']) b.hear(a.say(text), a);
+      expect([b.got, a.sealer.takeRenewals()]).to.deep.equal([['back'], 1]);
+      expect(sessionOf(a.say('x'))).to.not.deep.equal(sessionOf(first));
+    });
+
+    it('come in a new session after a gap in the wall clock', async () => {
+      const a = new Life(cipher);
+      a.sealer.setMaxGap(60_000);
+      const session = sessionOf(a.say('first'));
+      await sleep(30);
+      expect(sessionOf(a.say('second'))).to.deep.equal(session);
+      a.sealer.setMaxGap(10);
+      await sleep(30);
+      expect(sessionOf(a.say('third'))).to.not.deep.equal(session);
     });
 
     it('that were changed, cut, or sealed with another key are nobody’s', () => {

@@ -1,38 +1,58 @@
 import type { Logger } from '../../base/logger.js';
+import type { Encryption } from '../../config/encryption.js';
+import { decryptsAny } from './key-ring.js';
+import type { KeyRing } from './key-ring.js';
 
-/** Between two looks at the file, and after a reload that failed: anybody may send packets that no key opens. */
+/** Between two reads of the configuration: anybody can send packets that no key decrypts. */
 const PAUSE_MS = 1000;
-const LONG_PAUSE_MS = 60_000;
 
 export interface MissedKeyOptions {
+  readonly keys: KeyRing;
   readonly now: () => number;
-  /** Whether the configuration's key or cipher is another one than that in use. */
-  readonly isChanged: () => Promise<boolean>;
-  readonly reload: () => Promise<unknown>;
+  /** Reads what the configuration says about encryption now. */
+  readonly read: () => Promise<Encryption>;
+  /** The wanted key has changed, and another node is known to use it. */
+  readonly loaded: () => void;
   readonly log: Logger;
 }
 
 /**
- * A change of the key that this node was not told of: it was cut off, or the others sealed what it lacked with the new key before it had
- * that, as Corosync's nodes do. The new key lies in its file then, and it would never hear the others again without it.
+ * Catches up with a key rotation that this node missed, because it was cut off or Corosync members did not wait for it. The key in the
+ * configuration is loaded only if it decrypts another node's packet, and nothing else of the configuration is applied: the
+ * administrator may still be editing it.
  */
 export class MissedKey {
+  /** The latest packet of each address, so that one sender cannot hide another. */
+  private readonly samples = new Map<string, Uint8Array>();
   private notBefore = -Infinity;
 
   constructor(private readonly options: MissedKeyOptions) {}
 
-  /** A packet has come that no key opens. */
-  async foreignCame(): Promise<void> {
-    const { now, isChanged, reload, log } = this.options;
-    if (now() < this.notBefore) return;
-    this.notBefore = now() + PAUSE_MS;
+  /** No key decrypts this packet from a configured address. */
+  add(address: string, packet: Uint8Array): void {
+    this.samples.set(address, packet);
+  }
+
+  async check(): Promise<void> {
+    const { keys, now, read, loaded, log } = this.options;
+    if (this.samples.size === 0 || now() < this.notBefore) return;
+    this.notBefore = Infinity;
+    const packets = [...this.samples.values()];
+    this.samples.clear();
+    const before = keys.wanted;
     try {
-      if (!(await isChanged())) return;
-      log.log('notice', 'Others use another key already, and the configuration has a new one: it is reloaded');
-      await reload();
+      const encryption = await read();
+      // A reload in the meantime may have read a newer file.
+      if (keys.wanted === before && decryptsAny(encryption, packets)) keys.load(encryption);
+      else return;
     } catch {
-      // The log says why: of the file, or of the packets.
-      this.notBefore = now() + LONG_PAUSE_MS;
+      // The file is being edited, or is broken. The packets are logged in any case, and a reload reports the errors.
+      return;
+    } finally {
+      this.notBefore = now() + PAUSE_MS;
     }
+    if (keys.wanted === before) return;
+    log.log('notice', 'Another node already uses the key in the configuration: loaded it. Other changes need a reload');
+    loaded();
   }
 }

@@ -1,19 +1,37 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { messageOf } from '../../base/errors.js';
+import { isOwnCipher } from '../../config/encryption.js';
 import type { KeySource } from '../../config/model.js';
 import { sodium } from '../../platform/sodium.js';
+import type { KeyId } from '../../services/cfg/key-store.js';
 
 const LEAST_BYTES = 128;
 const MOST_BYTES = 4096;
+/** Earlier versions of Chorale ended an inline key with this byte, where Corosync has a zero. */
+const LEGACY_TERMINATOR = 0xdb;
+const KEY_ID_BYTES = 8;
+
+export interface Secret {
+  readonly key: Buffer;
+  /** The same key as earlier versions of Chorale have it. */
+  readonly legacyKey?: Buffer;
+}
 
 /**
  * Reads the shared key into memory that is locked, and wiped after `use`. Throws an Error that says what to do if the key cannot be used.
- * A text has a zero byte at its end, as in Corosync; of a file the first 4096 bytes count.
+ * Of a file the first 4096 bytes count.
  */
-export function withSecret<Result>(source: KeySource, use: (key: Buffer) => Result): Result {
-  const memory = sodium().sodium_malloc(MOST_BYTES);
+export function withSecret<Result>(source: KeySource, cipher: string, use: (secret: Secret) => Result): Result {
+  const memory = sodium().sodium_malloc(2 * MOST_BYTES);
   try {
-    return use(readSecret(source, memory));
+    memory.fill(0);
+    const key = readSecret(source, memory.subarray(0, MOST_BYTES));
+    if ('file' in source || key.at(-1) !== 0) return use({ key });
+    const legacyKey = memory.subarray(MOST_BYTES, MOST_BYTES + key.length);
+    key.copy(legacyKey);
+    legacyKey[key.length - 1] = LEGACY_TERMINATOR;
+    // Corosync does not have Chorale's own ciphers, so there is one form of their key, and it stays.
+    return use(isOwnCipher(cipher) ? { key: legacyKey } : { key, legacyKey });
   } finally {
     sodium().sodium_memzero(memory);
   }
@@ -31,11 +49,10 @@ function readSecret(source: KeySource, key: Buffer): Buffer {
   return key.subarray(0, bytes);
 }
 
-/** What tells two keys apart without being one. */
-export function fingerprint(key: Buffer): string {
+export function keyIdOf(cipher: string, hash: string, key: Buffer): KeyId {
   const digest = Buffer.alloc(sodium().crypto_generichash_BYTES);
-  sodium().crypto_generichash(digest, key);
-  return digest.toString('hex');
+  sodium().crypto_generichash(digest, key, Buffer.from(`chorale key id ${cipher}/${hash}`));
+  return digest.toString('hex', 0, KEY_ID_BYTES);
 }
 
 /** The key of lease packets. It is derived, so that the lease thread never holds the ring's key. */

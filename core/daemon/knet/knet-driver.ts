@@ -7,7 +7,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import { FIRST_FRAMES_MS, KnetTransport } from '../../knet/transport.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { loadNative } from '../../platform/native.js';
-import type { FrameBuffers, NativeSealer } from '../../platform/native.js';
+import type { FrameBuffers, NativeSealer, SuspectSender } from '../../platform/native.js';
 import type { KeyRing } from '../encryption/key-ring.js';
 import { compressionName, knetOptionsOf } from './knet-options.js';
 
@@ -24,6 +24,7 @@ export interface KnetExtras {
   readonly bindAttempts?: number;
   readonly segmentation?: boolean;
   readonly beforeFrames?: () => void;
+  readonly looked?: (suspects: readonly SuspectSender[]) => void;
 }
 
 /** Sockets of new links, opened before anything changes. */
@@ -61,13 +62,15 @@ export class KnetDriver {
         // Always given: with other fields than in the rehearsal, the code that was compiled there is thrown away.
         firstFramesMs: firstCheck,
         looked: () => {
-          for (const { socket } of this.transport.links.own) keys.tellOf((socket as UdpLinkSocket).notOpened());
-          if (keys.followOthers()) this.keyChanged();
+          const suspects = this.transport.links.own.flatMap(({ socket }) => (socket as UdpLinkSocket).takeSuspects());
+          extras.looked?.(suspects);
         },
       },
       knetOptionsOf(config, keys.sealing),
       sockets,
     );
+    // Another cipher may leave less room in a packet.
+    keys.sealingChanged = () => this.reconfigure(this.config);
   }
 
   /** Rejects with an Error that says what to do if a port cannot be used. */
@@ -92,11 +95,6 @@ export class KnetDriver {
   reconfigure(next: ClusterConfig, sockets: ReadonlyMap<number, LinkSocket> = new Map()): void {
     this.config = next;
     this.transport.reconfigure(knetOptionsOf(next, this.keys.sealing), sockets);
-  }
-
-  /** Packets are sealed in another way now, which may leave less room in them. */
-  keyChanged(): void {
-    this.reconfigure(this.config);
   }
 }
 

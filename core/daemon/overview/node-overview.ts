@@ -9,7 +9,9 @@ import type {
   ClientView,
   FailoverView,
   GroupView,
+  KeysView,
   NodeView,
+  RejectedView,
   TotalsView,
 } from '../../protocol/control.proto.js';
 import type { Overview } from '../../protocol/overview.js';
@@ -35,6 +37,8 @@ export interface OverviewSurroundings {
   storeFailure(): string | undefined;
   /** How packets are sealed. */
   sealing(): string;
+  keys(): KeysView;
+  rejected(): RejectedView;
   /** Undefined without knet. */
   links(): readonly LinkStatus[] | undefined;
   /** Never without knet. */
@@ -44,6 +48,12 @@ export interface OverviewSurroundings {
   /** By the clock that the ring's statistics are in. */
   now(): number;
 }
+
+/** The transports' counters of packets that were dropped: by the sockets, then by knet. */
+const DROPPED = [
+  ...['receiveUnlisted', 'receiveNoFrame', 'receiveErrors', 'receiveNotOpened', 'receiveRepeated'],
+  ...['malformed', 'rejected', 'noFrame', 'notDecompressed'],
+];
 
 /** A part of what CPG's state dump holds. */
 interface CpgDump {
@@ -94,6 +104,8 @@ export class NodeOverview {
       nodes: this.nodes(config),
       quorum: quorumView(node, config.quorum),
       links: linkViews(config, node.members, this.surroundings.sealing(), this.surroundings.links()),
+      keys: this.surroundings.keys(),
+      rejected: this.surroundings.rejected(),
       clients: this.clients(cpg, names),
       groups: groupsOf(cpg),
       ...(last === undefined ? {} : { lastChange: changeView(last, count) }),
@@ -186,8 +198,7 @@ export class NodeOverview {
       bytesSent: sum('sentBytes'),
       bytesReceived: sum('receivedBytes'),
       sendErrors: sum('sendErrors', 'sendUnreachable', 'sendForbidden', 'sendTooLong'),
-      dropped:
-        sum('receiveUnlisted', 'receiveNoFrame', 'receiveErrors') + ring.malformed + ring.unknownSender + ring.noFrames,
+      dropped: sum(...DROPPED) + ring.malformed + ring.unknownSender + ring.noFrames,
     };
   }
 }

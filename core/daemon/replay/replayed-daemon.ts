@@ -8,6 +8,7 @@ import { RecordingError } from '../../host/recorder/recording.js';
 import type { Recording } from '../../host/recorder/recording.js';
 import { Replay } from '../../host/recorder/replay.js';
 import { Icmap } from '../../services/cmap/index.js';
+import { KeyIds } from '../../services/cfg/index.js';
 import type { CfgEffects, CfgEngine, ReloadProgress } from '../../services/cfg/index.js';
 import type { Configuration } from '../../base/ring.js';
 import { EventPorts } from '../capabilities/event-ports.js';
@@ -37,6 +38,7 @@ export class ReplayedDaemon {
   config: ClusterConfig;
   private readonly map = new Icmap();
   private readonly ports = new EventPorts((_event, happen) => happen());
+  private readonly keys: KeyIds;
   private core!: CoreServices;
   private configured: ImportedServices = [];
   private progress: ReloadProgress | undefined;
@@ -48,6 +50,7 @@ export class ReplayedDaemon {
     private readonly options: ReplayedDaemonOptions,
   ) {
     this.config = configOf(recording);
+    this.keys = new KeyIds((recording.header.composition as DaemonComposition).key);
     this.replay = new Replay(recording, options.verify);
   }
 
@@ -78,6 +81,7 @@ export class ReplayedDaemon {
         shutdown: () => replay.out(),
         reload: (progress) => (this.progress = progress),
         readNext: (done) => void this.readers.push(done),
+        keys: this.keys,
         reopenLogs: () => CsErrorCode.OK,
         dumpState: () => undefined,
         dumpFlightData: () => undefined,
@@ -107,11 +111,16 @@ export class ReplayedDaemon {
       this.replay.node.host.restart(service, plugin);
     },
     nextRead: ({ config, problem }) => this.readers.shift()?.(config, problem),
-    reloadHere: () => {
-      const cfg = this.replay.node.host.service('cfg')!.engine as CfgEngine;
-      cfg.reloadHere(() => undefined);
+    reloadHere: () => this.cfg.reloadHere(() => undefined),
+    reloadKey: (key) => {
+      // Old recordings do not name the key.
+      if (key !== null) this.keys.load(key.wanted);
+      this.progress?.keyLoaded();
     },
-    reloadKey: () => this.progress?.keyLoaded(),
+    keysSeen: ({ wanted, seen }) => {
+      this.keys.load(wanted);
+      this.cfg.keyRotation.seen(seen);
+    },
     reloadParsed: () => this.progress?.parsed(),
     revert: ({ service }) => this.replay.node.host.revert(service),
     reloadServices: async ({ gone, added, unloaded }) => {
@@ -130,6 +139,10 @@ export class ReplayedDaemon {
     reloadFinished: ({ error }) => this.progress?.finished(error),
     outside: (event) => this.ports.happen(event),
   };
+
+  private get cfg(): CfgEngine {
+    return this.replay.node.host.service('cfg')!.engine as CfgEngine;
+  }
 
   /** A plugin that was loaded into the running node; rejects with a RecordingError. */
   private async import(specifier: string): Promise<Plugin> {

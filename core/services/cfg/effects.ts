@@ -1,6 +1,8 @@
+import type { KeyStore } from './key-store.js';
+
 /** A reload under way: what the daemon says about it. */
 export interface ReloadProgress {
-  /** The key of the ring's packets is to change; it is loaded, and not in use. */
+  /** The key that the configuration names is in the key store. */
   keyLoaded(): void;
   /** The file is read and good; the map's keys change now. */
   parsed(): void;
@@ -27,8 +29,8 @@ export interface CfgEffects {
    * `next`, why it cannot be read.
    */
   readNext?(done: (next: NextKeys | undefined, problem?: string) => void): void;
-  /** The second step of a change of the key, and the third: packets are sealed with the new one; the old one is forgotten. */
-  changeKey?(step: 'use' | 'forget old'): void;
+  /** The keys that encrypt the ring's packets. Missing: there are none. */
+  readonly keys?: KeyStore;
   /** Opens the log files anew, after they were rotated. Gives a cs_error_t. */
   reopenLogs(): number;
 }

@@ -11,8 +11,9 @@ import { Outbox } from '../outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
 import type { NextConfiguration, NodeControl, ReloadOrder } from './control.js';
 import type { CfgEffects, CfgNetwork, NextKeys } from './effects.js';
-import { KeyChange } from './key-change.js';
-import { keyPhaseBody, REASON_ROOM, RingFn, Size } from '../../protocol/cfg.js';
+import { KeyRotation } from './key-rotation.js';
+import { KeyIds } from './key-store.js';
+import { keyPhaseBody, keyReportOf, REASON_ROOM, RingFn, Size } from '../../protocol/cfg.js';
 import { CfgRequests, FLOW_CONTROLLED, ResponseId } from './requests.js';
 
 /** What the engine needs from its surroundings. */
@@ -41,11 +42,11 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   readonly messages: readonly MessageReceiver[];
   readonly requests: readonly RequestHandler[];
   readonly flowControlled: ReadonlySet<number> = FLOW_CONTROLLED;
+  readonly keyRotation: KeyRotation;
   private readonly dependencies: CfgDependencies;
   private readonly refusals: Refusals;
   private readonly outbox: Outbox;
   private readonly clients: CfgRequests;
-  private readonly keyChange: KeyChange;
   /** Clients of this node whose reload is on its way, by connection. */
   private readonly reloading = new Map<number, Client>();
   /** The one under way, and those that were ordered meanwhile. */
@@ -62,11 +63,13 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     });
     this.requests = this.clients.handlers;
     const { ring, logger, clock, effects } = dependencies;
-    const steps = {
-      tell: (phase: number): void => this.outbox.send(RingFn.CRYPTO_RECONFIGURE, keyPhaseBody(phase)),
-      change: (step: 'use' | 'forget old'): void => effects.changeKey?.(step),
-    };
-    this.keyChange = new KeyChange(ring.nodeId, steps, logger, clock);
+    this.keyRotation = new KeyRotation({
+      nodeId: ring.nodeId,
+      keys: effects.keys ?? new KeyIds(),
+      clock,
+      log: logger,
+      announce: (phase, report) => this.outbox.send(RingFn.CRYPTO_RECONFIGURE, keyPhaseBody(phase, report)),
+    });
     const ignored: MessageReceiver = () => undefined;
     this.messages = ringHandlers(this.refusals, [
       // Re-enabling a ring has had no meaning since redundant rings went into the transport.
@@ -74,16 +77,19 @@ export class CfgEngine implements ServiceEngine, NodeControl {
       [Size.KILL_NODE, (message, sender) => this.killed(message, sender)],
       [Size.SHUTDOWN, (_message, sender) => this.shutDown(sender)],
       [Size.SOURCE, (message, sender) => this.reloadOrdered(message, sender)],
-      [Size.CRYPTO_RECONFIGURE, (message, sender) => this.keyChange.told(sender, message.u32(16))],
+      [
+        Size.CRYPTO_RECONFIGURE,
+        (message, sender) => this.keyRotation.delivered(sender, message.u32(16), keyReportOf(message)),
+      ],
     ]);
   }
 
   configurationChanged({ kind, members }: Configuration): void {
-    if (kind === 'regular') this.keyChange.membersChanged(members);
+    if (kind === 'regular') this.keyRotation.membersChanged(members);
   }
 
   stop(): void {
-    this.keyChange.close();
+    this.keyRotation.close();
     this.clients.stop();
     this.outbox.close();
   }
@@ -176,9 +182,10 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   private beginReload(): void {
     const { map, effects } = this.dependencies;
     this.reloadRunning = true;
+    this.keyRotation.reloadStarted();
     map.setNumber('config.totemconfig_reload_in_progress', ValueType.U8, 1);
     const progress = {
-      keyLoaded: () => this.keyChange.loaded(),
+      keyLoaded: () => this.keyRotation.reloadRead(),
       parsed: () => map.setNumber('config.reload_in_progress', ValueType.U8, 1),
       finished: (error: number) => this.reloaded(error),
     };
@@ -188,6 +195,7 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   private reloaded(error: number): void {
     if (!this.reloadRunning) return;
     const { map } = this.dependencies;
+    this.keyRotation.reloadRead();
     map.setNumber('config.reload_status', ValueType.I32, error);
     map.setNumber('config.totemconfig_reload_in_progress', ValueType.U8, 0);
     map.setNumber('config.reload_in_progress', ValueType.U8, 0);

@@ -5,6 +5,8 @@ import type { CfgEffects, CfgNetwork } from './effects.js';
 import { CfgEngine } from './engine.js';
 
 export { CfgEngine, KILLED } from './engine.js';
+export { KeyIds } from './key-store.js';
+export type { KeyId } from './key-store.js';
 export type { CfgEffects, CfgNetwork, NextKeys, NodeLinks, OwnLink, ReloadProgress } from './effects.js';
 
 /** The plugin of the configuration service. */

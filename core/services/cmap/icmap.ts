@@ -172,14 +172,23 @@ export class Icmap implements KeyMap {
     this.trackers.remove(tracker);
   }
 
-  /** Everything, as plain data. */
+  /** Everything but secrets, as plain data: dumps go to logs and into bug reports. */
   dump(): Record<string, string> {
     const shown: Record<string, string> = {};
     for (const key of this.keys()) {
       const value = this.get(key)!;
-      if (isNumeric(value.type)) shown[key] = String(readNumber(value));
+      if (isSecret(key, value.bytes.length)) shown[key] = '(not shown)';
+      else if (isNumeric(value.type)) shown[key] = String(readNumber(value));
       else shown[key] = value.type === ValueType.STRING ? textOf(value) : `${value.bytes.length} bytes`;
     }
     return shown;
   }
+}
+
+/** The shortest key for the ring's packets. */
+const MIN_KEY_BYTES = 128;
+
+/** A cluster.conf has the passwords of fence devices, and a long value under `totem` may be a key with a misspelt name. */
+function isSecret(key: string, bytes: number): boolean {
+  return key === 'totem.key' || key === 'cluster.document' || (key.startsWith('totem.') && bytes >= MIN_KEY_BYTES);
 }

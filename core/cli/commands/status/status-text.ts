@@ -103,6 +103,7 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
       `${short(totals.retransmitted)} retransmitted, ${short(totals.retransmitRequests)} asked again, ` +
         `${short(totals.dropped)} dropped, ${short(totals.sendErrors)} not sent`,
     ],
+    ...rejectedField(overview, style),
     ['services', servicesText(overview, style)],
     ['clients', clientsText(overview)],
   ];
@@ -154,10 +155,30 @@ function tokenText({ status, tokenAgeMs, tokenTimeoutMs, totals }: Overview): st
   return `${rotation}seen ${Math.round(tokenAgeMs)} ms ago, lost after ${tokenTimeoutMs} ms (${times(totals.tokensLost)} so far)`;
 }
 
-function sealingField({ links }: Overview, style: Style): [string, string][] {
+function sealingField({ links, keys }: Overview, style: Style): [string, string][] {
   const sealing = links[0]?.sealing;
   if (sealing === undefined) return [];
-  return [['encryption', sealing === 'none' ? style.yellow('none') : style.green(sealing)]];
+  const parts = [sealing === 'none' ? style.yellow('none') : style.green(sealing)];
+  if (keys !== undefined && sealing !== 'none') parts.push(`key ${keys.sending}`);
+  if (keys !== undefined && keys.accepted.length > 1) {
+    parts.push(style.yellow(`rotating to ${/^0+$/.test(keys.wanted) ? 'no encryption' : `key ${keys.wanted}`}`));
+  }
+  return [['encryption', parts.join(', ')]];
+}
+
+function rejectedField({ rejected }: Overview, style: Style): [string, string][] {
+  if (rejected === undefined) return [];
+  const kinds = [
+    [rejected.undecryptablePackets, 'could not be decrypted', rejected.undecryptable],
+    [rejected.unlistedPackets, 'from addresses outside the nodelist', rejected.unlisted],
+  ] as const;
+  const parts = kinds
+    .filter(([packets]) => packets > 0)
+    .map(([packets, what, senders]) => {
+      const recent = senders.map(({ address }) => address).join(' ');
+      return `${short(packets)} ${what}${recent === '' ? '' : ` (last minute: ${style.yellow(recent)})`}`;
+    });
+  return parts.length === 0 ? [] : [['rejected', parts.join(', ')]];
 }
 
 function tuningField({ status: { tuning } }: Overview): [string, string][] {

@@ -90,6 +90,18 @@ const TRAFFIC: readonly Metric<NodePicture>[] = [
     ({ totals }) => totals.retransmitRequests,
   ),
   one('counter', 'frames_dropped_total', 'Received datagrams that were no good', ({ totals }) => totals.dropped),
+  each(
+    'counter',
+    'packets_rejected_total',
+    'Packets that no key decrypts (undecryptable), or from an address outside the nodelist (unlisted)',
+    ({ rejected }) => [
+      [{ reason: 'undecryptable' }, rejected?.undecryptablePackets ?? 0],
+      [{ reason: 'unlisted' }, rejected?.unlistedPackets ?? 0],
+    ],
+  ),
+  one('gauge', 'key_rotation_in_progress', 'Whether the node accepts more than one key', ({ keys }) =>
+    Number((keys?.accepted.length ?? 1) > 1),
+  ),
   one('counter', 'send_errors_total', 'Datagrams that could not be sent', ({ totals }) => totals.sendErrors),
   one('counter', 'sent_bytes_total', 'Bytes sent to other nodes', ({ totals }) => totals.bytesSent),
   one('counter', 'received_bytes_total', 'Bytes received from other nodes', ({ totals }) => totals.bytesReceived),
