@@ -384,7 +384,10 @@ class RunningDaemon implements Daemon {
   }
 
   private async reloadFor(progress: ReloadProgress, read?: ClusterConfig): Promise<void> {
-    const finished = (error: number): void => this.tell('reloadFinished', { error }, () => progress.finished(error));
+    const finished = (error: number, problem?: string): void =>
+      this.tell('reloadFinished', { error, ...(problem !== undefined && { problem }) }, () =>
+        progress.finished(error, problem),
+      );
     try {
       const steps = {
         keyLoaded: () => this.tell('reloadKey', { wanted: this.keys.wanted }, () => progress.keyLoaded()),
@@ -398,7 +401,7 @@ class RunningDaemon implements Daemon {
       const text = `the configuration in use stays: ${messageOf(error)}`;
       this.log.log('error', text);
       this.reloadOutcome = text;
-      finished(CsErrorCode.ERR_INVALID_PARAM);
+      finished(CsErrorCode.ERR_INVALID_PARAM, text);
     }
   }
 

@@ -42,7 +42,7 @@ export interface DaemonCommands {
     readonly unloaded?: readonly string[];
   };
   reloadConfig: { readonly config: ClusterConfig };
-  reloadFinished: { readonly error: number };
+  reloadFinished: { readonly error: number; readonly problem?: string };
   /** Packets have arrived with keys that this node does not send with. */
   keysSeen: { readonly wanted: KeyId; readonly seen: readonly KeyId[] };
   /** A process, or a socket, that a service engine has outside. */

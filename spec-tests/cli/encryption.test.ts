@@ -45,6 +45,13 @@ describe('encrypted daemons on knet', function () {
     const joined = await status(1);
     expect([joined.tokenTimeoutMs, joined.totals.bytesReceived > 0]).to.deep.equal([3000, true]);
 
+    const cmap = async (key: string): Promise<string> =>
+      (await cluster.command(1, 'cmap', 'get', '--quiet', key)).stdout;
+    expect(await cmap('runtime.config.totem.interface.0.mcastport')).to.equal(`${port}\n`);
+    configure(1, '');
+    await cluster.command(1, 'cfg', 'reload');
+    expect(await cmap('config.reload_error_message')).to.contain('the configuration in use stays');
+
     for (const [letter, line] of [
       ['c', /loaded key/],
       ['b', /complete, now/],
@@ -55,6 +62,7 @@ describe('encrypted daemons on knet', function () {
       await one.log.find(line, from);
       await one.log.find(/configuration reloaded/, from);
     }
+    expect(await cmap('config.reload_error_message')).to.equal('');
     const from = [one.log.all.length, two.log.all.length];
     for (const id of [1, 2]) configure(id, 'd');
     await cluster.command(1, 'cfg', 'reload');

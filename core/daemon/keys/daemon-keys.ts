@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.js';
 import type { Machine } from '../../base/machine.js';
 import { typeOfKey } from '../../config/cmap-keys.js';
 import { runtimeEntries } from '../../config/entries.js';
-import type { ClusterConfig } from '../../config/model.js';
+import type { ClusterConfig, CmapEntry } from '../../config/model.js';
 import type { ChoraleNode } from '../../host/node.js';
 import {
   SATELLITE_PREFIXES,
@@ -64,7 +64,7 @@ export class DaemonKeys {
     this.pauses = new PauseKeys(this.statistics);
     requireTypes(map, typeOfKey);
     const config = surroundings.config();
-    if (config.satellite === undefined) setEntries(map, runtimeEntries(config));
+    if (config.satellite === undefined) setEntries(map, [...runtimeEntries(config), ...portEntries(config)]);
   }
 
   /** The node is made and not started. */
@@ -100,7 +100,7 @@ export class DaemonKeys {
       return;
     }
     replaceEntries(map, config.entries);
-    setEntries(map, runtimeEntries(config));
+    setEntries(map, [...runtimeEntries(config), ...portEntries(config)]);
     this.links.show(config);
   }
 
@@ -111,4 +111,14 @@ export class DaemonKeys {
     if (all || kind === 'ipc') this.clients.clear();
     if (all || kind === 'schedmiss') this.pauses.clear();
   }
+}
+
+/** The port of each knet link, as Corosync 3.1.10 shows it. */
+function portEntries({ totem }: ClusterConfig): CmapEntry[] {
+  if (totem.transport !== 'knet') return [];
+  return (totem.links ?? []).map(({ link, mcastPort }) => ({
+    path: `runtime.config.totem.interface.${link}.mcastport`,
+    type: 'u16',
+    value: mcastPort,
+  }));
 }

@@ -136,7 +136,7 @@ export class ReplayedDaemon {
       this.config = config;
       this.core.reconfigured(config);
     },
-    reloadFinished: ({ error }) => this.progress?.finished(error),
+    reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
     outside: (event) => this.ports.happen(event),
   };
 

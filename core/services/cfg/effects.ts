@@ -6,8 +6,8 @@ export interface ReloadProgress {
   keyLoaded(): void;
   /** The file is read and good; the map's keys change now. */
   parsed(): void;
-  /** Done. A cs_error_t: OK, ERR_INVALID_PARAM for a file that is not good. */
-  finished(error: number): void;
+  /** Done. A cs_error_t: OK, ERR_INVALID_PARAM for a file that is not good; `problem` says why. */
+  finished(error: number, problem?: string): void;
 }
 
 /** A configuration that is read and not in use. */

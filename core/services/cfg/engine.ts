@@ -30,6 +30,10 @@ export interface CfgDependencies {
 /** The exit code of a node that another has killed. */
 export const KILLED = 255;
 
+/** corosync-cfgtool 3.1.9 and later takes its exit code from this key alone. */
+const RELOAD_ERROR = 'config.reload_error_message';
+const MAX_ERROR_LENGTH = 1000;
+
 /** How a reload ended: a cs_error_t, and what a service that does the reloads says of it. */
 type ReloadDone = (error: number, problem?: string) => void;
 
@@ -183,19 +187,21 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     const { map, effects } = this.dependencies;
     this.reloadRunning = true;
     this.keyRotation.reloadStarted();
+    if (map.get(RELOAD_ERROR) !== undefined) map.delete(RELOAD_ERROR);
     map.setNumber('config.totemconfig_reload_in_progress', ValueType.U8, 1);
     const progress = {
       keyLoaded: () => this.keyRotation.reloadRead(),
       parsed: () => map.setNumber('config.reload_in_progress', ValueType.U8, 1),
-      finished: (error: number) => this.reloaded(error),
+      finished: (error: number, problem?: string) => this.reloaded(error, problem),
     };
     effects.reload(progress, this.reloads[0]!.next);
   }
 
-  private reloaded(error: number): void {
+  private reloaded(error: number, problem: string | undefined): void {
     if (!this.reloadRunning) return;
     const { map } = this.dependencies;
     this.keyRotation.reloadRead();
+    if (problem !== undefined) map.setString(RELOAD_ERROR, problem.slice(0, MAX_ERROR_LENGTH));
     map.setNumber('config.reload_status', ValueType.I32, error);
     map.setNumber('config.totemconfig_reload_in_progress', ValueType.U8, 0);
     map.setNumber('config.reload_in_progress', ValueType.U8, 0);
