@@ -60,12 +60,17 @@ function quorumWarnings({ quorum }: Overview): string[] {
   ];
 }
 
-/** Stray packets are only counted, and so are those of a member that was briefly ahead in a key rotation. */
-function packetWarnings({ rejected, keys, nodes }: Overview): string[] {
-  const warnings: string[] = [];
-  const undecryptable = nodes.filter(
+/** Not members: one of those may have been briefly ahead in a key rotation. */
+function nodesWithAnotherKey({ rejected, nodes }: Overview): Overview['nodes'] {
+  return nodes.filter(
     ({ member, addresses }) => !member && rejected?.undecryptable.some(({ address }) => addresses.includes(address)),
   );
+}
+
+function packetWarnings(overview: Overview): string[] {
+  const { rejected, keys } = overview;
+  const warnings: string[] = [];
+  const undecryptable = nodesWithAnotherKey(overview);
   if (undecryptable.length > 0) {
     const ids = undecryptable.map(({ nodeId }) => nodeId).join(', ');
     warnings.push(
@@ -86,9 +91,11 @@ function packetWarnings({ rejected, keys, nodes }: Overview): string[] {
   return warnings;
 }
 
-function memberWarnings({ nodes, status, lastChange, nowMs }: Overview): string[] {
+function memberWarnings(overview: Overview): string[] {
+  const { nodes, status, lastChange, nowMs } = overview;
+  const running = nodesWithAnotherKey(overview);
   const missing = nodes
-    .filter(({ member, local }) => !member && !local)
+    .filter((node) => !node.member && !node.local && !running.includes(node))
     .map(({ nodeId, name }) => (name ? `${nodeId} (${name})` : nodeId));
   const strangers = nodes.filter(({ member, addresses }) => member && addresses.length === 0);
   const warnings: string[] = [];

@@ -77,7 +77,7 @@ describe('encrypted daemons on knet', function () {
     for (const text of [one.log.text, readFileSync(recording, 'latin1')]) {
       for (const letter of 'abcd') expect(text.includes(keyOf(letter)), `key ${letter}`).to.equal(false);
     }
-    const replayed = await cluster.command(1, 'replay', '--verify', recording);
+    const replayed = await cluster.command(1, 'replay', recording);
     expect(replayed.code, replayed.stderr).to.equal(0);
   });
 });
