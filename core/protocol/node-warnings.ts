@@ -14,6 +14,7 @@ export function warningsOf(overview: Overview): string[] {
     ...stateWarnings(overview),
     ...parentWarnings(overview),
     ...quorumWarnings(overview),
+    ...packetWarnings(overview),
     ...memberWarnings(overview),
     ...networkWarnings(overview),
     ...leaseWarnings(overview),
@@ -62,9 +63,42 @@ function quorumWarnings({ quorum }: Overview): string[] {
   ];
 }
 
-function memberWarnings({ nodes, status, lastChange, nowMs }: Overview): string[] {
+/** Not members: one of those may have been briefly ahead in a key rotation. */
+function nodesWithAnotherKey({ rejected, nodes }: Overview): Overview['nodes'] {
+  return nodes.filter(
+    ({ member, addresses }) => !member && rejected?.undecryptable.some(({ address }) => addresses.includes(address)),
+  );
+}
+
+function packetWarnings(overview: Overview): string[] {
+  const { rejected, keys } = overview;
+  const warnings: string[] = [];
+  const undecryptable = nodesWithAnotherKey(overview);
+  if (undecryptable.length > 0) {
+    const ids = undecryptable.map(({ nodeId }) => nodeId).join(', ');
+    warnings.push(
+      `packets of node ${ids} cannot be decrypted: give all nodes the same key, crypto_cipher and crypto_hash`,
+    );
+  }
+  const unlisted = rejected?.unlisted.filter(({ persistent }) => persistent).map(({ address }) => address) ?? [];
+  if (unlisted.length > 0) {
+    warnings.push(
+      `packets from ${unlisted.join(', ')} are rejected, as the nodelist has no such address: add that node and reload, or stop the sender`,
+    );
+  }
+  if (keys !== undefined && keys.stalledBy.length > 0) {
+    warnings.push(
+      `the key rotation waits for node ${keys.stalledBy.join(', ')}: copy the key there and reload, or restore the previous key and reload`,
+    );
+  }
+  return warnings;
+}
+
+function memberWarnings(overview: Overview): string[] {
+  const { nodes, status, lastChange, nowMs } = overview;
+  const running = nodesWithAnotherKey(overview);
   const missing = nodes
-    .filter(({ member, local }) => !member && !local)
+    .filter((node) => !node.member && !node.local && !running.includes(node))
     .map(({ nodeId, name }) => (name ? `${nodeId} (${name})` : nodeId));
   const strangers = nodes.filter(({ member, addresses }) => member && addresses.length === 0);
   const warnings: string[] = [];

@@ -11,8 +11,9 @@ import { Outbox } from '../outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
 import type { NextConfiguration, NodeControl, ReloadOrder } from './control.js';
 import type { CfgEffects, CfgNetwork, NextKeys } from './effects.js';
-import { KeyChange } from './key-change.js';
-import { keyPhaseBody, REASON_ROOM, RingFn, Size } from '../../protocol/cfg.js';
+import { KeyRotation } from './key-rotation.js';
+import { KeyIds } from './key-store.js';
+import { keyPhaseBody, keyReportOf, REASON_ROOM, RingFn, Size } from '../../protocol/cfg.js';
 import { CfgRequests, FLOW_CONTROLLED, ResponseId } from './requests.js';
 
 /** What the engine needs from its surroundings. */
@@ -29,6 +30,10 @@ export interface CfgDependencies {
 /** The exit code of a node that another has killed. */
 export const KILLED = 255;
 
+/** corosync-cfgtool 3.1.9 and later takes its exit code from this key alone. */
+const RELOAD_ERROR = 'config.reload_error_message';
+const MAX_ERROR_LENGTH = 1000;
+
 /** How a reload ended: a cs_error_t, and what a service that does the reloads says of it. */
 type ReloadDone = (error: number, problem?: string) => void;
 
@@ -41,11 +46,11 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   readonly messages: readonly MessageReceiver[];
   readonly requests: readonly RequestHandler[];
   readonly flowControlled: ReadonlySet<number> = FLOW_CONTROLLED;
+  readonly keyRotation: KeyRotation;
   private readonly dependencies: CfgDependencies;
   private readonly refusals: Refusals;
   private readonly outbox: Outbox;
   private readonly clients: CfgRequests;
-  private readonly keyChange: KeyChange;
   /** Clients of this node whose reload is on its way, by connection. */
   private readonly reloading = new Map<number, Client>();
   /** The one under way, and those that were ordered meanwhile. */
@@ -62,11 +67,13 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     });
     this.requests = this.clients.handlers;
     const { ring, logger, clock, effects } = dependencies;
-    const steps = {
-      tell: (phase: number): void => this.outbox.send(RingFn.CRYPTO_RECONFIGURE, keyPhaseBody(phase)),
-      change: (step: 'use' | 'forget old'): void => effects.changeKey?.(step),
-    };
-    this.keyChange = new KeyChange(ring.nodeId, steps, logger, clock);
+    this.keyRotation = new KeyRotation({
+      nodeId: ring.nodeId,
+      keys: effects.keys ?? new KeyIds(),
+      clock,
+      log: logger,
+      announce: (phase, report) => this.outbox.send(RingFn.CRYPTO_RECONFIGURE, keyPhaseBody(phase, report)),
+    });
     const ignored: MessageReceiver = () => undefined;
     this.messages = ringHandlers(this.refusals, [
       // Re-enabling a ring has had no meaning since redundant rings went into the transport.
@@ -74,16 +81,19 @@ export class CfgEngine implements ServiceEngine, NodeControl {
       [Size.KILL_NODE, (message, sender) => this.killed(message, sender)],
       [Size.SHUTDOWN, (_message, sender) => this.shutDown(sender)],
       [Size.SOURCE, (message, sender) => this.reloadOrdered(message, sender)],
-      [Size.CRYPTO_RECONFIGURE, (message, sender) => this.keyChange.told(sender, message.u32(16))],
+      [
+        Size.CRYPTO_RECONFIGURE,
+        (message, sender) => this.keyRotation.delivered(sender, message.u32(16), keyReportOf(message)),
+      ],
     ]);
   }
 
   configurationChanged({ kind, members }: Configuration): void {
-    if (kind === 'regular') this.keyChange.membersChanged(members);
+    if (kind === 'regular') this.keyRotation.membersChanged(members);
   }
 
   stop(): void {
-    this.keyChange.close();
+    this.keyRotation.close();
     this.clients.stop();
     this.outbox.close();
   }
@@ -176,18 +186,22 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   private beginReload(): void {
     const { map, effects } = this.dependencies;
     this.reloadRunning = true;
+    this.keyRotation.reloadStarted();
+    if (map.get(RELOAD_ERROR) !== undefined) map.delete(RELOAD_ERROR);
     map.setNumber('config.totemconfig_reload_in_progress', ValueType.U8, 1);
     const progress = {
-      keyLoaded: () => this.keyChange.loaded(),
+      keyLoaded: () => this.keyRotation.reloadRead(),
       parsed: () => map.setNumber('config.reload_in_progress', ValueType.U8, 1),
-      finished: (error: number) => this.reloaded(error),
+      finished: (error: number, problem?: string) => this.reloaded(error, problem),
     };
     effects.reload(progress, this.reloads[0]!.next);
   }
 
-  private reloaded(error: number): void {
+  private reloaded(error: number, problem: string | undefined): void {
     if (!this.reloadRunning) return;
     const { map } = this.dependencies;
+    this.keyRotation.reloadRead();
+    if (problem !== undefined) map.setString(RELOAD_ERROR, problem.slice(0, MAX_ERROR_LENGTH));
     map.setNumber('config.reload_status', ValueType.I32, error);
     map.setNumber('config.totemconfig_reload_in_progress', ValueType.U8, 0);
     map.setNumber('config.reload_in_progress', ValueType.U8, 0);
