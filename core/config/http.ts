@@ -27,6 +27,10 @@ export function httpOf(store: ConfigStore, workingDirectory: string, report: Rep
     return path === undefined ? undefined : resolve(workingDirectory, path);
   };
   const tokenFile = fileOf('token');
+  const adminTokenFile = fileOf('admin_token');
+  if (adminTokenFile !== undefined && tokenFile === undefined) {
+    return problem('http_admin_token_file needs http_token_file too: name a file with another token, for reading');
+  }
   const tls = tlsOf(fileOf('cert'), fileOf('key'), fileOf('ca'));
   if (typeof tls === 'string') return problem(tls);
   if (!isLoopback(host) && tokenFile === undefined && tls?.caFile === undefined) {
@@ -35,7 +39,13 @@ export function httpOf(store: ConfigStore, workingDirectory: string, report: Rep
         'authority of client certificates (http_ca_file), or take 127.0.0.1',
     );
   }
-  return { host, port, ...(tokenFile !== undefined && { tokenFile }), ...(tls !== undefined && { tls }) };
+  return {
+    host,
+    port,
+    ...(tokenFile !== undefined && { tokenFile }),
+    ...(adminTokenFile !== undefined && { adminTokenFile }),
+    ...(tls !== undefined && { tls }),
+  };
 }
 
 /** A text says what is missing. */

@@ -143,6 +143,8 @@ export interface HttpConfig {
   readonly host: string;
   readonly port: number;
   readonly tokenFile?: string;
+  /** Of the token that also allows operations. */
+  readonly adminTokenFile?: string;
   readonly tls?: HttpTlsConfig;
 }
 

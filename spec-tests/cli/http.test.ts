@@ -26,7 +26,12 @@ describe('cli: system.http', function () {
     system = ['sched_rr: no', 'rehearsal: no', `http: ${place}`];
     cluster = await TestCluster.make({ system, services: ['chorale/amf', 'chorale/lck'] });
     const token = join(cluster.directory, 'token');
-    system.push(`state_dir: ${cluster.stateDirectory(1)}`, `http_token_file: ${token}`);
+    system.push(
+      `state_dir: ${cluster.stateDirectory(1)}`,
+      `http_token_file: ${token}`,
+      `http_admin_token_file: ${token}-admin`,
+    );
+    writeFileSync(`${token}-admin`, TOKEN);
     cluster.configure(1);
   });
 
@@ -41,7 +46,7 @@ describe('cli: system.http', function () {
   });
 
   it('is open to other machines with a token, and a warning where it is not encrypted', async () => {
-    writeFileSync(join(cluster.directory, 'token'), TOKEN);
+    writeFileSync(join(cluster.directory, 'token'), `${TOKEN}-reader`);
     const at = system.indexOf(`http: ${place}`);
     system[at] = 'http: 0.0.0.0:9165';
     cluster.configure(1);

@@ -116,12 +116,15 @@ describe('daemon: HTTP', () => {
     expect((await ask('/cluster.json', { headers: { host: `localhost:${port}` } })).status).to.equal(200);
   });
 
-  it('does operations for its own page and who has the token', async () => {
-    await begin({ tokenFile });
+  it('does operations for its own page and who has the admin token', async () => {
+    const readerFile = join(directory, 'reader');
+    writeFileSync(readerFile, `${TOKEN}-reader`);
+    await begin({ tokenFile: readerFile, adminTokenFile: tokenFile });
     const body = JSON.stringify({ operation: 'LOCK', name: 'safSu=a' });
     const post = (headers: Record<string, string>, text = body): Promise<Answer> =>
       ask('/amf', { method: 'POST', headers: { authorization: `Bearer ${TOKEN}`, ...headers } }, text);
     expect((await post({ authorization: '' })).status).to.equal(401);
+    expect((await post({ authorization: `Bearer ${TOKEN}-reader` })).status).to.equal(403);
     expect((await post({ origin: 'http://news.example' })).status).to.equal(403);
     expect((await post({ 'sec-fetch-site': 'cross-site' })).status).to.equal(403);
     expect((await post({}, 'LOCK')).status).to.equal(400);
@@ -131,11 +134,12 @@ describe('daemon: HTTP', () => {
     expect(daemon.asked).to.deep.equal([['operate', { operation: 'LOCK', name: 'safSu=a', from: '127.0.0.1' }]]);
   });
 
-  it('does no operation where there is no token', async () => {
-    await begin();
-    const { status, text } = await ask('/amf', { method: 'POST' }, '{"operation":"LOCK","name":"a"}');
+  it('does no operation where there is no admin token', async () => {
+    await begin({ tokenFile });
+    const options = { method: 'POST', headers: { authorization: `Bearer ${TOKEN}` } };
+    const { status, text } = await ask('/amf', options, '{"operation":"LOCK","name":"a"}');
     expect(status).to.equal(403);
-    expect(text).to.contain('http_token_file');
+    expect(text).to.contain('http_admin_token_file');
   });
 
   it('serves others beside clients that send or read nothing', async () => {

@@ -118,7 +118,9 @@ describe('daemon: the page (needs chromium)', () => {
   });
 
   it('lets who has the token in, and change things, by keyboard alone', async () => {
-    await open({ tokenFile });
+    const readerFile = join(directory, 'reader');
+    writeFileSync(readerFile, `${TOKEN}-reader`);
+    await open({ tokenFile: readerFile, adminTokenFile: tokenFile });
     const field = page.getByLabel(/^Token/);
     await field.waitFor();
     await page.keyboard.type('wrong');

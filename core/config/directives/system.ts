@@ -164,7 +164,17 @@ export const SYSTEM_DIRECTIVES = [
     form: 'name',
     default: 'none',
     meaning:
-      "Chorale's own: file with the word, of 16 characters or more, that who asks `http` has to know. The page's operations need one.",
+      "Chorale's own: file with the word, of 16 characters or more, that who asks `http` has to know. It allows reading only.",
+    own: true,
+    ...supported,
+  },
+  {
+    path: 'system.http_admin_token_file',
+    type: 'str',
+    form: 'name',
+    default: 'none: no operations',
+    meaning:
+      "Chorale's own: file with a second token, which also allows the page's operations. Requires `http_token_file`.",
     own: true,
     ...supported,
   },

@@ -11,11 +11,11 @@ export interface TlsFiles {
 }
 
 /** The word that clients have to know. Throws an Error that says what to do. */
-export function readToken(file: string): string {
-  const token = read('http_token_file', file).toString('utf8').trim();
+export function readToken(file: string, directive = 'http_token_file'): string {
+  const token = read(directive, file).toString('utf8').trim();
   if (token.length >= TOKEN_LEAST && /^[\x21-\x7e]+$/.test(token)) return token;
   throw new Error(
-    `system.http_token_file: ${file} has no word of ${TOKEN_LEAST} or more letters, digits and signs: make one with "openssl rand -hex 32"`,
+    `system.${directive}: ${file} has no word of ${TOKEN_LEAST} or more letters, digits and signs: make one with "openssl rand -hex 32"`,
   );
 }
 
@@ -28,8 +28,13 @@ export function readTls({ certFile, keyFile, caFile }: HttpTlsConfig): TlsFiles 
 }
 
 /** Throws an Error that says what is wrong with the files that the configuration names. */
-export function checkHttpFiles({ tokenFile, tls }: HttpConfig): void {
-  if (tokenFile !== undefined) readToken(tokenFile);
+export function checkHttpFiles({ tokenFile, adminTokenFile, tls }: HttpConfig): void {
+  const token = tokenFile && readToken(tokenFile);
+  if (adminTokenFile !== undefined && readToken(adminTokenFile, 'http_admin_token_file') === token) {
+    throw new Error(
+      'system.http_admin_token_file has the token of http_token_file: make another one with "openssl rand -hex 32"',
+    );
+  }
   if (tls === undefined) return;
   const files = readTls(tls);
   try {

@@ -12,22 +12,26 @@ export interface Refusal {
 
 /** Who may look, and who may change something. */
 export class Access {
-  private token: { readonly changedMs: number; readonly digest: Buffer } | undefined;
+  /** By file. */
+  private readonly tokens = new Map<string, { readonly changedMs: number; readonly digest: Buffer }>();
 
   constructor(private readonly config: HttpConfig) {}
 
   /** Why somebody may not look; undefined: he may. A client without a wanted certificate does not come this far. */
   toLook({ headers }: IncomingMessage): Refusal | undefined {
-    const { tokenFile, tls } = this.config;
-    if (tokenFile !== undefined) return this.knowsToken(tokenFile, headers.authorization);
+    const { tokenFile, adminTokenFile, tls } = this.config;
+    if (tokenFile !== undefined) {
+      if (this.hasToken(headers, tokenFile) || this.hasToken(headers, adminTokenFile)) return undefined;
+      return { status: 401, text: 'this needs the token of system.http_token_file: "Authorization: Bearer TOKEN"' };
+    }
     if (tls?.caFile !== undefined || isOwnName(headers.host)) return undefined;
     // A page from anywhere can give this address a name of its own, and read what the browser may.
     return { status: 403, text: 'ask for this page by its address, or as localhost' };
   }
 
   toChange(request: IncomingMessage): Refusal | undefined {
-    if (this.config.tokenFile === undefined) {
-      return { status: 403, text: 'operations need a token: name a file with one in system.http_token_file' };
+    if (this.config.adminTokenFile === undefined) {
+      return { status: 403, text: 'operations need a token: name a file with one in system.http_admin_token_file' };
     }
     const { headers } = request;
     const own = `${this.config.tls === undefined ? 'http' : 'https'}://${headers.host}`;
@@ -35,16 +39,27 @@ export class Access {
     if (isForeign || !['same-origin', undefined].includes(headers['sec-fetch-site'] as string | undefined)) {
       return { status: 403, text: 'only the page of this address may do that' };
     }
-    return this.toLook(request);
+    // Checked first, so that the same token in both files allows no operations.
+    if (this.hasToken(headers, this.config.tokenFile)) {
+      return {
+        status: 403,
+        text: 'this token allows reading only: operations need that of system.http_admin_token_file',
+      };
+    }
+    if (this.hasToken(headers, this.config.adminTokenFile)) return undefined;
+    return { status: 401, text: 'this needs the token of system.http_admin_token_file: "Authorization: Bearer TOKEN"' };
   }
 
-  /** The file is looked at each time, so that a new token counts at once. */
-  private knowsToken(file: string, authorization = ''): Refusal | undefined {
+  /** The file is checked each time, so that a new token counts at once. */
+  private hasToken({ authorization = '' }: IncomingMessage['headers'], file: string | undefined): boolean {
+    if (file === undefined) return false;
     const changedMs = statSync(file).mtimeMs;
-    if (this.token?.changedMs !== changedMs) this.token = { changedMs, digest: digestOf(readToken(file)) };
+    if (this.tokens.get(file)?.changedMs !== changedMs) {
+      const directive = file === this.config.tokenFile ? 'http_token_file' : 'http_admin_token_file';
+      this.tokens.set(file, { changedMs, digest: digestOf(readToken(file, directive)) });
+    }
     const [, said = ''] = /^Bearer +(\S+) *$/i.exec(authorization) ?? [];
-    if (timingSafeEqual(digestOf(said), this.token.digest)) return undefined;
-    return { status: 401, text: 'this needs the token of system.http_token_file: "Authorization: Bearer TOKEN"' };
+    return timingSafeEqual(digestOf(said), this.tokens.get(file)!.digest);
   }
 }
 
