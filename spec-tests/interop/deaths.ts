@@ -29,7 +29,7 @@ export const DEATHS: Readonly<Record<'killed' | 'vanished' | 'cable pulled', Dea
 };
 
 /** When a line of the log was written, in ms since 1970: its day is today. */
-export function timeOf(line: string): number {
+function timeOf(line: string): number {
   const [, hours, minutes, seconds] = /(\d\d):(\d\d):(\d\d\.\d+)/.exec(line)!.map(Number);
   const midnight = new Date().setHours(0, 0, 0, 0);
   return midnight + ((hours! * 60 + minutes!) * 60 + seconds!) * 1000;

@@ -1,10 +1,11 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { ChildProcess } from 'node:child_process';
 import { accessSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { ControlClient } from '../../core/client/control-client.js';
 import { programFile } from '../support/program-file.js';
 import { configurationText } from './lab-configuration.js';
@@ -127,6 +128,8 @@ export class Daemon {
   environment: Readonly<Record<string, string>> = {};
   /** A file of its own; missing: that of all nodes. */
   configuration: string | undefined;
+  /** Chorale's daemon; by default this checkout's. */
+  program = CHORALED;
   private child: ChildProcess | undefined;
   /** Lines of the output before the process that runs now. */
   private startedAt = 0;
@@ -146,7 +149,7 @@ export class Daemon {
     const program =
       this.kind === 'corosync'
         ? 'exec corosync'
-        : `CHORALE_RUN_DIR=/run/${this.runName} exec ${process.execPath} ${process.env['CHORALED_ARGS'] ?? ''} ${CHORALED}`;
+        : `CHORALE_RUN_DIR=/run/${this.runName} exec ${process.execPath} ${process.env['CHORALED_ARGS'] ?? ''} ${this.program}`;
     const script = [
       `hostname n${this.host}`,
       `mount --bind ${run} /run`,
@@ -465,6 +468,26 @@ export class Lab {
   forward(host: number, forwards: boolean): void {
     const port = ['link', 'set', 'dev', `p0-${host}`, 'state', forwards ? '3' : '0'];
     execFileSync('ip', ['netns', 'exec', `${process.env['NETLAB']}-hub`, 'bridge', ...port]);
+  }
+
+  /** As `forward(host, false)`, on all networks, until `unblock` or for `ms`. Resolves with the start, in ms since 1970. */
+  async block(hosts: readonly number[], ms?: number): Promise<number> {
+    const { stdout } = await promisify(execFile)(NETLAB, ['block', hosts.join(','), ...(ms ? [`${ms}`] : [])]);
+    return Number(stdout) / 1000;
+  }
+
+  unblock(hosts: readonly number[]): void {
+    netlab('unblock', hosts.join(','));
+  }
+
+  /** Adds `ms` to each round trip between a host and the others on the first network. */
+  delay(host: number, ms: number): void {
+    netlab('delay', `${host}`, `${ms}`);
+  }
+
+  /** Filters what reaches a host through nftables rules, until `heal`. */
+  firewall(host: number, ...rules: string[]): void {
+    netlab('firewall', `${host}`, rules.join('\n'));
   }
 
   /** Takes a host's link to a network down, or puts it back. */

@@ -53,17 +53,25 @@ export class Pacemaker {
   private readonly directory = mkdtempSync(join(tmpdir(), 'chorale-pacemaker-'));
   private readonly started = new Set<number>();
 
+  /** `cib`: what all nodes start with. `sbd`: each host runs sbd, which feeds the FIFO `watchdog(host)`. */
+  constructor(private readonly options: { readonly cib?: string; readonly sbd?: boolean } = {}) {}
+
   start(...hosts: number[]): void {
     for (const host of hosts) {
       // The laboratory puts this directory in the place of /var/lib/pacemaker.
       const cib = join(this.directory, `${host}/lib/cib`);
       if (!this.started.has(host)) {
         mkdirSync(cib, { recursive: true });
-        writeFileSync(join(cib, 'cib.xml'), CIB, { mode: 0o600 });
+        writeFileSync(join(cib, 'cib.xml'), this.options.cib ?? CIB, { mode: 0o600 });
+        if (this.options.sbd) execFileSync('mkfifo', [this.watchdog(host)]);
         this.started.add(host);
       }
     }
-    this.script('start', ...hosts);
+    this.script(this.options.sbd ? 'start-sbd' : 'start', ...hosts);
+  }
+
+  watchdog(host: number): string {
+    return join(this.directory, `${host}/watchdog`);
   }
 
   /** Stops it in good order: its resources are moved away first. */
@@ -144,7 +152,8 @@ export class Pacemaker {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  private stateFile(host: number): string {
+  /** Exists while the resource runs on the host. */
+  stateFile(host: number): string {
     return join(this.directory, `${host}/lib/dummy.state`);
   }
 
@@ -179,7 +188,7 @@ export class Pacemaker {
     });
   }
 
-  private log(host: number): string {
+  log(host: number): string {
     return this.script('log', host);
   }
 
