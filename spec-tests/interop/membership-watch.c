@@ -1,12 +1,12 @@
 /*
  * membership-watch: a client of libcpg and libquorum that prints each notification with the time of its arrival.
  *
- *   MS quorum QUORATE NODE...   the quorum service's membership; QUORATE is 0 or 1
- *   MS group 0 NODE...          the nodes that run this program, according to CPG
- *   MS ring SEQUENCE NODE...    CPG's ring
- *   MS down 0                   the daemon is gone; the program connects to the next one
+ *   MS quorum QUORATE RING NODE...   the quorum service's membership; QUORATE is 0 or 1
+ *   MS group 0 0 NODE...             the nodes that run this program, according to CPG
+ *   MS ring 0 RING NODE...           CPG's ring
+ *   MS down 0 0                      the daemon is gone; the program connects to the next one
  *
- * MS is in milliseconds since 1970.
+ * MS is in milliseconds since 1970. RING is the ring's sequence number.
  */
 #include <corosync/cpg.h>
 #include <corosync/quorum.h>
@@ -17,17 +17,17 @@
 #include <time.h>
 #include <unistd.h>
 
-static void print(const char *kind, uint64_t value, size_t count, const uint32_t *nodes) {
+static void print(const char *kind, uint32_t quorate, uint64_t ring, size_t count, const uint32_t *nodes) {
   struct timespec now;
   clock_gettime(CLOCK_REALTIME, &now);
-  printf("%.1f %s %" PRIu64, now.tv_sec * 1e3 + now.tv_nsec / 1e6, kind, value);
+  printf("%.1f %s %u %" PRIu64, now.tv_sec * 1e3 + now.tv_nsec / 1e6, kind, quorate, ring);
   for (size_t i = 0; i < count; i++) printf(" %u", nodes[i]);
   printf("\n");
   fflush(stdout);
 }
 
 static void on_quorum(quorum_handle_t handle, uint32_t quorate, uint64_t ring, uint32_t count, uint32_t *nodes) {
-  print("quorum", quorate, count, nodes);
+  print("quorum", quorate, ring, count, nodes);
 }
 
 static void on_group(cpg_handle_t handle, const struct cpg_name *group, const struct cpg_address *members, size_t count,
@@ -35,11 +35,11 @@ static void on_group(cpg_handle_t handle, const struct cpg_name *group, const st
                      size_t joined_count) {
   uint32_t nodes[CPG_MEMBERS_MAX];
   for (size_t i = 0; i < count; i++) nodes[i] = members[i].nodeid;
-  print("group", 0, count, nodes);
+  print("group", 0, 0, count, nodes);
 }
 
 static void on_ring(cpg_handle_t handle, struct cpg_ring_id ring, uint32_t count, const uint32_t *nodes) {
-  print("ring", ring.seq, count, nodes);
+  print("ring", 0, ring.seq, count, nodes);
 }
 
 static void follow(cpg_handle_t cpg, quorum_handle_t quorum) {
@@ -56,7 +56,7 @@ static void follow(cpg_handle_t cpg, quorum_handle_t quorum) {
     if (fds[0].revents && cpg_dispatch(cpg, CS_DISPATCH_ALL) != CS_OK) break;
     if (fds[1].revents && quorum_dispatch(quorum, CS_DISPATCH_ALL) != CS_OK) break;
   }
-  print("down", 0, 0, NULL);
+  print("down", 0, 0, 0, NULL);
 }
 
 int main(void) {

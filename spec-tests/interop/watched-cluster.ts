@@ -16,7 +16,9 @@ export interface Notification {
   readonly at: number;
   readonly host: number;
   readonly kind: 'quorum' | 'group' | 'ring' | 'down';
-  readonly value: number;
+  readonly quorate: boolean;
+  /** The ring's sequence number; 0 for `group` and `down`. */
+  readonly ring: number;
   readonly members: readonly number[];
 }
 
@@ -93,15 +95,21 @@ export class WatchedCluster {
     return { first: Math.round(first.at - from), last: Math.round(Math.max(...times) - from) };
   }
 
-  /** For how many ms since `from` one node was quorate without another that was quorate too. */
+  /**
+   * For how many ms since `from` one node was quorate without another that was quorate too. It does not count when the other
+   * is already on a later ring of both: the members of a ring are never notified at exactly the same time.
+   */
   overlapMs(from: number): number {
-    const quorate = new Map<number, readonly number[]>();
+    const quorate = new Map<number, Notification>();
+    const excludes = (one: Notification, other: Notification): boolean =>
+      !one.members.includes(other.host) && !(other.ring > one.ring && other.members.includes(one.host));
     const changes = this.since(0).filter(({ kind }) => kind === 'quorum' || kind === 'down');
     let total = 0;
-    for (const [i, { at, host, value, members }] of changes.entries()) {
-      if (value === 1) quorate.set(host, members);
+    for (const [i, change] of changes.entries()) {
+      const { at, host } = change;
+      if (change.quorate) quorate.set(host, change);
       else quorate.delete(host);
-      const split = [...quorate.values()].some((side) => [...quorate.keys()].some((node) => !side.includes(node)));
+      const split = [...quorate.values()].some((one) => [...quorate.values()].some((other) => excludes(one, other)));
       if (split) total += Math.max(0, (changes[i + 1]?.at ?? Date.now()) - Math.max(at, from));
     }
     return Math.ceil(total);
@@ -117,14 +125,14 @@ export class WatchedCluster {
 
   /** The latest notifications and log lines, for the report of a failed test. */
   history(): string {
-    const line = ({ at, host, kind, value, members }: Notification): string =>
-      `${new Date(at).toISOString().slice(11, 23)} host ${host} ${kind} ${value} [${members.join(' ')}]`;
+    const line = ({ at, host, kind, quorate, ring, members }: Notification): string =>
+      `${new Date(at).toISOString().slice(11, 23)} host ${host} ${kind} ${ring} [${members.join(' ')}]${quorate ? ' quorate' : ''}`;
     const logs = this.lab.daemons.flatMap(({ name, output }) => [`--- ${name}`, ...output.since(0).slice(-30)]);
     return ['--- clients', ...this.since(0).slice(-60).map(line), ...logs].join('\n');
   }
 
-  private isComplete({ kind, value, members }: Notification): boolean {
-    return members.length === this.hosts.length && (kind !== 'quorum' || value === 1);
+  private isComplete({ kind, quorate, members }: Notification): boolean {
+    return members.length === this.hosts.length && (kind !== 'quorum' || quorate);
   }
 
   private latest(host: number, kind: Notification['kind']): Notification | undefined {
@@ -132,12 +140,13 @@ export class WatchedCluster {
   }
 
   private record(host: number, line: string): void {
-    const [at, kind, value, ...members] = line.split(' ');
+    const [at, kind, quorate, ring, ...members] = line.split(' ');
     this.received.push({
       at: Number(at),
       host,
       kind: kind as Notification['kind'],
-      value: Number(value),
+      quorate: quorate === '1',
+      ring: Number(ring),
       members: members.map(Number).sort((a, b) => a - b),
     });
   }

@@ -183,7 +183,7 @@ describe('failure detection on laboratory hosts', function () {
       await sleep(10_000);
       cluster.lab.delay(3, 0);
       await cluster.settled();
-      const lost = cluster.losses(from).filter(({ kind, value }) => kind === 'quorum' && value === 0);
+      const lost = cluster.losses(from).filter(({ kind, quorate }) => kind === 'quorum' && !quorate);
       report(`quorum lost on hosts [${lost.map(({ host }) => host).join(' ')}]`);
       expect(cluster.overlapMs(from), 'ms with two quorate sides').to.equal(0);
     });
@@ -279,7 +279,7 @@ describe('failure detection on laboratory hosts', function () {
         const from = Date.now();
         fault();
         const { at } = await eventually('a node to be excluded', () =>
-          cluster.losses(from).find(({ kind, value }) => kind === 'quorum' && value === 1),
+          cluster.losses(from).find(({ quorate }) => quorate),
         );
         await sleep(3000);
         lab.heal();
@@ -367,7 +367,7 @@ describe('failure detection on laboratory hosts', function () {
       const from = await cluster.lab.block([3]);
       const stopped = await resource.until('stopped', [3], from);
       const started = await resource.until('started', [1, 2], from);
-      report(`stopped after ${stopped} ms, started elsewhere after ${started} ms`);
+      report(`stopped after ${stopped} ms, started elsewhere after ${started} ms; the DC was ${resource.controller}`);
       expect(stopped - started, 'ms with two copies').to.be.at.most(0);
     });
   });

@@ -26,6 +26,8 @@ export interface HostEvent {
  */
 export class ManagedResource {
   readonly events: HostEvent[] = [];
+  /** The name of the designated controller at the start. */
+  controller = '';
   private readonly pacemaker: Pacemaker;
   private readonly running = new Set<number>();
   private readonly fedAt = new Map<number, number>();
@@ -44,7 +46,7 @@ export class ManagedResource {
     this.pacemaker.start(...hosts);
     if (this.policy.sbd) for (const host of hosts) this.openWatchdog(host);
     this.timer = setInterval(() => hosts.forEach((host) => this.poll(host)), POLL_MS);
-    await this.pacemaker.controller(...hosts);
+    this.controller = await this.pacemaker.controller(...hosts);
     await this.pacemaker.running(hosts, (host) => host === 3);
     if (!this.policy.sbd) return;
     // sbd feeds unconditionally until it has seen Pacemaker healthy. It looks every 3 s, and only logs that to syslog.
