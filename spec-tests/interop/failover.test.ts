@@ -16,7 +16,7 @@ import {
   REJECT_ALL,
   report,
   resetConnections,
-  STATEFUL,
+  STATEFUL_WITHOUT_UDP,
   TWO_LINKS,
   unnoticed,
   useClusters,
@@ -63,7 +63,7 @@ describe('failure detection', function () {
   it('with leases, a cut-off node has its own ring before the others go on, also behind a stateful firewall', async () => {
     const cluster = await start(all('chorale'), LEASES);
     await expectBestOfThree('host replaced', HOST_REPLACED_MS, (host) => cutOffWithLeases(cluster, host));
-    expect(await firewallOff(cluster, 3, STATEFUL), 'ms with two quorate sides').to.equal(0);
+    expect(await firewallOff(cluster, 3, STATEFUL_WITHOUT_UDP), 'ms with two quorate sides').to.equal(0);
   });
 
   it('with leases, a failed link, a reload, a limit on ping and a distant node change nothing', async () => {

@@ -34,6 +34,8 @@ const AFTERMATH_MS = 1000;
 
 export const PING_LIMIT = 'icmp type echo-request limit rate over 5/second drop';
 export const STATEFUL = ['ct state established,related accept', 'iifname "eth*" drop'];
+/** A node's own packets on the ring's port can open `STATEFUL` for the ring. Here they open it for all but UDP. */
+export const STATEFUL_WITHOUT_UDP = ['iifname "eth*" meta l4proto udp drop', ...STATEFUL];
 export const REJECT_TCP = 'iifname "eth*" meta l4proto tcp reject with tcp reset';
 export const REJECT_ALL = [REJECT_TCP, 'iifname "eth*" meta l4proto udp reject'];
 
