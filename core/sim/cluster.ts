@@ -201,6 +201,8 @@ export class SimulatedCluster {
     const wanted = [...nodeIds].sort((a, b) => a - b).join();
     return this.until(() => {
       const statuses = nodeIds.map((nodeId) => this.node(nodeId).status);
+      const services = nodeIds.flatMap((nodeId) => this.node(nodeId).host.services);
+      if (services.some(({ running, engine }) => running && engine.isTransferring === true)) return false;
       return statuses.every(
         ({ state, members, ringId }) =>
           state === 'operational' && members.join() === wanted && ringId === statuses[0]!.ringId,
