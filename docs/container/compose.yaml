@@ -11,8 +11,6 @@ x-node: &node
   security_opt: ['no-new-privileges:true']
   # Real-time priority and locked memory, which it does without where they are not granted.
   ulimits: { rtprio: 99, memlock: -1 }
-  # Nodes ask each other's hosts by ICMP echo whether they are there.
-  sysctls: { net.ipv4.ping_group_range: 0 2147483647 }
   # 1 to 3 MB a client.
   shm_size: 256m
   stop_grace_period: 15s
