@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import { statusData, statusText } from '../../core/cli/commands/status/status-text.js';
 import { warningsOf } from '../../core/protocol/node-warnings.js';
+import type { Overview } from '../../core/protocol/overview.js';
 import { ansiStyle, plainStyle } from '../../core/cli/commands/style.js';
 import { clip } from '../../core/cli/demo/screen.js';
 import { client, overview, without } from './overviews.js';
-import { WARNED, withQuorum, withStatus, withTotals } from './warnings.js';
+import { WARNED, withFailover, withQuorum, withRoundTrip, withStatus, withTotals } from './warnings.js';
 
 describe('cli: chorale status', () => {
   it('is the whole picture on a screen of 80 by 24 for a cluster of three', () => {
@@ -68,12 +69,52 @@ describe('cli: chorale status', () => {
   });
 });
 
+describe('cli: the failover line of chorale status', () => {
+  const lineOf = (seen: Overview): string | undefined => /^failover +(.*)$/m.exec(statusText(seen, plainStyle))?.[1];
+  const members = [{ nodeId: 3, process: false, host: false, givesUp: false }];
+
+  it('names the timeouts by default', () => {
+    expect(lineOf(withFailover({}))).to.equal(
+      'timeouts (token + consensus, no host_timeout): a silent node is replaced in about 2.2 s, a killed daemon at once',
+    );
+  });
+
+  it('names the timeouts for killed daemons too with host_timeout: 0', () => {
+    expect(lineOf(withFailover({ detectsExits: false, members }))).to.equal(
+      'timeouts (token + consensus, host_timeout 0): a silent node is replaced in about 2.2 s, a killed daemon too',
+    );
+  });
+
+  it("names the ring's leases, which may be longer than this node's host_timeout", () => {
+    expect(lineOf(withFailover({ hostTimeoutMs: 300, leaseMs: 400 }))).to.equal(
+      'leases (host_timeout 400 ms): a silent node is replaced in about 0.5 s, a killed daemon at once',
+    );
+  });
+
+  it('says why host_timeout is not in force, and to whom there is no TCP connection', () => {
+    const line = lineOf(withFailover({ hostTimeoutMs: 400, refusal: 'two_node is set', members }));
+    expect(line).to.match(
+      /^timeouts \(token \+ consensus\): .*; host_timeout is not in force: two_node is set; no TCP connection to node 3:/,
+    );
+  });
+
+  it('is missing for an older daemon and for a satellite', () => {
+    expect(lineOf(withFailover({ hostTimeoutMs: 350, timeoutsMs: 0 }))).to.equal(undefined);
+    const parent = { nodeId: 2, address: '10.0.0.2', state: 'seeking' } as const;
+    expect(lineOf({ ...withFailover({}), parent })).to.equal(undefined);
+  });
+});
+
 describe('cli: what is worth attention', () => {
   it('is nothing where all is well, nor what is over', () => {
     expect(warningsOf(overview())).to.deep.equal([]);
     expect(warningsOf(withTotals({ tokensLost: 2, sendErrors: 3, retransmitted: 100, dropped: 5 }))).to.deep.equal([]);
     const first = { timeMs: 4_650_000, joined: [], left: [], count: 1, departures: [] };
     expect(warningsOf(overview({ lastChange: first }))).to.deep.equal([]);
+  });
+
+  it('is not a round trip of up to a third of the leases', () => {
+    expect(warningsOf(withRoundTrip(100))).to.deep.equal([]);
   });
 
   for (const [what, seen, text] of WARNED) {

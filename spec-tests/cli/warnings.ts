@@ -1,3 +1,4 @@
+import type { FailoverView } from '../../core/protocol/control.proto.js';
 import type { Overview } from '../../core/protocol/overview.js';
 import { client, overview } from './overviews.js';
 
@@ -7,6 +8,20 @@ export const withTotals = (changes: Partial<Overview['totals']>): Overview =>
   overview({ totals: { ...overview().totals, ...changes } });
 export const withQuorum = (changes: Partial<Overview['quorum']>): Overview =>
   overview({ quorum: { ...overview().quorum, ...changes } });
+/** With the default failure detection, but for the changes. */
+export const withFailover = (changes: Partial<FailoverView>): Overview =>
+  overview({
+    failover: { hostTimeoutMs: 0, leaseMs: 0, timeoutsMs: 2200, detectsExits: true, members: [], ...changes },
+  });
+/** With leases of 300 ms, and this round trip to node 3. */
+export const withRoundTrip = (roundTripMs: number): Overview => {
+  const member = { process: true, host: true, givesUp: true };
+  const members = [
+    { ...member, nodeId: 1, roundTripMs: 1 },
+    { ...member, nodeId: 3, roundTripMs },
+  ];
+  return withFailover({ hostTimeoutMs: 300, leaseMs: 300, members });
+};
 const healthy = { name: 'shop', instances: 1, assignedInstances: 1, failures: 0, crashLooping: [], failed: [] };
 const withApplication = (changes: object): Overview =>
   overview({ amf: { applications: [{ ...healthy, ...changes }] } });
@@ -65,6 +80,11 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     'a ring that broke just now and has the same members',
     overview({ lastChange: { timeMs: 4_650_000, joined: [], left: [], count: 3, departures: [] } }),
     /the ring broke 10 s ago/,
+  ],
+  [
+    'a round trip that is too long for the leases',
+    withRoundTrip(110),
+    /round trip to node 3 is 110 ms, too long for leases of 300 ms: write host_timeout: 500 /,
   ],
   ['a failed service', withStatus({ services: [failed] }), /chorale plugin restart cpg/],
   ['lost log lines', overview({ logLinesLost: 7 }), /7 log lines were lost: a target of the log was too slow/],

@@ -118,7 +118,7 @@ describe('the tuning of the ring', () => {
     ['token: 2000000000', 'at most 2147483647'],
     ['token: 125', 'a token would be sent again after 29 ms'],
     ['token_retransmits_before_loss_const: 1000', 'lower totem.token_retransmits_before_loss_const'],
-    ['host_timeout: 150', '150 ms is less than a busy network is silent; set 200 or more, or 0 to turn it off'],
+    ['host_timeout: 150', '150 ms is less than a busy network is silent; set 200 or more, or remove it'],
     ['consensus: 60\njoin: 61', 'consensus (60 ms) may not be shorter than join (61 ms)'],
   ] as const) {
     it(`refuses ${lines.replace('\n', ', ')}`, async () => {
@@ -128,14 +128,18 @@ describe('the tuning of the ring', () => {
     });
   }
 
-  it('goes on without a silent host after 350 ms, but never before a token time-out that somebody has set', async () => {
-    const hostTimeoutMs = async (totem: string): Promise<number> =>
-      (await load(conf({ totem }))).config.totem.hostTimeoutMs;
-    expect(await hostTimeoutMs('')).to.equal(350);
-    expect(await hostTimeoutMs('token: 30000')).to.equal(30_000);
-    expect(await hostTimeoutMs('token: 5000\nhost_timeout: 1000')).to.equal(1000);
-    expect(await hostTimeoutMs('host_timeout: 0')).to.equal(0);
-  });
+  for (const [totem, hostTimeoutMs, detectsExits] of [
+    ['', 0, true],
+    ['token: 30000', 0, true],
+    ['host_timeout: 0', 0, false],
+    ['host_timeout: 200', 200, true],
+    ['token: 5000\nhost_timeout: 1000', 1000, true],
+  ] as const) {
+    const outcome = `${hostTimeoutMs > 0 ? 'leases' : 'no leases'}, and exits are ${detectsExits ? '' : 'not '}detected`;
+    it(`${totem.replace('\n', ', ') || 'by default'}: ${outcome}`, async () => {
+      expect((await load(conf({ totem }))).config.totem).to.include({ hostTimeoutMs, detectsExits });
+    });
+  }
 
   it('is shown in cmap as Corosync shows it', async () => {
     const text = `totem {\nversion: 2\ntransport: udpu\n}\n${nodelist('10.0.0.1', '10.0.0.2', '10.0.0.3')}`;

@@ -3,15 +3,13 @@ import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { spawn } from 'node:child_process';
 import { expect } from 'chai';
-import { HostWitness } from '../../core/net/witness/host-witness.js';
-import { HostEcho } from '../../core/net/witness/host-echo.js';
 import { Lifelines } from '../../core/net/witness/lifelines.js';
 import { programFile } from '../support/program-file.js';
 import { freshPort } from './probe.js';
 
 const OWN = '127.0.0.1';
 const OTHER = '127.0.0.2';
-const isRoot = process.getuid?.() === 0;
+const THIRD = '127.0.0.3';
 
 /** Resolves when it holds; the suite's time-out ends the wait. */
 async function until(holds: () => boolean): Promise<void> {
@@ -73,70 +71,89 @@ describe('net: lifelines to other daemons', () => {
     expect(told).to.deep.equal([]);
   });
 
+  /** A stand-in for a daemon, which greets like one; `sockets` are the connections it has accepted. */
+  const daemon = async (address: string, port: number, greeting = 'chorale 2\n') => {
+    const sockets: Socket[] = [];
+    const server = createServer((socket) => {
+      sockets.push(socket.resume().on('error', () => undefined));
+      socket.write(greeting);
+    });
+    await once(server.listen(port, address), 'listening');
+    open.push(server);
+    return { server, sockets };
+  };
+
+  const closings: [what: string, listens: boolean, close: (socket: Socket) => void][] = [
+    ['a goodbye', false, (socket) => socket.end('bye\n')],
+    ['a reset', false, (socket) => socket.resetAndDestroy()],
+    ['a close by a daemon that still listens', true, (socket) => socket.end()],
+  ];
+  for (const [what, listens, close] of closings) {
+    it(`report nothing after ${what}`, async () => {
+      const port = freshPort();
+      const told: number[] = [];
+      const [second, third] = [await daemon(OTHER, port), await daemon(THIRD, port)];
+      const lines = lifelines(OWN, port, OTHER, told);
+      lines.setPeers(
+        new Map([
+          [2, OTHER],
+          [3, THIRD],
+        ]),
+      );
+      await until(() => lines.has(2) && lines.has(3));
+      if (!listens) second.server.close();
+      close(second.sockets[0]!);
+      await until(() => (listens ? second.sockets.length === 2 && lines.has(2) : !lines.has(2)));
+      // Node 3 really ends, and later: a report about node 2 would come first.
+      third.server.close();
+      third.sockets[0]!.end();
+      await until(() => told.includes(3));
+      expect(told).to.deep.equal([3]);
+    });
+  }
+
+  it('say goodbye when their link is removed, so that the peer reports nothing', async () => {
+    const port = freshPort();
+    const told: number[] = [];
+    const [second, third] = [lifelines(OTHER, port, OWN, []), lifelines(THIRD, port, OWN, [])];
+    const lines = lifelines(OWN, port, OTHER, told);
+    lines.setPeers(
+      new Map([
+        [2, OTHER],
+        [3, THIRD],
+      ]),
+    );
+    await until(() => lines.has(2) && lines.has(3));
+    second.close(true);
+    await until(() => !lines.has(2));
+    third.close();
+    await until(() => told.includes(3));
+    expect(told).to.deep.equal([3]);
+  });
+
+  it('report the end of a 4eb924b daemon too', async () => {
+    const port = freshPort();
+    const told: number[] = [];
+    const { server, sockets } = await daemon(OTHER, port, 'chorale\n');
+    const lines = lifelines(OWN, port, OTHER, told);
+    await until(() => lines.has(2));
+    server.close();
+    sockets[0]!.end();
+    await until(() => told.length > 0);
+    expect(told).to.deep.equal([2]);
+  });
+
   it('are for the other nodes alone: whoever else connects is sent away, and what is written is not kept', async () => {
     const port = freshPort();
     lifelines(OWN, port, OTHER, []);
-    const stranger = connect({ host: OWN, port, localAddress: '127.0.0.3' }).on('error', () => undefined);
+    const stranger = connect({ host: OWN, port, localAddress: THIRD }).on('error', () => undefined);
     stranger.resume();
     await once(stranger, 'close');
     const peer = connect({ host: OWN, port, localAddress: OTHER });
     open.push({ close: () => peer.destroy() });
     const [greeting] = (await once(peer, 'data')) as [Buffer];
-    expect(greeting.toString()).to.equal('chorale\n');
+    expect(greeting.toString()).to.equal('chorale 2\n');
     // More than sockets hold: somebody has to read it.
     await new Promise<void>((resolve) => void peer.write(Buffer.alloc(50_000_000), () => resolve()));
-  });
-});
-
-describe('net: asking the kernels of other hosts', () => {
-  before(function () {
-    if (!isRoot) this.skip();
-  });
-
-  for (const [family, own, others] of [
-    ['IPv4', OWN, [OTHER, '127.0.0.3']],
-    ['IPv6', '::1', ['::1']],
-  ] as const) {
-    it(`${family}: each answer says who it is of, and to which round`, async () => {
-      const echo = new HostEcho({ localAddress: own, port: 1 });
-      echo.setTargets(new Map(others.map((address, i) => [i + 7, address])));
-      const heard: string[] = [];
-      const nodes = others.map((_, i) => i + 7);
-      for (const round of [3, 4]) echo.ask(nodes, round);
-      echo.ask([99], 5);
-      await until(() => {
-        echo.answers((nodeId, round) => heard.push(`${nodeId} ${round}`));
-        return heard.length >= 2 * nodes.length;
-      });
-      expect(heard.sort()).to.deep.equal(nodes.flatMap((node) => [`${node} 3`, `${node} 4`]));
-      echo.close();
-      echo.ask(nodes, 6);
-      echo.answers(() => expect.fail('an answer after the end'));
-    });
-  }
-
-  it('nobody has the address: no answer, and no error', () => {
-    const echo = new HostEcho({ localAddress: '192.0.2.1', port: 1 });
-    echo.setTargets(new Map([[1, '192.0.2.2']]));
-    echo.answers(() => expect.fail('an answer'));
-    echo.close();
-    expect(() => new HostEcho({ localAddress: 'host', port: 1 })).to.throw('numeric address');
-  });
-});
-
-describe('net: the witness of a daemon', () => {
-  it('says once what to do where ICMP is not allowed, and goes on with lifelines', function () {
-    if (isRoot) return;
-    const lines: string[] = [];
-    const witness = new HostWitness(
-      { links: [OWN, '127.0.0.4'].map((localAddress) => ({ localAddress, port: freshPort() })), peers: [] },
-      { enabled: () => true, log: (_, line) => void lines.push(line) },
-    );
-    witness.open(() => undefined);
-    witness.ask([1], 1);
-    witness.answers(() => expect.fail('an answer'));
-    witness.close();
-    expect(lines.length).to.be.at.most(1);
-    if (lines.length === 1) expect(lines[0]).to.include('CAP_NET_RAW');
   });
 });

@@ -41,7 +41,7 @@ export class RecordedCluster extends TestCluster {
   protected override build(plain: NodeBindings): ChoraleNode {
     const { nodeId, parameters = DEFAULT_RING_PARAMETERS } = plain.options;
     const options = { ...plain.options, parameters: { ...parameters, hostTimeoutMs: 400 } };
-    const witness = new FakeWitness(plain.clock);
+    const witness = new FakeWitness();
     this.witnesses.set(nodeId, witness);
     const bindings = { ...plain, options, witness };
     const recorder = new FlightRecorder({

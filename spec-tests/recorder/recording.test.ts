@@ -41,14 +41,9 @@ async function record(): Promise<{ bytes: Buffer; state: unknown; kinds: Set<num
     await cluster.clock.advance(0.5);
   }
   await cluster.clock.advance(2000);
-  // It lives, and says so: a new ring of the same members.
-  const witness = cluster.witnesses.get(1)!;
-  witness.ended(2);
-  await cluster.clock.advance(500);
-  witness.silent.add(2);
-  await cluster.clock.advance(200);
-  witness.silent.clear();
-  await cluster.clock.advance(500);
+  // A false report, which the token refutes.
+  cluster.witnesses.get(1)!.ended(2);
+  await cluster.clock.advance(1200);
   connection.close();
   cluster.node(1).reconfigure(
     cluster.node(1).members.map((nodeId) => ({ nodeId, address: `10.0.0.${nodeId}` })),
@@ -102,10 +97,10 @@ describe('a recording', () => {
 
   it('has every kind of input in it, and is replayed to the same state', async () => {
     // START came before anybody could look; commands and crashes are in the tests of daemons and clusters.
-    const all = Object.values(Tag).filter((tag) => isInput(tag));
-    expect([...kinds].sort((a, b) => a - b)).to.deep.equal(
-      all.filter((tag) => tag !== Tag.START && tag !== Tag.CRASH && tag !== Tag.COMMAND),
-    );
+    // DISTURBED is only in recordings of 4eb924b.
+    const absent: readonly number[] = [Tag.START, Tag.CRASH, Tag.COMMAND, Tag.DISTURBED];
+    const expected = Object.values(Tag).filter((tag) => isInput(tag) && !absent.includes(tag));
+    expect([...kinds].sort((a, b) => a - b)).to.deep.equal(expected);
     writeFileSync(path('whole'), bytes);
     const { node, outcome } = await replayed(path('whole'), [echo()]);
     expect(outcome.difference, JSON.stringify(outcome)).to.equal(undefined);

@@ -29,15 +29,12 @@ class Bench {
   readonly clock = new FakeClock();
   readonly sent: Uint8Array[] = [];
   readonly tuned: { ringId: RingId; tuning: RingTuning }[] = [];
-  readonly promises: string[] = [];
   readonly node = {
     tuningLimits: undefined as TuningLimits | undefined,
     littleEndian: true,
     framesRequested: 0,
-    promiseMs: 0,
     isIdle: false,
     tune: (ringId: RingId, tuning: RingTuning) => void this.tuned.push({ ringId, tuning }),
-    promised: (_ringId: RingId, nodeId: number, ms: number) => void this.promises.push(`${nodeId}: ${ms}`),
   };
   readonly engine: TuningEngine;
   synchronizing = false;
@@ -61,8 +58,8 @@ class Bench {
     });
   }
 
-  said(sender: number, tuning: RingTuning, ringId = RING, hostTimeoutMs = 0): void {
-    this.deliver(sender, encodeAnnouncement({ ringId, tuning, hostTimeoutMs }, true));
+  said(sender: number, tuning: RingTuning, ringId = RING): void {
+    this.deliver(sender, encodeAnnouncement({ ringId, tuning }, true));
   }
 
   deliver(sender: number, body: Uint8Array): void {
@@ -132,7 +129,7 @@ describe('tuning: members agree on the windows of their ring', () => {
       { windowSize: 50, maxMessages: 51 },
     ];
     for (const tuning of bad) bench.said(2, tuning);
-    const other = encodeAnnouncement({ ringId: RING, tuning: OWN, hostTimeoutMs: 0 }, true);
+    const other = encodeAnnouncement({ ringId: RING, tuning: OWN }, true);
     other[0] = 2;
     bench.deliver(2, other);
     bench.deliver(2, other.subarray(0, 20));
@@ -140,29 +137,22 @@ describe('tuning: members agree on the windows of their ring', () => {
     expect((bench.engine.dump() as { refused: number }).refused).to.equal(bad.length + 2);
   });
 
-  it('says what this node promises, again when that changes, and passes on what others do', () => {
+  it('sends zeros in bytes 40 to 47, which 4eb924b reads as a promise, and ignores what that version sends there', () => {
     const bench = new Bench(LIMITS);
-    const promised = (): number => {
-      const announcement = decodeAnnouncement(messageOf(bench.sent.at(-1)!));
-      return typeof announcement === 'string' ? NaN : announcement.hostTimeoutMs;
-    };
     bench.engine.configurationChanged(regular(RING, [1, 2]));
-    expect(promised()).to.equal(0);
+    expect(messageOf(bench.sent[0]!).u64(40)).to.equal(0n);
     bench.said(1, OWN);
-    bench.said(2, OWN, RING, 400);
-    expect(bench.promises).to.deep.equal(['1: 0', '2: 400']);
-    bench.node.promiseMs = 400;
-    bench.clock.advance(200);
-    expect(promised()).to.equal(400);
-    bench.clock.advance(1000);
-    expect(bench.sent).to.have.length(2);
+    const old = encodeAnnouncement({ ringId: RING, tuning: SMALL }, true);
+    new DataView(old.buffer).setUint32(40 - 16, 350, true);
+    bench.deliver(2, old);
+    expect(bench.tuned).to.deep.equal([{ ringId: RING, tuning: SMALL }]);
   });
 
   it('reads both byte orders', () => {
     for (const littleEndian of [true, false]) {
-      const body = encodeAnnouncement({ ringId: NEXT, tuning: SMALL, hostTimeoutMs: 400 }, littleEndian);
+      const body = encodeAnnouncement({ ringId: NEXT, tuning: SMALL }, littleEndian);
       const read = decodeAnnouncement(messageOf(body, littleEndian));
-      expect(read).to.deep.equal({ ringId: NEXT, tuning: SMALL, hostTimeoutMs: 400 });
+      expect(read).to.deep.equal({ ringId: NEXT, tuning: SMALL });
     }
   });
 

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { MessageView } from '../../core/base/message-view.js';
 import { CsError } from '../../core/base/errors.js';
+import type { Ballot } from '../../core/base/leases.js';
 import { request } from '../../core/protocol/packet.js';
 import { ValueType } from '../../core/protocol/cmap.js';
 import { FakeClient } from '../support/fake-client.js';
@@ -140,21 +141,6 @@ describe('votequorum: counting', () => {
     votequorum.ringLeft([1, 2, 3]);
     expect(cluster.quorate(1)).to.deep.equal([false]);
     expect(cluster.rings([1, 2, 3]).quorate(1, 2, 3)).to.deep.equal([true, true, true]);
-  });
-
-  it('loses quorum while too few members can be heard, and has it again, without a new ring, when all can', () => {
-    const cluster = new Cluster([1, 2, 3]).rings([1, 2, 3]);
-    const { votequorum } = cluster.get(1);
-    votequorum.membersHeard([1, 3]);
-    expect(cluster.quorate(1)).to.deep.equal([true]);
-    votequorum.membersHeard([1]);
-    expect(cluster.quorate(1)).to.deep.equal([false]);
-    votequorum.membersHeard([1, 2]);
-    expect(cluster.quorate(1)).to.deep.equal([false]);
-    votequorum.membersHeard([1, 2, 3]);
-    expect(cluster.quorate(1)).to.deep.equal([true]);
-    votequorum.membersHeard([1]);
-    expect(cluster.rings([1], [2, 3]).quorate(1, 2, 3)).to.deep.equal([false, true, true]);
   });
 
   it('the rules for exceptions hold while a ring is being formed too', () => {
@@ -343,6 +329,40 @@ describe('votequorum: allow_downscale and expected votes', () => {
     cluster.restart(1).rings([1]);
     expect(cluster.votes(1)).to.deep.equal([3, 2]);
     expect(cluster.quorate(1)).to.deep.equal([false]);
+  });
+});
+
+describe('votequorum: the ballot for leases', () => {
+  const ballotOf = (ids: number[], keys: Keys = {}): Ballot =>
+    new Cluster(ids, keys).rings(ids).get(1).votequorum.ballot(ids);
+  const weights = (...votes: number[]): Map<number, number> => new Map(votes.map((weight, i) => [i + 1, weight]));
+
+  it('counts every vote twice', () => {
+    expect(ballotOf([1, 2, 3])).to.deep.equal({ votes: weights(2, 2, 2), needed: 4 });
+    expect(ballotOf([1, 2, 3, 4])).to.deep.equal({ votes: weights(2, 2, 2, 2), needed: 6 });
+  });
+
+  it('has weighted votes, from the nodelist for a node that has not announced its own', () => {
+    const keys = { 'nodelist.node.2.quorum_votes': 3 };
+    const expected = { votes: weights(2, 2, 6), needed: 6 };
+    expect(ballotOf([1, 2, 3], keys)).to.deep.equal(expected);
+    expect(new Cluster([1, 2, 3], keys).rings([1]).get(1).votequorum.ballot([1, 2, 3])).to.deep.equal(expected);
+  });
+
+  for (const [node, votes] of [
+    ['lowest', weights(3, 2, 2, 2)],
+    ['highest', weights(2, 2, 2, 3)],
+    ['3 1', weights(2, 2, 3, 2)],
+  ] as const) {
+    it(`lets only one half win with auto_tie_breaker_node ${node}`, () => {
+      const keys = { 'quorum.auto_tie_breaker': true, 'quorum.auto_tie_breaker_node': node };
+      expect(ballotOf([1, 2, 3, 4], keys)).to.deep.equal({ votes, needed: 5 });
+    });
+  }
+
+  it('names what lets two sides be quorate without a common node', () => {
+    expect(ballotOf([1, 2], { 'quorum.two_node': true }).obstacle).to.equal('two_node is set');
+    expect(ballotOf([1, 2], { 'quorum.device.model': 'net' }).obstacle).to.equal('a quorum device is configured');
   });
 });
 
