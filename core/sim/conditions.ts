@@ -8,7 +8,7 @@ export interface LinkSet {
 
 /** What the network does to frames for a while. All of it is plain data, so that a plan can be kept in a file. */
 export type NetworkFault =
-  /** Frames get lost: all, or those of some types (FrameType) or with at least so many bytes. */
+  /** Frames get lost: all, or those of some types (FrameType, PacketType) or with at least so many bytes. */
   | ({
       readonly kind: 'loss';
       readonly probability: number;
@@ -18,8 +18,13 @@ export type NetworkFault =
   | ({ readonly kind: 'duplicate'; readonly probability: number } & LinkSet)
   /** Frames are overtaken: some are late by up to `delayMs` while later ones are not. */
   | ({ readonly kind: 'reorder'; readonly probability: number; readonly delayMs: number } & LinkSet)
-  /** Everything is late by at least `leastMs`; with `mostMs`, seldom by much more, up to that (a heavy tail). */
-  | ({ readonly kind: 'delay'; readonly leastMs: number; readonly mostMs?: number } & LinkSet)
+  /** Everything, or packets of some types, is late by at least `leastMs`; with `mostMs`, seldom by much more, up to that (a heavy tail). */
+  | ({
+      readonly kind: 'delay';
+      readonly leastMs: number;
+      readonly mostMs?: number;
+      readonly types?: readonly number[];
+    } & LinkSet)
   /**
    * Frames arrive damaged. `evident`: so that a receiver can tell, as UDP's checksum and the frames' own structure
    * let it; `any`: bits flip and ends are missing anywhere, as from an attacker.
@@ -33,6 +38,18 @@ export type NetworkFault =
   | { readonly kind: 'slowConsumer'; readonly nodes: readonly number[]; readonly everyMs: number }
   /** The nodes' interfaces are down. */
   | { readonly kind: 'linkDown'; readonly nodes: readonly number[] };
+
+/** Kinds of packets besides Totem's frames, numbered behind FrameType: a fault's `types` may name them. */
+export const PacketType = { LEASE_REQUEST: 6, LEASE_GRANT: 7, TCP: 8 } as const;
+
+/** These nodes and all others lose each other. */
+export function partition(aside: readonly number[], nodes: number): NetworkFault {
+  const all = [...Array(nodes).keys()];
+  const links = all.flatMap((from) =>
+    all.filter((to) => aside.includes(from) !== aside.includes(to)).map((to) => [from, to] as const),
+  );
+  return { kind: 'cut', links };
+}
 
 /** What happens to one copy of a frame. */
 export interface Fate {
@@ -134,7 +151,9 @@ export class Conditions {
         if (random.chance(fault.probability)) fate.overtakenMs += random.uniform(0, fault.delayMs);
         return;
       case 'delay':
-        fate.delayMs += fault.mostMs === undefined ? fault.leastMs : random.heavyTail(fault.leastMs, fault.mostMs);
+        if (fault.types !== undefined && !fault.types.includes(type)) return;
+        fate[fault.types === undefined ? 'delayMs' : 'overtakenMs'] +=
+          fault.mostMs === undefined ? fault.leastMs : random.heavyTail(fault.leastMs, fault.mostMs);
         return;
       case 'corrupt':
         if (random.chance(fault.probability)) fate.corrupt = fault.mode;

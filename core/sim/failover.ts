@@ -1,46 +1,44 @@
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
-import type { HistoryEvent } from './checker/history.js';
-import { Names } from './checker/violation.js';
-import type { Property, Report } from './checker/violation.js';
+import { FrameType } from '../totem/wire/header.js';
+import { PacketType, partition } from './conditions.js';
 import { without } from './plan.js';
-import type { Episode, Plan } from './plan.js';
+import type { Episode, Fault, Plan } from './plan.js';
 import type { Random } from './random.js';
 
 /**
  * Runs with some kinds of faults only, of which more can be promised than of any others:
- * `busy`: nodes and networks are away for as long as they may be, and nobody is excluded;
- * `cuts`: who is cut off gives up quorum before the others go on without it;
- * `deaths`: the others go on soon.
+ * `busy`: with leases, faults that they have to tolerate, and the ring never changes;
+ * `cuts`: with leases, any loss, delay, pause and restart, and a node gives up before the others go on without it;
+ * `deaths`: with leases, the others go on soon;
+ * `defaults`: without leases, no outage changes the membership sooner than Corosync's timeouts allow.
  */
-export const FAILOVER_KINDS = ['busy', 'cuts', 'deaths'] as const;
+export const FAILOVER_KINDS = ['busy', 'cuts', 'deaths', 'defaults'] as const;
 export type FailoverKind = (typeof FAILOVER_KINDS)[number];
 
 /** By then the nodes have long been one ring. */
-const FORMED_MS = 8000;
-const HOST_TIMEOUT_MS = 350;
-/** The slowest and the fastest clock are a tenth off. */
-const CLOCK = 1.1;
-/** After a death the others have to be on a ring without that node; virtual nodes take no time to think. */
-const DEATH_MS = 600;
-/** A standstill of the process that the cut-off node has to bear and still give up in time. */
-const STANDSTILL_MS = 80;
+export const FORMED_MS = 8000;
+/** The fastest clock over the slowest. */
+export const CLOCK_SPREAD = 1.1;
+const HOST_TIMEOUT_MS = 400;
+const PACKET_TYPES = [...Object.values(FrameType), ...Object.values(PacketType)];
+const LEASE_TYPES = [PacketType.LEASE_REQUEST, PacketType.LEASE_GRANT];
 
 /** The same cluster with such faults. */
 export function forFailover(plan: Plan, kind: FailoverKind, random: Random): Plan {
-  const count = Math.max(3, plan.nodes.length);
+  const count = Math.max(kind === 'defaults' ? 2 : 3, plan.nodes.length);
   const tokenMs = 3000 + 650 * (count - 2);
   const parameters = { ...DEFAULT_RING_PARAMETERS, tokenMs, consensusMs: 1.2 * tokenMs };
   const nodes = Array.from({ length: count }, (_, i) => ({
     nodeId: i + 1,
     littleEndian: true,
-    clockRate: random.uniform(1 / Math.sqrt(CLOCK), Math.sqrt(CLOCK)),
+    clockRate: random.uniform(1 / Math.sqrt(CLOCK_SPREAD), Math.sqrt(CLOCK_SPREAD)),
     startAt: 0,
     tuning: { windowLeast: 50, windowMost: 160, maxMessagesMost: 160 },
-    hosts: { timeoutMs: HOST_TIMEOUT_MS },
+    hosts: kind === 'defaults' ? {} : { timeoutMs: HOST_TIMEOUT_MS },
   }));
   const few = { clients: 1, leastBytes: 12, mostBytes: 12, safe: 0 };
   const isIdle = random.chance(0.3);
-  const draw = { busy: drawBusy, cuts: drawCuts, deaths: drawDeaths }[kind];
+  const draw = { busy: drawBusy, cuts: drawCuts, deaths: drawDeaths, defaults: drawOutages }[kind];
   return {
     ...without(without(without(plan, 'apart'), 'unheard'), 'links'),
     network: { ...plan.network, latencyMs: random.uniform(0.05, 0.5), jitterMs: 0.05, wakeMs: 0 },
@@ -55,22 +53,28 @@ export function forFailover(plan: Plan, kind: FailoverKind, random: Random): Pla
   };
 }
 
-/** Some frames are lost all the time; a process stands still, or a host, or its network is away: one after the other. */
+function someOf(random: Random, nodes: number): number[] {
+  return random.shuffled([...Array(nodes).keys()]).slice(0, random.between(1, nodes - 1));
+}
+
+/** One fault after the other: a busy daemon, a short pause or outage, filtered lease packets, a slow line, a false report. */
 function drawBusy(random: Random, nodes: number, quietAt: number, tokenMs: number): Episode[] {
-  const episodes: Episode[] = [{ at: 0, until: quietAt, fault: { kind: 'loss', probability: 0.05 } }];
-  for (let at = FORMED_MS; at < quietAt; at += random.uniform(200, 3000)) {
+  const episodes: Episode[] = [];
+  for (let at = FORMED_MS; at < quietAt; at += random.uniform(1500, 3000)) {
     const node = random.below(nodes);
-    const host = (0.75 * HOST_TIMEOUT_MS) / CLOCK;
+    const shortMs = (0.45 * HOST_TIMEOUT_MS) / CLOCK_SPREAD;
     const framesFirst = random.chance(0.5);
-    const [lasts, fault] = random.pick([
-      [0.8 * (tokenMs / CLOCK), { kind: 'pause', node, framesFirst }],
-      [HOST_TIMEOUT_MS / 2, { kind: 'pause', node, framesFirst }],
-      [host, { kind: 'pause', node, framesFirst, host: true }],
-      [host, { kind: 'loss', probability: 1, from: [node] }],
-      [host, { kind: 'loss', probability: 1, to: [node] }],
-      // On an idle ring the last token may be old when it begins.
-      [0.5 * (tokenMs / CLOCK), { kind: 'loss', probability: 1 }],
-    ] as const);
+    const [lasts, fault] = random.pick<readonly [number, Fault]>([
+      [0.6 * tokenMs, { kind: 'pause', node, framesFirst }],
+      [shortMs, { kind: 'pause', node, framesFirst, host: true }],
+      [shortMs, { kind: 'loss', probability: 1, from: [node] }],
+      [shortMs, { kind: 'loss', probability: 1, to: [node] }],
+      [shortMs, { kind: 'loss', probability: 1 }],
+      [3000, { kind: 'loss', probability: 1, types: LEASE_TYPES }],
+      [0.4 * tokenMs, { kind: 'loss', probability: 1, types: [FrameType.ORF_TOKEN], to: [node] }],
+      [3000, { kind: 'delay', leastMs: 0.35 * HOST_TIMEOUT_MS, to: [node] }],
+      [10, { kind: 'lie', node, about: random.below(nodes) }],
+    ]);
     const until = Math.min(quietAt, at + random.uniform(10, lasts));
     episodes.push({ at, until, fault });
     at = until;
@@ -78,19 +82,43 @@ function drawBusy(random: Random, nodes: number, quietAt: number, tokenMs: numbe
   return episodes;
 }
 
-/** Some nodes and the others lose each other; one of them may stand still for a moment just then. */
+/** Faults that overlap, so that many strike while a ring is being formed. Any kinds of packets are lost or late, in any direction. */
 function drawCuts(random: Random, nodes: number, quietAt: number): Episode[] {
   const episodes: Episode[] = [];
-  for (let at = FORMED_MS; at < quietAt - 6000; at += random.uniform(9000, 14_000)) {
-    const aside = new Set(random.shuffled([...Array(nodes).keys()]).slice(0, random.between(1, nodes - 1)));
-    const links: [number, number][] = [];
-    for (let from = 0; from < nodes; from++) {
-      for (let to = 0; to < nodes; to++) if (aside.has(from) !== aside.has(to)) links.push([from, to]);
-    }
-    episodes.push({ at, until: at + 5000, fault: { kind: 'cut', links } });
-    const still = at + random.uniform(-STANDSTILL_MS, 2 * HOST_TIMEOUT_MS);
-    const fault = { kind: 'pause', node: random.below(nodes), framesFirst: random.chance(0.5) } as const;
-    episodes.push({ at: still, until: still + random.uniform(1, STANDSTILL_MS), fault });
+  for (let at = FORMED_MS; at < quietAt - 6000; at += random.logUniform(20, 8000)) {
+    const node = random.below(nodes);
+    const way = random.pick([
+      { from: someOf(random, nodes) },
+      { to: someOf(random, nodes) },
+      { from: [node], to: someOf(random, nodes) },
+    ]);
+    const types = PACKET_TYPES.filter(() => random.chance(0.5));
+    const [lasts, fault] = random.pick<readonly [number, Fault]>([
+      [5000, partition(someOf(random, nodes), nodes)],
+      [5000, partition([node], nodes)],
+      [5000, { kind: 'loss', probability: 1, ...way }],
+      [5000, { kind: 'loss', probability: random.pick([1, 1, 0.5]), types, ...way }],
+      [5000, { kind: 'delay', leastMs: random.logUniform(10, 500), ...(random.chance(0.5) && { types }), ...way }],
+      [1500, { kind: 'pause', node, framesFirst: random.chance(0.5), ...(random.chance(0.7) && { host: true }) }],
+      [300, { kind: 'crash', node, loseStore: false }],
+    ]);
+    episodes.push({ at, until: at + random.uniform(1, lasts), fault });
+  }
+  return episodes;
+}
+
+/** One outage at a time, of any length. */
+function drawOutages(random: Random, nodes: number, quietAt: number, tokenMs: number): Episode[] {
+  const episodes: Episode[] = [];
+  for (let at = FORMED_MS; at < quietAt; at += 3 * tokenMs) {
+    const fault = random.pick<Fault>([
+      partition(someOf(random, nodes), nodes),
+      { kind: 'loss', probability: 1 },
+      { kind: 'pause', node: random.below(nodes), framesFirst: random.chance(0.5), host: true },
+    ]);
+    const until = Math.min(quietAt, at + random.logUniform(100, 3 * tokenMs));
+    episodes.push({ at, until, fault });
+    at = until;
   }
   return episodes;
 }
@@ -101,97 +129,9 @@ function drawDeaths(random: Random, nodes: number, quietAt: number): Episode[] {
   for (let at = FORMED_MS; at < quietAt - 6000; at += random.uniform(9000, 14_000)) {
     const dead = random.shuffled([...Array(nodes).keys()]).slice(0, random.between(1, Math.ceil(nodes / 2) - 1));
     for (const node of dead) {
-      const others = [...Array(nodes).keys()].filter((other) => other !== node);
-      const links = others.flatMap((other): [number, number][] => [
-        [node, other],
-        [other, node],
-      ]);
-      if (random.chance(0.5)) episodes.push({ at: at - 0.001, until: at + 3000, fault: { kind: 'cut', links } });
+      if (random.chance(0.5)) episodes.push({ at: at - 0.001, until: at + 3000, fault: partition([node], nodes) });
       episodes.push({ at, until: at + 4000, fault: { kind: 'crash', node, loseStore: false } });
     }
   }
   return episodes;
-}
-
-/** What holds in such a run besides what holds in all. */
-export function failoverProperty({ failover, nodes, episodes }: Plan): Property {
-  return {
-    name: `failover: ${failover ?? 'of any run'}`,
-    check({ history }, report) {
-      const names = new Names(history);
-      if (failover === 'busy') {
-        nobodyLeaves(history.events, names, nodes.length, report);
-        nobodyDoubts(history.events, names, episodes, report);
-      }
-      if (failover === 'cuts') theCutOffGiveUpFirst(history.events, names, nodes.length, report);
-      else if (failover === 'deaths') theOthersGoOn(history.events, names, report);
-    },
-  };
-}
-
-function nobodyLeaves(events: readonly HistoryEvent[], names: Names, nodes: number, report: Report): void {
-  for (const event of events) {
-    if (event.kind !== 'regular' || event.at < FORMED_MS || event.members.length === nodes) continue;
-    const text = `${names.process(event.process)} installed ring ${event.ring} of ${event.members.join(' ')} though all live`;
-    if (!report(event.at, text)) return;
-  }
-}
-
-/** While only others' processes stand still, or the own one for a moment, quorum is not lost either. */
-function nobodyDoubts(
-  events: readonly HistoryEvent[],
-  names: Names,
-  episodes: readonly Episode[],
-  report: Report,
-): void {
-  const isReason = ({ at, until, fault }: Episode): boolean =>
-    (fault.kind === 'pause' && (fault.host === true || until - at > HOST_TIMEOUT_MS / 2)) ||
-    (fault.kind === 'loss' && fault.probability === 1);
-  for (const event of events) {
-    if (event.kind !== 'quorum' || event.quorate || event.at < FORMED_MS) continue;
-    const reason = episodes.find(
-      (one) => isReason(one) && one.at <= event.at && event.at < one.until + HOST_TIMEOUT_MS,
-    );
-    if (reason !== undefined) continue;
-    if (!report(event.at, `${names.process(event.process)} has lost quorum though all hosts were there`)) return;
-  }
-}
-
-function theCutOffGiveUpFirst(events: readonly HistoryEvent[], names: Names, nodes: number, report: Report): void {
-  const quorate = new Set<number>();
-  for (const event of events) {
-    if (event.kind === 'quorum' && event.quorate) quorate.add(event.process);
-    else if (event.kind === 'quorum') quorate.delete(event.process);
-    if (event.kind !== 'regular' || 2 * event.members.length <= nodes) continue;
-    for (const other of quorate) {
-      if (event.members.includes(names.nodeId(other))) continue;
-      const text = `${names.process(event.process)} goes on in ring ${event.ring} while ${names.process(other)} is quorate without it`;
-      if (!report(event.at, text)) return;
-    }
-  }
-}
-
-function theOthersGoOn(events: readonly HistoryEvent[], names: Names, report: Report): void {
-  /** By process: when somebody of its ring died, and who. */
-  const missed = new Map<number, Map<number, number>>();
-  const ringOf = new Map<number, readonly number[]>();
-  for (const event of events) {
-    if (event.kind === 'crash' && event.at >= FORMED_MS) {
-      const dead = names.nodeId(event.process);
-      ringOf.delete(event.process);
-      missed.delete(event.process);
-      for (const [process, members] of ringOf) {
-        if (!members.includes(dead)) continue;
-        missed.set(process, (missed.get(process) ?? new Map<number, number>()).set(dead, event.at));
-      }
-    }
-    if (event.kind !== 'regular') continue;
-    ringOf.set(event.process, event.members);
-    for (const [dead, at] of missed.get(event.process) ?? []) {
-      if (event.at - at <= DEATH_MS) continue;
-      const text = `${names.process(event.process)} went on ${(event.at - at).toFixed(0)} ms after node ${dead} died`;
-      if (!report(event.at, text)) return;
-    }
-    missed.delete(event.process);
-  }
 }

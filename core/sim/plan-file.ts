@@ -1,4 +1,5 @@
 import { FAILOVER_KINDS } from './failover.js';
+import { PacketType } from './conditions.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import { LINKS_MOST } from '../knet/packet.js';
 import { FrameType } from '../totem/wire/header.js';
@@ -13,7 +14,7 @@ const MESSAGE_MOST = 1024 * 1024;
 const ANSWERS_MOST = 0.95;
 /** Between two things of one kind: in no time without end would happen. */
 const SHORTEST_MS = 0.1;
-const FRAME_TYPES = Object.keys(FrameType).length;
+const FRAME_TYPES = Object.keys({ ...FrameType, ...PacketType }).length;
 
 /** A plan's file is not one; its message says where and what is expected. */
 export class PlanFileError extends Error {
@@ -93,7 +94,7 @@ function checkTuning(tuning: Place): void {
 }
 
 function checkHosts(hosts: Place): void {
-  hosts.number('timeoutMs');
+  if (hosts.has('timeoutMs')) hosts.number('timeoutMs');
   if (hosts.has('mute')) hosts.boolean('mute');
 }
 

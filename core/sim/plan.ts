@@ -17,7 +17,7 @@ export type NodeFault =
       readonly kind: 'pause';
       readonly node: number;
       readonly framesFirst: boolean;
-      /** Its whole machine stands still with it. */
+      /** The whole process is stopped, its lease thread too; missing: only its event loop is busy. */
       readonly host?: true;
     }
   /** It is told that the process of another node has ended, whether or not it has. */
@@ -87,14 +87,14 @@ export interface PlannedNode {
   readonly storedRingSeq?: number;
   /** What it can bear if all members of a ring agree; missing: it takes part in no agreement, as Corosync. */
   readonly tuning?: TuningLimits;
-  /** What it knows of the others' hosts; missing: nothing, as Corosync. */
+  /** Its failure detection; missing: timeouts only, as Corosync. */
   readonly hosts?: PlannedHosts;
 }
 
 export interface PlannedHosts {
-  /** RingParameters.hostTimeoutMs. */
-  readonly timeoutMs: number;
-  /** A firewall on its own host drops what others ask it. */
+  /** RingParameters.hostTimeoutMs; missing: not set, so that only ended processes are noticed early. */
+  readonly timeoutMs?: number;
+  /** A firewall on its own host drops lease packets. */
   readonly mute?: true;
 }
 

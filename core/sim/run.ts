@@ -2,7 +2,7 @@ import type { Severity } from '../base/logger.js';
 import { checkHistory } from './checker/check.js';
 import type { Ending, History } from './checker/history.js';
 import type { Property, Violation } from './checker/violation.js';
-import { failoverProperty } from './failover.js';
+import { failoverProperty } from './failover-properties.js';
 import { generatePlan } from './generate.js';
 import type { PlanOptions } from './generate.js';
 import type { Plan } from './plan.js';

@@ -70,6 +70,7 @@ export class SimNode {
   node: ChoraleNode | undefined;
   life: ProcessInfo | undefined;
   private clock: VirtualClock | undefined;
+  private threadClock: VirtualClock | undefined;
   private transport: SimTransport | undefined;
   private frames: SimFrameMemory | undefined;
   private readonly used: SimFrameMemory[] = [];
@@ -118,10 +119,11 @@ export class SimNode {
       ran();
     };
     const clock = new VirtualClock(network.scheduler, clockRate, guard);
-    const witness =
+    const threadClock = new VirtualClock(network.scheduler, clockRate, (callback) => this.guard(callback));
+    const host =
       options.parameters?.hostTimeoutMs === undefined
         ? undefined
-        : this.surroundings.hosts?.witness(this.position, clock);
+        : this.surroundings.hosts?.begin(this.position, life.index, clock, threadClock);
     const frames = SimFrameMemory.take(slotBytes, slots, links === undefined ? LARGE_SLOTS : LARGE_SLOTS_OF_LINKS);
     const transport =
       links === undefined
@@ -139,6 +141,7 @@ export class SimNode {
           });
     this.life = life;
     this.clock = clock;
+    this.threadClock = threadClock;
     this.transport = transport;
     this.frames = frames;
     this.used.push(frames);
@@ -153,7 +156,7 @@ export class SimNode {
         plugins: plugins(life),
         capabilities: capabilities?.() ?? {},
         answers: answers?.(life),
-        witness,
+        ...host,
       });
       this.node.start();
     });
@@ -175,10 +178,10 @@ export class SimNode {
     if (this.node === node) this.finish('leave');
   }
 
-  /** The process stands still, and with `host` the whole machine; time goes on. */
+  /** The event loop stands still, and with `host` the lease thread too; time goes on. */
   pause(host = false): void {
     if (this.node === undefined) return;
-    this.surroundings.hosts?.stand(this.position, host);
+    if (host) this.threadClock!.pause();
     this.clock!.pause();
     this.transport!.pause();
   }
@@ -186,7 +189,7 @@ export class SimNode {
   /** It goes on: with its overdue timers, or with the frames that wait. */
   resume(framesFirst: boolean): void {
     if (this.node === undefined || !this.paused) return;
-    this.surroundings.hosts?.stand(this.position, false);
+    this.threadClock!.resume();
     if (framesFirst) {
       this.transport!.resume();
       const { clock } = this;
@@ -200,6 +203,7 @@ export class SimNode {
 
   jumpClock(milliseconds: number): void {
     this.clock?.jump(milliseconds);
+    this.threadClock?.jump(milliseconds);
   }
 
   /** The node's interface goes down or comes up: the node learns of it after `delayMs`. */
@@ -229,7 +233,7 @@ export class SimNode {
     this.checkMemory();
     this.disk.forgetHeld();
     recorder.end(this.life!.index, how);
-    this.surroundings.hosts?.stand(this.position, false);
+    this.threadClock!.close();
     this.surroundings.hosts?.ended(this.position);
     this.clock!.close();
     this.node = undefined;

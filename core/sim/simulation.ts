@@ -107,7 +107,10 @@ export class Simulation {
             options: {
               nodeId,
               peers,
-              parameters: { ...plan.parameters, ...(hosts && { hostTimeoutMs: hosts.timeoutMs }) },
+              parameters: {
+                ...plan.parameters,
+                ...(hosts && { hostTimeoutMs: hosts.timeoutMs ?? 0, detectsExits: hosts.timeoutMs !== 0 }),
+              },
               netmtu: plan.netmtu,
               littleEndian,
               ...(tuning && { tuning }),

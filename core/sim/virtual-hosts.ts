@@ -1,156 +1,122 @@
-import type { Clock, Timer } from '../base/clock.js';
+import type { Clock } from '../base/clock.js';
+import type { LeaseBinding, SharedCells } from '../base/leases.js';
 import type { Witness } from '../base/witness.js';
+import { LeaseAgent, type LeaseMessage } from '../totem/failure/lease-agent.js';
+import { Cell, LEASE_TABLE_CELLS, LeaseTable } from '../totem/failure/lease-table.js';
+import { PacketType } from './conditions.js';
 import type { VirtualNetwork } from './network.js';
+import type { VirtualClock } from './virtual-clock.js';
 
-/** How long a kernel tries to say that a process has ended, and how often. */
-const FAREWELL_MS = 10_000;
-const FAREWELL_EVERY_MS = 200;
-/** Bytes of a question or an answer, for faults that depend on them. */
+/** How long a kernel retransmits the end of a connection, and how often. */
+const FIN_MS = 10_000;
+const FIN_EVERY_MS = 200;
+/** Bytes of such a packet, for faults that depend on them. */
 const BYTES = 64;
-/** No type of Totem's frames. */
-const NO_TYPE = -1;
 
-/** The kernels of the simulated hosts. Nodes are meant by their positions. */
+/** What runs on a simulated host beside the ring's event loop. */
+export interface HostProcess {
+  readonly witness: Witness;
+  readonly leases: LeaseBinding;
+}
+
+interface Life {
+  ended(nodeId: number): void;
+  received(message: LeaseMessage): void;
+}
+
+/** The kernels and lease threads of the simulated hosts. Nodes are meant by their positions. */
 export class VirtualHosts {
-  private readonly witnesses = new Map<number, VirtualWitness>();
-  private readonly standing = new Set<number>();
+  private readonly lives = new Map<number, Life>();
+  private readonly nodeIds: readonly number[];
 
   /**
    * @param networks one for each link
-   * @param mute hosts whose firewalls drop what is asked
+   * @param mute hosts whose firewalls drop lease packets
    */
   constructor(
     private readonly networks: readonly VirtualNetwork[],
     private readonly positionOf: ReadonlyMap<number, number>,
     private readonly mute: ReadonlySet<number> = new Set(),
-  ) {}
-
-  /** The witness of a node's new life, by its clock. */
-  witness(node: number, clock: Clock): VirtualWitness {
-    const witness = new VirtualWitness(this, this.positionOf, node, clock);
-    this.witnesses.set(node, witness);
-    return witness;
+  ) {
+    this.nodeIds = [...positionOf.keys()];
   }
 
-  /** The whole host stands still, or goes on: not only its process. */
-  stand(node: number, still: boolean): void {
-    if (still) this.standing.add(node);
-    else this.standing.delete(node);
-  }
-
-  /** The node's process has ended; the kernel tells who has a connection to it. */
-  ended(node: number): void {
-    this.witnesses.delete(node);
-    for (const [other, witness] of this.witnesses) this.farewell(node, other, witness, this.now + FAREWELL_MS);
-  }
-
-  /** Node `to` is told that the process of `about` has ended, whether or not it has. */
-  lie(to: number, about: number): void {
-    this.witnesses.get(to)?.told(about);
-  }
-
-  /** @internal */
-  ask(from: number, to: number, answered: () => void): void {
-    if (this.mute.has(to)) return;
-    this.pass(from, to, () => {
-      if (!this.standing.has(to)) this.pass(to, from, answered);
+  /** A node's new life. `clock` is that of its event loop, and `threadClock` that of its lease thread, which is paused separately. */
+  begin(node: number, session: number, clock: Clock, threadClock: VirtualClock): HostProcess {
+    const cells = plainCells();
+    cells.store(Cell.STARTED_AT, Math.ceil(clock.now()));
+    const send = (message: LeaseMessage): void => this.sendLease(node, message);
+    const agent = new LeaseAgent(new LeaseTable(cells), this.nodeIds[node]!, session, threadClock, send);
+    const inbox: LeaseMessage[] = [];
+    const thread = threadClock.timer(() => {
+      for (const grant of inbox.splice(0).map((message) => agent.receive(message))) if (grant) send(grant);
     });
+    const wakeUp = threadClock.timer(() => agent.poll());
+    let report: ((nodeId: number) => void) | undefined;
+    this.lives.set(node, {
+      ended: (nodeId) => clock.timer(() => report?.(nodeId)).start(0),
+      received: (message) => {
+        inbox.push(message);
+        thread.start(0);
+      },
+    });
+    return {
+      witness: { open: (ended) => (report = ended), close: () => (report = undefined) },
+      leases: { cells, wake: () => wakeUp.start(0), close: () => threadClock.close() },
+    };
+  }
+
+  /** The node's process has ended; its kernel closes its connections. */
+  ended(node: number): void {
+    this.lives.delete(node);
+    for (const [other, life] of this.lives) this.sendFin(node, other, life, this.now + FIN_MS);
+  }
+
+  /** Node `to` gets a report that the process of `about` has ended, whether or not it has. */
+  lie(to: number, about: number): void {
+    this.lives.get(to)?.ended(this.nodeIds[about]!);
   }
 
   private get now(): number {
     return this.networks[0]!.scheduler.now;
   }
 
-  private farewell(from: number, to: number, witness: VirtualWitness, until: number): void {
-    if (this.witnesses.get(to) !== witness) return;
-    if (this.pass(from, to, () => witness.told(from)) || this.now >= until) return;
-    this.networks[0]!.scheduler.call(this.now + FAREWELL_EVERY_MS, () => this.farewell(from, to, witness, until));
+  private sendLease(from: number, message: LeaseMessage): void {
+    const to = this.positionOf.get(message.to);
+    if (to === undefined || this.mute.has(to)) return;
+    const type = message.kind === 'request' ? PacketType.LEASE_REQUEST : PacketType.LEASE_GRANT;
+    this.pass(from, to, type, () => this.lives.get(to)?.received(message));
   }
 
-  /** `then` runs when something small has come from one host to the other, over any link. False: it is lost on all. */
-  private pass(from: number, to: number, then: () => void): boolean {
-    for (const { conditions, scheduler, traits } of this.networks) {
-      const fate = conditions.fateOf(from, to, NO_TYPE, BYTES);
-      if (fate.lost !== '') continue;
-      scheduler.call(scheduler.now + traits.latencyMs + fate.delayMs, then);
-      return true;
+  /** A daemon that runs again accepts the connection by which the peer verifies the report. */
+  private sendFin(from: number, to: number, life: Life, until: number): void {
+    if (this.lives.get(to) !== life) return;
+    const arrived = (): void => void (this.lives.has(from) || life.ended(this.nodeIds[from]!));
+    if (this.pass(from, to, PacketType.TCP, arrived) || this.now >= until) return;
+    this.networks[0]!.scheduler.call(this.now + FIN_EVERY_MS, () => this.sendFin(from, to, life, until));
+  }
+
+  /** `then` runs when a small packet has arrived over any link. False: it is lost on all. */
+  private pass(from: number, to: number, type: number, then: () => void): boolean {
+    let delayMs = Infinity;
+    for (const { conditions, traits } of this.networks) {
+      const fate = conditions.fateOf(from, to, type, BYTES);
+      if (fate.lost === '') delayMs = Math.min(delayMs, traits.latencyMs + fate.delayMs + fate.overtakenMs);
     }
-    return false;
+    if (delayMs < Infinity) this.networks[0]!.scheduler.call(this.now + delayMs, then);
+    return delayMs < Infinity;
   }
 }
 
-/** What a simulated node learns of the other hosts. */
-export class VirtualWitness implements Witness {
-  private readonly heard: { nodeId: number; round: number }[] = [];
-  private ended: ((nodeId: number) => void) | undefined;
-  private readonly watching: Timer;
-  private watched: readonly number[] = [];
-  /** Of them: whose hosts have not answered yet. */
-  private readonly missing = new Set<number>();
-  private everyMs = 0;
-  private dueAt = 0;
-  private disturbed: (lateMs: number) => void = () => undefined;
-
-  constructor(
-    private readonly hosts: VirtualHosts,
-    private readonly positionOf: ReadonlyMap<number, number>,
-    private readonly node: number,
-    private readonly clock: Clock,
-  ) {
-    this.watching = clock.timer(() => this.lookAgain());
-  }
-
-  open(ended: (nodeId: number) => void): void {
-    this.ended = ended;
-  }
-
-  ask(nodeIds: readonly number[], round: number): void {
-    this.watching.stop();
-    this.askEach(nodeIds, (nodeId) => this.heard.push({ nodeId, round }));
-  }
-
-  watch(nodeIds: readonly number[], everyMs: number, disturbed: (lateMs: number) => void): void {
-    this.watched = nodeIds;
-    this.everyMs = everyMs;
-    this.disturbed = disturbed;
-    this.missing.clear();
-    this.askAgain();
-  }
-
-  answers(answered: (nodeId: number, round: number) => void): void {
-    for (const { nodeId, round } of this.heard.splice(0)) answered(nodeId, round);
-  }
-
-  close(): void {
-    this.ended = undefined;
-    this.watching.stop();
-  }
-
-  private askAgain(): void {
-    for (const nodeId of this.watched) this.missing.add(nodeId);
-    this.askEach(this.watched, (nodeId) => this.missing.delete(nodeId));
-    this.dueAt = this.clock.now() + this.everyMs;
-    this.watching.start(this.everyMs);
-  }
-
-  private lookAgain(): void {
-    const lateMs = this.clock.now() - this.dueAt;
-    if (this.missing.size > 0 || lateMs > this.everyMs) this.disturbed(lateMs);
-    else this.askAgain();
-  }
-
-  private askEach(nodeIds: readonly number[], answered: (nodeId: number) => void): void {
-    for (const nodeId of nodeIds) {
-      const position = this.positionOf.get(nodeId);
-      if (position !== undefined) this.hosts.ask(this.node, position, () => answered(nodeId));
-    }
-  }
-
-  /** The process of a node has ended, or so it is said. */
-  told(about: number): void {
-    for (const [nodeId, position] of this.positionOf) {
-      // As soon as the process runs.
-      if (position === about) this.clock.timer(() => this.ended?.(nodeId)).start(0);
-    }
-  }
+function plainCells(): SharedCells {
+  const values = new Float64Array(LEASE_TABLE_CELLS);
+  return {
+    load: (index) => values[index]!,
+    store: (index, value) => void (values[index] = value),
+    replace: (index, expected, value) => {
+      if (values[index] !== expected) return false;
+      values[index] = value;
+      return true;
+    },
+  };
 }

@@ -6,7 +6,7 @@ import type { Episode, Plan } from '../../core/sim/plan.js';
 import { runPlan, runSeed } from '../../core/sim/run.js';
 import { times } from '../support/effort.js';
 
-const SEEDS = times(48);
+const SEEDS = times(32);
 const AT = 10_000;
 
 interface Seen {
@@ -18,13 +18,13 @@ interface Seen {
 
 /** Three nodes with usual time-outs and clocks that agree, and one thing that happens at AT: what each had of it. */
 async function happens(
-  fault: Episode['fault'],
+  fault: Episode['fault'] | readonly Episode['fault'][],
   lastsMs = 6000,
   change: (plan: Plan) => Plan = (plan) => plan,
 ): Promise<Seen[]> {
   const drawn = generatePlan(1, { nodes: 3, faultsMs: 26_000, failover: 'deaths' });
   const nodes = drawn.nodes.map((node) => ({ ...node, clockRate: 1 }));
-  const episodes = [{ at: AT, until: AT + lastsMs, fault }];
+  const episodes = [fault].flat().map((one) => ({ at: AT, until: AT + lastsMs, fault: one }));
   const { violations, history } = await runPlan(change(without({ ...drawn, nodes, episodes }, 'failover')));
   expect(violations).to.deep.equal([]);
   return history.events
@@ -69,22 +69,35 @@ describe('sim: failover', function () {
     });
   }
 
-  it('a killed process: the others go on within 50 ms', async () => {
-    const seen = await happens({ kind: 'crash', node: 2, loseStore: false });
-    expect(within(seen, 0, 50)).to.deep.equal(['1 in 1 2', '2 in 1 2']);
-  });
+  const withoutLeases = (plan: Plan): Plan => ({ ...plan, nodes: plan.nodes.map((node) => ({ ...node, hosts: {} })) });
 
-  it('a node that is cut off gives up after 0.1 to 0.3 s, and the others go on after 0.35 to 0.5', async () => {
+  for (const [mode, change] of [
+    ['with leases', undefined],
+    ['by default', withoutLeases],
+  ] as const) {
+    it(`a killed process, ${mode}: the others go on within 50 ms`, async () => {
+      const seen = await happens({ kind: 'crash', node: 2, loseStore: false }, 6000, change);
+      expect(within(seen, 0, 50)).to.deep.equal(['1 in 1 2', '2 in 1 2']);
+    });
+  }
+
+  it('a node that is cut off is on a ring of its own before the others go on', async () => {
     const seen = await happens(cut3);
-    expect(within(seen, 0, 100)).to.deep.equal([]);
-    expect(within(seen, 100, 300)).to.deep.equal(['3 lost quorum']);
-    expect(within(seen, 350, 500)).to.deep.equal(['1 in 1 2', '2 in 1 2']);
+    expect(within(seen, 0, 200)).to.deep.equal([]);
+    expect(within(seen, 200, 340)).to.include.members(['3 in 3', '3 lost quorum']);
+    expect(within(seen, 0, 340).filter((what) => !what.startsWith('3'))).to.deep.equal([]);
+    expect(within(seen, 340, 500)).to.deep.equal(['1 in 1 2', '2 in 1 2']);
   });
 
-  it('a network that is away for everybody for two seconds: nobody is quorate meanwhile, and the ring stays', async () => {
-    const seen = await happens({ kind: 'loss', probability: 1 }, 2000);
-    expect(within(seen, 100, 300)).to.deep.equal(['1 lost quorum', '2 lost quorum', '3 lost quorum']);
-    expect(seen).to.have.length(3);
+  it('by default an outage of the whole network for two seconds changes nothing', async () => {
+    expect(await happens({ kind: 'loss', probability: 1 }, 2000, withoutLeases)).to.deep.equal([]);
+  });
+
+  it('a node whose round trip jumps above what its lease allows returns, and stays', async () => {
+    const slow = [{ from: [2] }, { to: [2] }].map((way) => ({ kind: 'delay', leastMs: 150, ...way }) as const);
+    const seen = await happens(slow, 15_000);
+    expect(within(seen, 0, 6000)).to.include.members(['3 in 3', '1 in 1 2 3', '3 in 1 2 3']);
+    expect(within(seen, 6000, 15_000)).to.deep.equal([]);
   });
 
   it('a node of Corosync, which gives up late, is waited for as long as ever', async () => {

@@ -6,7 +6,7 @@ export const cmanMutations: readonly Mutation[] = [
     id: 'cman-wins-before-all-votes-are-known',
     breaks: 'quorum is won when the services are synchronized',
     file: 'plugins/cman/model/membership.ts',
-    find: 'if (!this.synchronizing && !this.isInDoubt) this.tell();',
+    find: 'if (!this.synchronizing) this.tell();',
     replace: 'if (this.quorum > 0) this.tell();',
     properties: ['cman: winning waits'],
     runs: 'cman',
