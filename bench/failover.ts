@@ -15,18 +15,19 @@ import { wholeNumber } from './whole-number.js';
 /** Something that every node has to survive; resolves when it is over. */
 type Trial = (lab: Lab, victim: Daemon) => Promise<void>;
 
-const TRIAL_MS = 300;
+/** Below half of host_timeout. */
+const TRIAL_MS = 150;
 /** After a trial, until a wrong exclusion would have shown. */
 const SETTLED_MS = 1500;
 const LOSS_MS = 4000;
 
 const TRIALS: Readonly<Record<string, Trial>> = {
-  'stopped for 300 ms': async (_, victim) => {
+  'stopped for 150 ms': async (_, victim) => {
     victim.signal('SIGSTOP');
     await sleep(TRIAL_MS);
     victim.signal('SIGCONT');
   },
-  'host away for 300 ms': async (lab, victim) => {
+  'host away for 150 ms': async (lab, victim) => {
     victim.signal('SIGSTOP');
     lab.forward(victim.host, false);
     await sleep(TRIAL_MS);
@@ -62,7 +63,7 @@ async function afterTrial(lab: Lab, victim: Daemon, trial: Trial): Promise<numbe
 }
 
 async function measure(kind: Kind, nodes: number, runs: number, results: Map<string, number[]>): Promise<void> {
-  const lab = new Lab({ nodes, transport: 'udpu', token: 'usual', system: [] });
+  const lab = new Lab({ nodes, transport: 'udpu', token: 'usual', totem: ['host_timeout: 400'], system: [] });
   try {
     lab.start(...Array.from({ length: nodes }, () => kind));
     await lab.oneRing();
