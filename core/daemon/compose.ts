@@ -249,7 +249,7 @@ class RunningDaemon implements Daemon {
         this.map,
         new LocalPower(this.log),
         ports,
-        new ProcessHelper(this.socketPath, loadNative()),
+        new ProcessHelper(this.socketPath, loadNative(), this.leases),
         this.satellites,
       ),
       answers: {

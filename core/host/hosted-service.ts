@@ -160,7 +160,10 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   ringLeft(companions: readonly number[]): void {
     this.guarded('ringLeft', () => this.engine.ringLeft?.(companions));
-    if (companions.length === 1) this.guarded('membersHeard', () => this.engine.membersHeard?.(companions));
+  }
+
+  membersHeard(heard: readonly number[]): void {
+    this.guarded('membersHeard', () => this.engine.membersHeard?.(heard));
   }
 
   ballot(members: readonly number[]): Ballot | undefined {

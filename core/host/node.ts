@@ -132,6 +132,7 @@ export class ChoraleNode {
     // Before the synchronization engine, which begins its work at the same event.
     this.packing.onConfiguration((configuration) => this.configurationChanged(configuration));
     this.packing.onRingLeft((companions) => this.host.ringLeft(companions));
+    this.packing.onMembersHeard((heard) => this.host.membersHeard(heard));
     this.sync = new SyncEngine({
       totem: this.packing,
       participants: [],
@@ -274,7 +275,7 @@ export class ChoraleNode {
 
   /** The duration of this ring's leases; 0: it has none. */
   get promiseMs(): number {
-    return this.ring.leaseStatus?.leaseMs ?? 0;
+    return this.ring.promiseMs;
   }
 
   /** How the ring detects failures, and what its last change was like. */
@@ -287,8 +288,9 @@ export class ChoraleNode {
   }
 
   /** @deprecated Does nothing: the members agree on leases when they form a ring. */
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars
-  promised(_ringId: RingId, _nodeId: number, _hostTimeoutMs: number): void {}
+  promised(ringId: RingId, nodeId: number, hostTimeoutMs: number): void {
+    this.ring.promised(ringId, nodeId, hostTimeoutMs);
+  }
 
   tune(ringId: RingId, tuning: RingTuning): void {
     this.ring.tune(ringId, tuning);

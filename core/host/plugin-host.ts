@@ -208,13 +208,17 @@ export class PluginHost {
     for (const { service } of this.loaded.values()) service.ringLeft(companions);
   }
 
+  membersHeard(heard: readonly number[]): void {
+    for (const { service } of this.loaded.values()) service.membersHeard(heard);
+  }
+
   /** How the quorum provider counts these members; undefined: there is no provider. */
   ballot(members: readonly number[]): Ballot | undefined {
     const { services } = this;
     const ballots = services.flatMap((service) => service.ballot(members) ?? []);
     const ballot = ballots.find(({ votes }) => votes.size > 0) ?? ballots[0];
     if (ballot?.obstacle !== undefined || !services.some(({ engine }) => engine?.asksOutside === true)) return ballot;
-    return { votes: new Map(), needed: 1, ...ballot, obstacle: 'a quorum device is in use' };
+    return { ...(ballot ?? { votes: new Map(), needed: 1 }), obstacle: 'a quorum device is in use' };
   }
 
   /** The other nodes are told by a new ring, in whose synchronization the service of this node is not. */

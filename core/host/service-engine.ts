@@ -70,7 +70,7 @@ export interface ServiceEngine {
    * and messages of the ring may follow, so that no replicated state may change by it.
    */
   ringLeft?(companions: readonly number[]): void;
-  /** @deprecated Called right after `ringLeft` when this node counts on no other member any more. Use `ringLeft`. */
+  /** @deprecated Called with this node alone when its lease has expired, right after `ringLeft`. Use `ringLeft`. */
   membersHeard?(heard: readonly number[]): void;
   /** Something outside the ring has a say in whether this node may serve, so it cannot know in time that it may not: no leases then. */
   readonly asksOutside?: boolean;

@@ -81,10 +81,6 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.duty.watchQuorum();
   }
 
-  membersHeard(): void {
-    this.duty.watchQuorum();
-  }
-
   configurationChanged(): void {
     this.duty.watchQuorum();
   }

@@ -56,6 +56,9 @@ const REDECLARED: Readonly<Record<string, string>> = {
  */
 const NOW_OPTIONAL = ['RingTuning accelerated', 'TuningLimits accelerated'];
 
+/** Methods of interfaces that programs implement and Chorale no longer calls. They are optional now, so old implementations still fit. */
+const NO_LONGER_CALLED = /^Witness (ask|answers|watch)\(/;
+
 const isArgument = (part: string): boolean => /\(\d+\)$/.test(part);
 const mayBeMissing = (type: string): boolean => type.startsWith('?');
 
@@ -63,6 +66,7 @@ const mayBeMissing = (type: string): boolean => type.startsWith('?');
 function missing(name: string, released: Shape, today: Shape): string[] {
   const lost = Object.entries(released).filter(([part, type]) => {
     const now = today[part];
+    if (NO_LONGER_CALLED.test(`${name} ${part}`)) return today[part.replace('(', '?(')] !== type;
     if (now === undefined) return !((REDECLARED[part] ?? '') in today);
     if (now === type) return false;
     if (!isArgument(part)) {

@@ -18,8 +18,6 @@ const RESTART_MS = 1000;
 export class LeaseThread implements LeaseBinding {
   /** Its STARTED_AT stays 0: the daemon's clock begins with its process. */
   readonly cells = SharedTable.create(() => nodeClock.now());
-  /** Called when leases are first used. */
-  onStart: () => void = () => undefined;
   private worker: Worker | undefined;
   private restart: NodeJS.Timeout | undefined;
   private isClosed = false;
@@ -29,6 +27,11 @@ export class LeaseThread implements LeaseBinding {
     private readonly network: () => LeaseNetwork,
     private readonly log: Logger,
   ) {}
+
+  /** The descriptor of the table, for the process helper; undefined once the node has stopped. */
+  get tableFd(): number | undefined {
+    return this.isClosed ? undefined : this.cells.fd;
+  }
 
   wake(): void {
     if (this.isClosed) return;
@@ -51,7 +54,6 @@ export class LeaseThread implements LeaseBinding {
   }
 
   private start(): void {
-    this.onStart();
     try {
       const workerData = { nodeId: this.nodeId, fd: this.cells.fd };
       this.worker = new Worker(MAIN, { workerData, resourceLimits: MEMORY, name: 'leases' });

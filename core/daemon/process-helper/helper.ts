@@ -22,10 +22,11 @@ export class ProcessHelper {
    */
   readonly mark: string;
 
-  /** `socket`: where the daemon listens. */
+  /** `socket`: where the daemon listens. `leases`: the helper kills its programs when the node's lease expires. */
   constructor(
     private readonly socket: string,
     private readonly native: Pick<NativeAddon, 'setChildrenOrdinary'>,
+    private readonly leases?: { readonly tableFd: number | undefined },
   ) {
     this.mark = `${socket}@${statSync('/proc/self/ns/net').ino}`;
   }
@@ -54,10 +55,13 @@ export class ProcessHelper {
     // The daemon's real-time priority is its own.
     this.native.setChildrenOrdinary(true);
     try {
-      const child = fork(MAIN, [this.socket, this.mark], {
+      const tableFd = this.leases?.tableFd;
+      const stdio: (number | 'ignore' | 'inherit' | 'ipc')[] = ['ignore', 'ignore', 'inherit', 'ipc'];
+      const table = tableFd === undefined ? [] : [String(stdio.push(tableFd) - 1)];
+      const child = fork(MAIN, [this.socket, this.mark, ...table], {
         execArgv: [...process.execArgv.filter((flag) => !flag.startsWith('--inspect')), ...MEMORY],
         serialization: 'advanced',
-        stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+        stdio,
         detached: true,
       });
       child.on('message', ({ id, event }: HelperAnswer) => this.listeners.get(id)?.(event));

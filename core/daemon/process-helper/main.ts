@@ -1,4 +1,7 @@
+import { closeSync } from 'node:fs';
 import { loadNative } from '../../platform/native.js';
+import { watchLeaseExpiry } from '../leases/expiry-watch.js';
+import { SharedTable } from '../leases/shared-table.js';
 import { Cgroups } from './cgroups.js';
 import type { HelperAnswer, HelperRequest } from './messages.js';
 import { Programs } from './programs.js';
@@ -6,10 +9,11 @@ import { WatchedProcesses } from './watched-processes.js';
 
 /*
  * The daemon's helper: a process of its own that starts programs, so that the daemon, which turns a ring in real time, never forks.
- * When the daemon is gone, however it ended, the helper kills what it started, and ends.
+ * When the daemon is gone, however it ended, the helper kills what it started, and ends. It does the same, and goes on, when the
+ * node's lease expires.
  */
 
-const [socket = '', daemon = ''] = process.argv.slice(2);
+const [socket = '', daemon = '', leaseTable] = process.argv.slice(2);
 const native = loadNative();
 // The processes of a subreaper that is killed then become children of this process, and not of init.
 native.becomeSubreaper();
@@ -31,6 +35,12 @@ function take(request: HelperRequest): void {
   else if (request.kind === 'end') programs.end(request.mark, answer);
   else if (request.kind === 'forget') watched.forget(id);
   else watched.watch(id, request.pid, request.depth, (end) => answer({ kind: 'watched', end }));
+}
+
+if (leaseTable !== undefined) {
+  // The others go on soon after the lease has expired, and a daemon that is stopped cannot end its programs itself.
+  watchLeaseExpiry(new SharedTable(Number(leaseTable)), () => programs.killAllPrograms());
+  closeSync(Number(leaseTable));
 }
 
 process.title = `chorale: processes of ${socket}`;

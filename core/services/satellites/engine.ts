@@ -224,10 +224,6 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     this.news.interrupted();
   }
 
-  membersHeard(heard: readonly number[]): void {
-    this.news.heard(heard.length >= this.members.length);
-  }
-
   override syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.members = members;
     this.companions = this.companions.filter((node) => transitional.includes(node));

@@ -34,7 +34,6 @@ export class RingNews {
   private ring: { readonly ringId: RingId; readonly members: readonly number[] } | undefined;
   /** The ring runs, its services agree, and all its members are heard. */
   private works = false;
-  private allHeard = true;
   private dueAt = 0;
   private told = '';
 
@@ -87,17 +86,10 @@ export class RingNews {
     this.beat();
   }
 
-  /** Whether all members of the ring can be heard. */
-  heard(all: boolean): void {
-    this.allHeard = all;
-    this.beat();
-  }
-
   /** The services agree on this ring. */
   settled(ringId: RingId, members: readonly number[]): void {
     this.ring = { ringId, members };
     this.works = true;
-    this.allHeard = true;
     this.tellPicture();
     this.beat();
   }
@@ -127,7 +119,7 @@ export class RingNews {
     this.pulse.start(everyMs);
     const place = this.options.place();
     if (place !== undefined) order({ kind: 'passed', place });
-    order({ kind: 'pulse', serves: !wasLate && this.works && this.allHeard && quorum().quorate });
+    order({ kind: 'pulse', serves: !wasLate && this.works && quorum().quorate });
   }
 }
 

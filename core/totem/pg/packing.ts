@@ -31,6 +31,7 @@ export class Packing implements Totem, RingPortListener {
   private readonly repair: StreamRepair;
   private readonly groups: GroupTable;
   private readonly configurationListeners: ((configuration: Configuration) => void)[] = [];
+  private readonly hearingListeners: ((heard: readonly number[]) => void)[] = [];
   private readonly leavingListeners: ((companions: readonly number[]) => void)[] = [];
   private started = false;
   /** Who left with the last transitional configuration. */
@@ -111,6 +112,11 @@ export class Packing implements Totem, RingPortListener {
     this.leavingListeners.push(listener);
   }
 
+  /** @deprecated See ServiceEngine.membersHeard. */
+  onMembersHeard(listener: (heard: readonly number[]) => void): void {
+    this.hearingListeners.push(listener);
+  }
+
   afterToken(listener: () => boolean): void {
     this.port.afterToken(listener);
   }
@@ -161,6 +167,10 @@ export class Packing implements Totem, RingPortListener {
 
   ringLeft(companions: readonly number[]): void {
     for (const listener of this.leavingListeners) listener(companions);
+  }
+
+  membersHeard(heard: readonly number[]): void {
+    for (const listener of this.hearingListeners) listener(heard);
   }
 
   queueChanging(transitional: boolean): void {

@@ -80,6 +80,7 @@ export class Membership {
     for (const node of others) this.fail(node, "this node's lease expired");
     this.beginGather("this node's lease expired");
     this.companions.review();
+    ring.listener.membersHeard?.([ring.nodeId]);
     ring.failedToReceive = false;
     this.listener.formRing([ring.nodeId], this.sequences.nextAtOnce());
   }
@@ -340,12 +341,15 @@ export class Membership {
    * Whether a JOIN of a node of another ring was on its way already when this ring was installed. The ring sequence alone
    * does not say so: rings that formed apart count apart, and one that gathers keeps its low sequence. JOINs are taken to
    * arrive within their interval. A node that took later ones for old would wait for one that has given it up, and three
-   * rings that gather in turn would do so without end.
+   * rings that gather in turn would do so without end. With leases a slow line breaks a ring up long before its JOINs have arrived, so
+   * they get longer, but still far less than `consensus`.
    */
   private isFromBeforeRing(join: Join): boolean {
     const { ring } = this;
     const isOfRing = ring.members.includes(join.from);
-    return !isOfRing && join.ringSeq < ring.ringId.seq && ring.clock.now() - ring.installedAt < ring.parameters.joinMs;
+    const { joinMs, consensusMs } = ring.parameters;
+    const inFlightMs = this.leases?.isOffered === true ? Math.max(joinMs, consensusMs / 4) : joinMs;
+    return !isOfRing && join.ringSeq < ring.ringId.seq && ring.clock.now() - ring.installedAt < inFlightMs;
   }
 
   private formIfAgreed(): void {

@@ -55,4 +55,6 @@ export interface RingPortListener {
    * Called again when they change. Not in the order of messages: those of the ring that are still missing come later.
    */
   ringLeft?(companions: readonly number[]): void;
+  /** @deprecated See ServiceEngine.membersHeard. */
+  membersHeard?(heard: readonly number[]): void;
 }

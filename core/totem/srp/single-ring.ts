@@ -211,6 +211,15 @@ export class SingleRing implements RingPort, FrameReceiver {
     return this.ring.tokenHeld;
   }
 
+  /** The duration of this ring's leases; 0: it has none. */
+  get promiseMs(): number {
+    return this.leaseStatus?.leaseMs ?? 0;
+  }
+
+  /** @deprecated Does nothing: the members agree on leases when they form a ring. */
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars
+  promised(_ringId: RingId, _node: number, _hostTimeoutMs: number): void {}
+
   /** Undefined if this node has no lease agent. */
   get leaseStatus(): LeaseStatus | undefined {
     return this.leases?.status;
