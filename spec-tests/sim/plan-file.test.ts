@@ -59,7 +59,7 @@ describe('sim: plan files', () => {
     [
       'frames of no type',
       withFault({ kind: 'loss', probability: 1, types: ['JOIN'] }),
-      /each of types has to be a type of frames, 0 to 5, not "JOIN"/,
+      /each of types has to be a type of frames, 0 to 8, not "JOIN"/,
     ],
     [
       'a fault that ends before it begins',

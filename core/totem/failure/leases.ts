@@ -234,7 +234,9 @@ export class Leases {
       this.check();
     }
     const { ownMs } = this;
-    if (ring.phase === 'operational' && ownMs !== this.offeredMs && (ownMs > 0 || this.ringMs > 0)) {
+    // A member that has not installed this ring yet would be torn out of recovery, and its clients would see the others leave.
+    const isSettled = ring.phase === 'operational' && ring.installedEverywhere;
+    if (isSettled && ownMs !== this.offeredMs && (ownMs > 0 || this.ringMs > 0)) {
       this.listener.offerChanged();
     }
     const now = ring.clock.now();
