@@ -20,10 +20,13 @@ export function failoverField({ failover, parent }: Overview, style: Style): [st
   return [['failover', [parts.join(', '), ...notes.map((note) => style.yellow(note))].join('; ')]];
 }
 
-function modeOf({ leaseMs, timeoutsMs, hostTimeoutMs, detectsExits }: FailoverView): string {
+function modeOf({ leaseMs, timeoutsMs, hostTimeoutMs, detectsExits, members }: FailoverView): string {
   const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
   if (leaseMs > 0) {
-    return `leases (host_timeout ${leaseMs} ms): a silent node is replaced in about ${seconds(leaseMs * (1 + FORMING_SHARE))}`;
+    // On a slow line a lease lasts 2.5 round trips, and at most twice the timeout.
+    const slowestMs = Math.max(0, ...members.map(({ roundTripMs = 0 }) => roundTripMs));
+    const longestMs = Math.min(2 * leaseMs, Math.max(leaseMs, 2.5 * slowestMs));
+    return `leases (host_timeout ${leaseMs} ms): a silent node is replaced in about ${seconds(longestMs * (1 + FORMING_SHARE))}`;
   }
   const setting = hostTimeoutMs > 0 ? '' : detectsExits ? ', no host_timeout' : ', host_timeout 0';
   return `timeouts (token + consensus${setting}): a silent node is replaced in about ${seconds(timeoutsMs)}`;
