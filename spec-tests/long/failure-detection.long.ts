@@ -192,15 +192,15 @@ describe('failure detection on laboratory hosts', function () {
       await cutOffWithLeases(cluster, 3);
     });
 
-    it('a node 300 ms away cannot renew in time, but there are never two quorate sides [host_timeout 400]', async () => {
+    it('a node that moves 300 ms away cannot renew in time, and rejoins with longer leases [host_timeout 400]', async () => {
       const cluster = await start(all('chorale'), { ...PCS, ...LEASES });
       const from = Date.now();
       moveAway(cluster, 3, 300);
-      await sleep(10_000);
-      cluster.lab.delay(3, 0);
+      await Promise.all([cluster.formed([3], from), cluster.formed([1, 2], from)]);
       await cluster.settled();
-      const lost = cluster.losses(from).filter(({ kind, quorate }) => kind === 'quorum' && !quorate);
-      report(`quorum lost on hosts [${lost.map(({ host }) => host).join(' ')}]`);
+      report(`one ring again after ${Math.round(cluster.since(from).at(-1)!.at - from)} ms`);
+      await unnoticed(cluster, 'an idle ring', () => sleep(9000));
+      await cutOffWithLeases(cluster, 3);
       expect(cluster.overlapMs(from), 'ms with two quorate sides').to.equal(0);
     });
   });
