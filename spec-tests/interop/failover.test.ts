@@ -14,9 +14,11 @@ import {
   PING_LIMIT,
   reconfigure,
   REJECT_ALL,
+  reload,
   report,
   resetConnections,
   STATEFUL_WITHOUT_UDP,
+  survived,
   TWO_LINKS,
   unnoticed,
   useClusters,
@@ -64,6 +66,13 @@ describe('failure detection', function () {
     const cluster = await start(all('chorale'), LEASES);
     await expectBestOfThree('host replaced', HOST_REPLACED_MS, (host) => cutOffWithLeases(cluster, host));
     expect(await firewallOff(cluster, 3, STATEFUL_WITHOUT_UDP), 'ms with two quorate sides').to.equal(0);
+  });
+
+  it('a reload that sets, changes or removes host_timeout loses no member', async () => {
+    const cluster = await start(all('chorale', 5), {});
+    for (const totem of [['host_timeout: 800'], ['host_timeout: 1000'], ['host_timeout: 800'], []]) {
+      await survived(cluster, `a reload with [${totem.join()}]`, () => reload(cluster, { totem }));
+    }
   });
 
   it('with leases, a failed link, a reload, a limit on ping and a distant node change nothing', async () => {
