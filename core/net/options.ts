@@ -4,6 +4,11 @@ import type { Logger } from '../base/logger.js';
 import type { NativeSealer, SuspectSender } from '../platform/native.js';
 import type { Peer } from './transport.js';
 
+/** SO_PRIORITY of the sockets that carry tokens or leases. */
+export const SOCKET_PRIORITY = 6;
+/** IPTOS_LOWDELAY. */
+export const LOW_DELAY = 0x10;
+
 /** What `openTransport` is told: plain values, as the configuration has them. */
 export interface TransportOptions {
   readonly transport: 'udpu' | 'udp' | 'iba';

@@ -2,11 +2,10 @@ import type { FrameBuffers, NativeAddon, NativeSealer, NativeUdpEndpoints, Suspe
 import { ALL_DESTINATIONS, HEAD_BYTES, TRANSMIT_FIELDS, loadNative } from '../platform/native.js';
 import { bindAgain } from './bind.js';
 import type { LinkAddress, LinkHost, LinkSocket, PacketBatch } from './link-socket.js';
+import { LOW_DELAY, SOCKET_PRIORITY } from './options.js';
 
 /** What Corosync asks for, for each way: a visit of the token may bring a megabyte in one burst. */
 const BUFFER = 8 * 1024 * 1024;
-const PRIORITY = 6;
-const LOW_DELAY = 0x10;
 const SEGMENT_MOST = 65_507;
 /** To find the interface, the kernel lists all that there are, with all their addresses. */
 const MTU_KEPT_MS = 1000;
@@ -61,7 +60,7 @@ export class UdpLinkSocket implements LinkSocket {
           address: localAddress,
           port,
           role: 'data',
-          priority: PRIORITY,
+          priority: SOCKET_PRIORITY,
           typeOfService: options.dscp ? options.dscp << 2 : LOW_DELAY,
           receiveBuffer: BUFFER,
           sendBuffer: BUFFER,

@@ -1,12 +1,11 @@
 import type { NativeDestination, NativeSocketOptions, NativeUdpEndpoints } from '../platform/native.js';
 import type { SendingSockets } from './carrier.js';
-import type { TransportOptions } from './options.js';
+import { SOCKET_PRIORITY, type TransportOptions } from './options.js';
 import type { Peer } from './transport.js';
 import type { Addressing } from './udp-carrier.js';
 
 /** What Corosync asks for on this transport. */
 const SEND_BUFFER = 1048576;
-const TOKEN_PRIORITY = 6;
 const BROADCAST_ADDRESS = '255.255.255.255';
 /** The group is the first destination; the peers follow. */
 const GROUP = 0;
@@ -44,7 +43,7 @@ export class MulticastAddressing implements Addressing {
       broadcast,
       sendBuffer: SEND_BUFFER,
     });
-    await bind({ ...shared, address: localAddress, port, role: 'token', priority: TOKEN_PRIORITY });
+    await bind({ ...shared, address: localAddress, port, role: 'token', priority: SOCKET_PRIORITY });
     // Broadcasts come back from the kernel, as do multicasts on the loopback interface; the loop inside has them already.
     endpoints.dropOwn(localAddress, port - 1);
     if (!broadcast) this.useInterface(endpoints);

@@ -1,13 +1,12 @@
 import type { NativeDestination, NativeSocketOptions, NativeUdpEndpoints } from '../platform/native.js';
 import { ALL_DESTINATIONS } from '../platform/native.js';
 import type { SendingSockets } from './carrier.js';
-import type { TransportOptions } from './options.js';
+import { SOCKET_PRIORITY, type TransportOptions } from './options.js';
 import type { Peer } from './transport.js';
 import type { Addressing } from './udp-carrier.js';
 
 /** What Corosync asks for on this transport. */
 const SEND_BUFFER = 2179072;
-const TOKEN_PRIORITY = 6;
 
 /**
  * Transport `udpu`: a multicast is one datagram for each peer, from a port of its own; tokens and everything received go
@@ -26,7 +25,7 @@ export class UdpuAddressing implements Addressing {
     bind: (options: NativeSocketOptions) => Promise<number>,
   ): Promise<SendingSockets> {
     const { localAddress, port } = this.options;
-    const unicast = await bind({ address: localAddress, port, role: 'data', priority: TOKEN_PRIORITY });
+    const unicast = await bind({ address: localAddress, port, role: 'data', priority: SOCKET_PRIORITY });
     const multicast = await bind({ address: localAddress, port: 0, role: 'send', sendBuffer: SEND_BUFFER });
     return { multicast, unicast };
   }

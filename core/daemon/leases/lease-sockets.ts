@@ -2,16 +2,13 @@ import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { messageOf } from '../../base/errors.js';
+import { LOW_DELAY, SOCKET_PRIORITY } from '../../net/options.js';
 import { canonicalAddress, withScope } from '../../net/witness/options.js';
 import type { WitnessLink, WitnessOptions } from '../../net/witness/options.js';
 import { loadNative } from '../../platform/native.js';
 import type { LeaseMessage } from '../../totem/failure/lease-agent.js';
 import { decodePacket, encodePacket, PACKET_BYTES } from './packet.js';
 import type { LeaseKey } from './packet.js';
-
-/** As the ring's sockets have it. */
-const PRIORITY = 6;
-const LOW_DELAY = 0x10;
 
 /** Where lease packets go, and how they are authenticated. */
 export interface LeaseNetwork extends WitnessOptions {
@@ -75,7 +72,7 @@ export class LeaseSockets {
         port,
         scopeOf: address,
         role: 'data',
-        priority: PRIORITY,
+        priority: SOCKET_PRIORITY,
         typeOfService: LOW_DELAY,
         freeBind: true,
         // GRO looks a flow's socket up by hash, not by content: without this the ring's frames would lose it.
