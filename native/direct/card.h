@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "../src/verbs_queues.h"
+#include "../src/verbs/verbs_queues.h"
 #include "card_place.h"
 
 namespace chorale::direct {

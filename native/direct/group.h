@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "../src/address.h"
+#include "../src/udp/address.h"
 #include "card_place.h"
 
 namespace chorale::direct {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "../src/address.h"
+#include "../src/udp/address.h"
 #include "../src/owned_fd.h"
 
 namespace chorale::direct {

@@ -1,18 +1,18 @@
 #include <napi.h>
 
-#include "alarm.h"
-#include "arena.h"
-#include "compression.h"
-#include "direct_channel.h"
-#include "interface_of.h"
-#include "ipc_poller.h"
-#include "lease_socket.h"
-#include "process.h"
-#include "sealer.h"
-#include "shared_memory.h"
-#include "udp.h"
-#include "verbs_device_object.h"
-#include "verbs_endpoints.h"
+#include "process/alarm.h"
+#include "udp/arena.h"
+#include "udp/compression.h"
+#include "ipc/direct_channel.h"
+#include "udp/interface_of.h"
+#include "ipc/ipc_poller.h"
+#include "udp/lease_socket.h"
+#include "process/process.h"
+#include "crypto/sealer.h"
+#include "ipc/shared_memory.h"
+#include "udp/udp.h"
+#include "verbs/verbs_device_object.h"
+#include "verbs/verbs_endpoints.h"
 
 namespace {
 

@@ -14,8 +14,8 @@ import msgPlugin, { OpenFlags as QueueOpenFlags } from '../../plugins/msg/index.
 import type { Msg, MsgQueue } from '../../plugins/msg/index.js';
 import tmrPlugin, { TimeType } from '../../plugins/tmr/index.js';
 import type { Tmr } from '../../plugins/tmr/index.js';
-import { work } from './amf-cluster.js';
-import { AmfMachine } from './amf-machine.js';
+import { work } from './amf/cluster.js';
+import { AmfMachine } from './amf/machine.js';
 import type { AisCluster } from './cluster.js';
 import { libraries } from './libraries.js';
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { SimulatedCluster } from 'chorale/testing';
 import { AdminOperation } from '../../plugins/amf/index.js';
-import { AmfCluster, unit } from './amf-cluster.js';
-import { A1, CkptCluster, bytes } from './ckpt-cluster.js';
+import { AmfCluster, unit } from './amf/cluster.js';
+import { A1, CkptCluster, bytes } from './ckpt/cluster.js';
 
 const votes = new Map([1, 2, 3].map((nodeId) => [nodeId, 1]));
 

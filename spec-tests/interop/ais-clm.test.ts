@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { ClusterChange } from '../../plugins/clm/index.js';
-import { expectAgreement, expectUnbroken, membersOf } from '../ais/clm-views.js';
-import type { View } from '../ais/clm-views.js';
+import { expectAgreement, expectUnbroken, membersOf } from '../ais/clm/views.js';
+import type { View } from '../ais/clm/views.js';
 import { daemonRow } from '../ais/rows.js';
 import { ServiceLab } from './ais-lab.js';
 import type { LabProgram } from './ais-lab.js';

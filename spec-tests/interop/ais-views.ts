@@ -5,7 +5,7 @@
  */
 import { B_01_01, SA_TIME_ONE_SECOND, daemonBindings } from 'chorale/sdk';
 import { ClmLibrary, SA_CLM_LOCAL_NODE_ID, TrackFlags, notificationBuffer } from '../../plugins/clm/index.js';
-import { viewOf } from '../ais/clm-views.js';
+import { viewOf } from '../ais/clm/views.js';
 import { forever, say } from './ais-program.js';
 
 const [path] = process.argv.slice(2) as [string];

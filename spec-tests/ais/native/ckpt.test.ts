@@ -1,8 +1,8 @@
-import { dataRows } from '../ckpt-data-rows.js';
-import { survivalRows } from '../ckpt-ha-rows.js';
-import { lifeRows } from '../ckpt-life-rows.js';
-import { openRows } from '../ckpt-open-rows.js';
-import { sectionRows } from '../ckpt-section-rows.js';
+import { dataRows } from '../ckpt/data-rows.js';
+import { survivalRows } from '../ckpt/ha-rows.js';
+import { lifeRows } from '../ckpt/life-rows.js';
+import { openRows } from '../ckpt/open-rows.js';
+import { sectionRows } from '../ckpt/section-rows.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
 import { ConformanceTable } from '../rows.js';
 import { inC } from './libraries.js';

@@ -1,4 +1,4 @@
-import { clmRows } from '../clm-rows.js';
+import { clmRows } from '../clm/rows.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
 import { ConformanceTable } from '../rows.js';
 import { inC } from './libraries.js';

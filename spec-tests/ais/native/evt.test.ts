@@ -1,7 +1,7 @@
-import { openRows } from '../evt-open-rows.js';
-import { eventRows } from '../evt-event-rows.js';
-import { subscribeRows } from '../evt-subscribe-rows.js';
-import { deliveryRows } from '../evt-delivery-rows.js';
+import { openRows } from '../evt/open-rows.js';
+import { eventRows } from '../evt/event-rows.js';
+import { subscribeRows } from '../evt/subscribe-rows.js';
+import { deliveryRows } from '../evt/delivery-rows.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
 import { ConformanceTable } from '../rows.js';
 import { inC } from './libraries.js';

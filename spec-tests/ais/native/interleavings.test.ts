@@ -7,7 +7,7 @@ import { AisCluster, outcomeName } from '../cluster.js';
 import { SERVICES } from '../common-services.js';
 import type { AnyHandle, CommonService } from '../common-services.js';
 import { libraries } from '../libraries.js';
-import { MsgCluster, textOf } from '../msg-cluster.js';
+import { MsgCluster, textOf } from '../msg/cluster.js';
 import { resetPuppet } from './handle.js';
 import { inC } from './libraries.js';
 import { Block } from './memory.js';

@@ -1,6 +1,6 @@
-import { clusterRows } from '../lck-cluster-rows.js';
-import { lockRows } from '../lck-lock-rows.js';
-import { openRows } from '../lck-open-rows.js';
+import { clusterRows } from '../lck/cluster-rows.js';
+import { lockRows } from '../lck/lock-rows.js';
+import { openRows } from '../lck/open-rows.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
 import { ConformanceTable } from '../rows.js';
 import { inC } from './libraries.js';

@@ -1,9 +1,9 @@
-import { queueRows } from '../msg-queue-rows.js';
-import { closeRows } from '../msg-close-rows.js';
-import { groupRows } from '../msg-group-rows.js';
-import { sendRows } from '../msg-send-rows.js';
-import { getRows } from '../msg-get-rows.js';
-import { rpcRows } from '../msg-rpc-rows.js';
+import { queueRows } from '../msg/queue-rows.js';
+import { closeRows } from '../msg/close-rows.js';
+import { groupRows } from '../msg/group-rows.js';
+import { sendRows } from '../msg/send-rows.js';
+import { getRows } from '../msg/get-rows.js';
+import { rpcRows } from '../msg/rpc-rows.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
 import { ConformanceTable } from '../rows.js';
 import { inC } from './libraries.js';

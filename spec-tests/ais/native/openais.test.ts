@@ -4,12 +4,12 @@ import { CreationFlags } from '../../../plugins/ckpt/index.js';
 import { FilterType } from '../../../plugins/evt/index.js';
 import { LockFlags } from '../../../plugins/lck/index.js';
 import clm, { SA_CLM_LOCAL_NODE_ID } from '../../../plugins/clm/index.js';
-import { CkptCluster, A1, RWC, bytes } from '../ckpt-cluster.js';
+import { CkptCluster, A1, RWC, bytes } from '../ckpt/cluster.js';
 import { AisCluster } from '../cluster.js';
-import { EvtCluster } from '../evt-cluster.js';
-import { CREATE, EX, LckCluster, PR, ms } from '../lck-cluster.js';
+import { EvtCluster } from '../evt/cluster.js';
+import { CREATE, EX, LckCluster, PR, ms } from '../lck/cluster.js';
 import { libraries } from '../libraries.js';
-import { MsgCluster, attributes } from '../msg-cluster.js';
+import { MsgCluster, attributes } from '../msg/cluster.js';
 import { inC } from './libraries.js';
 import { linkWith } from './puppet.js';
 

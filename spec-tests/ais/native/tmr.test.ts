@@ -1,6 +1,6 @@
-import { lifeRows } from '../tmr-life-rows.js';
-import { startRows } from '../tmr-start-rows.js';
-import { changeRows } from '../tmr-change-rows.js';
+import { lifeRows } from '../tmr/life-rows.js';
+import { startRows } from '../tmr/start-rows.js';
+import { changeRows } from '../tmr/change-rows.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
 import { ConformanceTable } from '../rows.js';
 import { inC } from './libraries.js';

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <napi.h>
+#include <uv.h>
+
+#include <map>
+#include <memory>
+
+#include "../../direct/channel.h"
+#include "../udp/arena.h"
+#include "../verbs/verbs_watch.h"
+
+namespace chorale {
+
+/**
+ * Direct messages for JavaScript. One call brings a batch of events, in tables that are shared; what is sent meanwhile leaves when it returns.
+ * What it offers is described in core/platform/native-direct.ts.
+ */
+class DirectChannel : public Napi::ObjectWrap<DirectChannel> {
+ public:
+  static void Define(Napi::Env env, Napi::Object exports);
+  explicit DirectChannel(const Napi::CallbackInfo& info);
+
+ private:
+  using Member = direct::Group::Member;
+  /** A message for a node that takes no more now. */
+  struct Waiting {
+    uint64_t tag;
+    std::vector<uint8_t> bytes;
+  };
+
+  Napi::Value Announce(const Napi::CallbackInfo& info);
+  Napi::Value Joined(const Napi::CallbackInfo& info);
+  void Left(const Napi::CallbackInfo& info);
+  void Announced(const Napi::CallbackInfo& info);
+  Napi::Value UsesRdma(const Napi::CallbackInfo& info);
+  void Pause(const Napi::CallbackInfo& info);
+  void Close(const Napi::CallbackInfo& info);
+  static napi_value Flush(napi_env env, napi_callback_info info);
+
+  void ShareMemory(Napi::Object self);
+  void Wake();
+  bool IsNext();
+  int Collect();
+  bool Add(direct::Event* event, int place);
+  void SendAll();
+  void SendOne(uint32_t node, uint64_t tag, const uint8_t* bytes, size_t length);
+  void SendWaiting(uint32_t node);
+  void FailWaiting(uint32_t node);
+
+  std::unique_ptr<direct::Channel> channel_;
+  std::unique_ptr<direct::Group> group_;
+  std::unique_ptr<LoopWatch> watch_;
+  uv_loop_t* loop_ = nullptr;
+  Napi::FunctionReference onEvents_;
+  std::map<uint32_t, direct::Queue<Waiting>> waiting_;
+  /** What was not sent, and is told with the next events. */
+  direct::Queue<direct::Event> failed_;
+  direct::Event event_ = {};
+  /** An event that had no room in the last batch. */
+  bool isKept_ = false;
+
+  std::shared_ptr<Mapping> shared_;
+  int32_t* events_ = nullptr;
+  uint8_t* inbox_ = nullptr;
+  size_t inboxUsed_ = 0;
+  int32_t* sends_ = nullptr;
+  int32_t* isAwake_ = nullptr;
+  uint8_t* outbox_ = nullptr;
+};
+
+}  // namespace chorale

@@ -1,0 +1,183 @@
+#pragma once
+
+#include <napi.h>
+#include <uv.h>
+
+#include <memory>
+#include <vector>
+
+#include "address.h"
+#include "arena.h"
+#include "busy_poll.h"
+#include "../counters.h"
+#include "gathering.h"
+#include "../crypto/legacy_sealing_hosts.h"
+#include "../crypto/sealer.h"
+#include "suspect_senders.h"
+#include "udp_socket.h"
+
+namespace chorale {
+
+/** What one group has in the event loop, counted for the end of the environment: libuv must close them before the loop goes. */
+struct Handles {
+  UdpEndpoints* owner = nullptr;
+  int open = 0;
+  napi_async_cleanup_hook_handle hook = nullptr;
+  std::unique_ptr<BusyPoll> busyPoll;
+  std::unique_ptr<Gathering> gathering;
+  /** Tells that the loop is about to wait. */
+  uv_prepare_t waiting;
+};
+
+/**
+ * The UDP sockets of one node, polled together. One readiness event is one call into JavaScript, `onReceive(count)`,
+ * with `count` frames described in the shared arrays; one `flush(count)` sends what the shared transmit queue describes.
+ */
+class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
+ public:
+  static void Define(Napi::Env env, Napi::Object exports);
+  explicit UdpEndpoints(const Napi::CallbackInfo& info);
+  ~UdpEndpoints() override;
+  void CloseSockets();
+
+ private:
+  /** A received datagram. */
+  struct Received {
+    int32_t frame;
+    int32_t length;
+    int32_t source;
+    int32_t socket;
+  };
+  struct Destination {
+    Address address;
+    bool inAll;
+    /** It needs the legacy form of an inline key. */
+    bool isLegacy = false;
+  };
+
+  // What JavaScript calls (udp.cc).
+  Napi::Value Bind(const Napi::CallbackInfo& info);
+  void JoinGroup(const Napi::CallbackInfo& info);
+  void LeaveGroup(const Napi::CallbackInfo& info);
+  void SetMulticastOptions(const Napi::CallbackInfo& info);
+  void SetDestinations(const Napi::CallbackInfo& info);
+  void SetSources(const Napi::CallbackInfo& info);
+  void DropOwn(const Napi::CallbackInfo& info);
+  void SetSealer(const Napi::CallbackInfo& info);
+  Napi::Value TakeSuspects(const Napi::CallbackInfo& info);
+  void Start(const Napi::CallbackInfo& info);
+  void CloseFromScript(const Napi::CallbackInfo& info);
+  static napi_value DiscardPending(napi_env env, napi_callback_info info);
+
+  void ShareMemory(Napi::Object self);
+  UdpSocket& SocketAt(Napi::Value index);
+  void Membership(const Napi::CallbackInfo& info, bool join);
+  static void ClosedSocket(uv_handle_t* handle);
+  static void Closed(Handles* handles);
+  static void ForgetHandles(Handles* handles);
+  void Count(Counter counter, double by = 1) { counters_[counter] += by; }
+
+  // Receiving (udp_receive.cc).
+  static void OnPoll(uv_poll_t* handle, int status, int events);
+  void WaitForRing();
+  bool AreOurs(const epoll_event* events, int count) const;
+  bool Receive();
+  void PauseReading(uint64_t milliseconds);
+  int Read(UdpSocket& socket, Received* out, int most, bool* drained);
+  int Prepare(const UdpSocket& socket, int most);
+  int Accept(int arrived, const UdpSocket& socket, Received* out);
+  int Split(int message, uint32_t segment, const Received& like, Received* out);
+  int32_t Place(int message, uint32_t offset, uint32_t length);
+  int32_t Open(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like);
+  void MarkLegacyDestinations();
+  void ReadRefusals(const UdpSocket& socket);
+  void SendReply(const Reply& reply, const Address& sender, int socket);
+  bool Discard(UdpSocket& socket, uint32_t batches, Counter counter);
+  int Append(const Received* from, int howMany, int count);
+  uint32_t DiscardAll();
+  bool IsOwn(const Address& from) const;
+  int SourceOf(const Address& from);
+  void Deliver(int count);
+
+  // Sending (udp_send.cc).
+  void SendQueued(uint32_t count);
+  void SendPass(uint32_t count);
+  uint32_t Prepare(uint32_t from, uint32_t count);
+  bool PointAt(uint32_t entry);
+  void SealEntry(uint32_t entry);
+  void SendRange(uint32_t from, uint32_t to);
+  uint32_t ServeNext(uint32_t from, uint32_t to, Destination** next);
+  bool Reaches(uint32_t entry, const Destination& destination) const;
+  template <typename Alike>
+  uint32_t RunLength(uint32_t at, uint32_t to, UdpSocket& socket, Alike alike) const;
+  void QueueRun(UdpSocket* socket, Destination* destination, uint32_t at, uint32_t frames);
+  void QueueMessage(UdpSocket* socket, Destination* destination, uint32_t at, uint32_t frames);
+  void Submit();
+  void SendUnsegmented(int message);
+  void CountSendError(int error, size_t datagrams);
+
+  static constexpr int kReceiveBatch = 64;
+  static constexpr int kFirstBatch = 8;
+  static constexpr int kTokenBatch = 16;
+  /** Datagrams that the kernel may coalesce into one message. */
+  static constexpr int kCoalescedMost = 128;
+  /** After so many frames no more is read in one wake-up; the last batch may exceed it. */
+  static constexpr int kDataMost = 1024;
+  static constexpr int kReceiveMost = kDataMost + kReceiveBatch * kCoalescedMost + kTokenBatch;
+  static constexpr uint32_t kTransmitMost = 1024;
+  static constexpr int kTransmitFields = 6;
+  /** Bytes that JavaScript may put in front of an entry's part of a frame. */
+  static constexpr size_t kHeadMost = 32;
+  static constexpr uint32_t kSourcesMost = 4096;
+  static constexpr int kSendBatch = 256;
+  /** What the kernel takes at most in one segmented send. */
+  static constexpr uint32_t kSegmentsMost = 64;
+  static constexpr size_t kSegmentedBytesMost = 65000;
+
+  Napi::FunctionReference onReceive_;
+  std::shared_ptr<Arena> arena_;
+  std::shared_ptr<Mapping> shared_;
+  std::vector<std::unique_ptr<UdpSocket>> sockets_;
+  std::vector<Destination> destinations_;
+  std::vector<Address> sources_;
+  /** Null: packets are as they are on the wire. */
+  std::shared_ptr<Keys> keys_;
+  SuspectSenders suspects_;
+  LegacyHosts legacyHosts_;
+  size_t legacyDestinations_ = 0;
+  /** Which destinations the current pass over the transmit queue serves. kSingle: all. */
+  KeyForm pass_ = KeyForm::kSingle;
+  uv_loop_t* loop_ = nullptr;
+  Handles* handles_ = nullptr;
+  /** Whose datagrams are dropped as copies of this node's; without length there is none such. */
+  Address own_;
+  size_t lastSource_ = 0;
+  bool filter_ = false;
+  bool started_ = false;
+  bool closed_ = false;
+  /** Event-loop round in which everything was read; the other sockets' events of that round bring nothing new. */
+  uint64_t drainedRound_ = UINT64_MAX;
+
+  // Views of `shared_`.
+  int32_t* frames_ = nullptr;
+  int32_t* lengths_ = nullptr;
+  int32_t* origins_ = nullptr;
+  int32_t* receivedOn_ = nullptr;
+  int32_t* transmit_ = nullptr;
+  int32_t* expecting_ = nullptr;
+  int32_t* refused_ = nullptr;
+  uint8_t* heads_ = nullptr;
+  double* counters_ = nullptr;
+
+  /** Tokens read, waiting until the data sent before them has been handed over. */
+  Received tokens_[kTokenBatch];
+  int tokenCount_ = 0;
+  int tokenWaits_ = 0;
+
+  struct Reading;
+  struct Sending;
+  std::unique_ptr<Reading> reading_;
+  std::unique_ptr<Sending> sending_;
+};
+
+}  // namespace chorale

@@ -1,0 +1,417 @@
+#include <netinet/udp.h>
+#include <sys/socket.h>
+#include <time.h>
+// After time.h, which it needs.
+#include <linux/errqueue.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "../callback.h"
+#include "udp_buffers.h"
+
+namespace chorale {
+
+namespace {
+
+/** Passes over one socket in one wake-up, so that datagrams that are only dropped do not hold up the loop. */
+constexpr int kPassesMost = 64;
+/** After so many wake-ups more has been read than a receive buffer held when the token came. */
+constexpr int kTokenWaitsMost = 4;
+/** Milliseconds after which the event loop has its turn in any case: not all that wants one says so. */
+constexpr uint64_t kStayMost = 10;
+constexpr int kEventsMost = 8;
+/** Batches; more than any receive buffer holds: a flood may refill a socket for ever. */
+constexpr uint32_t kDiscardMost = 1u << 11;
+
+/** In place of a frame: there was a packet, and it is nobody's. */
+constexpr int32_t kNotOpened = -2;
+
+/** Bytes of each datagram of a message but the last, which may be shorter: what the kernel says of a coalesced burst. */
+uint32_t SegmentOf(const mmsghdr& message) {
+  for (const cmsghdr* control = CMSG_FIRSTHDR(&message.msg_hdr); control != nullptr;
+       control = CMSG_NXTHDR(const_cast<msghdr*>(&message.msg_hdr), const_cast<cmsghdr*>(control))) {
+    if (control->cmsg_level != SOL_UDP || control->cmsg_type != UDP_GRO) continue;
+    int segment = 0;
+    std::memcpy(&segment, CMSG_DATA(control), sizeof(segment));
+    if (segment > 0) return static_cast<uint32_t>(segment);
+  }
+  return std::max(message.msg_len, 1u);
+}
+
+/** What the kernel has to say of a datagram, but that it was too long: that is no fault of where it went. */
+bool IsRefusal(const msghdr& report) {
+  for (const cmsghdr* control = CMSG_FIRSTHDR(&report); control != nullptr;
+       control = CMSG_NXTHDR(const_cast<msghdr*>(&report), const_cast<cmsghdr*>(control))) {
+    if (control->cmsg_type != IP_RECVERR && control->cmsg_type != IPV6_RECVERR) continue;
+    sock_extended_err error;
+    std::memcpy(&error, CMSG_DATA(control), sizeof(error));
+    return error.ee_errno != EMSGSIZE;
+  }
+  return false;
+}
+
+uint32_t DatagramsOf(const mmsghdr& message, uint32_t segment) {
+  return std::max(1u, (message.msg_len + segment - 1) / segment);
+}
+
+}  // namespace
+
+void UdpEndpoints::OnPoll(uv_poll_t* handle, int status, int) {
+  // An error of the socket shows, and is counted, when it is read.
+  UdpEndpoints* endpoints = static_cast<UdpSocket*>(handle->data)->owner;
+  // After one libuv looks no more.
+  if (status < 0) uv_poll_start(handle, UV_READABLE, OnPoll);
+  uv_metrics_t metrics;
+  uv_metrics_info(endpoints->loop_, &metrics);
+  if (metrics.loop_count == endpoints->drainedRound_) return;
+  if (endpoints->Receive()) endpoints->drainedRound_ = metrics.loop_count;
+}
+
+/**
+ * Called before the event loop waits. While the ring has messages, datagrams are waited for here: a turn of the loop, with all
+ * that Node does in it, takes longer than the visit of a token. It goes on as soon as anything else has to be done.
+ */
+void UdpEndpoints::WaitForRing() {
+  for (const uint64_t until = uv_now(loop_) + kStayMost; !closed_ && *expecting_ > 0 && uv_now(loop_) < until;) {
+    uv_update_time(loop_);
+    // 0 also where something has to be added to what the loop waits for.
+    const int timeout = uv_backend_timeout(loop_);
+    if (timeout == 0) return;
+    epoll_event events[kEventsMost];
+    const int ready = handles_->busyPoll->Wait(uv_backend_fd(loop_), events, kEventsMost, timeout);
+    // The loop finds the events again: they last until somebody has read.
+    if (ready <= 0 || !AreOurs(events, ready)) return;
+    Receive();
+  }
+}
+
+/** Whether nobody but these sockets has an event. Where libuv marks them otherwise the loop does the work. */
+bool UdpEndpoints::AreOurs(const epoll_event* events, int count) const {
+  return std::all_of(events, events + count, [&](const epoll_event& event) {
+    return std::any_of(sockets_.begin(), sockets_.end(),
+                       [&](const auto& socket) { return socket->receives() && socket->fd == event.data.fd; });
+  });
+}
+
+/** Hands over what has come; true if nothing is left in the sockets. */
+bool UdpEndpoints::Receive() {
+  Count(kReceiveWakeups);
+  handles_->busyPoll->Arrived();
+
+  bool tokensDrained = true;
+  bool tokenCame = false;
+  bool hasTokenSocket = false;
+  for (auto& socket : sockets_) {
+    if (socket->role != Role::kToken) continue;
+    hasTokenSocket = true;
+    bool empty = false;
+    const int tokens = Read(*socket, tokens_ + tokenCount_, kTokenBatch - tokenCount_, &empty);
+    tokenCount_ += tokens;
+    tokenCame = tokenCame || tokens > 0;
+    tokensDrained = tokensDrained && empty;
+  }
+
+  bool dataDrained = true;
+  int count = 0;
+  for (auto& socket : sockets_) {
+    if (socket->role != Role::kData) continue;
+    bool empty = false;
+    int most = kFirstBatch;
+    for (int pass = 0; pass < kPassesMost && count < kDataMost && !empty; pass++) {
+      const int got = Read(*socket, reading_->received, std::min(most, kDataMost - count), &empty);
+      count = Append(reading_->received, got, count);
+      most = kReceiveBatch;
+    }
+    dataDrained = dataDrained && empty;
+  }
+  // A token waits for the data sent before it, if need be until a later wake-up, but not for a flood that never ends.
+  if (tokenCount_ == 0) tokenWaits_ = 0;
+  if (dataDrained || ++tokenWaits_ > kTokenWaitsMost) {
+    tokenWaits_ = 0;
+    count = Append(tokens_, tokenCount_, count);
+    tokenCount_ = 0;
+  }
+  if (count > 0) Deliver(count);
+  // The receiver may have closed all this.
+  if (closed_) return true;
+  handles_->busyPoll->Handled(*expecting_);
+  if (tokenCame) handles_->gathering->TokenCame();
+  if (hasTokenSocket) {
+    if (const uint64_t pause = handles_->gathering->PauseAfter(count); pause > 0) PauseReading(pause);
+  }
+  return tokensDrained && dataDrained;
+}
+
+/** Until the time is over, only a token wakes this node for the messages that have come. */
+void UdpEndpoints::PauseReading(uint64_t milliseconds) {
+  uv_timer_t* timer = &handles_->gathering->timer;
+  if (uv_is_active(reinterpret_cast<uv_handle_t*>(timer))) return;
+  Count(kReadPauses);
+  for (auto& socket : sockets_)
+    if (socket->role == Role::kData) uv_poll_stop(&socket->poll);
+  uv_update_time(loop_);
+  // Closed with the sockets, and so never after them.
+  timer->data = this;
+  uv_timer_start(timer, [](uv_timer_t* over) {
+    for (auto& socket : static_cast<UdpEndpoints*>(over->data)->sockets_)
+      if (socket->role == Role::kData) uv_poll_start(&socket->poll, UV_READABLE, OnPoll);
+  }, milliseconds, 0);
+}
+
+int UdpEndpoints::Append(const Received* from, int howMany, int count) {
+  for (int i = 0; i < howMany; i++, count++) {
+    frames_[count] = from[i].frame;
+    lengths_[count] = from[i].length;
+    origins_[count] = from[i].source;
+    receivedOn_[count] = from[i].socket;
+  }
+  return count;
+}
+
+/** Reads up to `most` messages into free frames; returns how many frames there are of what is taken. */
+int UdpEndpoints::Read(UdpSocket& socket, Received* out, int most, bool* drained) {
+  if (most <= 0) return 0;
+  const int prepared = Prepare(socket, std::min(most, kReceiveBatch));
+  if (prepared == 0) {
+    // Unread they would wake us for ever: the protocol asks for them again when it has room.
+    *drained = Discard(socket, 1, kReceiveNoFrame);
+    return 0;
+  }
+  int arrived;
+  int refusals = 0;
+  do {
+    arrived = recvmmsg(socket.fd, reading_->messages, prepared, MSG_DONTWAIT | MSG_TRUNC, nullptr);
+    // A refusal is told before the datagrams that wait.
+  } while (arrived == -1 && (errno == EINTR || (socket.reportsRefusals && errno != EAGAIN && refusals++ < kEventsMost)));
+  *drained = arrived < prepared;
+  if (arrived <= 0) {
+    if (arrived == -1 && errno != EAGAIN && !socket.reportsRefusals) Count(kReceiveErrors);
+    if (socket.reportsRefusals) ReadRefusals(socket);
+    return 0;
+  }
+  arena_->small.Drop(arrived);
+  return Accept(arrived, socket, out);
+}
+
+/** Counts which destinations sent datagrams back: nobody has the port open there, or there is no way. */
+void UdpEndpoints::ReadRefusals(const UdpSocket& socket) {
+  for (int i = 0; i < kReceiveBatch; i++) {
+    Address to;
+    alignas(cmsghdr) char control[256];
+    msghdr header{};
+    header.msg_name = &to.base;
+    header.msg_namelen = sizeof(sockaddr_in6);
+    header.msg_control = control;
+    header.msg_controllen = sizeof(control);
+    if (recvmsg(socket.fd, &header, MSG_ERRQUEUE | MSG_DONTWAIT) == -1) return;
+    const int source = SourceOf(to);
+    if (source == -1 || !IsRefusal(header)) continue;
+    Count(kRefusals);
+    refused_[source]++;
+  }
+}
+
+/** Points the messages at the uppermost free frames, which stay on their stack. Returns how many messages. */
+int UdpEndpoints::Prepare(const UdpSocket& socket, int most) {
+  Reading& reading = *reading_;
+  most = std::min(most, arena_->small.count());
+  const bool isSealed = keys_ && !keys_->none();
+  for (int i = 0; i < most; i++) {
+    uint32_t room = 0;
+    reading.small[i] = arena_->small.Peek(i);
+    uint8_t* small = arena_->Find(reading.small[i], &room);
+    if (small == nullptr) return i;
+    reading.parts[i][0] = {small, arena_->slotBytes};
+    reading.parts[i][1] = {reading.rest->data() + static_cast<size_t>(i) * kLargeFrameBytes,
+                           kLargeFrameBytes - arena_->slotBytes};
+    // A sealed packet is opened out of there into its frame.
+    if (isSealed) reading.parts[i][0] = {reading.parts[i][1].iov_base, kLargeFrameBytes};
+    msghdr& header = reading.messages[i].msg_hdr;
+    header.msg_iov = reading.parts[i];
+    header.msg_iovlen = isSealed ? 1 : 2;
+    header.msg_name = &reading.senders[i].base;
+    header.msg_namelen = sizeof(sockaddr_in6);
+    header.msg_control = socket.coalesces ? reading.control[i] : nullptr;
+    header.msg_controllen = socket.coalesces ? sizeof(reading.control[i]) : 0;
+    header.msg_flags = 0;
+  }
+  return most;
+}
+
+/** Sorts out what arrived: the frames of what is taken go to `out`, the others back to their stacks. */
+int UdpEndpoints::Accept(int arrived, const UdpSocket& socket, Received* out) {
+  Reading& reading = *reading_;
+  int taken = 0;
+  for (int i = 0; i < arrived; i++) {
+    const mmsghdr& message = reading.messages[i];
+    const uint32_t segment = SegmentOf(message);
+    const uint32_t datagrams = DatagramsOf(message, segment);
+    reading.senders[i].length = message.msg_hdr.msg_namelen;
+    const int source = SourceOf(reading.senders[i]);
+    const bool isOwn = IsOwn(reading.senders[i]);
+    if (source == -1 && !isOwn) suspects_.Unlisted(reading.senders[i], datagrams);
+    if (isOwn) {
+      Count(kReceiveOwn, datagrams);
+    } else if (filter_ && source == -1) {
+      Count(kReceiveUnlisted, datagrams);
+    } else if (message.msg_len == 0) {
+      Count(kReceiveEmpty);
+    } else if ((message.msg_hdr.msg_flags & MSG_TRUNC) != 0) {
+      // There is room for the longest datagram that can be.
+      Count(kReceiveErrors);
+    } else {
+      const Received like = {reading.small[i], 0, source, socket.index};
+      // A card that coalesces may let a token overtake the data sent before it from another port.
+      const bool unicast =
+          socket.coalesces && !socket.onePort && reading.senders[i].port() == socket.local.port();
+      if (unicast && datagrams == 1 && tokenCount_ < kTokenBatch) {
+        tokenCount_ += Split(i, segment, like, tokens_ + tokenCount_);
+      } else {
+        taken += Split(i, segment, like, out + taken);
+      }
+      continue;
+    }
+    arena_->small.Push(reading.small[i]);
+  }
+  return taken;
+}
+
+/** The datagrams of a message as frames: the first in place if it fits the slot, the others copied. Returns how many. */
+int UdpEndpoints::Split(int message, uint32_t segment, const Received& like, Received* out) {
+  const uint32_t total = reading_->messages[message].msg_len;
+  const bool isSealed = reading_->messages[message].msg_hdr.msg_iovlen == 1;
+  int taken = 0;
+  bool inPlace = false;
+  for (uint32_t at = 0, datagrams = 0; at < total; at += segment, datagrams++) {
+    uint32_t length = std::min(segment, total - at);
+    const bool first = at == 0 && length <= arena_->slotBytes;
+    const int32_t own = first ? like.frame : -1;
+    const int32_t frame = datagrams >= kCoalescedMost ? -1
+                          : isSealed                  ? Open(message, at, &length, own, like)
+                          : first                     ? own
+                                                      : Place(message, at, length);
+    if (frame == kNotOpened) continue;
+    if (frame == -1) {
+      Count(kReceiveNoFrame);
+      continue;
+    }
+    inPlace = inPlace || first;
+    out[taken++] = {frame, static_cast<int32_t>(length), like.source, like.socket};
+    Count(kReceivedDatagrams);
+    Count(kReceivedBytes, length);
+  }
+  if (!inPlace) arena_->small.Push(like.frame);
+  return taken;
+}
+
+/** Copies `length` bytes at `offset` of a message to a frame of their own; -1 if none is free. */
+int32_t UdpEndpoints::Place(int message, uint32_t offset, uint32_t length) {
+  const int32_t frame = (length <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
+  uint32_t room = 0;
+  uint8_t* to = arena_->Find(frame, &room);
+  if (to == nullptr) return -1;
+  const iovec* parts = reading_->parts[message];
+  if (offset < parts[0].iov_len) {
+    const uint32_t part = std::min(length, static_cast<uint32_t>(parts[0].iov_len) - offset);
+    std::memcpy(to, static_cast<const uint8_t*>(parts[0].iov_base) + offset, part);
+    to += part;
+    offset += part;
+    length -= part;
+  }
+  std::memcpy(to, static_cast<const uint8_t*>(parts[1].iov_base) + (offset - parts[0].iov_len), length);
+  return frame;
+}
+
+/**
+ * Opens the sealed packet at `offset` of a message into `own` or a free frame; `length` becomes the packet's. Returns the frame, -1 if
+ * none is free, kNotOpened if no key opens it.
+ */
+int32_t UdpEndpoints::Open(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like) {
+  const int32_t frame = own != -1 ? own : (*length <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
+  uint32_t room = 0;
+  uint8_t* to = arena_->Find(frame, &room);
+  if (to == nullptr) return -1;
+  const auto* sealed = static_cast<const uint8_t*>(reading_->parts[message][0].iov_base) + offset;
+  Reply reply;
+  KeyForm form = KeyForm::kSingle;
+  const Address& sender = reading_->senders[message];
+  const int opened = keys_->Open(sealed, *length, to, &reply, &form);
+  if (reply.bytes > 0) SendReply(reply, sender, like.socket);
+  if (form != KeyForm::kSingle && like.source != -1 && legacyHosts_.Note(sender, form == KeyForm::kLegacy))
+    MarkLegacyDestinations();
+  if (opened > 0) {
+    *length = static_cast<uint32_t>(opened);
+    return frame;
+  }
+  if (opened == kRepeated) Count(kReceiveRepeated);
+  if (opened == kForeign) {
+    Count(kReceiveNotOpened);
+    if (like.source != -1) suspects_.Undecryptable(sender, sealed, *length);
+  }
+  if (own == -1) arena_->Release(frame);
+  return kNotOpened;
+}
+
+/** To the port that every node listens on; from a socket that has an address of this node's own. */
+void UdpEndpoints::SendReply(const Reply& reply, const Address& sender, int socket) {
+  const UdpSocket* from = sockets_[static_cast<size_t>(socket)].get();
+  for (const auto& other : sockets_)
+    if (other->role == Role::kToken) from = other.get();
+  Address to = sender;
+  (to.family() == AF_INET ? to.v4.sin_port : to.v6.sin6_port) = htons(from->local.port());
+  const ssize_t sent = sendto(from->fd, reply.data, reply.bytes, MSG_DONTWAIT | MSG_NOSIGNAL, &to.base, to.length);
+  if (sent == -1) CountSendError(errno, 1);
+}
+
+/** A copy of what this node sent itself: broadcasts come back, and multicasts on the loopback interface. */
+bool UdpEndpoints::IsOwn(const Address& from) const {
+  return own_.length != 0 && from.port() == own_.port() && SameHost(from, own_);
+}
+
+int UdpEndpoints::SourceOf(const Address& from) {
+  if (lastSource_ < sources_.size() && SameHost(from, sources_[lastSource_])) return static_cast<int>(lastSource_);
+  for (size_t i = 0; i < sources_.size(); i++) {
+    if (!SameHost(from, sources_[i])) continue;
+    lastSource_ = i;
+    return static_cast<int>(i);
+  }
+  return -1;
+}
+
+/** Reads and throws away up to `batches` batches; counts their datagrams. True: nothing is left. */
+bool UdpEndpoints::Discard(UdpSocket& socket, uint32_t batches, Counter counter) {
+  Reading& reading = *reading_;
+  for (uint32_t done = 0; done < batches; done++) {
+    for (int i = 0; i < kReceiveBatch; i++) {
+      reading.messages[i].msg_hdr = msghdr{};
+      reading.messages[i].msg_hdr.msg_control = reading.control[i];
+      reading.messages[i].msg_hdr.msg_controllen = sizeof(reading.control[i]);
+    }
+    const int arrived = recvmmsg(socket.fd, reading.messages, kReceiveBatch, MSG_DONTWAIT | MSG_TRUNC, nullptr);
+    if (arrived == -1 && errno == EINTR) continue;
+    for (int i = 0; i < arrived; i++)
+      Count(counter, DatagramsOf(reading.messages[i], SegmentOf(reading.messages[i])));
+    if (arrived < kReceiveBatch) return true;
+  }
+  return false;
+}
+
+uint32_t UdpEndpoints::DiscardAll() {
+  const double before = counters_[kReceiveDiscarded];
+  Count(kReceiveDiscarded, tokenCount_);
+  for (int i = 0; i < tokenCount_; i++) arena_->Release(tokens_[i].frame);
+  tokenCount_ = 0;
+  for (auto& socket : sockets_)
+    if (socket->receives()) Discard(*socket, kDiscardMost, kReceiveDiscarded);
+  return static_cast<uint32_t>(counters_[kReceiveDiscarded] - before);
+}
+
+void UdpEndpoints::Deliver(int count) {
+  Napi::HandleScope scope(Env());
+  // Held here: the receiver may close and drop these endpoints while it runs.
+  CallBack(Env(), Value(), onReceive_, count);
+}
+
+}  // namespace chorale

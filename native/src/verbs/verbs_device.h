@@ -1,0 +1,80 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "../udp/address.h"
+#include "../ipc/mapping.h"
+#include "verbs_library.h"
+
+namespace chorale {
+
+/** Why something of RDMA cannot be had: `code` is the JavaScript error's, `text` ends in what to do. */
+struct VerbsError {
+  const char* code = "";
+  std::string text;
+};
+
+/** The port of a device that has an address of this node, and how others reach it. */
+struct VerbsPort {
+  uint8_t number = 0;
+  verbs::LinkLayer linkLayer = verbs::LinkLayer::kUnspecified;
+  verbs::Gid gid = {};
+  /** It follows the interface's addresses: those that come and go may change it. */
+  uint8_t gidIndex = 0;
+  /** 0 on Ethernet. */
+  uint16_t lid = 0;
+  /** Longest payload of a packet. */
+  uint32_t mtu = 0;
+  bool isUp = false;
+  /** Packets need the global header on InfiniBand too. */
+  bool needsGrh = false;
+};
+
+/** An opened RDMA device. Whoever makes something of it keeps it: it is closed when the last one lets go. */
+class VerbsDevice {
+ public:
+  /** The device that has the address; null with `error` if there is none. */
+  static std::shared_ptr<VerbsDevice> Open(const Address& local, VerbsError* error);
+  ~VerbsDevice();
+  VerbsDevice(const VerbsDevice&) = delete;
+  VerbsDevice& operator=(const VerbsDevice&) = delete;
+
+  const VerbsLibrary& library() const { return library_; }
+  verbs::Context* context() const { return context_; }
+  verbs::ProtectionDomain* domain() const { return domain_; }
+  const std::string& name() const { return name_; }
+  const verbs::DeviceAttributes& limits() const { return limits_; }
+  const VerbsPort& port() const { return port_; }
+
+  /** Reads again what `port` says. False: the device has not the address now, and `port` stays as it was but down. */
+  bool LookAtPort();
+  /**
+   * The key by which the card may read and write this memory; 0 with `error` if it may not. Registered once and for the life of the device,
+   * which keeps the memory as long.
+   */
+  uint32_t KeyOf(const std::shared_ptr<Mapping>& memory, VerbsError* error);
+  /** What VerbsLibrary::makeAddress is told to reach another port. */
+  verbs::AddressAttributes AddressOf(const verbs::Gid& gid, uint16_t lid) const;
+
+ private:
+  VerbsDevice(const VerbsLibrary& library, const Address& local) : library_(library), local_(local) {}
+  bool Use(verbs::Device* device);
+
+  const VerbsLibrary& library_;
+  const Address local_;
+  std::string name_;
+  verbs::Context* context_ = nullptr;
+  verbs::ProtectionDomain* domain_ = nullptr;
+  verbs::DeviceAttributes limits_ = {};
+  VerbsPort port_;
+
+  struct Registration {
+    std::shared_ptr<Mapping> memory;
+    verbs::MemoryRegion* region;
+  };
+  std::map<uint8_t*, Registration> registrations_;
+};
+
+}  // namespace chorale

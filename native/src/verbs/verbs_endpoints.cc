@@ -1,0 +1,157 @@
+#include "verbs_endpoints.h"
+
+#include <algorithm>
+
+#include "../callback.h"
+#include "../count_method.h"
+#include "../errors.h"
+#include "verbs_device_object.h"
+
+namespace chorale {
+
+namespace {
+
+constexpr size_t kPage = 4096;
+/** What the card writes in front of a message, and behind a frame's place: as much as its longest packet. */
+constexpr size_t kScrap = 2 * kPage;
+
+size_t PageAligned(size_t bytes) { return (bytes + kPage - 1) / kPage * kPage; }
+
+}  // namespace
+
+void VerbsEndpoints::Define(Napi::Env env, Napi::Object exports) {
+  exports.Set("VerbsEndpoints",
+              DefineClass(env, "VerbsEndpoints",
+                          {
+                              InstanceMethod<&VerbsEndpoints::SetSealer>("setSealer"),
+                              InstanceMethod<&VerbsEndpoints::Attach>("attach"),
+                              InstanceMethod<&VerbsEndpoints::DetachFromScript>("detach"),
+                              InstanceMethod<&VerbsEndpoints::SetPeers>("setPeers"),
+                              InstanceMethod<&VerbsEndpoints::Reach>("reach"),
+                              InstanceMethod<&VerbsEndpoints::Start>("start"),
+                              InstanceMethod<&VerbsEndpoints::DiscardPending>("discardPending"),
+                              InstanceMethod<&VerbsEndpoints::Close>("close"),
+                              PropertyDescriptor(CountMethod<VerbsEndpoints, &VerbsEndpoints::SendQueued>("flush")),
+                          }));
+  Napi::Array names = Napi::Array::New(env, kVerbsCounters);
+  for (uint32_t i = 0; i < kVerbsCounters; i++)
+    names.Set(i, Napi::String::New(env, i < kCounters ? kCounterNames[i] : kVerbsCounterNames[i - kCounters]));
+  exports.Set("verbsCounterNames", names);
+}
+
+VerbsEndpoints::VerbsEndpoints(const Napi::CallbackInfo& info) : Napi::ObjectWrap<VerbsEndpoints>(info) {
+  Napi::Env env = info.Env();
+  if (info.Length() != 2 || !info[1].IsFunction())
+    throw Napi::TypeError::New(env, "VerbsEndpoints(arena, onReceive) takes an Arena and a function.");
+  arena_ = ArenaObject::From(info[0]);
+  isPosted_.resize(arena_->slots);
+  scrap_ = Mapping::Create(kScrap);
+  if (!scrap_) throw SystemError(env, ENOMEM, "mmap", "of the receive buffers");
+  ShareMemory(info.This().As<Napi::Object>());
+  onReceive_ = Napi::Persistent(info[1].As<Napi::Function>());
+}
+
+VerbsEndpoints::~VerbsEndpoints() { Detach(); }
+
+void VerbsEndpoints::ShareMemory(Napi::Object self) {
+  Napi::Env env = self.Env();
+  const size_t columnBytes = PageAligned(kReceiveMost * sizeof(int32_t));
+  const size_t transmitBytes = PageAligned(kTransmitMost * kTransmitFields * sizeof(int32_t));
+  shared_ = Mapping::Create(2 * columnBytes + transmitBytes + 2 * kPage);
+  if (!shared_) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
+  size_t offset = 0;
+  const auto ints = [&](const char* name, size_t entries, size_t bytes) {
+    auto* data = reinterpret_cast<int32_t*>(shared_->data() + offset);
+    self.Set(name, Napi::Int32Array::New(env, entries, Share(env, shared_, offset, entries * sizeof(int32_t)), 0));
+    offset += bytes;
+    return data;
+  };
+  frames_ = ints("frames", kReceiveMost, columnBytes);
+  lengths_ = ints("lengths", kReceiveMost, columnBytes);
+  transmit_ = ints("transmit", kTransmitMost * kTransmitFields, transmitBytes);
+  expecting_ = ints("expecting", 1, kPage);
+  static_assert(kVerbsCounters * sizeof(double) <= kPage, "the counters have a page");
+  counters_ = reinterpret_cast<double*>(shared_->data() + offset);
+  const size_t counterBytes = kVerbsCounters * sizeof(double);
+  self.Set("counters", Napi::Float64Array::New(env, kVerbsCounters, Share(env, shared_, offset, counterBytes), 0));
+}
+
+void VerbsEndpoints::SetSealer(const Napi::CallbackInfo& info) { keys_ = SealerObject::From(info[0]); }
+
+/** Makes queues on a device and posts frames to receive into. Returns the queue pair's number. */
+Napi::Value VerbsEndpoints::Attach(const Napi::CallbackInfo& info) {
+  Napi::Env env = info.Env();
+  if (isClosed_ || queues_) throw Napi::Error::New(env, "Queues are attached one after the other, and before the end.");
+  std::shared_ptr<VerbsDevice> device = VerbsDeviceObject::From(info[0]);
+  VerbsError error;
+  key_ = device->KeyOf(arena_->mapping, &error);
+  scrapKey_ = key_ == 0 ? 0 : device->KeyOf(scrap_, &error);
+  if (scrapKey_ == 0) throw ErrorOf(env, error);
+  // The others are the ring's.
+  const uint32_t receives = std::clamp(arena_->slots / 4, 1u, kReceives);
+  queues_ = VerbsQueues::Make(std::move(device), receives, kSends, info[1].ToNumber().Uint32Value(), &error);
+  if (!queues_) throw ErrorOf(env, error);
+  sent_ = done_ = 0;
+  held_.resize(queues_->sends() + kTransmitMost);
+  heldFirst_ = heldCount_ = 0;
+  hasFailed_ = wasTold_ = false;
+  PostMore();
+  if (isStarted_) Watch();
+  for (const auto& peer : peers_)
+    if (peer) LookFor(peer.get());
+  return Napi::Number::New(env, queues_->number());
+}
+
+void VerbsEndpoints::DetachFromScript(const Napi::CallbackInfo&) { Detach(); }
+
+/** With the queue pair's end the card has none of this node's frames any more. */
+void VerbsEndpoints::Detach() {
+  if (!queues_) return;
+  watch_.reset();
+  const std::shared_ptr<VerbsDevice> device = queues_->sharedDevice();
+  for (auto& peer : peers_)
+    if (peer) ForgetPieces(peer.get());
+  queues_.reset();
+  ForgetAddresses(*device);
+  for (uint32_t frame = 0; posted_ > 0 && frame < arena_->slots; frame++) {
+    if (!isPosted_[frame]) continue;
+    isPosted_[frame] = 0;
+    posted_--;
+    arena_->Release(static_cast<int32_t>(frame));
+  }
+  taken_ = againCount_ = 0;
+  hasFailed_ = false;
+  for (; heldCount_ > 0; heldCount_--) {
+    arena_->Drop(held_[heldFirst_].frame);
+    heldFirst_ = (heldFirst_ + 1) % held_.size();
+  }
+}
+
+void VerbsEndpoints::Start(const Napi::CallbackInfo& info) {
+  Napi::Env env = info.Env();
+  if (isStarted_ || isClosed_) throw Napi::Error::New(env, "The endpoints are started once.");
+  if (napi_get_uv_event_loop(env, &loop_) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
+  const uint32_t pollMicroseconds = info[0].IsNumber() ? info[0].As<Napi::Number>().Uint32Value() : 0;
+  busyPoll_ = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
+  isStarted_ = true;
+  // Whoever receives must not be collected meanwhile.
+  Ref();
+  if (queues_) Watch();
+}
+
+void VerbsEndpoints::Watch() {
+  watch_ = std::make_unique<LoopWatch>(
+      Env(), queues_->fd(), true, [this] { OnEvent(); }, [this] { BeforeLoopWaits(); });
+  // What has come before makes no event.
+  watch_->ComeBack();
+}
+
+void VerbsEndpoints::Close(const Napi::CallbackInfo&) {
+  if (isClosed_) return;
+  isClosed_ = true;
+  Detach();
+  onReceive_.Reset();
+  if (isStarted_) Unref();
+}
+
+}  // namespace chorale

@@ -1,0 +1,180 @@
+#pragma once
+
+#include <napi.h>
+#include <uv.h>
+
+#include <array>
+#include <memory>
+#include <vector>
+
+#include "../udp/arena.h"
+#include "../udp/busy_poll.h"
+#include "../counters.h"
+#include "../crypto/sealer.h"
+#include "verbs_peer.h"
+#include "verbs_queues.h"
+#include "verbs_watch.h"
+
+namespace chorale {
+
+/** Behind the counters of counters.h, which it has too. kVerbsCounterNames has their names in the same order. */
+enum VerbsCounter {
+  kSendPeerUnknown = kCounters,
+  kSentInPieces,
+  kReceivedInPieces,
+  kPiecesLost,
+  kQueueFailures,
+  kVerbsCounters,
+};
+constexpr const char* kVerbsCounterNames[] = {"sendPeerUnknown", "sentInPieces", "receivedInPieces", "piecesLost", "queueFailures"};
+
+/**
+ * Carries a node's frames as datagrams of an RDMA device, from and into the frame memory itself. It lives as long as the transport; its
+ * queues, which something may happen to, are attached to it. One wake-up is one call into JavaScript, `onReceive(count)`, with `count` frames
+ * described in the shared arrays; one `flush(count)` sends what the shared transmit queue describes.
+ */
+class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout {
+ public:
+  static void Define(Napi::Env env, Napi::Object exports);
+  explicit VerbsEndpoints(const Napi::CallbackInfo& info);
+  ~VerbsEndpoints() override;
+
+ private:
+  // What JavaScript calls (verbs_endpoints.cc).
+  void SetSealer(const Napi::CallbackInfo& info);
+  Napi::Value Attach(const Napi::CallbackInfo& info);
+  void DetachFromScript(const Napi::CallbackInfo& info);
+  void SetPeers(const Napi::CallbackInfo& info);
+  void Reach(const Napi::CallbackInfo& info);
+  void Start(const Napi::CallbackInfo& info);
+  void Close(const Napi::CallbackInfo& info);
+  Napi::Value DiscardPending(const Napi::CallbackInfo& info);
+
+  void ShareMemory(Napi::Object self);
+  bool isWorking() const { return queues_ != nullptr && !hasFailed_; }
+  void Detach();
+  void Watch();
+  void Count(int counter, double by = 1) { counters_[counter] += by; }
+
+  // Other nodes (verbs_peers.cc).
+  class Search;
+  void LookFor(VerbsPeer* peer);
+  void Found(uint32_t number, const std::shared_ptr<VerbsDevice>& device, const VerbsPlace& place, verbs::AddressHandle* address);
+  void Forget(std::unique_ptr<VerbsPeer> peer);
+  void ForgetAddresses(const VerbsDevice& device);
+
+  // Receiving (verbs_receive.cc).
+  bool Look() override;
+  bool LookLast() override;
+  void BeforeLoopWaits();
+  void OnEvent();
+  void Settle();
+  void WaitForRing();
+  void Receive();
+  void Deliver(int count);
+  void PostMore();
+  void Post(const int32_t* frames, int count);
+  void Accept(const verbs::Completion& completion);
+  void Join(VerbsPeer* peer, int32_t slot, uint32_t bytes, const Piece& piece);
+  void ForgetPieces(VerbsPeer* peer);
+  bool Keep(int32_t slot);
+  void HandOver(VerbsPeer* peer, int32_t frame, uint32_t length, bool isPosted);
+  void Open(VerbsPeer* peer, int32_t frame, uint32_t length, bool isPosted);
+  void GiveBack(int32_t frame, bool isPosted);
+  void PostAgain();
+
+  // Sending (verbs_send.cc).
+  /** What a transmit entry is sent from. */
+  struct Outgoing {
+    uint8_t* bytes;
+    uint32_t length;
+    /** Held until all has left; -1: none. */
+    int32_t frame;
+    int32_t to;
+    uint32_t requests;
+  };
+  void SendQueued(uint32_t count);
+  Outgoing Prepare(const int32_t* entry);
+  Outgoing Copy(const uint8_t* bytes, uint32_t length, int32_t to);
+  void SendAll(uint32_t count);
+  void Queue(Outgoing* outgoing, VerbsPeer* peer);
+  void QueueRequest(const VerbsPeer& peer, const uint8_t* bytes, uint32_t length, const Piece& piece);
+  void PostChain();
+  bool HasRoom(uint32_t requests);
+  void DropWhenSent(const Outgoing& outgoing);
+  void TakeSent();
+  void SendReply(const Reply& reply, VerbsPeer* peer);
+
+  static constexpr int kBatch = 64;
+  static constexpr int kReceiveMost = 1024 + kBatch;
+  static constexpr uint32_t kTransmitMost = 1024;
+  static constexpr int kTransmitFields = 6;
+  static constexpr uint32_t kChainMost = 128;
+  /** Wanted; there may be fewer. */
+  static constexpr uint32_t kReceives = 4096;
+  static constexpr uint32_t kSends = 8192;
+
+  std::shared_ptr<Arena> arena_;
+  std::shared_ptr<Mapping> shared_;
+  std::shared_ptr<Keys> keys_;
+  Napi::FunctionReference onReceive_;
+  std::unique_ptr<BusyPoll> busyPoll_;
+  uv_loop_t* loop_ = nullptr;
+  bool isStarted_ = false;
+  bool isClosed_ = false;
+
+  // Of the queues that are attached.
+  std::unique_ptr<VerbsQueues> queues_;
+  std::unique_ptr<LoopWatch> watch_;
+  uint32_t key_ = 0;
+  /** Nothing more is done with them; the owner is told from the event loop. */
+  bool hasFailed_ = false;
+  bool wasTold_ = false;
+
+  /** By the number that each puts into what it sends here. */
+  std::array<std::unique_ptr<VerbsPeer>, kPeersMost> peers_;
+  /** Those who get multicasts, in the order in which they are sent to. */
+  std::vector<VerbsPeer*> order_;
+  /** Something that was sent there may be under way. */
+  std::vector<verbs::AddressHandle*> oldAddresses_;
+
+  // Views of `shared_`.
+  int32_t* frames_ = nullptr;
+  int32_t* lengths_ = nullptr;
+  int32_t* transmit_ = nullptr;
+  int32_t* expecting_ = nullptr;
+  double* counters_ = nullptr;
+
+  // Receiving.
+  /** A posted frame belongs to the card. */
+  std::vector<uint8_t> isPosted_;
+  uint32_t posted_ = 0;
+  /** In registered memory: the address part of what is received, and what is too long. Nobody reads it. */
+  std::shared_ptr<Mapping> scrap_;
+  uint32_t scrapKey_ = 0;
+  verbs::Completion completions_[kBatch];
+  int taken_ = 0;
+  int count_ = 0;
+  /** Places to post, as soon as a batch has been looked through. */
+  int32_t again_[kBatch];
+  int againCount_ = 0;
+
+  // Sending. Requests are numbered from 1 on in the order in which they are posted.
+  uint64_t sent_ = 0;
+  uint64_t done_ = 0;
+  uint8_t pieceCounter_ = 0;
+  uint32_t chain_ = 0;
+  Outgoing outgoing_[kTransmitMost];
+  verbs::SendRequest requests_[kChainMost];
+  verbs::Element elements_[kChainMost];
+  struct Held {
+    int32_t frame;
+    uint64_t until;
+  };
+  /** A ring: the frames that the card may still read. Each has a request under way, but for those of a flush that failed. */
+  std::vector<Held> held_;
+  size_t heldFirst_ = 0;
+  size_t heldCount_ = 0;
+};
+
+}  // namespace chorale

@@ -1,0 +1,39 @@
+import { expect } from 'chai';
+import { RecommendedRecovery } from '../../../plugins/amf/index.js';
+import { runApplications } from '../../sim/mutations/application-run.js';
+import { times } from '../../support/effort.js';
+import { AmfCluster } from './cluster.js';
+
+const SEEDS = times(240);
+
+describe('AMF: whole clusters under faults', function () {
+  this.timeout(600_000);
+
+  it('one node does all by itself', async () => {
+    const at = await AmfCluster.of({ units: 1 });
+    expect(at.process('C1').words).to.deep.equal(['ACTIVE X1']);
+  });
+
+  it('a node that begins anew is waited for until its last process is gone', async () => {
+    const at = await AmfCluster.of();
+    const last = at.process('C1');
+    at.machines.get(1)!.dyingMs = () => 50;
+    const next = at.process('C1', 'U2');
+    const wasAlone: boolean[] = [];
+    next.answers = () => {
+      wasAlone.push(!last.process.running);
+      return 'OK';
+    };
+    await at.outcome(() => at.amf.componentErrorReport(last.name, 0n, RecommendedRecovery.NODE_FAILFAST));
+    await at.quiet(1000);
+    expect(next.words.at(-1)).to.equal('ACTIVE all');
+    expect(wasAlone[0]).to.equal(true);
+  });
+
+  it(`in ${SEEDS} clusters work has one owner at a time, and in the end all is done`, async () => {
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const { violations } = await runApplications(seed);
+      expect(violations.slice(0, 3), `seed ${seed}`).to.deep.equal([]);
+    }
+  });
+});
