@@ -11,7 +11,7 @@ const LIBRARIES = ['dist/core/host/container.js', 'dist/core/log/winston.js'];
 const DAEMON = 'dist/core/daemon/process/main.js';
 const BUNDLE = 'dist/core/daemon/bundle';
 /** They make nodes of their own, which have no class or state in common with the daemon's node. */
-const OTHER_NODES = ['dist/core/host/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
+const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
 
 const common = { bundle: true, format: 'esm', platform: 'node', logLevel: 'warning', tsconfigRaw: {} };
 const ownCode = { ...common, packages: 'external', ignoreAnnotations: true, splitting: true, outdir: BUNDLE };

@@ -11,7 +11,7 @@ import { loadConfig } from '../../core/config/load.js';
 import { FileDisk } from '../../core/platform/file-disk.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { NodeEntropy } from '../../core/platform/node-entropy.js';
-import { ChoraleNode } from '../../core/host/node.js';
+import { ChoraleNode } from '../../core/node/node.js';
 import { WriteBehindStore } from '../../core/host/write-behind-store.js';
 import { ploadPlugin } from '../../core/services/pload/index.js';
 import type { PloadEngine, PloadReading } from '../../core/services/pload/index.js';

@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../config/model.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import type { Logger } from '../base/logger.js';
 import type { Machine } from '../base/machine.js';
-import type { ChoraleNode } from '../host/node.js';
+import type { ChoraleNode } from '../node/node.js';
 import type { Plugin } from '../host/plugin.js';
 import { cfgPlugin } from '../services/cfg/index.js';
 import type { CfgEffects } from '../services/cfg/index.js';

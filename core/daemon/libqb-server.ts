@@ -3,11 +3,11 @@ import type { Logger } from '../base/logger.js';
 import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
-import type { ChoraleNode } from '../host/node.js';
+import type { ChoraleNode } from '../node/node.js';
 import { processors } from '../platform/processors.js';
 import { CONTROL_SERVICE } from '../protocol/control.js';
 import { socketName } from '../protocol/libqb/names.js';
-import { LibqbServer, TAKEN } from './libqb/server.js';
+import { LibqbServer, TAKEN } from '../ipc/server.js';
 import { prepareDirectory } from '../protocol/socket-path.js';
 import type { Icmap } from '../services/cmap/index.js';
 

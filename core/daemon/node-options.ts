@@ -1,6 +1,6 @@
 import { isIPv6 } from 'node:net';
 import type { ClusterConfig, NodeConfig, TotemConfig } from '../config/model.js';
-import type { NodeOptions } from '../host/node-options.js';
+import type { NodeOptions } from '../node/node-options.js';
 import { OWN_CIPHER_BYTES } from './encryption/key-ring.js';
 import { IPV6_EXTRA_BYTES, type TransportOptions } from '../net/options.js';
 import type { Peer } from '../net/transport.js';

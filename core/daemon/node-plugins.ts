@@ -5,7 +5,7 @@ import { ExitCode, StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
 import { importPlugin } from '../host/import-plugin.js';
 import { locatePlugin } from '../host/locate-plugin.js';
-import type { ChoraleNode } from '../host/node.js';
+import type { ChoraleNode } from '../node/node.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { describePlugin } from '../host/plugin-instance.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';

@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.js';
 import type { Store } from '../base/store.js';
-import type { NodeOptions } from './node-options.js';
+import type { NodeOptions } from '../node/node-options.js';
 
 /** What a plugin may know of the machine that its node runs on. */
 export interface PluginMachine {

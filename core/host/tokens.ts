@@ -13,7 +13,7 @@ import type { SingleRing } from '../totem/srp/single-ring.js';
 import type { Answers } from '../totem/srp/token-stay.js';
 import type { Capabilities } from './capabilities.js';
 import type { ClientHub } from './client-hub.js';
-import type { NodeOptions } from './node-options.js';
+import type { NodeOptions } from '../node/node-options.js';
 import type { PluginSettings, QuorumView } from './plugin.js';
 import type { PluginHost, PluginHostListener } from './plugin-host.js';
 import type { PluginMachine } from './plugin-machine.js';

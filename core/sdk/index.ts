@@ -17,9 +17,9 @@ export * from '../client/library.js';
 export { ContainerModule, inject, injectable } from '../host/container.js';
 
 // Embedding a node
-export { ChoraleNode } from '../host/node.js';
-export type { NodeBindings } from '../host/node.js';
-export type { NodeOptions } from '../host/node-options.js';
+export { ChoraleNode } from '../node/node.js';
+export type { NodeBindings } from '../node/node.js';
+export type { NodeOptions } from '../node/node-options.js';
 export type { NodeRates, NodeState, NodeStatus } from '../protocol/node-status.js';
 export type { PluginStatus } from '../protocol/node-status.js';
 export type { LoadRequest } from '../host/plugin-instance.js';

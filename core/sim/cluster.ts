@@ -1,7 +1,7 @@
 import type { Capabilities } from '../host/capabilities.js';
 import type { Plugin } from '../host/plugin.js';
-import type { ChoraleNode } from '../host/node.js';
-import { DEFAULT_NETMTU } from '../host/node-options.js';
+import type { ChoraleNode } from '../node/node.js';
+import { DEFAULT_NETMTU } from '../node/node-options.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import { Conditions } from './conditions.js';

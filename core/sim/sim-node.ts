@@ -1,8 +1,8 @@
 import type { Logger, Severity } from '../base/logger.js';
 import { SEVERITIES } from '../base/logger.js';
-import { ChoraleNode } from '../host/node.js';
+import { ChoraleNode } from '../node/node.js';
 import type { Capabilities } from '../host/capabilities.js';
-import type { NodeOptions } from '../host/node-options.js';
+import type { NodeOptions } from '../node/node-options.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { WriteBehindStore } from '../host/write-behind-store.js';
 import type { Peer } from '../net/transport.js';

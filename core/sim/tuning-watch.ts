@@ -1,4 +1,4 @@
-import type { ChoraleNode } from '../host/node.js';
+import type { ChoraleNode } from '../node/node.js';
 import type { RingId, RingTuning } from '../base/ring.js';
 import type { ProcessInfo } from './checker/history.js';
 import type { Plan } from './plan.js';

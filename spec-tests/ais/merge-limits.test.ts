@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ownerId } from '../../core/sdk/engine/owner.js';
+import { ownerId } from '../../core/replication/owner.js';
 import { Membership } from '../../core/services/cpg/membership.js';
 import { Checkpoint } from '../../plugins/ckpt/checkpoint.js';
 import { mergeSpaces as mergeCheckpoints } from '../../plugins/ckpt/merge.js';

@@ -1,6 +1,6 @@
 import type { MessageReceiver, Plugin, PluginContext, ServiceEngine } from 'chorale/sdk';
 import { MalformedMessage } from '../../core/base/message-view.js';
-import { Hello } from '../../core/sdk/engine/messages.proto.js';
+import { Hello } from '../../core/replication/messages.proto.js';
 import { bodyOf } from '../../core/protocol/packet.js';
 
 /** Functions of a replicated engine on the ring. */

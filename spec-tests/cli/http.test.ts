@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/loopback-places.js';
-import type { ClusterPicture } from '../../core/daemon/http/questions.js';
+import type { ClusterPicture } from '../../core/monitoring/http/questions.js';
 import { CHORALED, TestCluster, run } from './processes.js';
 
 const TOKEN = 'correct-horse-battery-staple';

@@ -1,5 +1,5 @@
-import type { ClusterPicture } from '../../core/daemon/http/questions.js';
-import type { RingChange } from '../../core/daemon/overview/ring-history.js';
+import type { ClusterPicture } from '../../core/monitoring/http/questions.js';
+import type { RingChange } from '../../core/monitoring/overview/ring-history.js';
 import { client, overview } from '../cli/overviews.js';
 
 const START = Date.UTC(2026, 0, 5, 10, 0);

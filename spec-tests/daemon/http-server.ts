@@ -1,10 +1,10 @@
 import { PassThrough } from 'node:stream';
 import type { HttpConfig } from '../../core/config/model.js';
-import type { Daemon } from '../../core/daemon/http/thread/daemon-port.js';
-import { HttpFront } from '../../core/daemon/http/thread/http-front.js';
-import type { HttpTimes } from '../../core/daemon/http/thread/http-front.js';
-import type { ThreadNews } from '../../core/daemon/http/http-service.js';
-import type { ClusterPicture, QuestionName } from '../../core/daemon/http/questions.js';
+import type { Daemon } from '../../core/monitoring/http/thread/daemon-port.js';
+import { HttpFront } from '../../core/monitoring/http/thread/http-front.js';
+import type { HttpTimes } from '../../core/monitoring/http/thread/http-front.js';
+import type { ThreadNews } from '../../core/monitoring/http/http-service.js';
+import type { ClusterPicture, QuestionName } from '../../core/monitoring/http/questions.js';
 import { freePort } from '../../core/platform/loopback-places.js';
 import { Lines } from '../cli/lines.js';
 import { overview } from '../cli/overviews.js';

@@ -2,8 +2,8 @@ import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import type { Logger } from '../../core/base/logger.js';
-import { HttpService } from '../../core/daemon/http/http-service.js';
-import type { HttpAnswers } from '../../core/daemon/http/http-service.js';
+import { HttpService } from '../../core/monitoring/http/http-service.js';
+import type { HttpAnswers } from '../../core/monitoring/http/http-service.js';
 import { freePort } from '../../core/platform/loopback-places.js';
 import { Lines } from '../cli/lines.js';
 

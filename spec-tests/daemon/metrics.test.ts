@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { exposition } from '../../core/daemon/http/metrics/exposition.js';
-import { EXPORTER_METRICS } from '../../core/daemon/http/metrics/exporter-metrics.js';
-import type { NodePicture } from '../../core/daemon/http/questions.js';
+import { exposition } from '../../core/monitoring/http/metrics/exposition.js';
+import { EXPORTER_METRICS } from '../../core/monitoring/http/metrics/exporter-metrics.js';
+import type { NodePicture } from '../../core/monitoring/http/questions.js';
 import type { Overview } from '../../core/protocol/overview.js';
 import { overview } from '../cli/overviews.js';
 import { ALL_METRICS, metricsTable } from './metrics.js';

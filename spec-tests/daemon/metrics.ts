@@ -1,6 +1,6 @@
-import { EXPORTER_METRICS } from '../../core/daemon/http/metrics/exporter-metrics.js';
-import { NODE_METRICS } from '../../core/daemon/http/metrics/node-metrics.js';
-import { PROCESS_METRICS } from '../../core/daemon/http/metrics/process-metrics.js';
+import { EXPORTER_METRICS } from '../../core/monitoring/http/metrics/exporter-metrics.js';
+import { NODE_METRICS } from '../../core/monitoring/http/metrics/node-metrics.js';
+import { PROCESS_METRICS } from '../../core/monitoring/http/metrics/process-metrics.js';
 
 export const ALL_METRICS = [...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS];
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { LinkHistory } from '../../core/daemon/overview/link-history.js';
-import { RingHistory } from '../../core/daemon/overview/ring-history.js';
+import { LinkHistory } from '../../core/monitoring/overview/link-history.js';
+import { RingHistory } from '../../core/monitoring/overview/ring-history.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 
 describe('daemon: the history of rings', () => {

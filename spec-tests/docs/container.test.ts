@@ -4,9 +4,9 @@ import { expect } from 'chai';
 import { load } from '../config/host.js';
 
 const textOf = (name: string): string =>
-  readFileSync(resolve(import.meta.dirname, '../../docs/container', name), 'utf8');
+  readFileSync(resolve(import.meta.dirname, '../../packaging/container', name), 'utf8');
 
-describe('docs/container', () => {
+describe('packaging/container', () => {
   it('gives each container the address that corosync.conf has for its name, and asks for its health where it answers', async () => {
     const containers = [...textOf('compose.yaml').matchAll(/hostname: (n(\d))\n.*ipv4_address: ([\d.]+)/g)];
     expect(containers).to.have.length(3);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { ChoraleNode } from '../../core/host/node.js';
-import type { NodeBindings } from '../../core/host/node.js';
+import { ChoraleNode } from '../../core/node/node.js';
+import type { NodeBindings } from '../../core/node/node.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { TestCluster } from './cluster.js';
 import { notingPlugin } from './plugins.js';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { flightData } from '../../core/daemon/overview/flight-data.js';
+import { flightData } from '../../core/monitoring/overview/flight-data.js';
 import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 import { execFileSync } from '../support/commands.js';

@@ -14,7 +14,7 @@ import type { Overview } from '../../core/protocol/overview.js';
 import { ControlService } from '../../core/daemon/control-service.js';
 import { ControlRequest } from '../../core/protocol/control.js';
 import type { ControlActions } from '../../core/daemon/control-service.js';
-import { LibqbServer } from '../../core/daemon/libqb/server.js';
+import { LibqbServer } from '../../core/ipc/server.js';
 
 const status: NodeStatus = {
   nodeId: 3,

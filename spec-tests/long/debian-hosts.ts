@@ -26,7 +26,7 @@ export class DebianHosts {
     const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', this.files];
     await run('npm', pack, { cwd: CHECKOUT });
     const [tarball] = readdirSync(this.files);
-    await run(join(CHECKOUT, 'docs/debian/build'), [tarball!], inFolder);
+    await run(join(CHECKOUT, 'packaging/debian/build'), [tarball!], inFolder);
     execFileSync(join(CHECKOUT, 'spec-tests/lab/netlab'), ['up', `${this.hosts.length}`]);
     await this.boot(...this.hosts);
   }
@@ -43,7 +43,7 @@ export class DebianHosts {
     rmSync(this.packageFile);
     const tarball = readdirSync(this.files).find((name) => name.endsWith('.tgz'))!;
     const env = { ...this.env, REVISION: `${revision}` };
-    await run(join(CHECKOUT, 'docs/debian/build'), [tarball], { cwd: this.files, env });
+    await run(join(CHECKOUT, 'packaging/debian/build'), [tarball], { cwd: this.files, env });
   }
 
   /** Machines that know nothing of what those before them had on their disks. */

@@ -8,7 +8,7 @@ import type { Daemon } from '../../core/daemon/compose.js';
 import { ReplayedDaemon } from '../../core/daemon/replay/replayed-daemon.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
-import { readRecording } from '../../core/host/recorder/recording.js';
+import { readRecording } from '../../core/recorder/recording.js';
 import { NodeClock } from '../../core/platform/node-clock.js';
 import { createLogging } from '../../core/log/logging.js';
 import { CmapClient } from '../../core/client/cmap/client.js';

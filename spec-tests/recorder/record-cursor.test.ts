@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { BadRecord, RecordCursor } from '../../core/host/recorder/record-cursor.js';
+import { BadRecord, RecordCursor } from '../../core/recorder/record-cursor.js';
 
 /** A number as recordings have it: seven bits a byte, low ones first. */
 function numbered(number: number): number[] {

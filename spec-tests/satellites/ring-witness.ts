@@ -1,7 +1,7 @@
 import { MessageView } from '../../core/base/message-view.js';
 import { formatRingId, sameRing } from '../../core/base/ring.js';
 import type { RingId } from '../../core/base/ring.js';
-import type { ChoraleNode } from '../../core/host/node.js';
+import type { ChoraleNode } from '../../core/node/node.js';
 import { RingFn } from '../../core/protocol/cpg.js';
 import { isAfter } from '../../core/satellites/place.js';
 import type { Place } from '../../core/satellites/place.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { inMergeOrder } from '../../core/sdk/engine/branch-order.js';
-import type { RankedBranch } from '../../core/sdk/engine/branch-order.js';
+import { inMergeOrder } from '../../core/replication/branch-order.js';
+import type { RankedBranch } from '../../core/replication/branch-order.js';
 
 const side = (nodes: number[], quorate: boolean, seq: number, members: number[], since = 1): RankedBranch => ({
   nodes,

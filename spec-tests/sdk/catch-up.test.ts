@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
 import type { Plugin, ServiceRing } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
-import { Chunk, Hello } from '../../core/sdk/engine/messages.proto.js';
+import { Chunk, Hello } from '../../core/replication/messages.proto.js';
 import { Random } from '../../core/sim/random.js';
 import { RegisterLibrary, registerPlugin } from './register.js';
 import type { Register, RegisterEngine } from './register.js';

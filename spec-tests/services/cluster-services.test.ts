@@ -4,7 +4,7 @@ import { silentLogger } from '../../core/base/logger.js';
 import type { ReloadProgress } from '../../core/services/cfg/effects.js';
 import { killNodeBody, shutdownBody } from '../../core/protocol/cfg.js';
 import { request } from '../../core/protocol/packet.js';
-import { Outbox } from '../../core/services/outbox.js';
+import { Outbox } from '../../core/host/outbox.js';
 import { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { ValueType } from '../../core/protocol/cmap.js';
 import { FakeClient } from '../support/fake-client.js';

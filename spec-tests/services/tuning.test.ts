@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { MessageView } from '../../core/base/message-view.js';
-import type { TuningLimits } from '../../core/host/node-options.js';
+import type { TuningLimits } from '../../core/node/node-options.js';
 import { decodeAnnouncement, encodeAnnouncement } from '../../core/services/tuning/announcement.js';
 import { TuningEngine } from '../../core/services/tuning/engine.js';
 import { AdaptiveWindow } from '../../core/services/tuning/window.js';

@@ -1,10 +1,10 @@
 import { formatRingId } from '../../base/ring.js';
 import type { Configuration } from '../../base/ring.js';
 import { SEVERITIES } from '../../base/logger.js';
-import { recordedInputs } from '../../host/recorder/recorded-inputs.js';
-import { RecordingError, readRecording } from '../../host/recorder/recording.js';
-import type { Recording } from '../../host/recorder/recording.js';
-import type { ReplayOutcome } from '../../host/recorder/replay.js';
+import { recordedInputs } from '../../recorder/recorded-inputs.js';
+import { RecordingError, readRecording } from '../../recorder/recording.js';
+import type { Recording } from '../../recorder/recording.js';
+import type { ReplayOutcome } from '../../recorder/replay.js';
 import { formatLine, formatTime } from '../../log/line.js';
 import { plainJson } from '../../base/plain-json.js';
 import { recordedLog } from '../../daemon/replay/recorded-log.js';

@@ -1,5 +1,5 @@
 import type { ClientFollower, ClientSession } from '../../host/client-hub.js';
-import type { ChoraleNode } from '../../host/node.js';
+import type { ChoraleNode } from '../../node/node.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { StatisticsMap } from '../../services/cmap/index.js';
 

@@ -4,7 +4,7 @@ import type { Machine } from '../../base/machine.js';
 import { typeOfKey } from '../../config/cmap-keys.js';
 import { runtimeEntries } from '../../config/entries.js';
 import type { ClusterConfig, CmapEntry } from '../../config/model.js';
-import type { ChoraleNode } from '../../host/node.js';
+import type { ChoraleNode } from '../../node/node.js';
 import {
   SATELLITE_PREFIXES,
   replaceEntries,

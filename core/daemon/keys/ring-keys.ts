@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.js';
-import type { ChoraleNode } from '../../host/node.js';
+import type { ChoraleNode } from '../../node/node.js';
 import { DEAF_AFTER } from '../../protocol/node-status.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { StatisticsMap } from '../../services/cmap/index.js';

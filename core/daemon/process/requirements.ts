@@ -8,7 +8,7 @@ import { checkDirectory, socketPath } from '../../protocol/socket-path.js';
 import { LARGE_FRAME_BYTES } from '../../net/frame-memory.js';
 import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, slotBytesFor } from '../../net/options.js';
 import { loadNative } from '../../platform/native.js';
-import { checkHttpFiles } from '../http/secrets.js';
+import { checkHttpFiles } from '../../monitoring/http/secrets.js';
 import { DaemonExit } from './exit-codes.js';
 import { partitionWarning } from './infiniband-partition.js';
 import { pidFileError } from './pid-file.js';

@@ -24,12 +24,12 @@ export type { SyncParticipant } from '../../sync/participant.js';
 export type { PluginMachine } from '../../host/plugin-machine.js';
 
 // Replicated state
-export { LATER, ReplicatedEngine, mayLive, speaksFor } from './replicated-engine.js';
-export type { Activation, EngineIdentity, OrderedContext, ReplyTo } from './replicated-engine.js';
-export type { Branch, Participant } from './state-transfer.js';
-export { nodeOfOwner, runOfOwner } from './owner.js';
-export type { OwnerId } from './owner.js';
-export { Expiries } from './expiries.js';
+export { LATER, ReplicatedEngine, mayLive, speaksFor } from '../../replication/replicated-engine.js';
+export type { Activation, EngineIdentity, OrderedContext, ReplyTo } from '../../replication/replicated-engine.js';
+export type { Branch, Participant } from '../../replication/state-transfer.js';
+export { nodeOfOwner, runOfOwner } from '../../replication/owner.js';
+export type { OwnerId } from '../../replication/owner.js';
+export { Expiries } from '../../replication/expiries.js';
 
 // The ring
 export { Guarantee, formatRingId, sameRing } from '../../base/ring.js';

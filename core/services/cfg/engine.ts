@@ -7,7 +7,7 @@ import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import type { Icmap } from '../cmap/icmap.js';
 import { ValueType } from '../../protocol/cmap.js';
 import { Refusals, ringHandlers } from '../handlers.js';
-import { Outbox } from '../outbox.js';
+import { Outbox } from '../../host/outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
 import type { NextConfiguration, NodeControl, ReloadOrder } from './control.js';
 import type { CfgEffects, CfgNetwork, NextKeys } from './effects.js';

@@ -5,7 +5,7 @@ import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../h
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import { Refusals, ringHandlers } from '../handlers.js';
-import { Outbox } from '../outbox.js';
+import { Outbox } from '../../host/outbox.js';
 import { ringMessage, textAt } from '../../protocol/packet.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
 import type { Icmap, KeyMap } from './icmap.js';

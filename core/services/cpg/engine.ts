@@ -6,7 +6,7 @@ import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../h
 import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import { ringHandlers, Refusals } from '../handlers.js';
-import { Outbox } from '../outbox.js';
+import { Outbox } from '../../host/outbox.js';
 import { event } from '../../protocol/packet.js';
 import {
   entryBehind,

@@ -3,7 +3,7 @@ import type { MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { aligned, entryBehind, entryData, RingFn, Size } from '../../protocol/cpg.js';
-import type { Outbox } from '../outbox.js';
+import type { Outbox } from '../../host/outbox.js';
 import type { Session } from './sessions.js';
 
 const nothing = new Uint8Array(0);

@@ -5,7 +5,7 @@ import type { Client, RequestHandler, ServiceRing } from '../../host/service-eng
 import { Guarantee } from '../../base/ring.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
-import type { Outbox } from '../outbox.js';
+import type { Outbox } from '../../host/outbox.js';
 import { response, RESPONSE_HEADER } from '../../protocol/packet.js';
 import { Iteration } from './iteration.js';
 import { Lists } from './lists.js';

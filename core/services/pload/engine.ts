@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
-import { Outbox } from '../outbox.js';
+import { Outbox } from '../../host/outbox.js';
 import { FinalLoad, START_BYTES } from './final-load.js';
 import type { FinalLoadDependencies } from './final-load.js';
 import { Refusals, ringHandlers } from '../handlers.js';

@@ -4,7 +4,7 @@ import type { MessageView } from '../../base/message-view.js';
 import type { Icmap } from '../cmap/icmap.js';
 import type { Tracker } from '../cmap/key-trackers.js';
 import { TrackEvent } from '../../protocol/cmap.js';
-import type { Outbox } from '../outbox.js';
+import type { Outbox } from '../../host/outbox.js';
 import { ringMessage } from '../../protocol/packet.js';
 
 /** What Corosync's load needs of the daemon. */

@@ -29,9 +29,9 @@ import type {
   ServerOrder,
   ServerReport,
 } from '../../satellites/server/messages.js';
-import { ReplicatedEngine } from '../../sdk/engine/replicated-engine.js';
-import type { Activation } from '../../sdk/engine/replicated-engine.js';
-import type { Branch } from '../../sdk/engine/state-transfer.js';
+import { ReplicatedEngine } from '../../replication/replicated-engine.js';
+import type { Activation } from '../../replication/replicated-engine.js';
+import type { Branch } from '../../replication/state-transfer.js';
 import type { Icmap } from '../cmap/icmap.js';
 import type { CpgEngine } from '../cpg/engine.js';
 import { ValueType } from '../../protocol/cmap.js';

@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.js';
 import type { LinkName, ServerOrder } from '../../satellites/server/messages.js';
-import type { Participant } from '../../sdk/engine/state-transfer.js';
+import type { Participant } from '../../replication/state-transfer.js';
 import type { SatelliteGroups } from './groups.js';
 import type { Speaker } from './speeches.js';
 import type { SatelliteTable } from './table.js';

@@ -12,7 +12,7 @@ import type { Icmap } from '../cmap/icmap.js';
 import type { Tracker } from '../cmap/key-trackers.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
 import { Refusals, ringHandlers } from '../handlers.js';
-import { Outbox } from '../outbox.js';
+import { Outbox } from '../../host/outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
 import type { QuorumReport } from '../quorum/engine.js';
 import { Counting } from './counting.js';

@@ -3,7 +3,7 @@ import type { MessageView } from '../../base/message-view.js';
 import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
-import type { Outbox } from '../outbox.js';
+import type { Outbox } from '../../host/outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
 import type { NodeRecord } from './electorate.js';
 import type { VotequorumEngine } from './engine.js';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.js';
-import type { ChoraleNode } from '../../host/node.js';
+import type { ChoraleNode } from '../../node/node.js';
 import type { Capabilities } from '../../host/capabilities.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { RingId } from '../../base/ring.js';

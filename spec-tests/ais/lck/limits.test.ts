@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ownerId } from '../../../core/sdk/engine/owner.js';
+import { ownerId } from '../../../core/replication/owner.js';
 import { LockSpace, MAX_LOCKS } from '../../../plugins/lck/lock-space.js';
 import { mergeSpaces } from '../../../plugins/lck/merge.js';
 import { LockFlags, LockMode, LockStatus } from '../../../plugins/lck/operations.js';

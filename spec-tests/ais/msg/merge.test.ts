@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
-import { ownerId } from '../../../core/sdk/engine/owner.js';
+import { ownerId } from '../../../core/replication/owner.js';
 import { mergeSpaces } from '../../../plugins/msg/merge.js';
 import { Queue } from '../../../plugins/msg/queue.js';
 import { MsgSpace } from '../../../plugins/msg/space.js';

@@ -5,8 +5,8 @@ import { ClientHub } from '../../../core/host/client-hub.js';
 import type { ClientService } from '../../../core/host/client-hub.js';
 import type { RequestRoom } from '../../../core/host/service-engine.js';
 import type { Client } from '../../../core/host/service-engine.js';
-import { LibqbServer } from '../../../core/daemon/libqb/server.js';
-import type { LibqbServerOptions } from '../../../core/daemon/libqb/server.js';
+import { LibqbServer } from '../../../core/ipc/server.js';
+import type { LibqbServerOptions } from '../../../core/ipc/server.js';
 
 export const Request = { ECHO: 0, EVENTS: 1, MULTICAST: 2, READ_ONCE: 3 } as const;
 

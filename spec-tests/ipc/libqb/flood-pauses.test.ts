@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { FloodPauses } from '../../../core/daemon/libqb/flood-pauses.js';
+import { FloodPauses } from '../../../core/ipc/flood-pauses.js';
 
 /** A daemon beside a client that sends so many requests whenever it has a processor. */
 class Machine {

@@ -1,11 +1,11 @@
 import { chownSync, existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { expect } from 'chai';
 import { CsError } from '../../../core/base/errors.js';
-import { mayConnect } from '../../../core/daemon/libqb/authorization.js';
-import { removeLeftovers } from '../../../core/daemon/libqb/directories.js';
+import { mayConnect } from '../../../core/ipc/authorization.js';
+import { removeLeftovers } from '../../../core/ipc/directories.js';
 import { writeConnectionRequest } from '../../../core/protocol/libqb/handshake.js';
 import { socketName } from '../../../core/protocol/libqb/names.js';
-import { RateControl } from '../../../core/daemon/libqb/rate-control.js';
+import { RateControl } from '../../../core/ipc/rate-control.js';
 import { Fixture, Request, descriptors, directories, u32, u32s } from './fixture.js';
 import { RawClient } from './raw-client.js';
 import { programFile } from '../../support/program-file.js';

@@ -1,0 +1,154 @@
+import { join } from 'node:path';
+import type { NativeAddon } from '../platform/native.js';
+import type { NativeIpcPoller } from '../platform/native-ipc.js';
+import { PeerWakeup } from '../protocol/libqb/wakeups.js';
+import type { Wakeups } from '../protocol/libqb/wakeups.js';
+import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';
+import type { Carrier, CarrierOptions } from './carrier.js';
+import { ConnectionType } from '../protocol/libqb/handshake.js';
+import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
+import { BAD_CHUNK, RingReader, RingWriter } from '../protocol/libqb/ring.js';
+import { RingFiles } from '../protocol/libqb/ring-files.js';
+
+/** Events that join each other are told the client as one of up to so many bytes. */
+const JOINED_BYTES = 16 * 1024;
+
+/** A connection over three rings in shared memory, the server's side. */
+export class ShmCarrier implements Carrier {
+  readonly offer: ConnectionResponse;
+  readonly shared = true;
+  private readonly requests: RingFiles;
+  private readonly responses: RingFiles;
+  private readonly events: RingFiles;
+  private readonly reader: RingReader;
+  private readonly responder: RingWriter;
+  private readonly eventer: RingWriter;
+  private readonly wakeup: PeerWakeup;
+  private readonly maxMessage: number;
+  /** The client has sent something: it has opened all rings. */
+  private opened = false;
+
+  /** Throws the system's Error; what was made is the directory's owner's to remove. */
+  constructor(
+    native: NativeAddon,
+    private readonly poller: NativeIpcPoller,
+    private readonly wakeups: Wakeups,
+    options: CarrierOptions,
+  ) {
+    const { directory, service, maxMessage, uid, gid } = options;
+    const made: RingFiles[] = [];
+    const create = (kind: string): RingFiles => {
+      const creation = { maxMessage, uid, gid, forClientsMessages: kind === 'request' };
+      const files = RingFiles.create(native, join(directory, `qb-${kind}-${service}`), creation);
+      made.push(files);
+      return files;
+    };
+    try {
+      this.requests = create('request');
+      this.responses = create('response');
+      this.events = create('event');
+    } catch (error) {
+      for (const files of made) files.close();
+      throw error;
+    }
+    this.reader = new RingReader(this.requests);
+    this.responder = new RingWriter(this.responses);
+    this.eventer = new RingWriter(this.events);
+    this.wakeup = new PeerWakeup(options.socket);
+    this.maxMessage = maxMessage;
+    this.offer = {
+      error: 0,
+      type: ConnectionType.SHM,
+      maxMessage,
+      request: join(directory, `qb-request-${service}`),
+      response: join(directory, `qb-response-${service}`),
+      event: join(directory, `qb-event-${service}`),
+    };
+  }
+
+  attach(): void {
+    this.poller.attach(this.wakeup.socket, {
+      loud: this.events.semaphore,
+      quiet: this.responses.semaphore,
+      watched: this.requests.semaphore,
+    });
+  }
+
+  next(): number {
+    const { reader } = this;
+    if (!reader.tryWait()) return NO_MESSAGE;
+    if (!this.opened) this.open();
+    return reader.peek(this.maxMessage) === BAD_CHUNK ? BAD_MESSAGE : reader.length;
+  }
+
+  get bytes(): Uint8Array {
+    return this.reader.bytes;
+  }
+
+  get data(): DataView {
+    return this.reader.data;
+  }
+
+  get offset(): number {
+    return this.reader.offset;
+  }
+
+  keep(): void {
+    // The chunk stays where it is.
+  }
+
+  done(): void {
+    this.reader.reclaim();
+  }
+
+  get more(): boolean {
+    return this.reader.waiting > 0;
+  }
+
+  get unread(): number {
+    return this.reader.waiting;
+  }
+
+  postpone(): void {
+    // `more` still tells.
+  }
+
+  respond(parts: readonly Uint8Array[]): boolean {
+    if (!this.responder.write(parts)) return false;
+    this.wakeups.postSemaphore(this.wakeup);
+    return true;
+  }
+
+  event(parts: readonly Uint8Array[], joined: boolean): boolean {
+    const { eventer } = this;
+    // What the client has not been told of it does not read yet.
+    if (joined && this.wakeup.socketBytes > 0 && eventer.join(parts, JOINED_BYTES)) return true;
+    if (!eventer.write(parts, joined)) return false;
+    this.wakeups.sendByte(this.wakeup);
+    return true;
+  }
+
+  setFlowControl(value: number): void {
+    this.requests.flowControl = value;
+  }
+
+  get fault(): string | undefined {
+    if (this.responder.broken || this.eventer.broken) return 'its read pointer is outside the ring';
+    const cut = this.requests.faulted || this.responses.faulted || this.events.faulted;
+    return cut ? 'it made a file of the connection shorter' : undefined;
+  }
+
+  close(): void {
+    // What was said before the end is still to be heard.
+    this.wakeups.flush();
+    this.responses.close();
+    this.events.close();
+    this.requests.close();
+  }
+
+  private open(): void {
+    this.opened = true;
+    this.responses.trim();
+    this.events.trim();
+  }
+}

@@ -1,0 +1,86 @@
+import type { Logger } from '../../base/logger.js';
+import type { ChoraleNode } from '../../node/node.js';
+import { warningsOf } from '../../protocol/node-warnings.js';
+import type { NodeOverview } from '../overview/node-overview.js';
+import { quorumView } from '../overview/quorum-view.js';
+import type { QuorumConfig } from '../../config/model.js';
+import { operate } from './amf-operations.js';
+import type { HttpAnswers } from './http-service.js';
+import type { ClusterPicture, Part } from './questions.js';
+
+/** Things of a kind that the page shows: a person reads no more, and the ring does not wait for them. */
+const SHOWN = 200;
+
+/** Programs whose names are looked up for one picture; the next has more. */
+const NAMES = 50;
+
+export interface AnswerSources {
+  readonly node: ChoraleNode;
+  readonly overview: NodeOverview;
+  readonly log: Logger;
+  quorumConfig(): QuorumConfig;
+}
+
+/** What the daemon tells the thread that serves HTTP. Each is a look at what is there: nothing is asked of the ring. */
+export function httpAnswers({ node, overview, log, quorumConfig }: AnswerSources): HttpAnswers {
+  return {
+    alive: () => null,
+    ready: () => notReady(node, quorumConfig()),
+    node: () =>
+      timed(() => ({
+        overview: overview.look(0),
+        durations: overview.history.durations,
+        linkFailures: overview.linkHistory.failures,
+      })),
+    cluster: () => timed(() => clusterPicture(node, overview)),
+    operate: (command) => operate(node, command, log),
+  };
+}
+
+/** Why programs should not count on this node; undefined: they can. */
+function notReady(node: ChoraleNode, config: QuorumConfig): string | undefined {
+  const { state } = node;
+  if (state === 'synchronizing') return 'services are being synchronized after a change of members';
+  if (state !== 'operational') return `the node is on no ring: it is in state ${state}`;
+  const { quorate, provider, totalVotes, needed } = quorumView(node, config);
+  if (quorate) return undefined;
+  return provider === 'corosync_votequorum' ? `not quorate: ${totalVotes} of ${needed} votes needed` : 'not quorate';
+}
+
+function clusterPicture(node: ChoraleNode, overview: NodeOverview): Omit<ClusterPicture, 'costMs'> {
+  const now = overview.look(NAMES);
+  const locks = partOf(node, 'lck');
+  const checkpoints = partOf(node, 'ckpt');
+  const amf = node.host.service('amf')?.dump();
+  return {
+    overview: { ...now, clients: now.clients.slice(0, SHOWN), groups: now.groups.slice(0, SHOWN) },
+    counts: { clients: now.clients.length, groups: now.groups.length },
+    history: overview.history.changes,
+    linkChanges: overview.linkHistory.changes,
+    warnings: warningsOf(now),
+    plainMembers: plainMembers(node),
+    ...(locks !== undefined && { locks }),
+    ...(checkpoints !== undefined && { checkpoints }),
+    ...(amf !== undefined && { amf }),
+  };
+}
+
+function plainMembers(node: ChoraleNode): readonly number[] {
+  const { said = {} } = (node.host.service('tuning')?.dump() ?? {}) as {
+    readonly said?: Readonly<Record<string, unknown>>;
+  };
+  // Before the ring serves they may all have more to say.
+  return node.state === 'operational' ? node.members.filter((nodeId) => said[nodeId] === undefined) : [];
+}
+
+function partOf(node: ChoraleNode, service: string): Part | undefined {
+  const state = node.host.service(service)?.dump(SHOWN + 1);
+  if (typeof state !== 'object' || state === null) return undefined;
+  const entries = Object.entries(state);
+  return { entries: Object.fromEntries(entries.slice(0, SHOWN)), more: entries.length > SHOWN };
+}
+
+function timed<T extends object>(make: () => T): T & { readonly costMs: number } {
+  const from = performance.now();
+  return { ...make(), costMs: performance.now() - from };
+}

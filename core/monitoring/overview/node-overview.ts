@@ -1,0 +1,232 @@
+import type { Machine } from '../../base/machine.js';
+import type { ClusterConfig } from '../../config/model.js';
+import type { LinkChange, LinkStatus } from '../../knet/status.js';
+import type { Peer } from '../../net/transport.js';
+import type { HostWitness } from '../../net/witness/host-witness.js';
+import type { ChoraleNode } from '../../node/node.js';
+import type {
+  ChangeView,
+  ClientView,
+  FailoverView,
+  GroupView,
+  KeysView,
+  NodeView,
+  RejectedView,
+  TotalsView,
+} from '../../protocol/control.proto.js';
+import type { Overview } from '../../protocol/overview.js';
+import { packageVersion } from '../../platform/version.js';
+import { applicationViews } from './application-views.js';
+import { LinkHistory } from './link-history.js';
+import { linkViews } from './link-views.js';
+import { quorumView, votesOf } from './quorum-view.js';
+import { withSatellites } from './satellite-view.js';
+import { RingHistory } from './ring-history.js';
+import type { RingChange } from './ring-history.js';
+
+/** What the overview needs of the daemon. */
+export interface OverviewSurroundings {
+  readonly node: ChoraleNode;
+  readonly machine: Machine;
+  /** The one in use. */
+  config(): ClusterConfig;
+  /** Lines no target of the log could take, and why one takes none now. */
+  log(): { readonly lost: number; readonly failure?: string };
+  /** The nodes that may take part: the configured ones, and others where no nodelist has to name them. */
+  peers(): readonly Peer[];
+  /** Why the state directory takes nothing now. */
+  storeFailure(): string | undefined;
+  /** How packets are sealed. */
+  sealing(): string;
+  keys(): KeysView;
+  rejected(): RejectedView;
+  /** Undefined without knet. */
+  links(): readonly LinkStatus[] | undefined;
+  /** Never without knet. */
+  onLinkChange(listener: (change: LinkChange) => void): void;
+  /** What tells of others besides frames. */
+  readonly witness: Pick<HostWitness, 'hasLifeline'>;
+  /** By the clock that the ring's statistics are in. */
+  now(): number;
+}
+
+/** The transports' counters of packets that were dropped: by the sockets, then by knet. */
+const DROPPED = [
+  ...['receiveUnlisted', 'receiveNoFrame', 'receiveErrors', 'receiveNotOpened', 'receiveRepeated'],
+  ...['malformed', 'rejected', 'noFrame', 'notDecompressed'],
+];
+
+/** A part of what CPG's state dump holds. */
+interface CpgDump {
+  readonly processes: readonly { readonly nodeId: number; readonly group: string }[];
+  readonly connections: readonly { readonly client: number; readonly group?: string }[];
+}
+
+/** Puts together what `chorale status` and `chorale top` show. Reading it changes nothing. */
+export class NodeOverview {
+  private readonly startedMs: number;
+  private readonly version = packageVersion();
+  readonly history: RingHistory;
+  readonly linkHistory: LinkHistory;
+  /** Programs by their connections: a process keeps its name. */
+  private readonly programs = new WeakMap<object, string>();
+
+  constructor(private readonly surroundings: OverviewSurroundings) {
+    const { node, machine } = surroundings;
+    this.startedMs = machine.epochMs();
+    this.history = new RingHistory(node, machine);
+    this.linkHistory = new LinkHistory(machine);
+    surroundings.onLinkChange((change) => this.linkHistory.changed(change));
+  }
+
+  get now(): Overview {
+    return this.look(Infinity);
+  }
+
+  /**
+   * The picture that is made often. `names`: so many programs' names are asked of the machine, which takes its time; others are empty
+   * until they have been.
+   */
+  look(names: number): Overview {
+    const { node, machine } = this.surroundings;
+    const config = this.surroundings.config();
+    const log = this.surroundings.log();
+    const storeFailure = this.surroundings.storeFailure();
+    const { ring, waiting } = node.ringCounters;
+    const cpg = this.cpg();
+    const { last, count } = this.history;
+    return withSatellites(node, {
+      status: node.status,
+      version: this.version,
+      clusterName: config.totem.clusterName,
+      configFile: config.file,
+      startedMs: this.startedMs,
+      nowMs: machine.epochMs(),
+      nodes: this.nodes(config),
+      quorum: quorumView(node, config.quorum),
+      links: linkViews(config, node.members, this.surroundings.sealing(), this.surroundings.links()),
+      keys: this.surroundings.keys(),
+      rejected: this.surroundings.rejected(),
+      clients: this.clients(cpg, names),
+      groups: groupsOf(cpg),
+      ...(last === undefined ? {} : { lastChange: changeView(last, count) }),
+      totals: this.totals(),
+      ...applicationViews(node),
+      ...(ring.lastTokenAt > 0 ? { tokenAgeMs: Math.max(0, this.surroundings.now() - ring.lastTokenAt) } : {}),
+      tokenTimeoutMs: config.totem.tokenMs,
+      continuousGather: ring.continuousGather,
+      messagesWaiting: waiting,
+      logLinesLost: log.lost,
+      ...(log.failure === undefined ? {} : { logFailure: log.failure }),
+      ...(storeFailure === undefined ? {} : { storeFailure }),
+      failover: this.failover(config),
+      ...(node.failover.changeTookMs === undefined ? {} : { changeTookMs: node.failover.changeTookMs }),
+    });
+  }
+
+  private failover({ totem }: ClusterConfig): FailoverView {
+    const { node, witness } = this.surroundings;
+    const { leaseMs = 0, obstacle, roundTripsMs } = node.leaseStatus ?? {};
+    const refusal = obstacle ?? 'a member is Corosync, an older Chorale, or has no host_timeout';
+    return {
+      hostTimeoutMs: totem.hostTimeoutMs,
+      ...(totem.hostTimeoutMs > 0 && leaseMs === 0 && { refusal }),
+      members: node.failover.watches.map((watch) => ({
+        ...watch,
+        process: witness.hasLifeline(watch.nodeId),
+        ...(watch.host && { roundTripMs: roundTripsMs?.get(watch.nodeId) ?? 0 }),
+      })),
+      leaseMs,
+      timeoutsMs: totem.tokenMs + totem.consensusMs,
+      detectsExits: totem.detectsExits,
+    };
+  }
+
+  /** Those of the nodelist, in its order, then members that are not in it. */
+  private nodes(config: ClusterConfig): NodeView[] {
+    const { node } = this.surroundings;
+    const known = config.nodes.map(({ nodeId, name, address, addresses = [address] }) => ({
+      nodeId,
+      ...(name === undefined ? {} : { name }),
+      addresses: addresses.filter((one) => one !== undefined),
+    }));
+    const others = node.members.filter((nodeId) => !known.some((one) => one.nodeId === nodeId));
+    const addressesOf = (nodeId: number): string[] =>
+      this.surroundings.peers().flatMap((peer) => (peer.nodeId === nodeId ? [peer.address] : []));
+    return [...known, ...others.map((nodeId) => ({ nodeId, addresses: addressesOf(nodeId) }))].map((one) => ({
+      ...one,
+      local: one.nodeId === node.nodeId,
+      member: node.members.includes(one.nodeId),
+      ...votesOf(node, one.nodeId),
+    }));
+  }
+
+  private cpg(): CpgDump {
+    const service = this.surroundings.node.host.service('cpg');
+    return (service?.engine?.dump?.() as CpgDump | undefined) ?? { processes: [], connections: [] };
+  }
+
+  /** Of services; the daemon's own commands are none. */
+  private clients({ connections }: CpgDump, names: number): ClientView[] {
+    const { node, machine } = this.surroundings;
+    const groups = new Map(connections.map(({ client, group }) => [client, group]));
+    let unasked = names;
+    const programOf = (client: { readonly pid: number }): string => {
+      const known = this.programs.get(client);
+      if (known !== undefined || unasked-- <= 0) return known ?? '';
+      const name = machine.processName(client.pid);
+      this.programs.set(client, name);
+      return name;
+    };
+    return [...node.hub.clients]
+      .filter(({ service }) => node.host.service(service.name) !== undefined)
+      .map((client) => {
+        const group = groups.get(client.id);
+        return {
+          id: client.id,
+          service: client.service.name,
+          pid: client.pid,
+          program: programOf(client),
+          ...(group === undefined ? {} : { group }),
+          requests: client.handled,
+          events: client.events,
+          delayed: client.delayed,
+          queued: client.load?.queued ?? 0,
+        };
+      });
+  }
+
+  private totals(): TotalsView {
+    const { ring, packing, transport } = this.surroundings.node.ringCounters;
+    const sum = (...names: string[]): number => names.reduce((all, name) => all + (transport[name] ?? 0), 0);
+    return {
+      sent: packing.sent,
+      delivered: packing.delivered,
+      retransmitted: ring.retransmitted,
+      retransmitRequests: ring.retransmitRequests,
+      tokens: ring.tokensReceived,
+      tokensLost: ring.operationalTokenLost,
+      bytesSent: sum('sentBytes'),
+      bytesReceived: sum('receivedBytes'),
+      sendErrors: sum('sendErrors', 'sendUnreachable', 'sendForbidden', 'sendTooLong'),
+      dropped: sum(...DROPPED) + ring.malformed + ring.unknownSender + ring.noFrames,
+    };
+  }
+}
+
+function changeView({ timeMs, joined, left }: RingChange, count: number): ChangeView {
+  return { timeMs, joined: [...joined], left: left.map(({ nodeId }) => nodeId), count, departures: [...left] };
+}
+
+function groupsOf({ processes }: CpgDump): GroupView[] {
+  const groups = new Map<string, { name: string; processes: number; nodes: Set<number> }>();
+  for (const { group: name, nodeId } of processes) {
+    const group = groups.get(name) ?? { name, processes: 0, nodes: new Set<number>() };
+    group.processes++;
+    group.nodes.add(nodeId);
+    groups.set(name, group);
+  }
+  return [...groups.values()]
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .map(({ nodes, ...group }) => ({ ...group, nodes: [...nodes].sort((a, b) => a - b) }));
+}

@@ -1,0 +1,99 @@
+import type { Machine } from '../../base/machine.js';
+import { formatRingId } from '../../base/ring.js';
+import type { ChoraleNode } from '../../node/node.js';
+
+/** Changes that are remembered. */
+const KEPT = 100;
+/** Upper bounds of the classes that durations are counted in, in seconds. */
+const BOUNDS = [0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30] as const;
+
+/** A ring that this node was on. */
+export interface RingChange {
+  readonly timeMs: number;
+  readonly ringId: string;
+  readonly members: readonly number[];
+  readonly joined: readonly number[];
+  readonly left: readonly { readonly nodeId: number; readonly why: string }[];
+  /** What ended the ring before; empty for the first. */
+  readonly cause: string;
+  /** From the last token of the ring before until services went on; missing while they do not, and for the first ring. */
+  readonly tookMs?: number;
+}
+
+/** How long changes took, as Prometheus counts it: each class has all that were as short. */
+export interface ChangeDurations {
+  readonly classes: readonly { readonly seconds: number; readonly count: number }[];
+  readonly count: number;
+  readonly seconds: number;
+}
+
+type Node = Pick<ChoraleNode, 'onConfiguration' | 'onSynchronized' | 'failover'>;
+
+/** The rings of a node since its start: who came and went, why, and how long it took. */
+export class RingHistory {
+  /** All, those too that are forgotten. */
+  count = 0;
+  private readonly all: RingChange[] = [];
+  private readonly counts = BOUNDS.map(() => 0);
+  private timed = 0;
+  private seconds = 0;
+
+  constructor(
+    private readonly node: Node,
+    private readonly machine: Pick<Machine, 'epochMs'>,
+  ) {
+    node.onConfiguration(({ kind, ringId, members }) => {
+      if (kind === 'regular') this.changed(formatRingId(ringId), members);
+    });
+    // The ring takes the time when all have been told.
+    node.onSynchronized(() => queueMicrotask(() => this.served()));
+  }
+
+  get last(): RingChange | undefined {
+    return this.all.at(-1);
+  }
+
+  /** The oldest first. */
+  get changes(): readonly RingChange[] {
+    return this.all;
+  }
+
+  get durations(): ChangeDurations {
+    return {
+      classes: BOUNDS.map((seconds, at) => ({ seconds, count: this.counts[at]! })),
+      count: this.timed,
+      seconds: this.seconds,
+    };
+  }
+
+  private changed(ringId: string, members: readonly number[]): void {
+    const before = this.last?.members ?? [];
+    const { begin, departures } = this.node.failover.causes;
+    const left = before
+      .filter((id) => !members.includes(id))
+      .map((nodeId) => departures.find((one) => one.nodeId === nodeId) ?? { nodeId, why: 'it was lost' });
+    this.count++;
+    this.all.push({
+      timeMs: this.machine.epochMs(),
+      ringId,
+      members: [...members],
+      joined: members.filter((id) => !before.includes(id)),
+      left,
+      cause: this.count === 1 ? '' : begin,
+    });
+    if (this.all.length > KEPT) this.all.shift();
+  }
+
+  private served(): void {
+    const { last } = this;
+    const { changeTookMs: tookMs } = this.node.failover;
+    // Services that are loaded later are synchronized on the same ring.
+    if (last === undefined || last.tookMs !== undefined || this.count === 1 || tookMs === undefined) return;
+    this.all[this.all.length - 1] = { ...last, tookMs };
+    this.timed++;
+    this.seconds += tookMs / 1000;
+    BOUNDS.forEach((bound, at) => {
+      if (tookMs <= bound * 1000) this.counts[at]!++;
+    });
+  }
+}

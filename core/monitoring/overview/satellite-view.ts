@@ -1,0 +1,52 @@
+import { formatRingId } from '../../base/ring.js';
+import type { ChoraleNode } from '../../node/node.js';
+import type { Overview } from '../../protocol/overview.js';
+import { SatelliteEngine, SatellitesEngine } from '../../services/satellites/index.js';
+import type { SatellitePicture } from '../../services/satellites/index.js';
+import { flagNames } from '../../services/votequorum/index.js';
+
+/** The picture with what the node knows of satellites. For one of them the ring is its parent's, not the one it has for itself. */
+export function withSatellites(node: ChoraleNode, overview: Overview): Overview {
+  const engine = node.host.service('satellites')?.engine;
+  if (engine instanceof SatellitesEngine) return { ...overview, satellites: engine.counts };
+  return engine instanceof SatelliteEngine ? fromOutside(overview, engine.picture) : overview;
+}
+
+function fromOutside(overview: Overview, picture: SatellitePicture): Overview {
+  const { parent: nodeId, address, state, ringId, members, quorate, nodes, word } = picture;
+  // What tells of a ring of its own would only mislead.
+  const about: Partial<Overview> = { ...overview };
+  delete about.failover;
+  delete about.tokenAgeMs;
+  delete about.lastChange;
+  delete about.changeTookMs;
+  return {
+    ...(about as Overview),
+    status: {
+      ...overview.status,
+      members,
+      ...(ringId.seq > 0 && { ringId: formatRingId(ringId) }),
+    },
+    nodes: [
+      ...nodes.map((one) => ({
+        ...one,
+        addresses: [...one.addresses],
+        local: false,
+        member: members.includes(one.nodeId),
+      })),
+      ...overview.nodes.filter(({ local }) => local).map((own) => ({ ...own, addresses: [], member: false })),
+    ],
+    quorum: {
+      provider: 'corosync_votequorum',
+      quorate,
+      needed: word?.needed ?? 0,
+      totalVotes: word?.total ?? 0,
+      expectedVotes: word?.expected ?? 0,
+      highestExpected: word?.expected ?? 0,
+      flags: flagNames(word?.flags ?? 0).filter((flag) => flag !== 'Quorate' || quorate),
+      waitingForAll: false,
+    },
+    links: [],
+    parent: { nodeId, address, state },
+  };
+}

@@ -1,0 +1,128 @@
+import { formatRingId, sameRing } from '../base/ring.js';
+import type { RingId } from '../base/ring.js';
+import { byteOrderOf, FrameType, frameTypeOf } from '../totem/wire/header.js';
+import { decodeCommitToken } from '../totem/wire/membership.js';
+import { OrfToken } from '../totem/wire/orf-token.js';
+import { Tag } from './format.js';
+import { BadRecord } from './record-cursor.js';
+import type { RecordCursor } from './record-cursor.js';
+import { isInput, skipFields } from './recording.js';
+import type { Recording } from './recording.js';
+
+/** Something that a recorded node was told, in a sentence. */
+export interface RecordedInput {
+  /** Microseconds after the beginning. */
+  readonly timeUs: number;
+  /** As TOTEM. */
+  readonly subsystem: string;
+  readonly text: string;
+  /** The ring of the last token, its members if they are known, and the highest frame that it named. */
+  readonly ring: RingId | undefined;
+  readonly members: readonly number[];
+  readonly sequence: number;
+}
+
+const SIMPLE = new Map<number, string>([
+  [Tag.START, 'The node starts'],
+  [Tag.LEAVE, 'The node is told to leave'],
+  [Tag.REFORM, 'The ring is to be formed anew'],
+  [Tag.RECONFIGURE, 'The node gets a new configuration'],
+]);
+
+/**
+ * What a recording says without being replayed, as a version has to that would do otherwise than the node did: rings, programs that
+ * come and go, and what the daemon told the node.
+ */
+export function* recordedInputs(recording: Recording, afterUs: number, untilUs = Infinity): Generator<RecordedInput> {
+  const reader = new InputReader(recording.records());
+  try {
+    for (;;) {
+      const told = reader.next();
+      if (told === undefined) return;
+      for (const input of told) {
+        if (input.timeUs > untilUs) return;
+        if (input.timeUs > afterUs) yield input;
+      }
+    }
+  } catch (error) {
+    // It was read to its end before; the file may have been changed since.
+    if (!(error instanceof BadRecord)) throw error;
+  }
+}
+
+class InputReader {
+  private timeUs = 0;
+  private ring: RingId | undefined;
+  private members: readonly number[] = [];
+  private sequence = 0;
+  private forming = '';
+  private connections = 0;
+  private readonly programs = new Map<number, readonly [service: string, pid: number]>();
+  private readonly token = new OrfToken();
+
+  constructor(private readonly cursor: RecordCursor) {}
+
+  /** What the next record says: nothing, most of the time. Undefined at the end. */
+  next(): RecordedInput[] | undefined {
+    const { cursor } = this;
+    if (cursor.done) return undefined;
+    const tag = cursor.tag();
+    if (isInput(tag) || tag === Tag.NOW) this.timeUs += cursor.number();
+    switch (tag) {
+      case Tag.RECEIVE:
+        return Array.from({ length: cursor.number() }, () => this.frame(cursor.field())).flat();
+      case Tag.INTERFACE:
+        return this.say('TOTEM', `The network interface is ${cursor.number() === 1 ? 'up' : 'down'}`);
+      case Tag.OPEN: {
+        const service = cursor.text();
+        const pid = cursor.number();
+        for (let i = 0; i < 2; i++) cursor.number();
+        this.programs.set(this.connections++, [service, pid]);
+        return this.say(service.toUpperCase(), `Process ${pid} connects`);
+      }
+      case Tag.CLOSE: {
+        const number = cursor.number();
+        const [service, pid] = this.programs.get(number) ?? ['ipc', 0];
+        this.programs.delete(number);
+        return this.say(service.toUpperCase(), `Process ${pid} ends its connection`);
+      }
+      case Tag.ENDED:
+        return this.say('TOTEM', `The process of node ${cursor.number()} is said to have ended`);
+      default:
+        skipFields(cursor, tag);
+        return SIMPLE.has(tag) ? this.say('MAIN', SIMPLE.get(tag)!) : [];
+    }
+  }
+
+  private frame(bytes: Uint8Array): RecordedInput[] {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    const littleEndian = byteOrderOf(view, 0, bytes.length);
+    if (littleEndian === undefined) return [];
+    switch (frameTypeOf(view, 0)) {
+      case FrameType.COMMIT_TOKEN: {
+        const token = decodeCommitToken(view, 0, bytes.length, littleEndian);
+        if (token === undefined || this.forming === formatRingId(token.ringId)) return [];
+        this.forming = formatRingId(token.ringId);
+        this.members = token.members;
+        return this.say('TOTEM', `Ring ${this.forming} is being formed. Members: ${token.members.join(' ')}`);
+      }
+      case FrameType.ORF_TOKEN: {
+        const { token } = this;
+        if (!token.read(view, 0, bytes.length, littleEndian)) return [];
+        const ring = { representative: token.representative, seq: token.ringSeq };
+        this.sequence = token.seq;
+        if (this.ring !== undefined && sameRing(ring, this.ring)) return [];
+        this.ring = ring;
+        if (formatRingId(ring) !== this.forming) this.members = [];
+        return this.say('TOTEM', `The first token of ring ${formatRingId(ring)} has come`);
+      }
+      default:
+        return [];
+    }
+  }
+
+  private say(subsystem: string, text: string): RecordedInput[] {
+    const { timeUs, ring, members, sequence } = this;
+    return [{ timeUs, subsystem, text, ring, members, sequence }];
+  }
+}

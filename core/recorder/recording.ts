@@ -1,0 +1,243 @@
+import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
+import { messageOf } from '../base/errors.js';
+import { fromJson, KEPT, MAGIC, MOST_BATCH_FRAMES, OUTPUTS, Tag } from './format.js';
+import type { RecordingHeader, StopReason } from './format.js';
+import { BadRecord, RecordCursor } from './record-cursor.js';
+import { RecordingBlocks } from './recording-blocks.js';
+import type { ReadPiece } from './recording-blocks.js';
+
+/** Most memory that a recording may ask for its node's frames. */
+const MOST_FRAME_BYTES = 2 ** 31;
+
+/** The file is no recording, or not one this version can replay; the message says why and what to do. */
+export class RecordingError extends Error {
+  override name = 'RecordingError';
+}
+
+/** A recording that has been read and checked from its first record to its last. It is read again when it is replayed. */
+export interface Recording {
+  readonly header: RecordingHeader;
+  /** How it ended; `cut off`: the process or the disk ended without a word. */
+  readonly stop: StopReason | 'cut off';
+  /** Microseconds from the beginning to the last input. */
+  readonly durationUs: number;
+  readonly inputs: number;
+  /** At the first record; it ends where what can be replayed does. */
+  records(): RecordCursor;
+  /** Closes the file. */
+  close(): void;
+}
+
+/** Reads a file. Throws a RecordingError. */
+export function readRecording(path: string): Recording {
+  const file = openFile(path);
+  try {
+    const piece = (position: number, length: number): Uint8Array => {
+      const bytes = new Uint8Array(length);
+      return bytes.subarray(0, readSync(file, bytes, 0, length, position));
+    };
+    return checkRecording(piece, () => closeSync(file), path);
+  } catch (error) {
+    closeSync(file);
+    throw error;
+  }
+}
+
+/** @param bytes of the file */
+export function parseRecording(bytes: Uint8Array, name: string): Recording {
+  return checkRecording(
+    (position, length) => bytes.subarray(position, position + length),
+    () => undefined,
+    name,
+  );
+}
+
+function checkRecording(piece: ReadPiece, close: () => void, name: string): Recording {
+  const magic = piece(0, MAGIC.length);
+  if (!MAGIC.every((byte, index) => magic[index] === byte)) {
+    throw new RecordingError(
+      `${name} is no recording of a flight recorder, or of another version of Chorale: give the file that ` +
+        'system.flight_recorder names, and the version that wrote it',
+    );
+  }
+  const blocks = new RecordingBlocks(piece);
+  const cursor = new RecordCursor(() => blocks.next());
+  const header = readHeader(cursor, name);
+  const begin = cursor.position;
+  const { end, ...scanned } = scan(cursor, blocks, name);
+  const records = (): RecordCursor => {
+    const again = new RecordingBlocks(piece, end);
+    const replayed = new RecordCursor(() => again.next());
+    replayed.skip(begin);
+    return replayed;
+  };
+  return { header, stop: blocks.stop, ...scanned, records, close };
+}
+
+function openFile(path: string): number {
+  let file: number | undefined;
+  try {
+    // A pipe without a writer would not be opened before there is one.
+    file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+    if (!fstatSync(file).isFile()) throw new Error('it is no regular file');
+    return file;
+  } catch (error) {
+    if (file !== undefined) closeSync(file);
+    throw new RecordingError(`${path} cannot be read: ${messageOf(error)}; name a recording that you may read`, {
+      cause: error,
+    });
+  }
+}
+
+function readHeader(cursor: RecordCursor, name: string): RecordingHeader {
+  try {
+    const header = fromJson(cursor.text()) as RecordingHeader;
+    const { options, slotBytes, slots, largeSlots, startedMs, clockUs, version, outside } = header;
+    const counts = [slotBytes, slots, largeSlots, options.nodeId];
+    const good =
+      counts.every((count) => Number.isSafeInteger(count) && count > 0) &&
+      slotBytes % 64 === 0 &&
+      slotBytes <= LARGE_FRAME_BYTES &&
+      slots * slotBytes + largeSlots * LARGE_FRAME_BYTES <= MOST_FRAME_BYTES &&
+      Number.isFinite(startedMs) &&
+      Number.isSafeInteger(clockUs) &&
+      typeof version === 'string' &&
+      Array.isArray(options.peers) &&
+      Array.isArray(outside);
+    if (good) return header;
+  } catch {
+    // As for a header with something else in it.
+  }
+  throw new RecordingError(
+    `${name} is damaged or was cut off at its beginning: nothing of it can be replayed. Use FILE.1, the recording ` +
+      'before it, if there is one',
+  );
+}
+
+/**
+ * Goes over all records once. A recording that was not closed ends before its last input, because not all of what the
+ * node asked then may be there.
+ */
+function scan(
+  cursor: RecordCursor,
+  blocks: RecordingBlocks,
+  name: string,
+): Pick<Recording, 'durationUs' | 'inputs'> & { readonly end: number } {
+  let timeUs = 0;
+  let inputs = 0;
+  let depth = 0;
+  let last = { end: cursor.position, durationUs: 0, inputs: 0 };
+  try {
+    while (!cursor.done) {
+      const at = cursor.position;
+      const tag = cursor.tag();
+      if (tag === Tag.OUT) depth++;
+      if (tag === Tag.OUT_END && --depth < 0) throw new BadRecord('an end without its beginning');
+      if (isInput(tag)) {
+        if (depth === 0) last = { end: at, durationUs: timeUs, inputs };
+        inputs++;
+      }
+      timeUs += skip(cursor, tag);
+    }
+    if (blocks.stop === 'closed' && depth === 0) return { end: cursor.position, durationUs: timeUs, inputs };
+  } catch (error) {
+    if (!(error instanceof BadRecord)) throw error;
+    if (!error.cut) {
+      throw new RecordingError(
+        `${name} is damaged: ${error.message}, after ${inputs} inputs. Replay it with the version of Chorale that wrote it`,
+      );
+    }
+  }
+  return last;
+}
+
+export function isInput(tag: number): boolean {
+  return tag >= Tag.RECEIVE && tag <= Tag.DISTURBED;
+}
+
+/** Reads the fields behind a tag; returns the microseconds that passed with it. */
+function skip(cursor: RecordCursor, tag: number): number {
+  const passed = isInput(tag) || tag === Tag.NOW ? cursor.number() : 0;
+  skipFields(cursor, tag);
+  return passed;
+}
+
+/** Reads the fields behind a tag, and behind the time if there is one. */
+export function skipFields(cursor: RecordCursor, tag: number): void {
+  switch (tag) {
+    case Tag.RECEIVE:
+      for (let left = cursor.number(MOST_BATCH_FRAMES); left > 0; left--) cursor.field(LARGE_FRAME_BYTES);
+      break;
+    case Tag.OPEN:
+      cursor.text();
+      for (let i = 0; i < 3; i++) cursor.number(0xffffffff);
+      break;
+    case Tag.REQUEST:
+      cursor.number();
+      cursor.field();
+      break;
+    case Tag.INTERFACE:
+    case Tag.ENDED:
+    case Tag.DISTURBED:
+    case Tag.TIMER:
+    case Tag.REQUEST_AGAIN:
+    case Tag.CLOSE:
+    case Tag.ENTROPY:
+    case Tag.DISCARDED:
+    case Tag.OUT:
+      cursor.number();
+      break;
+    case Tag.RECONFIGURE:
+      checkJson(cursor);
+      break;
+    case Tag.COMMAND:
+      cursor.text();
+      checkJson(cursor);
+      break;
+    case Tag.LOADED:
+      if (cursor.number(2) > 0) cursor.field();
+      break;
+    case Tag.KEPT:
+      cursor.number(KEPT.length - 1);
+      break;
+    case Tag.SAVED:
+      if (cursor.number(1) === 0) cursor.field();
+      break;
+    case Tag.UNUSUAL:
+      cursor.number();
+      cursor.number();
+      break;
+    case Tag.ANSWERS:
+      for (let left = cursor.number(MOST_BATCH_FRAMES); left > 0; left--) {
+        cursor.number(0xffffffff);
+        cursor.number();
+      }
+      break;
+    case Tag.DIGEST:
+      for (let i = 0; i < OUTPUTS.length; i++) {
+        cursor.number();
+        cursor.number(0xffffffff);
+      }
+      break;
+    case Tag.NOW:
+    case Tag.START:
+    case Tag.LEAVE:
+    case Tag.FAREWELL:
+    case Tag.CRASH:
+    case Tag.REFORM:
+    case Tag.OUT_END:
+      break;
+    default:
+      throw new BadRecord(`there is no record of kind ${tag}`);
+  }
+}
+
+function checkJson(cursor: RecordCursor): void {
+  try {
+    fromJson(cursor.text());
+  } catch (error) {
+    if (error instanceof BadRecord) throw error;
+    throw new BadRecord('what should be JSON is not');
+  }
+}

@@ -1,0 +1,73 @@
+import type { Guarantee } from '../base/ring.js';
+import type { ServiceRing } from '../host/service-engine.js';
+import type { StateTransfer } from './state-transfer.js';
+
+interface OwnMessage {
+  readonly fn: number;
+  readonly body: Uint8Array;
+  readonly guarantee: Guarantee;
+}
+
+/**
+ * The part of a state transfer that outlasts synchronization. The ring and all other services run meanwhile; only this service's
+ * state is frozen, so that the snapshot can be read bit by bit.
+ *
+ * Messages of the service that were queued before the ring changed are delivered during the freeze. All members skip them, and
+ * their senders send them again afterwards, ahead of anything newer. The freeze lasts until the next activation, also across rings.
+ */
+export class CatchUp {
+  /** Messages of the service are skipped. */
+  frozen = false;
+  private skipped: OwnMessage[] = [];
+  private unsent: OwnMessage[] = [];
+  private armed = false;
+
+  constructor(
+    private readonly ring: ServiceRing,
+    private readonly transfer: Pick<StateTransfer<unknown>, 'resume'>,
+  ) {}
+
+  /** Nothing new may be multicast: it would be skipped, or overtake what has to be sent again. */
+  get blocks(): boolean {
+    return this.frozen || this.unsent.length > 0;
+  }
+
+  get hasSkipped(): boolean {
+    return this.skipped.length > 0;
+  }
+
+  begin(): void {
+    this.frozen = true;
+    this.schedule();
+  }
+
+  /** A message of this node was delivered during the freeze. */
+  skip(fn: number, body: Uint8Array, guarantee: Guarantee): void {
+    this.skipped.push({ fn, body: Uint8Array.from(body), guarantee });
+  }
+
+  end(): void {
+    this.frozen = false;
+    this.unsent = [...this.skipped, ...this.unsent];
+    this.skipped = [];
+    if (this.blocks) this.schedule();
+  }
+
+  /** Goes on after the next token, behind the requests of clients that wait for room. */
+  schedule(): void {
+    if (this.armed) return;
+    this.armed = true;
+    this.ring.whenRoom(() => {
+      this.armed = false;
+      if (this.blocks && (this.ring.synchronizing || !this.send())) this.schedule();
+    });
+  }
+
+  /** False: the queue is full. */
+  private send(): boolean {
+    if (this.frozen) return this.transfer.resume();
+    const refused = this.unsent.findIndex(({ fn, body, guarantee }) => !this.ring.multicast(fn, [body], guarantee));
+    this.unsent = refused < 0 ? [] : this.unsent.slice(refused);
+    return refused < 0;
+  }
+}
