@@ -1,6 +1,6 @@
 /**
  * Round trips of short messages between two nodes: through chorale/direct, in C and TypeScript, and through plain UDP and TCP sockets, in turns.
- * See docs/direct.md.
+ * See docs/programming/direct.md.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';

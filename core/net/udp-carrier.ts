@@ -11,7 +11,7 @@ import type { Carrier, SendingSockets } from './carrier.js';
 import { headerBytes, type TransportOptions } from './options.js';
 import type { Peer } from './transport.js';
 
-/** For messages, as far as the system grants it: room for the windows of large rings (docs/flow-control.md). Used when it is needed. */
+/** For messages, as far as the system grants it: room for the windows of large rings (docs/internals/flow-control.md). Used when it is needed. */
 const RECEIVE_BUFFER = 8 * 1024 * 1024;
 
 /** Where `udpu` and `udp` differ: which sockets there are, and who is sent to. */

@@ -1,7 +1,7 @@
 import type { VerbsPlace } from '../platform/native-verbs.js';
 
 /**
- * What nodes tell each other of where their RDMA queues are, in a datagram; docs/infiniband.md has its bytes. An incarnation is a
+ * What nodes tell each other of where their RDMA queues are, in a datagram; docs/operating/infiniband.md has its bytes. An incarnation is a
  * random number, new with each queue pair.
  */
 export interface Greeting {

@@ -1,4 +1,4 @@
-# The library through which programs of the old cluster suite read their configuration: docs/ccs.md.
+# The library through which programs of the old cluster suite read their configuration: docs/operating/cman/ccs.md.
 #   make                  builds it
 #   make install          puts it where the linker looks; then run ldconfig
 PREFIX ?= /usr/local

@@ -1,4 +1,4 @@
-/* How programs of the old Red Hat cluster suite read cluster.conf. Functions that fail return -1 and set errno: docs/ccs.md. */
+/* How programs of the old Red Hat cluster suite read cluster.conf. Functions that fail return -1 and set errno: docs/operating/cman/ccs.md. */
 #ifndef CCS_H
 #define CCS_H
 

@@ -1,4 +1,4 @@
-# What cman_tool needs of Corosync 1's libconfdb: docs/cman.md.
+# What cman_tool needs of Corosync 1's libconfdb: docs/operating/cman/cman.md.
 #   make                  builds it
 #   make install          puts it where the linker looks; then run ldconfig
 PREFIX ?= /usr/local

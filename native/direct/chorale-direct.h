@@ -1,5 +1,5 @@
 /*
- * Short messages from one node of a cluster to another, in order, and each told of as delivered or failed: docs/direct.md.
+ * Short messages from one node of a cluster to another, in order, and each told of as delivered or failed: docs/programming/direct.md.
  *
  * Programs that open the same name find each other; one a node. Any thread may send. One thread reads events.
  */

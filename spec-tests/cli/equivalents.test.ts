@@ -15,7 +15,7 @@ const TOOLS: Readonly<Record<string, readonly string[]>> = {
   'corosync-notifyd': ['-f', '-l', '-o', '-s', '-m', '-c', '-d', '-n'],
 };
 
-const TEXT = readFileSync(new URL('../../docs/commands.md', import.meta.url), 'utf8');
+const TEXT = readFileSync(new URL('../../docs/reference/commands.md', import.meta.url), 'utf8');
 const root = commandTree(testProgram().program);
 
 /** Commands in backquotes in the tables. */
@@ -61,7 +61,7 @@ describe('cli: how-tos', () => {
   }
 });
 
-describe('cli: docs/commands.md', () => {
+describe('cli: docs/reference/commands.md', () => {
   it('names only commands and options that there are, with enough arguments', () => {
     const commands = named('chorale ').filter((text) => !text.includes('COMMAND') && text !== 'chorale -h');
     expect(commands.length).to.be.greaterThan(60);

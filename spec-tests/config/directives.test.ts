@@ -76,7 +76,7 @@ describe('the table of directives', () => {
     expect(nearestDirective('x'.repeat(100_000))).to.equal(undefined);
   });
 
-  it('is what docs/configuration.md shows', async () => {
+  it('is what docs/reference/configuration.md shows', async () => {
     const { actual, expected } = await referenceFile();
     expect(actual, 'run: npx tsx spec-tests/config/write-reference.ts').to.equal(expected);
     for (const { path } of DIRECTIVES) expect(directiveReference()).to.contain(`${path.split('.').at(-1)!}\``);

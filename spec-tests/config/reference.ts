@@ -3,7 +3,7 @@ import { DIRECTIVES } from '../../core/config/directives/index.js';
 import { defaultOf } from '../../core/config/directives/fields.js';
 import type { Directive } from '../../core/config/directives/index.js';
 
-const FILE = new URL('../../docs/configuration.md', import.meta.url);
+const FILE = new URL('../../docs/reference/configuration.md', import.meta.url);
 const START = '<!-- Written from the table of directives by spec-tests/config/write-reference.ts; do not edit. -->\n';
 const END = '<!-- End of what is written from the table. -->\n';
 
@@ -37,17 +37,18 @@ export function directiveReference(): string {
   ).join('\n');
 }
 
-/** docs/configuration.md as it is, and as it should be. */
+/** docs/reference/configuration.md as it is, and as it should be. */
 export async function referenceFile(): Promise<{ actual: string; expected: string }> {
   const actual = await readFile(FILE, 'utf8');
   const start = actual.indexOf(START);
   const end = actual.indexOf(END);
-  if (start < 0 || end < start) throw new Error(`docs/configuration.md needs these two lines:\n${START}${END}`);
+  if (start < 0 || end < start)
+    throw new Error(`docs/reference/configuration.md needs these two lines:\n${START}${END}`);
   const expected = `${actual.slice(0, start)}${START}\n${directiveReference()}\n${actual.slice(end)}`;
   return { actual, expected };
 }
 
-/** Writes the reference into docs/configuration.md. */
+/** Writes the reference into docs/reference/configuration.md. */
 export async function writeReference(): Promise<void> {
   await writeFile(FILE, (await referenceFile()).expected);
 }

@@ -106,7 +106,7 @@ describe('daemon: metrics', () => {
     ]);
   });
 
-  it('are all in docs/monitoring.md', () => {
+  it('are all in docs/operating/monitoring.md', () => {
     expect(textOf('monitoring.md')).to.contain(metricsTable());
   });
 

@@ -4,7 +4,7 @@ import { PROCESS_METRICS } from '../../core/monitoring/http/metrics/process-metr
 
 export const ALL_METRICS = [...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS];
 
-/** The table of docs/monitoring.md. */
+/** The table of docs/operating/monitoring.md. */
 export function metricsTable(): string {
   const rows = ALL_METRICS.map(({ name, type, help }) => `| \`${name}\` | ${type} | ${help} |`);
   return ['| name | type | what it says |', '| --- | --- | --- |', ...rows].join('\n');

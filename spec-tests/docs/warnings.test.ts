@@ -6,7 +6,7 @@ import { warningsOf } from '../../core/protocol/node-warnings.js';
 import { WARNED } from '../cli/warnings.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const PAGE = readFileSync(join(ROOT, 'docs/warnings.md'), 'utf8');
+const PAGE = readFileSync(join(ROOT, 'docs/operating/warnings.md'), 'utf8');
 const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => heading!);
 /** Where the texts of warnings are; the last has what a ring says of its own trouble. */
 const SOURCES = [
@@ -35,7 +35,7 @@ function textsOf(file: string): string[] {
   return texts.flatMap(partsOf);
 }
 
-describe('docs/warnings.md', () => {
+describe('docs/operating/warnings.md', () => {
   const texts = SOURCES.flatMap(textsOf);
 
   it('has every warning of the sources', () => {

@@ -12,7 +12,7 @@ import { importPlugin } from '../../core/host/import-plugin.js';
 import { onlyWhereAllIsRun } from '../support/effort.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const TEXT = readFileSync(join(ROOT, 'docs/plugins.md'), 'utf8');
+const TEXT = readFileSync(join(ROOT, 'docs/programming/plugins.md'), 'utf8');
 
 const PACKAGE = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
   readonly dependencies: Readonly<Record<string, string>>;
@@ -33,7 +33,7 @@ function writeBlocks(directory: string): void {
 /** Writes the programs of other pages that show how the package is used. */
 function writePrograms(directory: string): void {
   const services = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr', 'amf'].map((name) => `plugins/${name}/README.md`);
-  for (const page of ['docs/clients.md', ...services]) {
+  for (const page of ['docs/programming/clients.md', ...services]) {
     const programs = [...readFileSync(join(ROOT, page), 'utf8').matchAll(/```ts\n([^]*?)```/g)];
     expect(programs, page).to.not.have.length(0);
     for (const [at, [, program]] of programs.entries()) {
@@ -77,7 +77,7 @@ function typescript(cwd: string, ...args: string[]): Promise<string> {
   });
 }
 
-describe('docs/plugins.md', () => {
+describe('docs/programming/plugins.md', () => {
   let directory: string;
 
   before(() => {

@@ -99,7 +99,7 @@ describe('two links between Chorale and Corosync 3.1.7 (knet.md 3)', function ()
   });
 
   for (const transport of ['knet', 'udpu', 'udp'] as const) {
-    it(`Chorale's own cipher on ${transport}: a flood, and another key in the middle of it (docs/encryption.md)`, async () => {
+    it(`Chorale's own cipher on ${transport}: a flood, and another key in the middle of it (docs/operating/encryption.md)`, async () => {
       const encryption = ['aes256-gcm', 'none'] as const;
       const settings = {
         nodes: 2,

@@ -68,8 +68,8 @@ describe('the Debian package, on Debian 13', function () {
     await run('systemctl stop pacemaker');
   });
 
-  it('runs as its own user with the lines of docs/installing.md, and serves others all the same', async () => {
-    const page = readFileSync(resolve(import.meta.dirname, '../../docs/installing.md'), 'utf8');
+  it('runs as its own user with the lines of docs/operating/installing.md, and serves others all the same', async () => {
+    const page = readFileSync(resolve(import.meta.dirname, '../../docs/operating/installing.md'), 'utf8');
     const unit = /^```\n(\[Service\]\n[^]*?)^```/m.exec(page)![1]!;
     await run('mkdir -p /etc/systemd/system/choraled.service.d');
     await hosts.write(1, '/etc/systemd/system/choraled.service.d/override.conf', unit);

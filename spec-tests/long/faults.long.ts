@@ -15,7 +15,7 @@ const NODES = Number(process.env['FAULTS_NODES'] ?? 3);
 const ROUND_MS = 12_000;
 /** Each third round has one fault only, which lasts. */
 const TRIAL_MS = 30_000;
-/** Two sides are quorate together for a token time-out at most (docs/guarantees.md), which is 1650 ms on three nodes. */
+/** Two sides are quorate together for a token time-out at most (docs/concepts/guarantees.md), which is 1650 ms on three nodes. */
 const OVERLAP_MS = 1000 + 650 * (NODES - 2) + 350;
 const BOUNDS = { overlapMs: OVERLAP_MS, wakingMs: 1000, answerMs: 20_000 };
 const AGAIN = `FAULTS_SEED=${SEED} FAULTS_SECONDS=${SECONDS} FAULTS_NODES=${NODES} npm run test:long -- -f "a cluster under faults"`;

@@ -47,7 +47,7 @@ function laterPacket(cipher: string, packet: Uint8Array, counter: number): Uint8
 }
 
 for (const cipher of CIPHERS) {
-  describe(`net: packets sealed with ${cipher} (docs/encryption.md)`, () => {
+  describe(`net: packets sealed with ${cipher} (docs/operating/encryption.md)`, () => {
     it('are taken once their sender has proven that it is there', () => {
       const [a, b] = [new Life(cipher), new Life(cipher)];
       for (const text of ['1', '2', '3']) b.hear(a.say(text), a);

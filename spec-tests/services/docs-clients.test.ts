@@ -11,18 +11,18 @@ import { loadConfig } from '../../core/config/load.js';
 import { createLogging } from '../../core/log/logging.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const DOCS = readFileSync(join(ROOT, 'docs/clients.md'), 'utf8');
+const DOCS = readFileSync(join(ROOT, 'docs/programming/clients.md'), 'utf8');
 const run = promisify(execFile);
 
 /** Each program of the page, with what it prints. */
 const examples = [...DOCS.matchAll(/^## (\S+)\n[^]*?```ts\n([^]*?)```\n\n```text\n([^]*?)```/gm)].map(
   ([, name, program, output]) => ({ name: name!, program: program!, output: output! }),
 );
-const SHARED_KEYS = readFileSync(join(ROOT, 'docs/cluster-map.md'), 'utf8');
+const SHARED_KEYS = readFileSync(join(ROOT, 'docs/programming/cluster-map.md'), 'utf8');
 const [, program, output] = /```ts\n([^]*?)```\n\n```text\n([^]*?)```/.exec(SHARED_KEYS)!;
 const shared = { name: 'keys that all nodes share', program: program!, output: output! };
 
-describe('docs/clients.md', () => {
+describe('docs/programming/clients.md', () => {
   let directory: string;
   let daemon: Daemon;
 

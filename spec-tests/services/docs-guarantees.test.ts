@@ -11,10 +11,10 @@ import { loadConfig } from '../../core/config/load.js';
 import { createLogging } from '../../core/log/logging.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const DOCS = readFileSync(join(ROOT, 'docs/guarantees.md'), 'utf8');
+const DOCS = readFileSync(join(ROOT, 'docs/concepts/guarantees.md'), 'utf8');
 
-/** Two nodes of which each needs the other, and the program of docs/guarantees.md on the first. */
-describe('the leader of docs/guarantees.md', () => {
+/** Two nodes of which each needs the other, and the program of docs/concepts/guarantees.md on the first. */
+describe('the leader of docs/concepts/guarantees.md', () => {
   const port = 21_000 + (process.pid % 20_000);
   const source = join(ROOT, `.docs-${process.pid}-leader.mts`);
   const nodes: Daemon[] = [];

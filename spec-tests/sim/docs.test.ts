@@ -3,7 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { execFile } from 'node:child_process';
 import { expect } from 'chai';
 
-const TEXT = readFileSync(new URL('../../docs/simulator.md', import.meta.url), 'utf8');
+const TEXT = readFileSync(new URL('../../docs/internals/simulator.md', import.meta.url), 'utf8');
 
 const ROOT = new URL('../../', import.meta.url).pathname;
 /** The example itself takes milliseconds; how long a loaded machine takes for them is not its subject. */
@@ -22,7 +22,7 @@ function mocha(file: string): Promise<{ code: number; out: string }> {
   });
 }
 
-describe('docs/simulator.md', function () {
+describe('docs/internals/simulator.md', function () {
   this.timeout(2 * EXAMPLE_MS);
   const file = new URL(`./.from-docs-${process.pid}.ts`, import.meta.url);
   afterEach(() => rm(file, { force: true }));

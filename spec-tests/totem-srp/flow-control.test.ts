@@ -144,7 +144,7 @@ describe('totem srp: flow control (totem.md 6.1)', () => {
   });
 });
 
-describe('what clients may queue of long frames (docs/flow-control.md)', () => {
+describe('what clients may queue of long frames (docs/internals/flow-control.md)', () => {
   const KNET_FRAME = 65_446;
 
   it("is half a program's shared memory, and a share of that beside other senders", () => {

@@ -71,5 +71,5 @@ const HELP_END = [
   ...EXIT_MEANINGS.map(([code, meaning]) => `  ${code}  ${meaning}`),
   '',
   'Commands that print something print it for programs with --json. NO_COLOR turns colors off.',
-  'An administrator of Corosync finds his tools in docs/commands.md, and in chorale(1).',
+  'An administrator of Corosync finds his tools in docs/reference/commands.md, and in chorale(1).',
 ].join('\n');

@@ -7,7 +7,7 @@ import { tableRows } from './tables.js';
 /** What pages are made from besides the tree. */
 export interface ManualSources {
   readonly version: string;
-  /** docs/commands.md: the equivalents of Corosync's tools, and what JSON looks like. */
+  /** docs/reference/commands.md: the equivalents of Corosync's tools, and what JSON looks like. */
   readonly commandsText: string;
 }
 

@@ -14,7 +14,7 @@ const families = await loadFamilies();
 /** All manual pages. `root` is the directory of the package. */
 export function manualPages(root: URL): ManualPage[] {
   const version = packageVersion();
-  const commandsText = readFileSync(new URL('docs/commands.md', root), 'utf8');
+  const commandsText = readFileSync(new URL('docs/reference/commands.md', root), 'utf8');
   const nothing = (): void => undefined;
   const here = { out: nothing, err: nothing, write: nothing, style: plainStyle, stdin: process.stdin };
   const never = { untilInterrupted: () => AbortSignal.abort(), demo: () => Promise.resolve(false) };

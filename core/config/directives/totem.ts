@@ -39,7 +39,7 @@ export const TOTEM_DIRECTIVES = [
     values: ['knet', 'udpu', 'udp', 'iba', 'verbs'],
     value: 'knet',
     meaning:
-      'What carries frames: `knet` over up to eight links, encrypted if wanted; `udpu` to each node, `udp` by multicast or broadcast; `iba` (or `verbs`) over InfiniBand and RoCE (docs/infiniband.md). The same on every node.',
+      'What carries frames: `knet` over up to eight links, encrypted if wanted; `udpu` to each node, `udp` by multicast or broadcast; `iba` (or `verbs`) over InfiniBand and RoCE (docs/operating/infiniband.md). The same on every node.',
     ...identity,
   },
   {
@@ -154,7 +154,7 @@ export const TOTEM_DIRECTIVES = [
     default: 'not set',
     own: true,
     meaning:
-      'Milliseconds of silence after which the others go on without a node, which has given up by then (leases); 200 or more. Not set: `token` and `consensus` decide, and a killed daemon is noticed at once. 0: they decide for killed daemons too. See docs/failure-detection.md.',
+      'Milliseconds of silence after which the others go on without a node, which has given up by then (leases); 200 or more. Not set: `token` and `consensus` decide, and a killed daemon is noticed at once. 0: they decide for killed daemons too. See docs/concepts/failure-detection.md.',
     ...tuning,
   },
   {

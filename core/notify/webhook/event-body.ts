@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ClusterEvent } from '../events.js';
 
-/** What a webhook gets; docs/notifications.md describes it. Fields are added, not renamed or removed. */
+/** What a webhook gets; docs/operating/notifications.md describes it. Fields are added, not renamed or removed. */
 export interface EventBody {
   readonly version: 1;
   /** The same from every node that tells of the same thing, and at every try. */

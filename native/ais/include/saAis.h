@@ -1,4 +1,4 @@
-/* What all AIS services share. SA_AIS_OPENSAF chooses OpenSAF's types where they differ from openais's: docs/ais-c.md. */
+/* What all AIS services share. SA_AIS_OPENSAF chooses OpenSAF's types where they differ from openais's: docs/programming/ais-c.md. */
 #ifndef SA_AIS_H
 #define SA_AIS_H
 

@@ -1,4 +1,4 @@
-/* Where the daemon of this host has its sockets: docs/ais-c.md. */
+/* Where the daemon of this host has its sockets: docs/programming/ais-c.md. */
 #ifndef AIS_DAEMON_H
 #define AIS_DAEMON_H
 

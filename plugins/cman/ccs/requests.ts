@@ -50,7 +50,7 @@ function found(value: string | undefined, ...more: readonly string[]): readonly 
 function queried(root: ClusterElement, [language, query = '']: readonly string[], mode: Mode): readonly string[] {
   if (!isLanguage(language)) throw new Error(`"${language}" is no language of queries: simple and xpath are`);
   const values = valuesOf(root, query, { language, mode });
-  if (values === undefined) throw new Error(`the query ${query} is not understood: see docs/ccs.md`);
+  if (values === undefined) throw new Error(`the query ${query} is not understood: see docs/operating/cman/ccs.md`);
   return values;
 }
 

@@ -28,7 +28,7 @@ class Machine {
   }
 }
 
-describe('pauses of a daemon with real-time priority (docs/flow-control.md)', () => {
+describe('pauses of a daemon with real-time priority (docs/internals/flow-control.md)', () => {
   it('let the requests of a flood gather, and end with it', () => {
     const machine = new Machine(100);
     expect(machine.pausesIn(1000)).to.be.above(900);

@@ -40,7 +40,7 @@ const brokenLink = during(3000, {
 });
 const shortOutage = scenario('defaults', during(2000, partition([2], 3)));
 
-/** One mistake for each rule of docs/failure-detection.md. */
+/** One mistake for each rule of docs/concepts/failure-detection.md. */
 export const failoverMutations: readonly Mutation[] = [
   {
     id: 'leases-by-default',
