@@ -123,6 +123,24 @@ describe('tracking of programs that engines start', () => {
     await user.until(() => text().endsWith('late\n') || undefined);
   });
 
+  it('reports all output of a program before its end, also when the helper is descheduled', async () => {
+    const programs = new Programs({ socket, daemon: socket });
+    const stall = new Int32Array(new SharedArrayBuffer(4));
+    const eventsOf = (script: string): Promise<string[]> =>
+      new Promise((resolve) => {
+        const kinds: string[] = [];
+        programs.start(shell(script), `${socket}/one/`, ({ kind }) => {
+          if (kind !== 'started') kinds.push(kind);
+          // Other programs print and exit between the event loop's poll and its reads.
+          if (kind === 'output') Atomics.wait(stall, 0, 0, 100);
+          if (kind === 'closed') resolve(kinds);
+        });
+      });
+    const all = Promise.all(['echo first', 'sleep 0.1; echo last'].map(eventsOf));
+    Atomics.wait(stall, 0, 0, 50);
+    for (const kinds of await all) expect(kinds).to.deep.equal(['output', 'ended', 'closed']);
+  });
+
   describe('as root', () => {
     before(function () {
       if (process.getuid!() !== 0) this.skip();

@@ -101,12 +101,11 @@ export class Subreaper {
     const take = (chunk: Buffer): void =>
       this.output.take(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
     for (const stream of [child.stdout, child.stderr]) stream?.on('data', take);
-    // Deferred, so that output that is ready in the same turn of the event loop comes before the end.
     createInterface(control)
-      .on('line', (line) => setImmediate(() => this.report(line)))
+      .on('line', (line) => afterNextPoll(() => this.report(line)))
       .on('error', () => undefined);
     const when = (emitter: NodeJS.EventEmitter, ...events: string[]): Promise<unknown> =>
-      new Promise((resolve) => events.forEach((event) => emitter.once(event, () => setImmediate(resolve))));
+      new Promise<void>((resolve) => events.forEach((event) => emitter.once(event, () => afterNextPoll(resolve))));
     const exited = Promise.all([when(control, 'close'), when(child, 'exit', 'error')]).then(() => {
       // A request to kill that comes after the subreaper's exit breaks the socket, and its last report is lost.
       this.end(this.isKilled ? { signal: 'SIGKILL' } : { failure: 'the subreaper of the program has died' });
@@ -141,6 +140,14 @@ export class Subreaper {
     this.listener.event({ kind: 'ended', ...how });
     this.programPid = undefined;
   }
+}
+
+/**
+ * Keeps a program's last output ahead of its end. That output is in the pipe when the end is reported, but it may have arrived after the
+ * event loop polled, so one more poll has to pass.
+ */
+function afterNextPoll(callback: () => void): void {
+  setImmediate(() => setImmediate(callback));
 }
 
 /** As for the addon, the one built on this machine takes precedence over the one from the package. */
