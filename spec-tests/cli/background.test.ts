@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { CHORALED, TestCluster, eventually, processesWith, run } from './processes.js';
+import { eventually } from '../support/wait.js';
+import { CHORALED, TestCluster, processesWith, run } from './processes.js';
 
 describe('cli: choraled in the background', () => {
   let cluster: TestCluster;

@@ -4,8 +4,9 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { eventually } from '../support/wait.js';
 import { Lines } from './lines.js';
-import { CHORALE, eventually, processesWith, run, start } from './processes.js';
+import { CHORALE, processesWith, run, start } from './processes.js';
 import { programFile } from '../support/program-file.js';
 import { spawnSync } from '../support/commands.js';
 

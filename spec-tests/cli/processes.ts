@@ -66,15 +66,6 @@ export function processesWith(text: string): number[] {
     .map(Number);
 }
 
-/** Resolves when `holds`; for what another process does and nobody tells. */
-export async function eventually(what: string, holds: () => boolean): Promise<void> {
-  const end = performance.now() + 60_000;
-  for (let pauseMs = 10; !holds(); pauseMs = Math.min(150, pauseMs * 1.3)) {
-    if (performance.now() > end) throw new Error(`waited 60 s for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
-  }
-}
-
 /** What a test cluster's nodes read. */
 export interface Settings {
   readonly nodes?: number;

@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { CommandError } from '../../core/cli/commands/context.js';
 import { openCpg } from '../../core/client/cpg/index.js';
+import { eventually } from '../support/wait.js';
 import { Lines } from './lines.js';
-import { CHORALE, TestCluster, eventually, start } from './processes.js';
+import { CHORALE, TestCluster, start } from './processes.js';
 import type { TestDaemon } from './processes.js';
 import { testProgram } from './program.js';
 

@@ -6,12 +6,13 @@ import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { eventually, Lab, needsLab } from '../interop/lab.js';
+import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
 import { canBuildCard, Card } from '../lab/verbs/card.js';
 import { execFileSync } from '../support/commands.js';
 import { times } from '../support/effort.js';
 import { programFile } from '../support/program-file.js';
+import { eventually } from '../support/wait.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const IN_C = join(CHECKOUT, 'spec-tests/direct/direct-program.c');

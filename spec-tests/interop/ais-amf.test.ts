@@ -7,7 +7,8 @@ import { B_01_01 } from 'chorale/sdk';
 import { AmfLibrary } from '../../plugins/amf/index.js';
 import type { Amf, AmfTree } from '../../plugins/amf/index.js';
 import { programFile } from '../support/program-file.js';
-import { Lab, eventually, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 
 /** Somebody was active, from his first sign until his last. */

@@ -7,7 +7,8 @@ import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
 import type { Ckpt } from '../../plugins/ckpt/index.js';
 import { daemonRow } from '../ais/rows.js';
-import { Lab, eventually, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 import { programFile } from '../support/program-file.js';
 

@@ -7,7 +7,8 @@ import { ChannelOpenFlags, EvtLibrary } from '../../plugins/evt/index.js';
 import type { Evt, EvtChannel } from '../../plugins/evt/index.js';
 import { daemonRow } from '../ais/rows.js';
 import { endProcess } from '../support/end-process.js';
-import { Lab, eventually, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 import { programFile } from '../support/program-file.js';
 

@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { daemonBindings } from 'chorale/sdk';
 import type { LibraryBindings } from 'chorale/sdk';
-import { Lab, eventually, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon, Kind } from './lab.js';
 import { programFile } from '../support/program-file.js';
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { daemonRow } from '../ais/rows.js';
+import { eventually } from '../support/wait.js';
 import { ServiceLab } from './ais-lab.js';
 import type { LabProgram } from './ais-lab.js';
-import { eventually } from './lab.js';
 
 const QUEUE = 'jobs';
 

@@ -16,7 +16,8 @@ import { ChannelOpenFlags, EvtLibrary } from '../../plugins/evt/index.js';
 import { LckLibrary, LockFlags, LockMode, LockStatus, ResourceOpenFlags } from '../../plugins/lck/index.js';
 import { CreationFlags as MsgCreation, MsgLibrary, OpenFlags as MsgOpen } from '../../plugins/msg/index.js';
 import { TimeType, TmrLibrary } from '../../plugins/tmr/index.js';
-import { Lab, eventually, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Client, Daemon } from './lab.js';
 
 const PATIENCE = 20n * SA_TIME_ONE_SECOND;

@@ -16,9 +16,10 @@ import type { Lck, LckCallbacks } from '../../plugins/lck/index.js';
 import { outcomeName } from '../ais/cluster.js';
 import { daemonRow } from '../ais/rows.js';
 import { Lines } from '../cli/lines.js';
-import { TestCluster, eventually, start } from '../cli/processes.js';
+import { TestCluster, start } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
 import { endProcess } from '../support/end-process.js';
+import { eventually } from '../support/wait.js';
 
 const HOLDER = fileURLToPath(new URL('ais-holder.ts', import.meta.url));
 const { EX, PR } = LockMode;

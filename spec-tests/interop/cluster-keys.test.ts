@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { expect } from 'chai';
-import { Lab, needsLab, eventually } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 
 /** Corosync's own tool on three Chorale nodes, with a Corosync node on the same ring. */

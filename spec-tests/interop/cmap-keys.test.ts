@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { Lab, needsLab, eventually } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 
 /** A key as corosync-cmapctl prints it. */

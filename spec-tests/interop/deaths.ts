@@ -1,4 +1,4 @@
-import { eventually } from './lab.js';
+import { eventually } from '../support/wait.js';
 import type { Daemon, Lab } from './lab.js';
 
 /** A fault that ends a node for the others; `undo` brings it back. */

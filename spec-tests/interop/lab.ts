@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { ControlClient } from '../../core/client/control-client.js';
 import { programFile } from '../support/program-file.js';
+import { eventually } from '../support/wait.js';
 import { configurationText } from './lab-configuration.js';
 import type { ClusterSettings } from './lab-configuration.js';
 import { execFileSync } from '../support/commands.js';
@@ -62,25 +63,6 @@ export function needsLab(suite: Mocha.Suite): void {
 }
 
 export type Kind = 'chorale' | 'corosync';
-
-/** How long anything in the laboratory may take before the test says what it waited for. */
-const PATIENCE_MS = Number(process.env['CHORALE_LAB_PATIENCE'] ?? 60_000);
-
-/** Resolves when `holds` returns something: for what other processes do, of which no event tells. */
-export async function eventually<T>(
-  what: string,
-  holds: () => T | undefined | false | Promise<T | undefined | false>,
-  patienceMs = PATIENCE_MS,
-): Promise<T> {
-  const deadline = performance.now() + patienceMs;
-  // What comes soon is seen soon; who waits for seconds leaves the processors to what he waits for.
-  for (let pauseMs = 10; ; pauseMs = Math.min(150, pauseMs * 1.3)) {
-    const value = await holds();
-    if (value !== undefined && value !== false) return value;
-    if (performance.now() > deadline) throw new Error(`waited ${patienceMs} ms for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
-  }
-}
 
 /** Lines that a process writes, with waiting for one. */
 class Lines {

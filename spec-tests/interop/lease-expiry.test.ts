@@ -2,8 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { execFileSync } from '../support/commands.js';
+import { eventually } from '../support/wait.js';
 import { all, LEASES, report, useClusters } from './failure-scenarios.js';
-import { eventually, needsLab } from './lab.js';
+import { needsLab } from './lab.js';
 import type { WatchedCluster } from './watched-cluster.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));

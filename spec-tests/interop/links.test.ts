@@ -1,8 +1,9 @@
 import { expect } from 'chai';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { times } from '../support/effort.js';
+import { eventually } from '../support/wait.js';
 import { clientsOf, flood } from './flood.js';
-import { Lab, eventually, needsLab } from './lab.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon, Kind } from './lab.js';
 import type { ClusterSettings } from './lab-configuration.js';
 

@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { eventually, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { needsLab } from './lab.js';
 
 const CLI = fileURLToPath(new URL('../../dist/core/cli/', import.meta.url));
 

@@ -4,7 +4,8 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { programFile } from '../support/program-file.js';
-import { eventually, Lab, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 
 const CHORALE = fileURLToPath(new URL('../../core/cli/chorale.ts', import.meta.url));

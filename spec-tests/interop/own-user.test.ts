@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/loopback-places.js';
-import { eventually, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { needsLab } from './lab.js';
 
 const DIST = fileURLToPath(new URL('../../dist/core/', import.meta.url));
 const NOBODY = 65534;

@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { eventually, namespaceOf } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { namespaceOf } from './lab.js';
 import { execFileSync } from '../support/commands.js';
 
 const LAB = fileURLToPath(new URL('../lab/', import.meta.url));

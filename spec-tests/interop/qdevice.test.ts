@@ -5,8 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { eventually } from '../support/wait.js';
 import { addressOf } from './lab-configuration.js';
-import { eventually, Lab, namespaceOf, needsLab } from './lab.js';
+import { Lab, namespaceOf, needsLab } from './lab.js';
 import type { Daemon, Kind } from './lab.js';
 
 /** Of corosync-qnetd. */

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { eventually, Lab, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon, Kind } from './lab.js';
 import { QuorumWatch } from './quorum-watch.js';
 

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { eventually } from './lab.js';
+import { eventually } from '../support/wait.js';
 import type { Daemon } from './lab.js';
 
 /** What a node's clients were told, and when it reached this process. */

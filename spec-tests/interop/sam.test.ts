@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { eventually, Lab, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 import { execFileSync } from '../support/commands.js';
 

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { eventually, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { needsLab } from './lab.js';
 import type { Client, Daemon } from './lab.js';
 import { SatelliteLab, parentOf } from './satellite-lab.js';
 

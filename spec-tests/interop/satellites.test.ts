@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { eventually, needsLab } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 import { SatelliteLab, parentOf } from './satellite-lab.js';
 

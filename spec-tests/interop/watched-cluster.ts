@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { execFileSync } from '../support/commands.js';
-import { eventually, Lab, namespaceOf } from './lab.js';
+import { eventually } from '../support/wait.js';
+import { Lab, namespaceOf } from './lab.js';
 import type { Daemon, Kind } from './lab.js';
 import type { ClusterSettings } from './lab-configuration.js';
 

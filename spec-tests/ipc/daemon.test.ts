@@ -16,6 +16,7 @@ import { StartError } from '../../core/host/errors.js';
 import { ControlClient } from '../../core/client/control-client.js';
 import { createLogging } from '../../core/log/logging.js';
 import { CounterClient } from '../../examples/counter/client.js';
+import { eventually } from '../support/wait.js';
 
 const COUNTER = resolve(import.meta.dirname, '../../examples/counter/index.ts');
 
@@ -92,11 +93,8 @@ describe('daemon', () => {
     daemons.push(daemon);
     return daemon;
   };
-  const until = async (done: () => boolean | Promise<boolean>): Promise<void> => {
-    while (!(await done())) await new Promise((wake) => setTimeout(wake, 10));
-  };
-  const formed = (...nodeIds: number[]): Promise<void> =>
-    until(() =>
+  const formed = (...nodeIds: number[]): Promise<true> =>
+    eventually('one ring', () =>
       daemons
         .filter(({ node }) => nodeIds.includes(node.nodeId))
         .every(({ node }) => node.state === 'operational' && node.members.join() === nodeIds.join()),
@@ -124,7 +122,10 @@ describe('daemon', () => {
     );
     expect(Math.max(...values)).to.equal(333);
     expect(new Set(values).size, 'each addition had its place in the order').to.equal(9);
-    await until(async () => (await Promise.all(clients.map((client) => client.get('hits')))).join() === '333,333,333');
+    await eventually(
+      'the same count on all nodes',
+      async () => (await Promise.all(clients.map((client) => client.get('hits')))).join() === '333,333,333',
+    );
     for (const client of clients) client.close();
   });
 
@@ -208,21 +209,21 @@ describe('daemon', () => {
     writeFileSync(path('plain.js'), PLAIN);
     configure(1, ['./plain.js']);
     await daemon.reload();
-    await until(() => daemon.node.host.service('plain')?.running ?? false);
+    await eventually('the service to run', () => daemon.node.host.service('plain')?.running ?? false);
 
     configure(1, ['./gone.js']);
     expect(await refused(daemon.reload())).to.match(/there is no plugin at .*gone\.js/);
     configure(1, [COUNTER, path('twin.js')]);
     writeFileSync(path('twin.js'), PLAIN.replaceAll('50', '60').replaceAll("'plain'", "'twin'"));
     expect(await refused(daemon.reload())).to.match(/service id 60/);
-    await until(() => daemon.node.host.service('plain')?.running ?? false);
+    await eventually('the service to run', () => daemon.node.host.service('plain')?.running ?? false);
     expect(daemon.node.host.service('counter')).to.equal(undefined);
 
     configure(1, ['./plain.js']);
     const control = await ControlClient.connect({ path: path('1.sock') });
     await control.unload('plain');
     await control.reload();
-    await until(() => daemon.node.host.service('plain')?.running ?? false);
+    await eventually('the service to run', () => daemon.node.host.service('plain')?.running ?? false);
     await control.unload('plain');
     configure(1, []);
     await control.reload();
@@ -270,7 +271,9 @@ describe('daemon', () => {
       list.send(requestMessage(0, Buffer.from(`by ${nodeId}`)));
       expected.push(`engine${version} part${version} data${version} by ${nodeId}`);
       const entries = (): unknown[] => daemons.map(({ node }) => node.host.service('list')!.dump());
-      await until(() => entries().every((one) => (one as string[]).length === expected.length));
+      await eventually('all entries on all nodes', () =>
+        entries().every((one) => (one as string[]).length === expected.length),
+      );
       expect(entries()).to.deep.equal([expected, expected, expected]);
       list.close();
     };

@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
-import { eventually, needsLab } from '../interop/lab.js';
+import { needsLab } from '../interop/lab.js';
+import { eventually } from '../support/wait.js';
 import { DebianHosts } from './debian-hosts.js';
 
 const CONFIGURATION = `totem {

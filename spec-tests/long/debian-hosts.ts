@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { execFileSync } from '../support/commands.js';
-import { eventually } from '../interop/lab.js';
+import { eventually } from '../support/wait.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
 const run = promisify(execFile);

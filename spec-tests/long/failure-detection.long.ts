@@ -32,9 +32,10 @@ import {
   useClusters,
 } from '../interop/failure-scenarios.js';
 import type { Settings } from '../interop/failure-scenarios.js';
-import { eventually, needsLab } from '../interop/lab.js';
+import { needsLab } from '../interop/lab.js';
 import type { Kind } from '../interop/lab.js';
 import type { Engine, WatchedCluster } from '../interop/watched-cluster.js';
+import { eventually } from '../support/wait.js';
 import { ManagedResource } from './managed-resource.js';
 import type { Policy } from './managed-resource.js';
 import { releasedDaemon, RELEASES } from './releases.js';

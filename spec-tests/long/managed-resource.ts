@@ -1,9 +1,10 @@
 import { constants, existsSync, openSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { eventually, namespaceOf } from '../interop/lab.js';
+import { namespaceOf } from '../interop/lab.js';
 import { CIB, Pacemaker } from '../interop/pacemaker.js';
 import type { WatchedCluster } from '../interop/watched-cluster.js';
 import { execFileSync, spawnSync } from '../support/commands.js';
+import { eventually } from '../support/wait.js';
 
 /** sbd's default, which ../lab/pacemaker sets. The usual `stonith-watchdog-timeout` is twice that. */
 const WATCHDOG_MS = 5000;

@@ -5,9 +5,10 @@ import { usageOf } from '../../bench/ring/proc.js';
 import type { Usage } from '../../bench/ring/proc.js';
 import { openCpg } from '../../core/client/cpg/index.js';
 import type { CpgClient } from '../../core/client/cpg/index.js';
-import { eventually, needsLab } from '../interop/lab.js';
+import { needsLab } from '../interop/lab.js';
 import type { Client, Daemon } from '../interop/lab.js';
 import { SatelliteLab } from '../interop/satellite-lab.js';
+import { eventually } from '../support/wait.js';
 
 /** Memory of a satellite's daemon and what else it takes, generously. */
 const SATELLITE_BYTES = 90e6;

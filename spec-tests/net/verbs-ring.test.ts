@@ -1,6 +1,5 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { expect } from 'chai';
 import { connect } from '../../core/client/connect.js';
 import { CpgClient } from '../../core/client/cpg/client.js';
@@ -19,6 +18,7 @@ import {
 import type { Places } from '../../core/platform/loopback-places.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { ADDRESSES, fabric, isEmulated, missing } from '../lab/verbs/fabric.js';
+import { eventually } from '../support/wait.js';
 import { patterned } from './transport-suite.js';
 
 /** An emulated machine is slow. */
@@ -26,11 +26,6 @@ const TOKEN_MS = isEmulated ? 10_000 : 1000;
 const TOTEM = ['transport: iba', `token: ${TOKEN_MS}`, 'crypto_cipher: aes256-gcm', 'crypto_hash: none'];
 const SMALL = { firstCheck: 10, slots: 4096, largeSlots: 256 };
 const QUIET = { toStderr: false, toSyslog: false, toLogfile: false, subsystems: new Map(), blackbox: false };
-
-/** For what other nodes do; the test's time-out ends it. */
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await pause(10);
-}
 
 /** A daemon, and a client of it in a group that all are in. */
 class Member {
@@ -105,7 +100,8 @@ describe('net: an encrypted ring over RDMA', () => {
     if (places !== undefined) rmSync(places.directory, { recursive: true });
   });
 
-  const oneRing = (ids = NODE_IDS): Promise<void> => until(() => members.every((member) => member.isWith(ids)));
+  const oneRing = (ids = NODE_IDS): Promise<true> =>
+    eventually('one ring', () => members.every((member) => member.isWith(ids)));
 
   /** Each sends messages of these sizes, and the first one more. All get all, whole and in one order. */
   async function exchange(sizes: readonly number[], more: readonly number[] = []): Promise<void> {
@@ -118,7 +114,7 @@ describe('net: an encrypted ring over RDMA', () => {
       }),
     );
     const came = (): string[][] => members.map(({ heard }, i) => heard.slice(before[i]));
-    await until(() => came().every(({ length }) => length === count));
+    await eventually('all messages on all nodes', () => came().every(({ length }) => length === count));
     const [first, ...others] = came();
     for (const other of others) expect(other).to.deep.equal(first);
     const sent = members.flatMap(({ daemon: { node } }) =>
@@ -141,7 +137,7 @@ describe('net: an encrypted ring over RDMA', () => {
 
   it('forms again after the port was down', async () => {
     fabric().setPort(false);
-    await until(() => members.every(({ daemon }) => daemon.node.members.length === 1));
+    await eventually('every node alone', () => members.every(({ daemon }) => daemon.node.members.length === 1));
     fabric().setPort(true);
     await oneRing();
     await exchange([10, 5000]);

@@ -5,16 +5,12 @@ import { spawn } from 'node:child_process';
 import { expect } from 'chai';
 import { Lifelines } from '../../core/net/witness/lifelines.js';
 import { programFile } from '../support/program-file.js';
+import { eventually } from '../support/wait.js';
 import { freshPort } from './probe.js';
 
 const OWN = '127.0.0.1';
 const OTHER = '127.0.0.2';
 const THIRD = '127.0.0.3';
-
-/** Resolves when it holds; the suite's time-out ends the wait. */
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5));
-}
 
 describe('net: lifelines to other daemons', () => {
   const open: { close(): unknown }[] = [];
@@ -42,12 +38,12 @@ describe('net: lifelines to other daemons', () => {
     const [program, ...args] = [process.execPath, ...programFile('spec-tests/net/lifeline-holder.ts')];
     const child = spawn(program, [...args, OTHER, `${port}`, OWN], { stdio: 'inherit' });
     try {
-      await until(() => lines.has(2));
+      await eventually('the connection', () => lines.has(2));
       expect(told).to.deep.equal([]);
     } finally {
       child.kill('SIGKILL');
     }
-    await until(() => told.length > 0);
+    await eventually('the report', () => told.length > 0);
     expect(told).to.deep.equal([2]);
     expect(lines.has(2)).to.equal(false);
   });
@@ -61,13 +57,13 @@ describe('net: lifelines to other daemons', () => {
     await once(server, 'listening');
     open.push(server);
     const lines = lifelines(OWN, port, OTHER, told);
-    await until(() => sockets.length === 1);
+    await eventually('a first connection', () => sockets.length === 1);
     sockets[0]!.end();
-    await until(() => sockets.length === 2);
+    await eventually('a second connection', () => sockets.length === 2);
     sockets[1]!.write('chorale\n');
-    await until(() => lines.has(2));
+    await eventually('the connection', () => lines.has(2));
     sockets[1]!.resetAndDestroy();
-    await until(() => !lines.has(2));
+    await eventually('the reset', () => !lines.has(2));
     expect(told).to.deep.equal([]);
   });
 
@@ -100,14 +96,16 @@ describe('net: lifelines to other daemons', () => {
           [3, THIRD],
         ]),
       );
-      await until(() => lines.has(2) && lines.has(3));
+      await eventually('both connections', () => lines.has(2) && lines.has(3));
       if (!listens) second.server.close();
       close(second.sockets[0]!);
-      await until(() => (listens ? second.sockets.length === 2 && lines.has(2) : !lines.has(2)));
+      await eventually('the reconnection attempt', () =>
+        listens ? second.sockets.length === 2 && lines.has(2) : !lines.has(2),
+      );
       // Node 3 really ends, and later: a report about node 2 would come first.
       third.server.close();
       third.sockets[0]!.end();
-      await until(() => told.includes(3));
+      await eventually('the report about node 3', () => told.includes(3));
       expect(told).to.deep.equal([3]);
     });
   }
@@ -123,11 +121,11 @@ describe('net: lifelines to other daemons', () => {
         [3, THIRD],
       ]),
     );
-    await until(() => lines.has(2) && lines.has(3));
+    await eventually('both connections', () => lines.has(2) && lines.has(3));
     second.close(true);
-    await until(() => !lines.has(2));
+    await eventually('the loss of the connection', () => !lines.has(2));
     third.close();
-    await until(() => told.includes(3));
+    await eventually('the report about node 3', () => told.includes(3));
     expect(told).to.deep.equal([3]);
   });
 
@@ -136,10 +134,10 @@ describe('net: lifelines to other daemons', () => {
     const told: number[] = [];
     const { server, sockets } = await daemon(OTHER, port, 'chorale\n');
     const lines = lifelines(OWN, port, OTHER, told);
-    await until(() => lines.has(2));
+    await eventually('the connection', () => lines.has(2));
     server.close();
     sockets[0]!.end();
-    await until(() => told.length > 0);
+    await eventually('the report', () => told.length > 0);
     expect(told).to.deep.equal([2]);
   });
 
