@@ -1,6 +1,9 @@
 /** `npm run test:long` runs. */
 export const LONG = process.env['CHORALE_LONG_TESTS'] === 'true';
 
+/** `npm run test:slices` runs: a long suite then runs only a short part of its cases. */
+export const SLICE = process.env['CHORALE_SLICE'] === 'true';
+
 const SHARE = process.env['CI'] === 'true' ? 8 : 16;
 
 /** How often to do what any number of runs could go on with: as given in the long tests, an eighth of it in CI, else half of that. */
