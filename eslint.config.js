@@ -1,7 +1,7 @@
 import tseslint from 'typescript-eslint';
 
-/** The rooms of core/, and what each stands on: it imports itself and these. */
-const rooms = {
+/** The layers of core/. A layer may import itself and the layers listed for it. */
+const layers = {
   base: [],
   platform: ['base'],
   protocol: ['base', 'platform'],
@@ -10,50 +10,36 @@ const rooms = {
   knet: ['base', 'net'],
   totem: ['base', 'net'],
   sync: ['base'],
-  host: ['base', 'net', 'totem', 'sync', 'protocol'],
+  // The host depends on the ring contract in base, never on an implementation of it.
+  host: ['base', 'sync', 'protocol'],
+  node: ['base', 'net', 'totem', 'host', 'protocol', 'sync'],
+  recorder: ['base', 'net', 'totem', 'host', 'node', 'protocol'],
+  ipc: ['base', 'platform', 'protocol', 'host'],
+  replication: ['base', 'sync', 'host', 'protocol'],
   satellites: ['base'],
-  // Those with replicated state stand on what the SDK has for all.
-  services: ['base', 'sync', 'host', 'protocol', 'sdk', 'satellites'],
-  sdk: ['base', 'sync', 'host', 'protocol', 'services', 'client'],
-  // Services know the rules of their own sections.
+  services: ['base', 'sync', 'host', 'protocol', 'replication', 'satellites'],
+  sdk: ['base', 'sync', 'host', 'node', 'protocol', 'replication', 'services', 'client'],
+  // Services validate their own configuration sections.
   config: ['base', 'services', 'satellites'],
   log: ['base', 'platform', 'config', 'protocol'],
+  monitoring: ['base', 'platform', 'protocol', 'net', 'knet', 'host', 'node', 'services', 'config', 'log'],
   daemon: [
-    'base',
-    'platform',
-    'protocol',
-    'client',
-    'net',
-    'knet',
-    'totem',
-    'sync',
-    'host',
-    'services',
-    'satellites',
-    'config',
-    'log',
+    ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'recorder', 'ipc'],
+    ...['services', 'satellites', 'config', 'log', 'monitoring'],
   ],
-  journal: ['base', 'platform', 'protocol', 'client', 'host', 'log', 'daemon'],
+  journal: ['base', 'platform', 'protocol', 'client', 'recorder', 'log', 'daemon'],
   notify: ['base', 'platform', 'protocol', 'client', 'log'],
-  cli: ['base', 'platform', 'protocol', 'client', 'satellites', 'config', 'log', 'journal', 'notify'],
+  cli: ['base', 'platform', 'protocol', 'client', 'recorder', 'satellites', 'config', 'log', 'journal', 'notify'],
   sim: [
-    'base',
-    'platform',
-    'protocol',
-    'client',
-    'net',
-    'knet',
-    'totem',
-    'sync',
-    'host',
-    'services',
-    'satellites',
-    'sdk',
+    ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'replication'],
+    ...['services', 'satellites', 'sdk'],
   ],
 };
 
-/** What reaches for the outside; the protocol and the service engines get these by injection. */
-const outside = [
+/** These layers get clock, entropy, store, log and transport by injection, so that the simulator can run them. */
+const pureLayers = ['base', 'knet', 'totem', 'sync', 'replication', 'satellites', 'services'];
+
+const impureGlobals = [
   'process',
   'setTimeout',
   'setInterval',
@@ -63,35 +49,42 @@ const outside = [
   'Buffer',
   'fetch',
   'console',
-].map((name) => ({ name, message: 'This room is pure: have it injected (Clock, Entropy, Store, Logger, Transport).' }));
-
-const pureSyntax = [
-  { object: 'Date', property: 'now', message: 'Use the injected Clock.' },
-  { object: 'Math', property: 'random', message: 'Use the injected Entropy.' },
-];
+].map((name) => ({ name, message: 'This code is pure: inject it (Clock, Entropy, Store, Logger, Transport).' }));
 
 const pure = {
-  'no-restricted-globals': ['error', ...outside],
-  'no-restricted-properties': ['error', ...pureSyntax],
+  'no-restricted-globals': ['error', ...impureGlobals],
+  'no-restricted-properties': [
+    'error',
+    { object: 'Date', property: 'now', message: 'Use the injected Clock.' },
+    { object: 'Math', property: 'random', message: 'Use the injected Entropy.' },
+  ],
 };
 
-const noNode = { regex: '^(node:|winston|inversify)', message: 'This room is pure: no I/O, no framework.' };
+const noNode = { regex: '^(node:|winston|inversify)', message: 'This code is pure: no I/O, no framework.' };
+const noCore = { group: ['**/core/**'], message: 'A plugin imports only chorale/sdk and its parts.' };
 
-/** The rule of one room. */
-function room(name, { isPure = false, withPlugins = false } = {}) {
-  const others = Object.keys(rooms).filter((other) => other !== name && !rooms[name].includes(other));
-  const stands = `core/${name} stands on ${rooms[name].join(', ') || 'nothing'} only.`;
+/** The files of a plugin that run in an application or a command, not in its engine. */
+const pluginClientsAndCommands = [
+  'plugins/*/client.ts',
+  'plugins/**/cli/**',
+  'plugins/amf/component.ts',
+  'plugins/cman/qdisk/{program,layout-block}.ts',
+];
+
+/** The rules of one layer. */
+function layer(name) {
+  const isPure = pureLayers.includes(name);
+  const others = Object.keys(layers).filter((other) => other !== name && !layers[name].includes(other));
+  const message = `core/${name} may import only: ${layers[name].join(', ') || 'itself'}.`;
   const patterns = [
-    // At most one step out of the room, so that a folder of the same name inside another room is none.
-    { regex: `^(\\.\\./)+(${others.join('|')})/`, message: stands },
-    ...(withPlugins ? [] : [{ group: ['**/plugins/**'], message: stands }]),
+    // Anchored, so that a subfolder with a layer's name inside another layer does not match.
+    { regex: `^(\\.\\./)+(${others.join('|')})/`, message },
+    ...(name === 'sim' ? [] : [{ group: ['**/plugins/**'], message }]),
+    ...(isPure ? [noNode] : []),
   ];
   return {
     files: [`core/${name}/**`],
-    rules: {
-      ...(isPure && pure),
-      'no-restricted-imports': ['error', { patterns: [...patterns, ...(isPure ? [noNode] : [])] }],
-    },
+    rules: { ...(isPure && pure), 'no-restricted-imports': ['error', { patterns }] },
   };
 }
 
@@ -107,22 +100,7 @@ export default tseslint.config(
     },
   },
   { files: ['**/*.cjs'], rules: { '@typescript-eslint/no-require-imports': 'off' } },
-  ...['base', 'knet', 'totem', 'sync', 'satellites', 'services'].map((name) => room(name, { isPure: true })),
-  ...[
-    'platform',
-    'protocol',
-    'client',
-    'net',
-    'host',
-    'sdk',
-    'config',
-    'log',
-    'daemon',
-    'journal',
-    'notify',
-    'cli',
-  ].map((name) => room(name)),
-  room('sim', { withPlugins: true }),
+  ...Object.keys(layers).map(layer),
   {
     files: ['spec-tests/**'],
     ignores: ['spec-tests/long/**', 'spec-tests/support/commands.ts'],
@@ -132,24 +110,21 @@ export default tseslint.config(
         {
           name: 'node:child_process',
           importNames: ['execSync', 'execFileSync', 'spawnSync'],
-          message: 'Take those of spec-tests/support/commands.ts: they do not wait for ever.',
+          message: 'Use those of spec-tests/support/commands.ts, which have a timeout.',
         },
       ],
     },
   },
   {
-    // They start the daemon, run it again, or describe it.
+    // These files start, replay or document the daemon.
     files: ['core/cli/choraled.ts', 'core/cli/commands/replay.ts', 'core/cli/manual/daemon-page.ts'],
     rules: { 'no-restricted-imports': 'off' },
   },
-  { files: ['core/sdk/engine/**', 'plugins/*/engine*.ts', 'plugins/*/*/engine/**'], rules: pure },
+  { files: ['core/sdk/engine/**'], rules: pure },
+  { files: ['plugins/*/**'], rules: { 'no-restricted-imports': ['error', { patterns: [noCore] }] } },
   {
     files: ['plugins/*/**'],
-    rules: {
-      'no-restricted-imports': [
-        'error',
-        { patterns: [{ group: ['**/core/**'], message: 'A plugin imports chorale/sdk and its parts only.' }] },
-      ],
-    },
+    ignores: pluginClientsAndCommands,
+    rules: { ...pure, 'no-restricted-imports': ['error', { patterns: [noCore, noNode] }] },
   },
 );

@@ -53,6 +53,17 @@ export interface RingTuning {
   readonly accelerated?: number;
 }
 
+/** What this node can bear if all members of a ring agree to more than is configured; frames. */
+export interface TuningLimits {
+  /** Of all members in a rotation: the least it goes back to when frames are lost, and the most. */
+  readonly windowLeast: number;
+  readonly windowMost: number;
+  /** Of one member at a visit of the token. */
+  readonly maxMessagesMost: number;
+  /** @deprecated Without effect: no frame leaves behind the token that counts it. */
+  readonly accelerated?: number;
+}
+
 /** Receives a group's messages. The view is valid until the call returns. */
 export type MessageReceiver = (message: MessageView, sender: number) => void;
 

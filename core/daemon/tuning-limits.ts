@@ -1,5 +1,5 @@
 import type { ClusterConfig } from '../config/model.js';
-import type { TuningLimits } from '../node/node-options.js';
+import type { TuningLimits } from '../base/ring.js';
 import { DEFAULT_SLOTS, KNET_LARGE_SLOTS, slotBytesFor } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
 

@@ -14,7 +14,7 @@ import { ScopedStore } from './scoped-store.js';
 import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import type { ServiceEngine } from './service-engine.js';
 import { ServiceGate } from './service-gate.js';
-import { capability, nodeTokens, tokens } from './tokens.js';
+import { capability, hostTokens, tokens } from './tokens.js';
 import { WorkWatch } from './work-watch.js';
 
 /** A plugin to load and how. */
@@ -48,15 +48,15 @@ export function createInstance(
   const { plugin } = request;
   const { id, name } = plugin.service;
   const gate = new ServiceGate();
-  const options = node.get(nodeTokens.NodeOptions);
-  const { nodeId } = options;
-  const log = node.get(nodeTokens.LoggerOf)(subsystemKey(name));
-  const clock = new ClockScope(node.get(nodeTokens.Clock), (callback) => gate.run(callback));
-  const store = node.get(nodeTokens.Store);
+  const identity = node.get(hostTokens.Identity);
+  const { nodeId } = identity;
+  const log = node.get(hostTokens.LoggerOf)(subsystemKey(name));
+  const clock = new ClockScope(node.get(hostTokens.Clock), (callback) => gate.run(callback));
+  const store = node.get(hostTokens.Store);
   const watch = new WorkWatch({
-    stopwatch: node.get(nodeTokens.Stopwatch),
-    tokenMs: () => node.get(nodeTokens.Ring).parameters.tokenMs,
-    log: node.get(nodeTokens.LoggerOf)('MAIN'),
+    stopwatch: node.get(hostTokens.Stopwatch),
+    tokenMs: node.get(hostTokens.FailureTimeoutMs),
+    log: node.get(hostTokens.LoggerOf)('MAIN'),
   });
   const belongings = new Belongings();
   belongings.add(() => clock.close());
@@ -64,9 +64,9 @@ export function createInstance(
   const container = new Container({ parent: node });
   container.bind(tokens.NodeId).toConstantValue(nodeId);
   container.bind(tokens.Clock).toConstantValue(clock);
-  container.bind(tokens.Entropy).toConstantValue(node.get(nodeTokens.Entropy));
+  container.bind(tokens.Entropy).toConstantValue(node.get(hostTokens.Entropy));
   container.bind(tokens.Store).toConstantValue(id < FIRST_OWN_SERVICE_ID ? store : new ScopedStore(store, name));
-  container.bind(tokens.Machine).toConstantValue(new StoredPluginMachine(options, store, clock));
+  container.bind(tokens.Machine).toConstantValue(new StoredPluginMachine(identity, store, clock));
   container.bind(tokens.Logger).toConstantValue(log);
   container.bind(tokens.ServiceRing).toConstantValue(router.ringOf(id, gate));
   container.bind(tokens.Settings).toConstantValue(request.settings ?? {});
@@ -114,10 +114,10 @@ class Belongings {
 /** The node's container for engines that are made to see whether they can be: no timer of theirs runs. */
 export function rehearsalContainer(node: Container): Container {
   const container = new Container({ parent: node });
-  const clock = node.get(nodeTokens.Clock);
+  const clock = node.get(hostTokens.Clock);
   const idle: Timer = { running: false, start: () => undefined, stop: () => undefined };
-  container.bind(nodeTokens.Clock).toConstantValue({ now: () => clock.now(), timer: () => idle });
-  container.bind(nodeTokens.Entropy).toConstantValue({ below: () => 0 });
+  container.bind(hostTokens.Clock).toConstantValue({ now: () => clock.now(), timer: () => idle });
+  container.bind(hostTokens.Entropy).toConstantValue({ below: () => 0 });
   return container;
 }
 
@@ -138,7 +138,7 @@ export function describePlugin(plugin: Plugin): string {
 
 /** Gives a plugin what it requires of the node itself; what another plugin provides is in the node's container. */
 function bindCapabilities(node: Container, container: Container, plugin: Plugin, user: CapabilityUser): void {
-  const capabilities = node.get(nodeTokens.Capabilities);
+  const capabilities = node.get(hostTokens.Capabilities);
   for (const name of plugin.requires ?? []) {
     if (node.isBound(capability(name)) || !Object.hasOwn(capabilities, name)) continue;
     container.bind(capability(name)).toConstantValue(capabilities[name]!(user));

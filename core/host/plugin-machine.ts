@@ -1,6 +1,13 @@
 import type { Clock } from '../base/clock.js';
 import type { Store } from '../base/store.js';
-import type { NodeOptions } from '../node/node-options.js';
+
+/** The id, name and address of a node. */
+export interface NodeIdentity {
+  readonly nodeId: number;
+  /** Missing: the address is used as the name. */
+  readonly name?: string | undefined;
+  readonly address?: string | undefined;
+}
 
 /** What a plugin may know of the machine that its node runs on. */
 export interface PluginMachine {
@@ -33,12 +40,12 @@ export class StoredPluginMachine implements PluginMachine {
   private epoch = 0n;
 
   constructor(
-    options: NodeOptions,
+    identity: NodeIdentity,
     private readonly store: Store,
     private readonly clock: Clock,
   ) {
-    this.address = options.peers.find((peer) => peer.nodeId === options.nodeId)?.address ?? '';
-    this.name = options.name ?? (this.address || `node-${options.nodeId}`);
+    this.address = identity.address ?? '';
+    this.name = identity.name ?? (this.address || `node-${identity.nodeId}`);
     this.began = clock.now();
   }
 

@@ -1,23 +1,12 @@
-import type { Container, ServiceIdentifier } from './container.js';
+import type { ServiceIdentifier } from './container.js';
 import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import type { Logger, LoggerOf } from '../base/logger.js';
 import type { Stopwatch } from '../base/stopwatch.js';
 import type { Store } from '../base/store.js';
-import type { Ballot, LeaseBinding } from '../base/leases.js';
-import type { Witness } from '../base/witness.js';
-import type { Transport } from '../net/transport.js';
-import type { Packing } from '../totem/pg/packing.js';
-import type { Totem } from '../base/ring.js';
-import type { SingleRing } from '../totem/srp/single-ring.js';
-import type { Answers } from '../totem/srp/token-stay.js';
 import type { Capabilities } from './capabilities.js';
-import type { ClientHub } from './client-hub.js';
-import type { NodeOptions } from '../node/node-options.js';
 import type { PluginSettings, QuorumView } from './plugin.js';
-import type { PluginHost, PluginHostListener } from './plugin-host.js';
-import type { PluginMachine } from './plugin-machine.js';
-import type { Router } from './router.js';
+import type { NodeIdentity, PluginMachine } from './plugin-machine.js';
 import type { ServiceEngine, ServiceRing } from './service-engine.js';
 
 /** A token of inversify: the type is for the compiler only. `Symbol.for`, so that two copies of the SDK agree. */
@@ -25,33 +14,19 @@ function token<T>(name: string): ServiceIdentifier<T> {
   return Symbol.for(`chorale:${name}`);
 }
 
-/** What a node's container holds. Everything is injected by these: no class is ever its own token. */
-export const nodeTokens = {
-  /** The node's own container: the parent of the plugins' containers. */
-  Container: token<Container>('Container'),
+/** The bindings of the host's container, which is the parent of each plugin's container. */
+export const hostTokens = {
+  Identity: token<NodeIdentity>('Identity'),
   Clock: token<Clock>('Clock'),
   Entropy: token<Entropy>('Entropy'),
   Store: token<Store>('Store'),
   LoggerOf: token<LoggerOf>('LoggerOf'),
-  Transport: token<Transport>('Transport'),
-  NodeOptions: token<NodeOptions>('NodeOptions'),
-  /** What plugins may require of the node itself. */
+  /** The capabilities that the node itself provides to plugins. */
   Capabilities: token<Capabilities>('Capabilities'),
-  /** Undefined: nobody answers at once. */
-  Answers: token<Answers | undefined>('Answers'),
-  /** Undefined: only time-outs tell who is gone. */
-  Witness: token<Witness | undefined>('Witness'),
-  Leases: token<LeaseBinding | undefined>('Leases'),
-  BallotOf: token<(members: readonly number[]) => Ballot | undefined>('BallotOf'),
-  /** Undefined: time does not pass while the node works. */
+  /** Undefined: slow services are not reported. */
   Stopwatch: token<Stopwatch | undefined>('Stopwatch'),
-  Ring: token<SingleRing>('Ring'),
-  Packing: token<Packing>('Packing'),
-  Totem: token<Totem>('Totem'),
-  Router: token<Router>('Router'),
-  ClientHub: token<ClientHub>('ClientHub'),
-  PluginHostListener: token<PluginHostListener>('PluginHostListener'),
-  PluginHost: token<PluginHost>('PluginHost'),
+  /** How long this node may be unresponsive before the other members declare it failed. */
+  FailureTimeoutMs: token<() => number>('FailureTimeoutMs'),
 } as const;
 
 /**

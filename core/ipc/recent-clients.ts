@@ -1,5 +1,5 @@
 import type { Processors } from '../platform/processors.js';
-import type { Answers } from '../totem/srp/token-stay.js';
+import type { Answers } from '../base/answers.js';
 import type { Connection } from './connection.js';
 import { FloodPauses } from './flood-pauses.js';
 

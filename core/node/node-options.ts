@@ -1,19 +1,9 @@
+import type { TuningLimits } from '../base/ring.js';
 import type { Peer } from '../net/transport.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 
 /** Corosync's default of totem.netmtu for udp and udpu. */
 export const DEFAULT_NETMTU = 1500;
-
-/** What this node can bear if all members of a ring agree to more than is configured; frames. */
-export interface TuningLimits {
-  /** Of all members in a rotation: the least it goes back to when frames are lost, and the most. */
-  readonly windowLeast: number;
-  readonly windowMost: number;
-  /** Of one member at a visit of the token. */
-  readonly maxMessagesMost: number;
-  /** @deprecated Without effect: no frame leaves behind the token that counts it. */
-  readonly accelerated?: number;
-}
 
 /**
  * What one node needs to know to run, whatever it was configured with. The daemon makes it from the configuration

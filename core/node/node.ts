@@ -10,27 +10,30 @@ import type { Witness } from '../base/witness.js';
 import type { Peer, Transport } from '../net/transport.js';
 import { SyncEngine } from '../sync/sync-engine.js';
 import { formatRingId } from '../base/ring.js';
-import type { Configuration, RingId, RingTuning } from '../base/ring.js';
+import type { Configuration, RingId, RingTuning, TuningLimits } from '../base/ring.js';
 import type { LeaseStatus } from '../totem/failure/leases.js';
-import type { Packing } from '../totem/pg/packing.js';
+import { Packing } from '../totem/pg/packing.js';
+import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
-import type { SingleRing } from '../totem/srp/single-ring.js';
+import { SingleRing } from '../totem/srp/single-ring.js';
 import type { RingStatistics } from '../totem/srp/statistics.js';
-import type { Answers } from '../totem/srp/token-stay.js';
+import type { Answers } from '../base/answers.js';
 import type { Capabilities } from '../host/capabilities.js';
-import type { ClientGate, ClientHub, Credentials } from '../host/client-hub.js';
+import { ClientHub } from '../host/client-hub.js';
+import type { ClientGate, Credentials } from '../host/client-hub.js';
 import { ClockScope } from '../host/clock-scope.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
 import { connectLocally } from '../host/local-connection.js';
-import { nodeModule } from './node-module.js';
-import type { NodeOptions, TuningLimits } from './node-options.js';
+import { DEFAULT_NETMTU } from './node-options.js';
+import type { NodeOptions } from './node-options.js';
 import type { NodeRates, NodeState, NodeStatus } from '../protocol/node-status.js';
-import type { PluginHost, PluginHostListener } from '../host/plugin-host.js';
+import { PluginHost } from '../host/plugin-host.js';
+import type { PluginHostListener } from '../host/plugin-host.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { RateMeter } from './rate-meter.js';
-import type { Router } from '../host/router.js';
-import { nodeTokens } from '../host/tokens.js';
+import { Router } from '../host/router.js';
+import { hostTokens } from '../host/tokens.js';
 
 /** Longest wait, when leaving, for what services send at their end. */
 const FAREWELL_MS = 500;
@@ -107,27 +110,41 @@ export class ChoraleNode {
     this.log = bindings.loggerOf('MAIN');
     this.clock = new ClockScope(bindings.clock);
 
+    const { options, loggerOf } = bindings;
+    const { littleEndian = true } = options;
+    this.ring = new SingleRing({
+      nodeId: options.nodeId,
+      transport: bindings.transport,
+      clock: this.clock,
+      entropy: bindings.entropy,
+      store: bindings.store,
+      logger: loggerOf('TOTEM'),
+      parameters: options.parameters ?? DEFAULT_RING_PARAMETERS,
+      netmtu: options.netmtu ?? DEFAULT_NETMTU,
+      nodes: options.peers.map((peer) => peer.nodeId),
+      answers: bindings.answers,
+      witness: bindings.witness,
+      leases: bindings.leases,
+      ballotOf: (members) => this.host.ballot(members),
+      littleEndian,
+      ...(options.firstSeq === undefined ? {} : { firstSeq: options.firstSeq }),
+      ...(options.firstTokenSeq === undefined ? {} : { firstTokenSeq: options.firstTokenSeq }),
+    });
+    this.packing = new Packing(this.ring, { logger: loggerOf('TOTEM'), littleEndian });
+
     const container = new Container();
-    container.bind(nodeTokens.Container).toConstantValue(container);
-    container.bind(nodeTokens.Clock).toConstantValue(this.clock);
-    container.bind(nodeTokens.Entropy).toConstantValue(bindings.entropy);
-    container.bind(nodeTokens.Store).toConstantValue(bindings.store);
-    container.bind(nodeTokens.LoggerOf).toConstantValue(bindings.loggerOf);
-    container.bind(nodeTokens.Transport).toConstantValue(bindings.transport);
-    container.bind(nodeTokens.NodeOptions).toConstantValue(bindings.options);
-    container.bind(nodeTokens.Capabilities).toConstantValue(bindings.capabilities ?? {});
-    container.bind(nodeTokens.Answers).toConstantValue(bindings.answers);
-    container.bind(nodeTokens.Witness).toConstantValue(bindings.witness);
-    container.bind(nodeTokens.Leases).toConstantValue(bindings.leases);
-    container.bind(nodeTokens.BallotOf).toConstantValue((members) => this.host.ballot(members));
-    container.bind(nodeTokens.Stopwatch).toConstantValue(bindings.stopwatch);
-    container.bind(nodeTokens.PluginHostListener).toConstantValue(this.hostListener);
-    container.load(nodeModule);
-    this.ring = container.get(nodeTokens.Ring);
-    this.packing = container.get(nodeTokens.Packing);
-    this.router = container.get(nodeTokens.Router);
-    this.hub = container.get(nodeTokens.ClientHub);
-    this.host = container.get(nodeTokens.PluginHost);
+    const address = options.peers.find((peer) => peer.nodeId === options.nodeId)?.address;
+    container.bind(hostTokens.Identity).toConstantValue({ nodeId: options.nodeId, name: options.name, address });
+    container.bind(hostTokens.Clock).toConstantValue(this.clock);
+    container.bind(hostTokens.Entropy).toConstantValue(bindings.entropy);
+    container.bind(hostTokens.Store).toConstantValue(bindings.store);
+    container.bind(hostTokens.LoggerOf).toConstantValue(loggerOf);
+    container.bind(hostTokens.Capabilities).toConstantValue(bindings.capabilities ?? {});
+    container.bind(hostTokens.Stopwatch).toConstantValue(bindings.stopwatch);
+    container.bind(hostTokens.FailureTimeoutMs).toConstantValue(() => this.ring.parameters.tokenMs);
+    this.router = new Router(this.packing, this.clock, loggerOf('SERV'), littleEndian);
+    this.hub = new ClientHub(this.router, this.ring);
+    this.host = new PluginHost(container, this.router, this.hub, loggerOf('SERV'), this.hostListener);
 
     // Before the synchronization engine, which begins its work at the same event.
     this.packing.onConfiguration((configuration) => this.configurationChanged(configuration));

@@ -1,4 +1,4 @@
-import type { TuningLimits } from '../node/node-options.js';
+import type { TuningLimits } from '../base/ring.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import { queueFrames } from '../totem/srp/ring-state.js';

@@ -1,4 +1,4 @@
-import type { TuningLimits } from '../node/node-options.js';
+import type { TuningLimits } from '../base/ring.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import type { NetworkFault } from './conditions.js';
 import type { FailoverKind } from './failover.js';

@@ -6,7 +6,7 @@ import type { NodeOptions } from '../node/node-options.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { WriteBehindStore } from '../host/write-behind-store.js';
 import type { Peer } from '../net/transport.js';
-import type { Answers } from '../totem/srp/token-stay.js';
+import type { Answers } from '../base/answers.js';
 import type { ProcessInfo } from './checker/history.js';
 import type { VirtualNetwork } from './network.js';
 import type { Random } from './random.js';

@@ -1,7 +1,7 @@
 import type { Severity } from '../base/logger.js';
 import { tuningPlugin } from '../services/tuning/index.js';
 import { encodeRingSeq, ringIdKey } from '../totem/srp/ring-seq.js';
-import type { Answers } from '../totem/srp/token-stay.js';
+import type { Answers } from '../base/answers.js';
 import type { Ending, ProcessInfo } from './checker/history.js';
 import { Conditions } from './conditions.js';
 import type { NetworkFault } from './conditions.js';

@@ -1,10 +1,9 @@
 import { expect } from 'chai';
 import { MessageView } from '../../core/base/message-view.js';
-import type { TuningLimits } from '../../core/node/node-options.js';
 import { decodeAnnouncement, encodeAnnouncement } from '../../core/services/tuning/announcement.js';
 import { TuningEngine } from '../../core/services/tuning/engine.js';
 import { AdaptiveWindow } from '../../core/services/tuning/window.js';
-import type { Configuration, RingId, RingTuning } from '../../core/base/ring.js';
+import type { Configuration, RingId, RingTuning, TuningLimits } from '../../core/base/ring.js';
 import { FakeClock } from '../support/fake-clock.js';
 
 const LIMITS: TuningLimits = { windowLeast: 50, windowMost: 160, maxMessagesMost: 160 };

@@ -6,7 +6,7 @@ import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../core/totem/s
 import { MCAST_HEADER_BYTES, type RingPortListener } from '../../core/totem/srp/port.js';
 import type { RingState } from '../../core/totem/srp/ring-state.js';
 import { SingleRing } from '../../core/totem/srp/single-ring.js';
-import type { Answers } from '../../core/totem/srp/token-stay.js';
+import type { Answers } from '../../core/base/answers.js';
 import { FrameType } from '../../core/totem/wire/header.js';
 import type { CommitEntry, CommitToken, Join } from '../../core/totem/wire/membership.js';
 import { FakeClock } from './fake-clock.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Answers } from '../../core/totem/srp/token-stay.js';
+import type { Answers } from '../../core/base/answers.js';
 import { RingBench, type BenchOptions } from '../support/ring-bench.js';
 import { frameOf } from '../support/totem-frames.js';
 

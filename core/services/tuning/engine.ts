@@ -1,10 +1,9 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { TuningLimits } from '../../node/node-options.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import { sameRing } from '../../base/ring.js';
-import type { Configuration, MessageReceiver, RingId, RingTuning } from '../../base/ring.js';
+import type { Configuration, MessageReceiver, RingId, RingTuning, TuningLimits } from '../../base/ring.js';
 import { Refusals, ringHandlers } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
 import { ANNOUNCEMENT_BYTES, decodeAnnouncement, encodeAnnouncement } from './announcement.js';

@@ -1,5 +1,4 @@
-import type { TuningLimits } from '../../node/node-options.js';
-import type { RingTuning } from '../../base/ring.js';
+import type { RingTuning, TuningLimits } from '../../base/ring.js';
 
 /** After a loss the window grows again when it has been quiet for so long, and by this factor. */
 const QUIET_MS = 3000;

@@ -16,7 +16,7 @@ import type { RingPortListener } from './port.js';
 import { RingOrder } from './ring-order.js';
 import { SendQueue } from './send-queue.js';
 import { RingStatistics } from './statistics.js';
-import type { Answers } from './token-stay.js';
+import type { Answers } from '../../base/answers.js';
 
 export type RingPhase = 'operational' | 'gather' | 'commit' | 'recovery';
 

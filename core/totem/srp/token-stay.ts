@@ -3,16 +3,6 @@ import type { NewMessages } from './new-messages.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 
-/** Programs that answer at once to what this node delivers to them, most of all those that wait for their own last message. */
-export interface Answers {
-  /** Whether one is likely to answer now. */
-  expected(): boolean;
-  /** Wakes those that something was delivered to. */
-  wake(): void;
-  /** Waits for an answer, `ms` at most. True: somebody has asked for something, and what it sends is queued. */
-  within(ms: number): boolean;
-}
-
 /** Milliseconds; in a long rotation nobody else is to wait longer for this node's programs. */
 const LONGEST_STAY = 1;
 /** So many times as long as it was away it may stay: most messages of such a program wait for no rotation then. */
