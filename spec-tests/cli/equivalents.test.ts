@@ -48,10 +48,12 @@ function checkLine(text: string): void {
   }
 }
 
+const HOW_TOS = ['changing-a-cluster', 'installing', 'lost-quorum', 'warnings'];
+
 describe('cli: how-tos', () => {
-  for (const page of ['changing-a-cluster', 'installing', 'lost-quorum', 'warnings']) {
-    it(`docs/${page}.md names only commands and options that there are`, () => {
-      const text = readFileSync(new URL(`../../docs/${page}.md`, import.meta.url), 'utf8');
+  for (const page of HOW_TOS) {
+    it(`docs/operating/${page}.md names only commands and options that there are`, () => {
+      const text = readFileSync(new URL(`../../docs/operating/${page}.md`, import.meta.url), 'utf8');
       const inBlocks = [...text.matchAll(/^ *(chorale .*?)(?: +[#>].*)?$/gm)].map(([, line]) => line!);
       const inText = [...text.matchAll(/`(chorale [^`…]+)`/g)].map(([, line]) => line!);
       const lines = [...inBlocks, ...inText].filter((line) => !line.includes('`'));

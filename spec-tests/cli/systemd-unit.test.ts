@@ -15,7 +15,7 @@ const MANAGER = '/lib/systemd/systemd';
 const valueIn = (unit: string, key: string): string | undefined => new RegExp(`^${key}=(.*)$`, 'm').exec(unit)?.[1];
 
 describe('cli: the systemd unit', () => {
-  const unit = readFileSync(join(CHECKOUT, 'docs/systemd/choraled.service'), 'utf8');
+  const unit = readFileSync(join(CHECKOUT, 'packaging/systemd/choraled.service'), 'utf8');
 
   it('starts the daemon as it understands it, and waits for its word', () => {
     const [program, ...args] = valueIn(unit, 'ExecStart')!.split(' ');
@@ -28,7 +28,7 @@ describe('cli: the systemd unit', () => {
   it('has the paths of any installation, whatever is in them', () => {
     const folder = mkdtempSync(join(tmpdir(), 'chorale 100% $HOME-'));
     try {
-      cpSync(join(CHECKOUT, 'docs/systemd'), join(folder, 'docs/systemd'), { recursive: true });
+      cpSync(join(CHECKOUT, 'packaging/systemd'), join(folder, 'packaging/systemd'), { recursive: true });
       const own = systemdUnit('/opt/node 20/bin/node', `${folder}/`);
       const words = valueIn(own, 'ExecStart')!;
       const escaped = folder.replace('%', '%%').replace('$', '$$$$');

@@ -7,8 +7,8 @@ import type { Overview } from '../../core/protocol/overview.js';
 import { overview } from '../cli/overviews.js';
 import { ALL_METRICS, metricsTable } from './metrics.js';
 
-const DOCS = new URL('../../docs/', import.meta.url);
-const textOf = (file: string): string => readFileSync(new URL(file, DOCS), 'utf8');
+const ROOT = new URL('../../', import.meta.url);
+const textOf = (file: string): string => readFileSync(new URL(file, ROOT), 'utf8');
 
 function picture(changes: Partial<Overview> = {}): NodePicture {
   const durations = { classes: [{ seconds: 0.5, count: 2 }], count: 3, seconds: 4.5 };
@@ -106,16 +106,16 @@ describe('daemon: metrics', () => {
     ]);
   });
 
-  it('are all in docs/operating/monitoring.md', () => {
-    expect(textOf('monitoring.md')).to.contain(metricsTable());
+  it('are all in docs/reference/metrics.md', () => {
+    expect(textOf('docs/reference/metrics.md')).to.contain(metricsTable());
   });
 
   it('are what the dashboard and the alarms ask for', () => {
     const names = new Set(ALL_METRICS.map(({ name }) => name));
-    const asked = [textOf('grafana-dashboard.json'), textOf('monitoring.md')].flatMap((text) => [
-      ...text.matchAll(/\b(?:chorale|process)_[a-z_]+\b/g),
-    ]);
-    expect(asked).to.have.length.above(30);
+    const asked = [textOf('packaging/grafana/dashboard.json'), textOf('docs/operating/monitoring.md')].flatMap(
+      (text) => [...text.matchAll(/\b(?:chorale|process)_[a-z_]+\b/g)],
+    );
+    expect(asked).to.have.length.above(20);
     for (const [name] of asked) expect(names, name).to.include(name.replace(/_(bucket|sum|count)$/, ''));
   });
 });

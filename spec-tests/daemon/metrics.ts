@@ -4,8 +4,8 @@ import { PROCESS_METRICS } from '../../core/monitoring/http/metrics/process-metr
 
 export const ALL_METRICS = [...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS];
 
-/** The table of docs/operating/monitoring.md. */
+/** The table of docs/reference/metrics.md. */
 export function metricsTable(): string {
   const rows = ALL_METRICS.map(({ name, type, help }) => `| \`${name}\` | ${type} | ${help} |`);
-  return ['| name | type | what it says |', '| --- | --- | --- |', ...rows].join('\n');
+  return ['| name | type | description |', '| --- | --- | --- |', ...rows].join('\n');
 }

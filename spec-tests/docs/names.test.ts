@@ -1,16 +1,23 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { expect } from 'chai';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const FOLDERS = ['bench', 'core', 'docs', 'examples', 'native/src', 'plugins', 'spec-tests'];
-const FILES = FOLDERS.flatMap((folder) =>
-  readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((file) => `/${folder}/${file}`),
-);
-const PAGES = [
-  ...['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md'],
-  ...readdirSync(join(ROOT, 'docs')).flatMap((file) => (file.endsWith('.md') ? [`docs/${file}`] : [])),
-];
+const FOLDERS = ['bench', 'core', 'docs', 'examples', 'native', 'packaging', 'plugins', 'spec-tests'];
+/** Build output and the temporary folders of running tests are left out. */
+const GENERATED = /^\/native\/(?:build|prebuilt)$|\/\.[^/]*$/;
+
+function filesIn(folder: string): string[] {
+  return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = `${folder}/${entry.name}`;
+    if (GENERATED.test(path)) return [];
+    return entry.isDirectory() ? [path, ...filesIn(path)] : [path];
+  });
+}
+
+const FILES = FOLDERS.flatMap((folder) => filesIn(`/${folder}`));
+const PAGES = [...readdirSync(ROOT), ...FILES.map((file) => file.slice(1))].filter((file) => file.endsWith('.md'));
+const PROJECT_PATH = new RegExp(`(?<![\\w./-])(?:${FOLDERS.join('|')})/[\\w./*-]*[\\w*]`, 'g');
 
 const textOf = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
 /** Without programs and what they print: those have files of their own. */
@@ -29,7 +36,7 @@ function anchors(text: string): string[] {
 
 describe('names in the documents', () => {
   for (const page of PAGES) {
-    it(`${page}: links lead to pages and headings that there are`, () => {
+    it(`${page}: links lead to existing files and headings`, () => {
       for (const [link, path, anchor] of prose(textOf(page)).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]*))?\)/g)) {
         const target = path === '' ? page : join(dirname(page), path!);
         expect(existsSync(join(ROOT, target)), `${link} in ${page}`).to.equal(true);
@@ -37,11 +44,8 @@ describe('names in the documents', () => {
       }
     });
 
-    it(`${page}: paths in the project are those of its files`, () => {
-      const paths = prose(textOf(page)).matchAll(
-        /(?<![\w./-])(?:bench|core|docs|examples|native|plugins|spec-tests)\/[\w./*-]*[\w*]/g,
-      );
-      for (const [path] of paths) {
+    it(`${page}: project paths exist`, () => {
+      for (const [path] of prose(textOf(page)).matchAll(PROJECT_PATH)) {
         const pattern = new RegExp(`^/${path.replaceAll('.', '\\.').replaceAll('*', '[^/]*')}$`);
         const found = path.includes('*') ? FILES.some((file) => pattern.test(file)) : existsSync(join(ROOT, path));
         expect(found, `${path} in ${page}`).to.equal(true);
@@ -50,7 +54,7 @@ describe('names in the documents', () => {
   }
 
   it('ARCHITECTURE.md: a file in backquotes is one file of the project', () => {
-    const sources = FILES.filter((file) => !file.startsWith('/spec-tests/'));
+    const sources = FILES.filter((file) => !/^\/(?:spec-tests|native\/(?!src))/.test(file));
     const names = [...prose(textOf('ARCHITECTURE.md')).matchAll(/`([\w./-]+\.(?:cc|js|md|ts))`/g)];
     expect(names).to.have.length.above(30);
     for (const [, name] of names) {
@@ -64,8 +68,10 @@ describe('names in the documents', () => {
     for (const room of readdirSync(join(ROOT, 'core'))) expect(text).to.match(new RegExp(`^\\| \`core/${room}/`, 'm'));
   });
 
-  it('README.md leads to every page', () => {
-    const text = textOf('README.md');
-    for (const page of PAGES.filter((one) => one !== 'README.md')) expect(text).to.include(basename(page));
+  it('docs/README.md links to every page of the manual', () => {
+    const linked = [...textOf('docs/README.md').matchAll(/\]\(([^)#]+)/g)].map(([, path]) => join('docs', path!));
+    const pages = PAGES.filter((page) => page.startsWith('docs/') && page !== 'docs/README.md');
+    expect(pages).to.have.length.above(30);
+    expect(linked).to.include.members(pages);
   });
 });

@@ -32,7 +32,7 @@ function writeBlocks(directory: string): void {
 
 /** Writes the programs of other pages that show how the package is used. */
 function writePrograms(directory: string): void {
-  const services = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr', 'amf'].map((name) => `plugins/${name}/README.md`);
+  const services = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr', 'amf'].map((name) => `docs/programming/${name}.md`);
   for (const page of ['docs/programming/clients.md', ...services]) {
     const programs = [...readFileSync(join(ROOT, page), 'utf8').matchAll(/```ts\n([^]*?)```/g)];
     expect(programs, page).to.not.have.length(0);

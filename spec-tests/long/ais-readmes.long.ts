@@ -20,7 +20,7 @@ const RUNNER = `
   process.exit();
 `;
 
-describe('the examples of the AIS services’ READMEs', () => {
+describe('the examples of the AIS services’ reference pages', () => {
   let cluster: TestCluster;
   let directory: string;
 
@@ -32,8 +32,8 @@ describe('the examples of the AIS services’ READMEs', () => {
     directory = mkdtempSync(join(ROOT, 'spec-tests/long/.readmes-'));
     writeFileSync(join(directory, 'runner.ts'), RUNNER);
     for (const name of SERVICES) {
-      const readme = readFileSync(join(ROOT, 'plugins', name, 'README.md'), 'utf8');
-      const [, example] = /```ts\n([^]*?)```/.exec(readme)!;
+      const page = readFileSync(join(ROOT, `docs/programming/${name}.md`), 'utf8');
+      const [, example] = /```ts\n([^]*?)```/.exec(page)!;
       const library = /new \w+Library\(\)/;
       expect(example).to.match(library);
       writeFileSync(

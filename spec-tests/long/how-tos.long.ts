@@ -11,7 +11,7 @@ const HOSTS = [1, 2, 3];
 
 /** The blocks below a heading of a page, as somebody copies them from there. */
 function blocksOf(page: string, heading: string): string[] {
-  const text = readFileSync(resolve(import.meta.dirname, '../../docs', page), 'utf8');
+  const text = readFileSync(resolve(import.meta.dirname, '../../docs/operating', page), 'utf8');
   const [, section] = text.split(new RegExp(`^##? ${heading}\n`, 'm'));
   expect(section, `"${heading}" in ${page}`).not.to.equal(undefined);
   const blocks = section!.split('\n## ')[0]!.matchAll(/^( *)```\n([^]*?)\n *```$/gm);

@@ -24,11 +24,11 @@ export const systemdFamily: CommandFamily = (program, { here }) => {
 export function systemdUnit(node: string, folder: string, unit: UnitName = 'choraled'): string {
   const program = (name: string): string => [node, join(folder, 'dist/core/cli', name)].map(quoted).join(' ');
   const page = unit === 'choraled' ? 'running' : 'notifications';
-  return readFileSync(join(folder, `docs/systemd/${unit}.service`), 'utf8')
+  return readFileSync(join(folder, `packaging/systemd/${unit}.service`), 'utf8')
     .replace(/^#.*\n\n/, '')
     .replace(
       /^Documentation=.*/m,
-      () => `Documentation=file://${encodeURI(folder).replaceAll('%', '%%')}docs/${page}.md`,
+      () => `Documentation=file://${encodeURI(folder).replaceAll('%', '%%')}docs/operating/${page}.md`,
     )
     .replace(/^(Exec\w+)=(choraled?)\b/gm, (_, key: string, name: string) => `${key}=${program(`${name}.js`)}`);
 }

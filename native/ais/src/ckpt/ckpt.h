@@ -1,4 +1,4 @@
-/* The Checkpoint library, as its files know each other. The rules are plugins/ckpt/README.md's. */
+/* The Checkpoint library, as its files know each other. The rules are docs/programming/ckpt.md's. */
 #ifndef AIS_CKPT_H
 #define AIS_CKPT_H
 

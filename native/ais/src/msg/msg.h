@@ -1,4 +1,4 @@
-/* The Message library, as its files know each other. The rules are plugins/msg/README.md's. */
+/* The Message library, as its files know each other. The rules are docs/programming/msg.md's. */
 #ifndef AIS_MSG_H
 #define AIS_MSG_H
 

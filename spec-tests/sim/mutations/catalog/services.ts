@@ -165,7 +165,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'taken-message-is-read',
-    breaks: "a message is the queue's until its reader has got it (plugins/msg/README.md)",
+    breaks: "a message is the queue's until its reader has got it (docs/programming/msg.md)",
     file: 'plugins/msg/space.ts',
     find: 'if (kept) queue.keep(message);',
     replace: 'void kept;',
@@ -175,7 +175,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'restarted-side-wins',
-    breaks: 'what nodes write that have lost their memory undoes nothing of who has it (plugins/ckpt/README.md)',
+    breaks: 'what nodes write that have lost their memory undoes nothing of who has it (docs/programming/ckpt.md)',
     file: 'plugins/ckpt/merge.ts',
     find: '(a.since === b.since ? 0 : a.since - b.since) ||',
     replace: '',
@@ -184,7 +184,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'sections-not-united',
-    breaks: 'sections that one side alone has made are there after the merge (plugins/ckpt/README.md)',
+    breaks: 'sections that one side alone has made are there after the merge (docs/programming/ckpt.md)',
     file: 'plugins/ckpt/merge.ts',
     find: 'const sections = unites ? madeApart(kept, versions) : [];',
     replace: 'const sections: Section[] = [];',
@@ -193,7 +193,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'orphan-forgotten-by-its-node',
-    breaks: 'a node that was restarted does not know what its clients have left (plugins/lck/README.md)',
+    breaks: 'a node that was restarted does not know what its clients have left (docs/programming/lck.md)',
     file: 'plugins/lck/merge.ts',
     find: 'const isLeft = mayBeOrphan(lock) && !mayLive(lock.owner, branches);',
     replace: 'const isLeft = mayBeOrphan(lock) && !mayLive(lock.owner, []);',
@@ -202,7 +202,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'conflicting-grants-kept',
-    breaks: 'of locks that two sides of a partition granted apart one stays (plugins/lck/README.md)',
+    breaks: 'of locks that two sides of a partition granted apart one stays (docs/programming/lck.md)',
     file: 'plugins/lck/merge.ts',
     find: 'if (kept !== undefined && conflict(kept.mode, lock.mode)) {',
     replace: 'if (kept !== undefined && conflict(kept.mode, lock.mode) && kept.mode < 0) {',
@@ -212,7 +212,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'patient-request-refused',
-    breaks: 'a patient request waits also where it closes a circle (plugins/lck/README.md)',
+    breaks: 'a patient request waits also where it closes a circle (docs/programming/lck.md)',
     file: 'plugins/lck/lock-space.ts',
     find: 'const mayClose = !patient && ',
     replace: 'const mayClose = ',
@@ -221,7 +221,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'loss-behind-its-notice',
-    breaks: 'what is lost after a loss notice was read has a notice of its own (plugins/evt/README.md)',
+    breaks: 'what is lost after a loss notice was read has a notice of its own (docs/programming/evt.md)',
     file: 'plugins/evt/subscriber.ts',
     find: 'if (lostBehind !== undefined) this.tellLoss',
     replace: 'if (lostBehind === -1) this.tellLoss',
@@ -230,7 +230,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'loss-told-twice',
-    breaks: 'one notice tells of all that was lost before it was read (plugins/evt/README.md)',
+    breaks: 'one notice tells of all that was lost before it was read (docs/programming/evt.md)',
     file: 'plugins/evt/client.ts',
     find: 'this.clock.now() - ageMs < subscription.lossReadAt',
     replace: 'ageMs < 0',

@@ -1,0 +1,45 @@
+import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { expect } from 'chai';
+import { execFileSync } from '../support/commands.js';
+
+const ROOT = resolve(import.meta.dirname, '../..');
+
+describe('the npm package', () => {
+  let folder: string;
+  let files: string[];
+
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), 'chorale-files-'));
+    for (const path of ['docs', 'examples', 'packaging', 'package.json']) {
+      cpSync(join(ROOT, path), join(folder, path), { recursive: true });
+    }
+    const run = (command: string, ...args: string[]): string =>
+      execFileSync(command, args, { cwd: folder, encoding: 'utf8' });
+    // The rest of prepack and prepare is the build.
+    const prepack = JSON.parse(run('npm', 'pkg', 'get', 'scripts.prepack')) as string;
+    run('sh', '-c', prepack.split(' && ').at(-1)!);
+    run('npm', 'pkg', 'delete', 'scripts');
+    const [listing] = JSON.parse(run('npm', 'pack', '--dry-run', '--json')) as [{ files: { path: string }[] }];
+    files = listing.files.map(({ path }) => path);
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  it('contains the reference of every service and the examples, without their tests', () => {
+    const services = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr', 'amf'].map((name) => `docs/programming/${name}.md`);
+    const examples = readdirSync(join(ROOT, 'examples')).map((name) => `examples/${name}/README.md`);
+    expect(files).to.include.members([...services, ...examples, 'examples/counter/engine.ts']);
+    expect(files.filter((file) => file.includes('.test.'))).to.deep.equal([]);
+  });
+
+  it('keeps the systemd units, the MIB and the dashboard at their released paths too', () => {
+    expect(files).to.include.members([
+      'packaging/systemd/choraled.service',
+      'docs/systemd/choraled.service',
+      'docs/systemd/chorale-notify.service',
+      'docs/COROSYNC-MIB.txt',
+      'docs/grafana-dashboard.json',
+    ]);
+  });
+});
