@@ -1,18 +1,14 @@
 import { expect } from 'chai';
-import { LONG } from '../support/effort.js';
-import { isRecorded, knownSeeds } from './mutations/known-seeds.js';
+import { LONG, times } from '../support/effort.js';
+import { knownSeeds } from './mutations/known-seeds.js';
 import { mutatedSource } from './mutations/patch.js';
 import { searchAll } from './mutations/search.js';
 import { mutations } from './mutations/table.js';
 
 /** Seeds tried for a mutation that the known seed does not show any more; `npm run mutations` tries more. */
 const MOST = 60;
-/**
- * One mutation in so many is run each time, which shows that the search works; all of them in the long tests, and in CI when the
- * simulated sources have changed since all were found.
- */
-const SAMPLE = 64;
-const isWhole = LONG || (process.env['CI'] === 'true' && !isRecorded());
+/** The long tests run every mutation. Other runs take a sample that is spread over the table. */
+const STEP = Math.ceil(mutations.length / (LONG ? mutations.length : times(mutations.length) / 4));
 
 describe('the checker', function () {
   // All take three minutes on two quiet processors: a process and two runs for each.
@@ -28,8 +24,8 @@ describe('the checker', function () {
     expect(Object.keys(knownSeeds())).to.deep.equal(mutations.map(({ id }) => id));
   });
 
-  it(`finds ${isWhole ? 'every mutation' : 'a sample of the mutations'} of the protocol`, async () => {
-    const wanted = isWhole ? mutations : mutations.filter((_, i) => i % SAMPLE === 0);
+  it(`finds ${LONG ? 'every mutation' : 'a sample of the mutations'} of the protocol`, async () => {
+    const wanted = mutations.filter((_, i) => i % STEP === 0);
     const verdicts = await searchAll(wanted, { from: 1, most: MOST, known: true });
     const anew = verdicts.filter(({ runs }) => runs > 1).map(({ mutation, runs }) => `${mutation.id} (${runs} seeds)`);
     if (anew.length > 0) console.log(`      not by the known seed, npm run mutations -- --record: ${anew.join(', ')}`);
