@@ -2,7 +2,7 @@ import CliTable from 'cli-table3';
 import { NOT_APPLICABLE } from './not-applicable.js';
 import { TABLES, rowIds } from './row-ids.js';
 
-const PLAIN = { head: [], border: [] };
+const PLAIN = { head: [], border: [], compact: true };
 /** `CLM-GET-01, CLM-GET-03: every node has the same view`. */
 const TITLE = /^((?:[A-Z]+-[A-Z0-9]+-\d+(?:, )?)+): /;
 
@@ -29,7 +29,6 @@ export class RowReport {
       head: ['table', 'rows', 'passed', 'passed in C', 'passed on daemons', 'failed', 'not applicable'],
       style: PLAIN,
     });
-    const reasons = new CliTable({ head: ['not applicable', 'because'], style: PLAIN });
     for (const table of TABLES) {
       const ids = rowIds(table);
       const runs = [this.simulated, this.inC, this.onDaemons];
@@ -38,8 +37,7 @@ export class RowReport {
       const without = ids.filter((id) => id in NOT_APPLICABLE);
       const passed = runs.map((run) => ids.filter((id) => run.get(id)).length);
       summary.push([table, ids.length, ...passed, failed.join(' ') || 0, without.length]);
-      for (const id of without) reasons.push([id, NOT_APPLICABLE[id]]);
     }
-    return ['SA Forum AIS, rows of the conformance tables', summary, reasons].join('\n');
+    return `SA Forum AIS conformance (spec-tests/ais/not-applicable.ts has the reasons for the last column)\n${summary}`;
   }
 }

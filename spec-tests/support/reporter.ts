@@ -1,29 +1,50 @@
+import { relative } from 'node:path';
 import Mocha from 'mocha';
 import { RowReport } from '../ais/row-report.js';
 
 const { EVENT_RUN_END, EVENT_TEST_FAIL, EVENT_TEST_PASS } = Mocha.Runner.constants;
-const SLOWEST = 10;
+const SLOWEST = 5;
 const SLOW_MS = 1000;
 
-/** Mocha's usual report, with the rows of the AIS tables and the slowest tests behind it. */
-class Reporter extends Mocha.reporters.Spec {
+/** A line of progress is printed so often. */
+const PROGRESS_MS = 20_000;
+
+/** A short report: progress, failures, the rows of the AIS tables and the slowest tests. `--reporter spec` lists every test. */
+class Reporter extends Mocha.reporters.Base {
   constructor(runner: Mocha.Runner, options: Mocha.MochaOptions) {
     super(runner, options);
+    const began = performance.now();
+    let reportedAt = began;
+    const progress = (test: Mocha.Test): void => {
+      if (performance.now() - reportedAt < PROGRESS_MS) return;
+      reportedAt = performance.now();
+      const seconds = ((reportedAt - began) / 1000).toFixed(0).padStart(5);
+      console.log(
+        `${seconds} s  ${this.stats.passes} passed, ${this.stats.failures} failed; ${relative('.', test.file ?? '')}`,
+      );
+    };
     const rows = new RowReport();
     const passed: Mocha.Test[] = [];
     runner.on(EVENT_TEST_PASS, (test) => {
       passed.push(test);
+      progress(test);
       rows.add(test.file!, test.title, true);
     });
-    runner.on(EVENT_TEST_FAIL, (test) => rows.add(test.file!, test.title, false));
+    runner.on(EVENT_TEST_FAIL, (test) => {
+      console.log(`FAILED: ${test.titlePath().join(' › ')}`);
+      rows.add(test.file ?? '', test.title, false);
+    });
     runner.on(EVENT_RUN_END, () => {
       if (rows.ran) console.log(`${rows}\n`);
       const slow = passed.filter(({ duration }) => duration! >= SLOW_MS);
       const slowest = slow.sort((a, b) => b.duration! - a.duration!).slice(0, SLOWEST);
-      if (slowest.length === 0) return;
-      console.log('The slowest tests:');
+      if (slowest.length > 0) console.log('The slowest tests:');
       for (const test of slowest)
         console.log(`${(test.duration! / 1000).toFixed(1).padStart(7)} s  ${test.titlePath().join(' › ')}`);
+      // Last, so that the end of a log has the failures.
+      this.epilogue();
+      if (this.stats.pending > 0)
+        console.log('Pending tests need root or other programs, or are slow: .ci/run runs them all.');
     });
   }
 }
