@@ -40,7 +40,7 @@ function build(folder, arch, compilers = {}) {
   // Compilers and C libraries elsewhere warn of other things (musl's CMSG_NXTHDR), which is no reason to install nothing.
   if (IS_CHECKOUT) env.CXXFLAGS = `${env.CXXFLAGS ?? ''} -Werror`;
   const headers = headersBesideNode();
-  const [program, ...words] = [...nodeGyp(), 'configure', 'build', '-C', folder, '--loglevel=error'];
+  const [program, ...words] = [...nodeGyp(), 'configure', 'build', '-C', folder, '--jobs=max', '--loglevel=error'];
   if (arch !== process.arch) words.push(`--arch=${arch}`);
   if (headers) words.push(`--nodedir=${headers}`);
   const { status, error } = spawnSync(program, words, { stdio: 'inherit', env });

@@ -3,14 +3,19 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { SLICE, SLICE_SEED, SLICE_TITLE } from '../support/effort.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const FOLDER = 'spec-tests/ais/native';
-/** What any of them says when it finds something. */
+/** The start of a report of any of these tools. */
 const FOUND = /==\d+==|Sanitizer|runtime error/;
+/** A slice has the rows whose number ends in one digit, from the tables of two services. */
+const SERVICES = ['amf', 'ckpt', 'clm', 'evt', 'lck', 'msg', 'tmr'];
+const SLICE_SUITES = [0, 3].map((step) => `${SERVICES[(SLICE_SEED + step) % SERVICES.length]}.test.ts`);
+const SLICE_ROWS = ['--grep', `[A-Z]-\\d${1 + (SLICE_SEED % 9)}[:,]`];
 
-/** The rows of all tables with the C libraries, while something looks at what these do with their memory. */
-describe('the C libraries', function () {
+/** The rows of all tables with the C libraries, under tools that find data races and memory errors. */
+describe(`the C libraries${SLICE_TITLE}`, function () {
   this.timeout(1_200_000);
 
   for (const [check, name] of [
@@ -20,8 +25,14 @@ describe('the C libraries', function () {
     it(`pass their rows under ${name}`, () => {
       // Mocha within Mocha is none of its workers.
       const env = { ...process.env, CHORALE_C_CHECK: check, CHORALE_LONG_TESTS: '', MOCHA_WORKER_ID: undefined };
-      const suites = readdirSync(join(CHECKOUT, FOLDER)).filter((name) => name.endsWith('.test.ts'));
-      const words = ['node_modules/mocha/bin/mocha.js', ...suites.map((name) => join(FOLDER, name))];
+      const suites = SLICE
+        ? SLICE_SUITES
+        : readdirSync(join(CHECKOUT, FOLDER)).filter((name) => name.endsWith('.test.ts'));
+      const words = [
+        'node_modules/mocha/bin/mocha.js',
+        ...suites.map((name) => join(FOLDER, name)),
+        ...(SLICE ? SLICE_ROWS : []),
+      ];
       const limits = { maxBuffer: 2 ** 28, timeout: 1_000_000 };
       const { status, stdout, stderr } = spawnSync(process.execPath, words, {
         cwd: CHECKOUT,
@@ -32,7 +43,7 @@ describe('the C libraries', function () {
       const text = stdout + stderr;
       expect(status, text.slice(-20_000)).to.equal(0);
       expect(text)
-        .to.match(/\d+ passing/)
+        .to.match(/\b[1-9]\d* passing/)
         .and.not.match(FOUND);
     });
   }

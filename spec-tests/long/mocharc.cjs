@@ -8,4 +8,5 @@ module.exports = {
   spec: ['spec-tests/long/*.long.ts', 'spec-tests/interop/@(links|mixed-ring|pacemaker).test.ts'],
   timeout: 1_800_000,
   'forbid-only': true,
+  'forbid-pending': true,
 };

@@ -3,18 +3,27 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
+import { SLICE, SLICE_SEED, SLICE_TITLE } from '../support/effort.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
+const SUPPORTED = ['20.19', '22', '24', '26'];
 
-describe('the package', () => {
+describe(`the package${SLICE_TITLE}`, () => {
   let folder: string;
   before(() => (folder = mkdtempSync(join(tmpdir(), 'chorale-package-'))));
   after(() => rmSync(folder, { recursive: true }));
 
-  it('installs from its tarball, and demonstrates itself on every supported Node.js', () => {
-    const script = `git -c safe.directory='*' clone -q --depth 1 "file://$0" checkout && cd checkout && npm ci && .ci/package`;
-    const { status, stdout, stderr } = spawnSync('sh', ['-ec', script, CHECKOUT], { cwd: folder, encoding: 'utf8' });
+  const versions = SLICE ? [SUPPORTED[SLICE_SEED % SUPPORTED.length]!] : SUPPORTED;
+
+  it(`installs from its tarball, and runs its demonstration on Node.js ${versions.join(', ')}`, () => {
+    const script = SLICE
+      ? '"$0/.ci/package" --built "$@"'
+      : `git -c safe.directory='*' clone -q --depth 1 "file://$0" checkout && cd checkout && npm ci && .ci/package "$@"`;
+    const { status, stdout, stderr } = spawnSync('sh', ['-ec', script, CHECKOUT, ...versions], {
+      cwd: folder,
+      encoding: 'utf8',
+    });
     expect(status, `${stdout}${stderr}`).to.equal(0);
-    expect(stdout.match(/^result: all nodes delivered the same order/gm), stdout).to.have.length(4);
+    expect(stdout.match(/^result: all nodes delivered the same order/gm), stdout).to.have.length(versions.length);
   });
 });

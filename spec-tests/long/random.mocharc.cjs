@@ -9,10 +9,12 @@ module.exports = {
   reporter: 'project',
   parallel: true,
   jobs: availableParallelism(),
+  ignore: ['spec-tests/ais/{native,c-*}/**'],
   spec: [
-    'spec-tests/{sim,ais,satellites,services,sync,totem-pg,totem-srp}/*.test.ts',
+    'spec-tests/{sim,ais,satellites,services,sync,totem-pg,totem-srp}/**/*.test.ts',
     'spec-tests/direct/peers.test.ts',
   ],
   timeout: 1_800_000,
   'forbid-only': true,
+  'forbid-pending': true,
 };

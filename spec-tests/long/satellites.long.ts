@@ -8,6 +8,7 @@ import type { CpgClient } from '../../core/client/cpg/index.js';
 import { needsLab } from '../interop/lab.js';
 import type { Client, Daemon } from '../interop/lab.js';
 import { SatelliteLab } from '../interop/satellite-lab.js';
+import { SLICE, SLICE_SEED, SLICE_TITLE } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
 
 /** Memory of a satellite's daemon and what else it takes, generously. */
@@ -16,7 +17,7 @@ const SATELLITE_BYTES = 90e6;
 const ON_A_PROCESSOR = 25;
 const COUNT = Number(
   process.env['SATELLITES'] ??
-    Math.min(200, ON_A_PROCESSOR * availableParallelism(), Math.floor((0.8 * freemem()) / SATELLITE_BYTES)),
+    Math.min(SLICE ? 6 : 200, ON_A_PROCESSOR * availableParallelism(), Math.floor((0.8 * freemem()) / SATELLITE_BYTES)),
 );
 /** Those on one host have one address, from which ten a second are let in. */
 const ON_A_HOST = 10;
@@ -87,7 +88,7 @@ class Program {
 }
 
 /** SATELLITES says how many; if it is not given, as many as the machine bears, up to 200. */
-describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and one of Corosync's`, function () {
+describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and one of Corosync's${SLICE_TITLE}`, function () {
   needsLab(this);
 
   let lab: SatelliteLab;
@@ -159,7 +160,7 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
     nobodyNoticed();
   });
 
-  for (const victim of [1, 2]) {
+  for (const victim of SLICE ? [1 + (SLICE_SEED % 2)] : [1, 2]) {
     it(`notice nothing when node ${victim}, the parent of many, is killed while all send`, async () => {
       const node = nodes[victim - 1]!;
       await talk(() => node.kill());
@@ -171,6 +172,8 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
       nobodyNoticed();
     });
   }
+
+  if (SLICE) return;
 
   it('take no more memory than a ring node (scale.md 1.19), and little of a processor at rest', async () => {
     const mean = (of: keyof Usage): number =>

@@ -1,8 +1,14 @@
+import { randomInt } from 'node:crypto';
+
 /** `npm run test:long` runs. */
 export const LONG = process.env['CHORALE_LONG_TESTS'] === 'true';
 
 /** `npm run test:slices` runs: a long suite then runs only a short part of its cases. */
 export const SLICE = process.env['CHORALE_SLICE'] === 'true';
+
+/** Chooses the cases of a slice. Each suite has it in its title; CHORALE_SLICE_SEED repeats a choice. */
+export const SLICE_SEED = Number(process.env['CHORALE_SLICE_SEED'] ?? randomInt(1_000_000));
+export const SLICE_TITLE = SLICE ? ` (CHORALE_SLICE_SEED=${SLICE_SEED})` : '';
 
 const SHARE = process.env['CI'] === 'true' ? 8 : 16;
 

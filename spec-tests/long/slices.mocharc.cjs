@@ -1,0 +1,12 @@
+process.env['CHORALE_SLICE'] = 'true';
+
+/** A short part of the long suites, chosen by a fresh seed. CI always runs it. */
+module.exports = {
+  import: ['./spec-tests/support/sources.mjs'],
+  require: ['./spec-tests/support/worker-process.ts', './spec-tests/support/reporter.ts'],
+  reporter: 'project',
+  spec: ['spec-tests/long/@(c-libraries|faults|package|satellites).long.ts'],
+  timeout: 300_000,
+  'forbid-only': true,
+  'forbid-pending': true,
+};
