@@ -9,6 +9,8 @@
 export { Nothing, local, notice, ordered } from '../protocol/operations.js';
 export type { Codec, Notice, Operation, OrderedOptions } from '../protocol/operations.js';
 
+export { SERVICE_IDS, USER_SERVICE_IDS } from '../base/service-table.js';
+
 // SA Forum AIS
 export { SaError, SaErrorCode } from '../protocol/ais/error.js';
 export type { SaErrorName, SaErrorNumber } from '../protocol/ais/error.js';

@@ -2,13 +2,14 @@ import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
+import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import { withoutMarks } from './fresh-url.js';
 import { importFresh, importOnce } from './import-module.js';
 import { locatePlugin } from './locate-plugin.js';
 import type { Surroundings } from './locate-plugin.js';
 import { checkManifest } from './plugin.js';
 import type { Plugin } from './plugin.js';
-import { FIRST_OWN_SERVICE_ID, SERVICE_ID_LIMIT } from './service-engine.js';
+import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import { syntaxErrorPlace } from './syntax-error-place.js';
 
 export interface ImportOptions extends Surroundings {
@@ -46,7 +47,7 @@ export async function importPlugin(named: string, options: ImportOptions): Promi
     throw new PluginError(
       'PLUGIN_ID_OUT_OF_RANGE',
       `${where}: service.id is ${manifest.service.id}; 0 to ${FIRST_OWN_SERVICE_ID - 1} are Corosync's. Give one from ` +
-        `${FIRST_OWN_SERVICE_ID} to ${SERVICE_ID_LIMIT - 1} that no other service of the cluster has.`,
+        `${USER_SERVICE_IDS_TEXT} that no other service of the cluster has.`,
     );
   }
   return manifest;

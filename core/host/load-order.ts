@@ -1,3 +1,4 @@
+import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import { PluginError } from './errors.js';
 import type { Plugin } from './plugin.js';
 
@@ -65,7 +66,7 @@ function checkConflicts(plugins: readonly Plugin[]): void {
       throw new PluginError(
         'PLUGIN_ID_TAKEN',
         `service id ${id} of plugin ${plugin.name} is that of plugin ${sameId.name} (service ${sameId.service.name}). ` +
-          'Change the id of one of them, on all nodes, or load one only.',
+          `Change the id of one of them on all nodes, or load only one. Ids ${USER_SERVICE_IDS_TEXT} are free for third-party plugins.`,
       );
     }
     ids.set(id, plugin);

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { PLUGIN_ALIASES } from '../base/service-table.js';
 import { decodeText } from '../base/text-encoding.js';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
@@ -14,7 +15,7 @@ export interface Surroundings {
 }
 
 /** A service as openais' configuration names it. Chorale's own has the same name: `openais_x` is `chorale/x`. */
-const OPENAIS_NAME = /^(?:openais_|corosync_(?=cman$))([a-z]+)$/;
+const OPENAIS_NAME = /^openais_([a-z]+)$/;
 
 const PATH = /^(\.{1,2}(\/|$)|file:)/;
 
@@ -25,7 +26,7 @@ const PATH = /^(\.{1,2}(\/|$)|file:)/;
  * for and what to do.
  */
 export function locatePlugin(named: string, { directory, typedIn = directory }: Surroundings): string {
-  const specifier = named.replace(OPENAIS_NAME, 'chorale/$1');
+  const specifier = PLUGIN_ALIASES.get(named) ?? named.replace(OPENAIS_NAME, 'chorale/$1');
   // Chorale's own come with this Chorale, not with another that may be installed there.
   if (specifier.startsWith('chorale/')) return specifier;
   const isPath = PATH.test(specifier) || isAbsolute(specifier);

@@ -4,10 +4,12 @@ import type { Entropy } from '../base/entropy.js';
 import type { Files } from '../base/files.js';
 import type { Logger } from '../base/logger.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
+import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import type { Store } from '../base/store.js';
 import { PluginError } from './errors.js';
 import type { PluginMachine } from './plugin-machine.js';
-import { FIRST_OWN_SERVICE_ID, SERVICE_ID_LIMIT } from './service-engine.js';
+import type { PluginMonitoring } from './plugin-monitoring.js';
+import { SERVICE_ID_LIMIT } from './service-engine.js';
 import type { ServiceEngine, ServiceRing } from './service-engine.js';
 
 /** The contract of plugins that this host offers: the major number changes when a plugin would have to. */
@@ -61,7 +63,7 @@ export interface PluginManifest<Client = unknown> {
   readonly version: string;
   /** The SDK it was written for: a major number (1) or the least version of one ('1.0', '^1.0'). */
   readonly sdk: number | string;
-  /** The service id on the ring and the name clients connect to. Own services: 32 to 63. */
+  /** The service id on the ring and the name clients connect to. Third-party plugins take an id from `USER_SERVICE_IDS`. */
   readonly service: { readonly id: number; readonly name: string };
   /**
    * Capabilities that must be there: names of services, or what other plugins provide, which are created first; or what the
@@ -78,6 +80,10 @@ export interface PluginManifest<Client = unknown> {
   readonly check?: (about: CheckedPlugin) => readonly string[];
   /** Makes the API an application uses from a connection to the service. */
   readonly client?: (connection: ServiceConnection) => Client;
+  /** By command name: the module whose default export adds it to `chorale` (see `chorale/sdk/cli`). The daemon never imports it. */
+  readonly commands?: Readonly<Record<string, URL>>;
+  /** Its status section, metrics, HTTP operations and section of the web page. */
+  readonly monitoring?: PluginMonitoring;
 }
 
 /** A checked manifest. */
@@ -95,7 +101,21 @@ export function definePlugin<Client>(manifest: PluginManifest<Client>): Plugin<C
 const NAME = /^[a-z@][a-z0-9@/._-]*$/;
 const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 const SDK_RANGE = /^\^?(\d+)(?:\.(\d+))?(?:\.\d+)?$/;
-const FIELDS = ['name', 'version', 'sdk', 'service', 'requires', 'provides', 'module', 'create', 'check', 'client'];
+const FIELDS = [
+  'name',
+  'version',
+  'sdk',
+  'service',
+  'requires',
+  'provides',
+  'module',
+  'create',
+  'check',
+  'client',
+  'commands',
+  'monitoring',
+];
+const METRIC_NAME = /^[a-z][a-z0-9_]*$/;
 
 /**
  * Checks that `value` is a manifest for this SDK. `where` begins the error's text: the plugin's file or name.
@@ -147,6 +167,8 @@ export function checkManifest(value: unknown, where: string): asserts value is P
   if (manifest.client !== undefined && typeof manifest.client !== 'function') {
     throw bad('client', manifest.client, 'a function that makes the client from a connection');
   }
+  checkCommands(manifest.commands, bad);
+  checkMonitoring(manifest.monitoring, bad);
 }
 
 type Bad = (field: string, found: unknown, wanted: string) => PluginError;
@@ -160,7 +182,7 @@ function checkService(service: unknown, where: string, bad: Bad): void {
   if (typeof id !== 'number' || !Number.isInteger(id) || id < 0 || id >= SERVICE_ID_LIMIT) {
     throw new PluginError(
       'PLUGIN_ID_OUT_OF_RANGE',
-      `${where}: service.id is ${describe(id)}; give a whole number from ${FIRST_OWN_SERVICE_ID} to ${SERVICE_ID_LIMIT - 1} ` +
+      `${where}: service.id is ${describe(id)}; give a whole number from ${USER_SERVICE_IDS_TEXT} ` +
         'that no other service of the cluster has.',
     );
   }
@@ -173,6 +195,45 @@ function checkCapabilities(field: string, value: unknown, bad: Bad): void {
     if (typeof entry !== 'string' || entry === '') throw bad(`${field}[${index}]`, entry, 'a name');
   });
   if (new Set(value).size !== value.length) throw bad(field, value, 'every name once');
+}
+
+const FILE_URL = "the URL of a file, like new URL('./file.js', import.meta.url)";
+const isFileUrl = (value: unknown): boolean => value instanceof URL && value.protocol === 'file:';
+
+function recordOf(field: string, value: unknown = {}, bad: Bad): Record<string, unknown> {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw bad(field, value, 'an object');
+  return value as Record<string, unknown>;
+}
+
+function checkCommands(commands: unknown, bad: Bad): void {
+  for (const [name, url] of Object.entries(recordOf('commands', commands, bad))) {
+    if (!SERVICE_NAME.test(name))
+      throw bad('a name in commands', name, 'up to 32 of a-z, 0-9, _ and -, a letter first');
+    if (!isFileUrl(url)) throw bad(`commands.${name}`, url, FILE_URL);
+  }
+}
+
+function checkMonitoring(monitoring: unknown, bad: Bad): void {
+  const { status, metrics = [], operations, page, ...rest } = recordOf('monitoring', monitoring, bad);
+  if (Object.keys(rest).length > 0) throw bad('monitoring', monitoring, 'only status, metrics, operations and page');
+  if (status !== undefined && typeof status !== 'function') throw bad('monitoring.status', status, 'a function');
+  if (page !== undefined && !isFileUrl(page)) throw bad('monitoring.page', page, FILE_URL);
+  for (const [name, operation] of Object.entries(recordOf('monitoring.operations', operations, bad))) {
+    if (typeof operation !== 'function') throw bad(`monitoring.operations.${name}`, operation, 'a function');
+  }
+  if (!Array.isArray(metrics)) throw bad('monitoring.metrics', metrics, 'an array');
+  const names = new Set<string>();
+  metrics.forEach((metric: unknown, index) => {
+    const field = `monitoring.metrics[${index}]`;
+    const { name, type, help, samples } = recordOf(field, metric, bad);
+    if (typeof name !== 'string' || !METRIC_NAME.test(name) || names.has(name)) {
+      throw bad(`${field}.name`, name, 'a unique name of a-z, 0-9 and _, a letter first');
+    }
+    names.add(name);
+    if (type !== 'counter' && type !== 'gauge') throw bad(`${field}.type`, type, '"counter" or "gauge"');
+    if (typeof help !== 'string') throw bad(`${field}.help`, help, 'a text');
+    if (typeof samples !== 'function') throw bad(`${field}.samples`, samples, 'a function');
+  });
 }
 
 function checkSdk(sdk: unknown, where: string): void {

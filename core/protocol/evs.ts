@@ -1,3 +1,4 @@
+import { SERVICE_IDS } from '../base/service-table.js';
 import { toBytes } from '../base/bytes.js';
 import { CsError } from '../base/errors.js';
 import { MalformedMessage } from '../base/message-view.js';
@@ -9,7 +10,7 @@ import { RESPONSE_HEADER } from './packet.js';
  */
 
 /** Corosync 1.x had EVS as service 0, which is cmap today; Corosync 3 has none, and ignores messages of this id. */
-export const EVS_SERVICE_ID = 48;
+export const EVS_SERVICE_ID = SERVICE_IDS.evs;
 
 export const RingFn = { MCAST: 0 } as const;
 export const RequestId = { JOIN: 0, LEAVE: 1, MCAST: 2, MEMBERSHIP_GET: 3 } as const;

@@ -1,4 +1,4 @@
-import { Nothing, local, notice, ordered } from 'chorale/sdk/library';
+import { SERVICE_IDS, Nothing, local, notice, ordered } from 'chorale/sdk/library';
 import {
   AdminRequest,
   Answer,
@@ -21,7 +21,7 @@ import {
   Tree,
 } from './messages.proto.js';
 
-export const SERVICE = { id: 38, name: 'amf' } as const;
+export const SERVICE = { id: SERVICE_IDS.amf, name: 'amf' } as const;
 
 /** What a client may ask, and what nodes tell each other. */
 export const Operations = {

@@ -1,4 +1,4 @@
-import { Nothing, local, notice, ordered } from 'chorale/sdk/library';
+import { SERVICE_IDS, Nothing, local, notice, ordered } from 'chorale/sdk/library';
 import {
   ExpirationRequest,
   HandleRequest,
@@ -26,7 +26,7 @@ import {
   WriteRequest,
 } from './messages.proto.js';
 
-export const SERVICE = { id: 33, name: 'ckpt' } as const;
+export const SERVICE = { id: SERVICE_IDS.ckpt, name: 'ckpt' } as const;
 
 /** The generation of the rules from which on a merge unites the sections of all sides. */
 export const UNITES = 1;

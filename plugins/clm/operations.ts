@@ -1,7 +1,7 @@
-import { Nothing, local, notice } from 'chorale/sdk/library';
+import { SERVICE_IDS, Nothing, local, notice } from 'chorale/sdk/library';
 import { Member, NodeRequest, TrackRequest, Transition, View } from './messages.proto.js';
 
-export const SERVICE = { id: 32, name: 'clm' } as const;
+export const SERVICE = { id: SERVICE_IDS.clm, name: 'clm' } as const;
 
 /** What a client may ask. All is answered by its own node, from the view that all nodes share. */
 export const Operations = {

@@ -15,7 +15,7 @@ import type {
   SyncParticipant,
   Timer,
 } from 'chorale/sdk/engine';
-import { responseMessage } from 'chorale/sdk/library';
+import { SERVICE_IDS, responseMessage } from 'chorale/sdk/library';
 import type { MessageView } from 'chorale/sdk/library';
 import { CcsServer } from './ccs/server.js';
 import { confchgPacket, eventPacket, PacketReader } from './libcman/packet.js';
@@ -48,7 +48,7 @@ import { ProgramSockets } from './server/program-sockets.js';
 import { Program } from './server/program.js';
 import { Shutdown } from './server/shutdown.js';
 
-export const SERVICE = { id: 39, name: 'cman' } as const;
+export const SERVICE = { id: SERVICE_IDS.cman, name: 'cman' } as const;
 
 /** Where a message's own bytes begin, behind the host's header. */
 const HEADER = 16;

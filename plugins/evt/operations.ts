@@ -1,4 +1,4 @@
-import { Nothing, local, notice, ordered } from 'chorale/sdk/library';
+import { SERVICE_IDS, Nothing, local, notice, ordered } from 'chorale/sdk/library';
 import {
   ClearRequest,
   CloseRequest,
@@ -13,7 +13,7 @@ import {
   UnsubscribeRequest,
 } from './messages.proto.js';
 
-export const SERVICE = { id: 34, name: 'evt' } as const;
+export const SERVICE = { id: SERVICE_IDS.evt, name: 'evt' } as const;
 
 const safe = { safe: true };
 

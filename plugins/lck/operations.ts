@@ -1,4 +1,4 @@
-import { Nothing, notice, ordered } from 'chorale/sdk/library';
+import { SERVICE_IDS, Nothing, notice, ordered } from 'chorale/sdk/library';
 import {
   LockReply,
   LockRequest,
@@ -9,7 +9,7 @@ import {
   Waiter,
 } from './messages.proto.js';
 
-export const SERVICE = { id: 35, name: 'lck' } as const;
+export const SERVICE = { id: SERVICE_IDS.lck, name: 'lck' } as const;
 
 /** The generation of the rules from which on requests may be patient. */
 export const PATIENCE = 1;

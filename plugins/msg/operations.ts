@@ -1,4 +1,4 @@
-import { Nothing, local, notice, ordered } from 'chorale/sdk/library';
+import { SERVICE_IDS, Nothing, local, notice, ordered } from 'chorale/sdk/library';
 import {
   Answer,
   DeliverRequest,
@@ -26,7 +26,7 @@ import {
   WaitRequest,
 } from './messages.proto.js';
 
-export const SERVICE = { id: 36, name: 'msg' } as const;
+export const SERVICE = { id: SERVICE_IDS.msg, name: 'msg' } as const;
 
 /** The generation of the rules from which on a queue keeps what was taken until its reader confirms it. */
 export const KEEPS_TAKEN = 1;

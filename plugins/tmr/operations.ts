@@ -1,4 +1,6 @@
-export const SERVICE = { id: 37, name: 'tmr' } as const;
+import { SERVICE_IDS } from 'chorale/sdk/library';
+
+export const SERVICE = { id: SERVICE_IDS.tmr, name: 'tmr' } as const;
 
 /** SaTmrTimeTypeT, without SA_TIME_. */
 export const TimeType = {

@@ -251,6 +251,6 @@ describe('import of plugins', () => {
     expect((await refused('./number.js')).text).to.contain('the number 5 is no plugin');
     const low = await refused('./low.js');
     expect(low.code).to.equal('PLUGIN_ID_OUT_OF_RANGE');
-    expect(low.text).to.match(/service\.id is 5; 0 to 31 are Corosync's\. Give one from 32 to 63/);
+    expect(low.text).to.match(/service\.id is 5; 0 to 31 are Corosync's\. Give one from 51 to 63/);
   });
 });

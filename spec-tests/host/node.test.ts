@@ -213,7 +213,7 @@ describe('plugins at run time', () => {
     const { host } = cluster.node(1);
     const twin = notingPlugin('twin', 40).plugin;
     expect(() => host.load([{ plugin: twin }])).to.throw(
-      /service id 40 of plugin noting-twin is that of plugin noting-noting/,
+      /service id 40 of plugin noting-twin is that of plugin noting-noting.*Ids 51 to 63 are free/,
     );
     const half = [notingPlugin('half', 51).plugin, notingPlugin('rest', 52, { requires: ['gone'] }).plugin];
     expect(() => host.load(half.map((plugin) => ({ plugin })))).to.throw(/requires "gone"/);

@@ -51,7 +51,15 @@ describe('plugin manifest', () => {
       'PLUGIN_ID_OUT_OF_RANGE',
       /is the number 64/,
     ],
-    ['a fraction as id', { ...good, service: { id: 1.5, name: 'x' } }, 'PLUGIN_ID_OUT_OF_RANGE', /32 to 63/],
+    ['a fraction as id', { ...good, service: { id: 1.5, name: 'x' } }, 'PLUGIN_ID_OUT_OF_RANGE', /51 to 63/],
+    ['a command without a file', { ...good, commands: { x: './x.js' } }, 'PLUGIN_BAD_MANIFEST', /commands\.x is "/],
+    ['an unknown hook', { ...good, monitoring: { state: 1 } }, 'PLUGIN_BAD_MANIFEST', /only status, metrics/],
+    [
+      'a metric name that is not valid',
+      { ...good, monitoring: { metrics: [{ name: 'a 1\nb', type: 'gauge', help: '', samples: () => [] }] } },
+      'PLUGIN_BAD_MANIFEST',
+      /monitoring\.metrics\[0\]\.name/,
+    ],
     ['neither module nor create', { ...good, create: undefined }, 'PLUGIN_BAD_MANIFEST', /neither module nor create/],
     [
       'both',

@@ -22,6 +22,14 @@ export { PluginError } from '../../host/errors.js';
 export type { PluginErrorCode } from '../../host/errors.js';
 export type { SyncParticipant } from '../../sync/participant.js';
 export type { PluginMachine } from '../../host/plugin-machine.js';
+export type {
+  HttpOperation,
+  OperationContext,
+  OperationRequest,
+  PluginMetric,
+  PluginMonitoring,
+  StatusSection,
+} from '../../host/plugin-monitoring.js';
 
 // Replicated state
 export { LATER, ReplicatedEngine, mayLive, speaksFor } from '../../replication/replicated-engine.js';

@@ -1,3 +1,4 @@
+import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Clock } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
@@ -19,7 +20,7 @@ import { SharedMap } from './shared-map.js';
 import { StoredMap } from './stored-map.js';
 
 /** Far from Corosync's services, which ignore its messages; released Chorale nodes have nothing of this id either. */
-export const CLUSTER_MAP_SERVICE_ID = 47;
+export const CLUSTER_MAP_SERVICE_ID = SERVICE_IDS.clustermap;
 
 /** What the engine needs from its surroundings. */
 export interface ClusterMapDependencies {

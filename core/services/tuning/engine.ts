@@ -1,3 +1,4 @@
+import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
@@ -10,7 +11,7 @@ import { ANNOUNCEMENT_BYTES, decodeAnnouncement, encodeAnnouncement } from './an
 import { AdaptiveWindow } from './window.js';
 
 /** Far from Corosync's services (0 to 31) and from those that Chorale's plugins have: Corosync ignores its messages. */
-export const TUNING_SERVICE_ID = 49;
+export const TUNING_SERVICE_ID = SERVICE_IDS.tuning;
 const ANNOUNCE = 0;
 /** How often this node looks for losses; and while nobody sends anything. */
 const LOOK_MS = 200;

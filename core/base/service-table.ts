@@ -1,0 +1,42 @@
+/**
+ * The service ids above Corosync's 0 to 31. Ids are part of the ring's messages, so a released one never changes.
+ * A plugin that uses a reserved id still loads, but conflicts with the service for which the id is reserved.
+ */
+export const SERVICE_IDS = {
+  // Bundled plugins
+  clm: 32,
+  ckpt: 33,
+  evt: 34,
+  lck: 35,
+  msg: 36,
+  tmr: 37,
+  amf: 38,
+  cman: 39,
+  // Reserved
+  fence: 40,
+  rgmanager: 41,
+  wideGroups: 42,
+  durableFirst: 43,
+  durableLast: 46,
+  // Core services
+  clustermap: 47,
+  evs: 48,
+  tuning: 49,
+  satellites: 50,
+} as const;
+
+/** The ids that Chorale will never use: they are for third-party plugins. */
+export const USER_SERVICE_IDS = { first: 51, last: 63 } as const;
+
+/** The same range, for error messages. */
+export const USER_SERVICE_IDS_TEXT = `${USER_SERVICE_IDS.first} to ${USER_SERVICE_IDS.last}`;
+
+/** Service names in the configurations of Corosync 1.x that mean a bundled plugin. Those of OpenAIS follow a pattern. */
+export const PLUGIN_ALIASES: ReadonlyMap<string, string> = new Map([['corosync_cman', 'chorale/cman']]);
+
+/** The commands of bundled plugins, in the order of the help text. They are available without a daemon or a configuration. */
+export const BUNDLED_COMMANDS: readonly (readonly [command: string, plugin: string])[] = [
+  ['cman', 'chorale/cman'],
+  ['qdisk', 'chorale/cman'],
+  ['amf', 'chorale/amf'],
+];

@@ -1,0 +1,51 @@
+import type { Clock } from '../base/clock.js';
+import type { Entropy } from '../base/entropy.js';
+import type { ServiceConnection } from '../protocol/service-connection.js';
+import type { ServiceEngine } from './service-engine.js';
+
+/**
+ * What a plugin adds to `chorale status`, to the metrics and to the web page. `status` and `samples` run on the daemon's event loop:
+ * they must be quick and synchronous, and change nothing. If one throws, the status shows a warning and the engine keeps running.
+ */
+export interface PluginMonitoring<Engine = ServiceEngine> {
+  status?(engine: Engine): StatusSection;
+  readonly metrics?: readonly PluginMetric<Engine>[];
+  /** By operation name. They are served at `POST /SERVICE` and need the admin token. A rejection is answered with status 409. */
+  readonly operations?: Readonly<Record<string, HttpOperation>>;
+  /** A browser module in one file, served to everyone as `/SERVICE.js`. Its default export draws the engine's `dump()`. */
+  readonly page?: URL;
+}
+
+export interface StatusSection {
+  /** Shown under the service's name, one line each. */
+  readonly fields?: Readonly<Record<string, string | number>>;
+  /** They join the node's warnings, and so make `chorale status --check` fail. */
+  readonly warnings?: readonly string[];
+}
+
+export interface PluginMetric<Engine = ServiceEngine> {
+  /** It is exported as `chorale_SERVICE_NAME`. */
+  readonly name: string;
+  readonly type: 'counter' | 'gauge';
+  readonly help: string;
+  samples(engine: Engine): readonly (number | readonly [labels: Readonly<Record<string, string>>, value: number])[];
+}
+
+/** The JSON body of an operation. Further members are passed on unchecked. */
+export interface OperationRequest {
+  readonly operation: string;
+  /** The object of the operation. */
+  readonly name: string;
+  readonly [member: string]: unknown;
+}
+
+/** An operation acts as a client of its node, with the daemon's user id, so that flow control and the flight recorder apply. */
+export interface OperationContext {
+  /** The connection is closed when the operation has settled. */
+  readonly connect: (service: string) => Promise<ServiceConnection>;
+  readonly clock: Clock;
+  readonly entropy: Entropy;
+}
+
+/** Resolves when the operation has been started. */
+export type HttpOperation = (request: OperationRequest, context: OperationContext) => Promise<unknown>;
