@@ -11,7 +11,7 @@ import { CommandError, followService, withService } from './context.js';
 import { CommandExit } from './exit-codes.js';
 import { countOption, done, show, withJson } from './options.js';
 import type { CountOption, JsonOption } from './options.js';
-import type { CommandContext, CommandFamily } from './surroundings.js';
+import type { CommandContext, CommandFamily } from './command-io.js';
 
 const NAME = 'as "safSu=a,safSg=web,safApp=shop", or the end of its path: "web/a" or "a"';
 
@@ -46,7 +46,7 @@ export const amfFamily: CommandFamily = (program, context) => {
   addConfiguration(amf, context);
 };
 
-function addShowing(amf: Command, { here, daemon }: CommandContext): void {
+function addShowing(amf: Command, { io, daemon }: CommandContext): void {
   withJson(
     amf
       .command('status', { isDefault: true })
@@ -54,7 +54,7 @@ function addShowing(amf: Command, { here, daemon }: CommandContext): void {
       .description('Shows applications, their units on the nodes, and who does which work.'),
   ).action(async (json: JsonOption) => {
     const tree = await withService(daemon(), openAmf, ({ amf }) => amf.tree());
-    show(here, json, tree, () => treeLines(tree, here.style).join('\n'));
+    show(io, json, tree, () => treeLines(tree, io.style).join('\n'));
   });
   withJson(amf.command('watch'), 'one JSON object a change')
     .summary('the same live, or each change as it happens')
@@ -64,28 +64,28 @@ function addShowing(amf: Command, { here, daemon }: CommandContext): void {
     .option('--plain', 'a line for each change, also on a terminal')
     .addOption(countOption('end after so many changes'))
     .action((options: JsonOption & CountOption & { readonly plain?: true }) =>
-      followService(daemon(), openAmf, (open) => watchAmf(open, options, here)),
+      followService(daemon(), openAmf, (open) => watchAmf(open, options, io)),
     );
 }
 
-function addOperations(amf: Command, { here, daemon }: CommandContext): void {
+function addOperations(amf: Command, { io, daemon }: CommandContext): void {
   for (const [name, operation, summary, result, kind] of OPERATIONS) {
     withJson(amf.command(name).description(summary).argument('<name>', NAME)).action(
       async (text: string, json: JsonOption) => {
         const entity = await withService(daemon(), openAmf, async (open) => {
           const found = entityOf(await open.amf.tree(), text, kind);
           await operate(open, operation, found, (line) => {
-            if (!json.json) here.out(here.style.dim(line));
+            if (!json.json) io.out(io.style.dim(line));
           });
           return found;
         });
-        done(here, json, `${entity} ${result}`, { name: entity });
+        done(io, json, `${entity} ${result}`, { name: entity });
       },
     );
   }
 }
 
-function addConfiguration(amf: Command, { here, daemon }: CommandContext): void {
+function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
   withJson(
     amf
       .command('load')
@@ -101,7 +101,7 @@ function addConfiguration(amf: Command, { here, daemon }: CommandContext): void 
     const lines = await withService(daemon(), openAmf, ({ amf }) =>
       amf.load(text, file, { preview: preview === true }),
     );
-    show(here, { ...(json && { json }) }, { done: !preview, changes: lines }, () => lines.join('\n'));
+    show(io, { ...(json && { json }) }, { done: !preview, changes: lines }, () => lines.join('\n'));
   });
   withJson(
     amf
@@ -120,12 +120,12 @@ function addConfiguration(amf: Command, { here, daemon }: CommandContext): void 
       units: units.length,
     };
     const words = Object.entries(counts).map(([what, count]) => `${count} ${count === 1 ? what.slice(0, -1) : what}`);
-    done(here, json, `${file} is right: ${words.join(', ')}`, { file, ...counts });
+    done(io, json, `${file} is right: ${words.join(', ')}`, { file, ...counts });
   });
   amf
     .command('schema')
     .description('the JSON Schema of the configuration, for editors')
-    .action(() => here.out(JSON.stringify(configurationSchema(), undefined, 2)));
+    .action(() => io.out(JSON.stringify(configurationSchema(), undefined, 2)));
 }
 
 async function readText(file: string): Promise<string> {

@@ -8,7 +8,7 @@ import { CommandExit } from './exit-codes.js';
 import { done, show, withJson } from './options.js';
 import type { JsonOption } from './options.js';
 import type { Style } from './style.js';
-import type { CommandContext, CommandFamily } from './surroundings.js';
+import type { CommandContext, CommandFamily } from './command-io.js';
 import { tableLines } from './table.js';
 import type { Command } from 'commander';
 
@@ -28,7 +28,7 @@ interface NamedNode extends NodeState {
   readonly local: boolean;
 }
 
-function addShowing(cfg: Command, { here, daemon }: CommandContext): void {
+function addShowing(cfg: Command, { io, daemon }: CommandContext): void {
   withJson(
     cfg
       .command('rings')
@@ -54,10 +54,10 @@ function addShowing(cfg: Command, { here, daemon }: CommandContext): void {
         return { nodeId, name, local, enabled: theirs[link.link]!.enabled, connected: theirs[link.link]!.connected };
       }),
     }));
-    show(here, json, data, () => {
+    show(io, json, data, () => {
       const blocks = found.map((link) => [
-        `${here.style.bold(`link ${link.link}`)} at ${link.address}: ${link.status}`,
-        ...linkRows(link.link, nodes, here.style),
+        `${io.style.bold(`link ${link.link}`)} at ${link.address}: ${link.status}`,
+        ...linkRows(link.link, nodes, io.style),
       ]);
       return blocks.map((block) => block.join('\n')).join('\n\n');
     });
@@ -70,18 +70,18 @@ function addShowing(cfg: Command, { here, daemon }: CommandContext): void {
   ).action(async (json: JsonOption) => {
     const nodes = await withService(daemon(), openCfg, (client) => readStates(client, daemon()));
     const data = nodes.map((node) => ({ ...node, links: usedLinks(node) }));
-    show(here, json, data, () => nodeRows(nodes, here.style).join('\n'));
+    show(io, json, data, () => nodeRows(nodes, io.style).join('\n'));
   });
   withJson(
     cfg.command('address').description('the addresses of a node').argument('<node>', 'its id or its name'),
   ).action(async (node: string, json: JsonOption) => {
     const nodeId = await nodeIdOf(daemon(), node);
     const addresses = await withService(daemon(), openCfg, (client) => client.nodeAddresses(nodeId));
-    show(here, json, { nodeId, addresses }, () => addresses.join(' '));
+    show(io, json, { nodeId, addresses }, () => addresses.join(' '));
   });
 }
 
-function addOrders(cfg: Command, { here, daemon }: CommandContext): void {
+function addOrders(cfg: Command, { io, daemon }: CommandContext): void {
   withJson(
     cfg
       .command('reload')
@@ -92,13 +92,13 @@ function addOrders(cfg: Command, { here, daemon }: CommandContext): void {
       ),
   ).action(async (json: JsonOption) => {
     await withService(daemon(), openCfg, (client) => client.reload());
-    done(here, json, 'the configuration is reloaded on this node, and ordered on all others');
+    done(io, json, 'the configuration is reloaded on this node, and ordered on all others');
   });
   withJson(
     cfg.command('reopen-logs').description('this daemon opens its log files anew, after they were rotated'),
   ).action(async (json: JsonOption) => {
     await withService(daemon(), openCfg, (client) => client.reopenLogs());
-    done(here, json, 'the log files are opened anew');
+    done(io, json, 'the log files are opened anew');
   });
   withJson(
     cfg
@@ -110,7 +110,7 @@ function addOrders(cfg: Command, { here, daemon }: CommandContext): void {
   ).action(async (node: string, { reason, json }: JsonOption & { reason: string }) => {
     const nodeId = await nodeIdOf(daemon(), node);
     await withService(daemon(), openCfg, (client) => client.killNode(nodeId, reason));
-    done(here, { ...(json && { json }) }, `node ${nodeId} is told to end`, { nodeId });
+    done(io, { ...(json && { json }) }, `node ${nodeId} is told to end`, { nodeId });
   });
   withJson(
     cfg
@@ -122,7 +122,7 @@ function addOrders(cfg: Command, { here, daemon }: CommandContext): void {
       .option('--force', 'whatever they say'),
   ).action(async ({ force, json }: JsonOption & { force?: true }) => {
     await withService(daemon(), openCfg, (client) => shutDown(client, force === true));
-    done(here, { ...(json && { json }) }, 'the daemon leaves the ring and ends');
+    done(io, { ...(json && { json }) }, 'the daemon leaves the ring and ends');
   });
 }
 

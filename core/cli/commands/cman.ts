@@ -9,7 +9,7 @@ import type { DaemonChoice } from './context.js';
 import { CommandExit } from './exit-codes.js';
 import { done, seconds, show, votes, withJson } from './options.js';
 import type { JsonOption } from './options.js';
-import type { CommandContext, CommandFamily } from './surroundings.js';
+import type { CommandContext, CommandFamily } from './command-io.js';
 
 interface NodeOption {
   readonly node?: string;
@@ -26,7 +26,7 @@ export const cmanFamily: CommandFamily = (program, context) => {
   addLeaving(cman, context);
 };
 
-function addShowing(cman: Command, { here, daemon, finish }: CommandContext): void {
+function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void {
   withJson(
     cman
       .command('status', { isDefault: true })
@@ -49,8 +49,8 @@ function addShowing(cman: Command, { here, daemon, finish }: CommandContext): vo
       node: nodeJson(own),
       addresses: extra.addresses.map(addressText),
     };
-    show(here, json, data, () => statusLines(picture).join('\n'));
-    if (!isQuorate) finish(CommandExit.NOT_WELL);
+    show(io, json, data, () => statusLines(picture).join('\n'));
+    if (!isQuorate) finish(CommandExit.UNHEALTHY);
   });
   withJson(
     cman
@@ -62,12 +62,12 @@ function addShowing(cman: Command, { here, daemon, finish }: CommandContext): vo
       .option('-a, --addresses', 'with their addresses'),
   ).action(async ({ addresses, json }: JsonOption & { readonly addresses?: true }) => {
     const nodes = await asked(daemon(), (client) => client.nodes());
-    show(here, { ...(json && { json }) }, nodes.map(nodeJson), () => nodeLines(nodes, addresses === true).join('\n'));
+    show(io, { ...(json && { json }) }, nodes.map(nodeJson), () => nodeLines(nodes, addresses === true).join('\n'));
   });
   withJson(cman.command('version').description('the version of the protocol, and of the configuration in use')).action(
     async (json: JsonOption) => {
       const version = await asked(daemon(), (client) => client.version());
-      show(here, json, version, () => `${version.protocol} config ${version.configuration}`);
+      show(io, json, version, () => `${version.protocol} config ${version.configuration}`);
     },
   );
   cman
@@ -81,7 +81,7 @@ function addShowing(cman: Command, { here, daemon, finish }: CommandContext): vo
     );
 }
 
-function addChanges(cman: Command, { here, daemon }: CommandContext): void {
+function addChanges(cman: Command, { io, daemon }: CommandContext): void {
   withJson(
     cman
       .command('reload')
@@ -93,7 +93,7 @@ function addChanges(cman: Command, { here, daemon }: CommandContext): void {
   ).action(async (json: JsonOption) => {
     await withControl(daemon(), (control) => control.reload());
     const { configuration } = await asked(daemon(), (client) => client.version());
-    done(here, json, `version ${configuration} of the configuration is in use`, { configVersion: configuration });
+    done(io, json, `version ${configuration} of the configuration is in use`, { configVersion: configuration });
   });
   withJson(
     cman
@@ -105,7 +105,7 @@ function addChanges(cman: Command, { here, daemon }: CommandContext): void {
       .argument('<votes>', 'more than half of them are needed then', votes),
   ).action(async (number: number, json: JsonOption) => {
     await asked(daemon(), (client) => client.expectVotes(number));
-    done(here, json, `${number} votes are expected`, { expectedVotes: number });
+    done(io, json, `${number} votes are expected`, { expectedVotes: number });
   });
   withJson(
     cman
@@ -119,11 +119,11 @@ function addChanges(cman: Command, { here, daemon }: CommandContext): void {
       await client.setVotes(number, one.id);
       return one;
     });
-    done(here, { ...(json && { json }) }, `${name} has ${number} votes`, { node: name, votes: number });
+    done(io, { ...(json && { json }) }, `${name} has ${number} votes`, { node: name, votes: number });
   });
 }
 
-function addLeaving(cman: Command, { here, daemon }: CommandContext): void {
+function addLeaving(cman: Command, { io, daemon }: CommandContext): void {
   withJson(
     cman
       .command('leave')
@@ -133,7 +133,7 @@ function addLeaving(cman: Command, { here, daemon }: CommandContext): void {
       .option('--force', 'whatever programs say'),
   ).action(async ({ remove, force, json }: JsonOption & { readonly remove?: true; readonly force?: true }) => {
     await asked(daemon(), (client) => client.leave({ isRemoved: remove === true, isForced: force === true }));
-    done(here, { ...(json && { json }) }, 'this node leaves the cluster');
+    done(io, { ...(json && { json }) }, 'this node leaves the cluster');
   });
   withJson(
     cman
@@ -147,7 +147,7 @@ function addLeaving(cman: Command, { here, daemon }: CommandContext): void {
       for (const { id } of nodes) await client.killNode(id);
       return nodes.map(({ name }) => name);
     });
-    done(here, json, `${names.join(', ')}: killed`, { nodes: names });
+    done(io, json, `${names.join(', ')}: killed`, { nodes: names });
   });
 }
 

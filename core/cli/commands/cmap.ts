@@ -13,7 +13,7 @@ import { CommandError, withService } from './context.js';
 import { CommandExit } from './exit-codes.js';
 import { countOption, done, show, withJson } from './options.js';
 import type { JsonOption } from './options.js';
-import type { CommandContext, CommandFamily } from './surroundings.js';
+import type { CommandContext, CommandFamily } from './command-io.js';
 
 interface MapOption {
   readonly map: 'icmap' | 'stats';
@@ -39,17 +39,17 @@ export const cmapFamily: CommandFamily = (program, context) => {
   addStatistics(cmap, context);
 };
 
-function addReading(cmap: Command, { here, daemon }: CommandContext): void {
+function addReading(cmap: Command, { io, daemon }: CommandContext): void {
   const list = async (prefixes: readonly string[], options: ReadOptions): Promise<void> => {
     await withService(daemon(), opener(options), async (client) => {
       const entries: unknown[] = [];
       for (const prefix of prefixes.length > 0 ? prefixes : ['']) {
         for await (const [key, entry] of client.entries(prefix)) {
           if (options.json) entries.push(entryJson(key, entry));
-          else here.out(entryLine(key, entry, options.binary === true));
+          else io.out(entryLine(key, entry, options.binary === true));
         }
       }
-      if (options.json) show(here, options, entries, () => '');
+      if (options.json) show(io, options, entries, () => '');
     });
   };
   withReading(
@@ -74,9 +74,9 @@ function addReading(cmap: Command, { here, daemon }: CommandContext): void {
         const entry = await client.get(key);
         if (entry === undefined) missing.push(key);
         else if (options.json) found.push(entryJson(key, entry));
-        else here.out(options.quiet ? valueText(entry, true) : entryLine(key, entry, options.binary === true));
+        else io.out(options.quiet ? valueText(entry, true) : entryLine(key, entry, options.binary === true));
       }
-      if (options.json) show(here, options, found, () => '');
+      if (options.json) show(io, options, found, () => '');
       if (missing.length > 0) throw noKey(missing, options);
     });
   });
@@ -87,11 +87,11 @@ function addReading(cmap: Command, { here, daemon }: CommandContext): void {
     .option('-p, --prefix', 'all keys that begin so')
     .addOption(countOption('end after so many changes'))
     .action((keys: string[], options: WatchOptions & MapOption) =>
-      watchKeys(daemon(), opener(options), keys, options, here, here.untilInterrupted()),
+      watchKeys(daemon(), opener(options), keys, options, io, io.untilInterrupted()),
     );
 }
 
-function addWriting(cmap: Command, { here, daemon }: CommandContext): void {
+function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
   withJson(
     cmap
       .command('set')
@@ -104,10 +104,10 @@ function addWriting(cmap: Command, { here, daemon }: CommandContext): void {
       .argument('<type>', KEY_TYPES.join(', '))
       .argument('<value>', 'for bin: a file that holds it, or - for standard input'),
   ).action(async (key: string, type: string, value: string, json: JsonOption) => {
-    const input = await inputOf(type, value, here.stdin);
+    const input = await inputOf(type, value, io.stdin);
     checkKeyType(key, input);
     await withService(daemon(), openCmap, (client) => client.set(key, input.type, input.value));
-    done(here, json, `${key} is set`, { key });
+    done(io, json, `${key} is set`, { key });
   });
   withJson(
     cmap
@@ -118,7 +118,7 @@ function addWriting(cmap: Command, { here, daemon }: CommandContext): void {
   ).action(async (keys: string[], { prefix, json }: JsonOption & { prefix?: true }) => {
     const deleted = await withService(daemon(), openCmap, (client) => removeKeys(client, keys, prefix === true));
     const text = deleted.length === 1 ? `${deleted[0]!} is deleted` : `${deleted.length} keys are deleted`;
-    done(here, { ...(json && { json }) }, text, { keys: deleted });
+    done(io, { ...(json && { json }) }, text, { keys: deleted });
   });
   withJson(
     cmap
@@ -130,13 +130,13 @@ function addWriting(cmap: Command, { here, daemon }: CommandContext): void {
       )
       .argument('<file>', 'the file, or - for standard input'),
   ).action(async (file: string, json: JsonOption) => {
-    const orders = await readKeyFile(file, here.stdin);
+    const orders = await readKeyFile(file, io.stdin);
     const counts = await withService(daemon(), openCmap, (client) => loadKeys(client, orders));
-    done(here, json, `${counts.set} keys are set, ${counts.deleted} deleted`, { ...counts });
+    done(io, json, `${counts.set} keys are set, ${counts.deleted} deleted`, { ...counts });
   });
 }
 
-function addStatistics(cmap: Command, { here, daemon }: CommandContext): void {
+function addStatistics(cmap: Command, { io, daemon }: CommandContext): void {
   withJson(
     cmap
       .command('stats')
@@ -149,10 +149,10 @@ function addStatistics(cmap: Command, { here, daemon }: CommandContext): void {
       for (const prefix of prefixes.length > 0 ? prefixes : ['']) {
         for await (const [key, entry] of client.entries(prefix)) {
           if (json) entries.push(entryJson(key, entry));
-          else here.out(entryLine(key, entry, false));
+          else io.out(entryLine(key, entry, false));
         }
       }
-      if (json) show(here, { json }, entries, () => '');
+      if (json) show(io, { json }, entries, () => '');
     });
   });
   withJson(
@@ -163,7 +163,7 @@ function addStatistics(cmap: Command, { here, daemon }: CommandContext): void {
       .argument('<what>', CLEARABLE.join(', ')),
   ).action(async (what: string, json: JsonOption) => {
     await clearStatistics(daemon(), what);
-    done(here, json, `the counters (${what}) begin at 0`, { cleared: what });
+    done(io, json, `the counters (${what}) begin at 0`, { cleared: what });
   });
 }
 

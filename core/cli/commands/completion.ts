@@ -10,7 +10,7 @@ import { zshCompletion } from '../completion/zsh.js';
 import { readNodes } from './cluster-nodes.js';
 import { withControl, withService } from './context.js';
 import type { DaemonChoice } from './context.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 
 const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion } as const;
 type Shell = keyof typeof SHELLS;
@@ -19,7 +19,7 @@ type Shell = keyof typeof SHELLS;
 const PATIENCE_S = 2;
 
 /** `chorale completion`, and the hidden command that the scripts ask for what the daemon knows. */
-export const completionFamily: CommandFamily = (program, { here, daemon }) => {
+export const completionFamily: CommandFamily = (program, { io, daemon }) => {
   program
     .command('completion')
     .summary('the completion script of a shell')
@@ -30,7 +30,7 @@ export const completionFamily: CommandFamily = (program, { here, daemon }) => {
         'are completed if a daemon runs.',
     )
     .addArgument(new Argument('<shell>').choices(Object.keys(SHELLS)))
-    .action((shell: Shell) => here.write(completionScript(program, shell)));
+    .action((shell: Shell) => io.write(completionScript(program, shell)));
   program
     .command('complete', { hidden: true })
     .addArgument(new Argument('<what>').choices(LIVE_NAMES))
@@ -38,7 +38,7 @@ export const completionFamily: CommandFamily = (program, { here, daemon }) => {
     .action(async (what: LiveName, beginning = '') => {
       try {
         const names = await LIVE[what]({ timeout: PATIENCE_S, ...daemon() }, beginning);
-        for (const name of names) if (name.startsWith(beginning)) here.out(name);
+        for (const name of names) if (name.startsWith(beginning)) io.out(name);
       } catch {
         // Without a daemon there is nothing to complete, and the person is in the middle of a line.
       }

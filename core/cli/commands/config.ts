@@ -3,7 +3,7 @@ import { CommandError } from './context.js';
 import { CommandExit } from './exit-codes.js';
 import { withJson } from './options.js';
 import type { JsonOption } from './options.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 
 /** `chorale config`: what a configuration amounts to. It needs no daemon, and the file may be that of another host. */
 export const configFamily: CommandFamily = (program, context) => {

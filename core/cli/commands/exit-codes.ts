@@ -8,7 +8,7 @@ export const CommandExit = {
   /** No daemon answers. */
   NO_DAEMON: 3,
   /** The command worked and what it shows is not well: not quorate, or `status --check` found something. */
-  NOT_WELL: 4,
+  UNHEALTHY: 4,
 } as const;
 
 /** What each code means, for help and manual pages. */
@@ -17,5 +17,5 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [CommandExit.FAILED, 'refused or failed; the message says why'],
   [CommandExit.USAGE, 'wrong use'],
   [CommandExit.NO_DAEMON, 'no daemon answers'],
-  [CommandExit.NOT_WELL, 'done, and the node is not quorate, or "status --check" found something'],
+  [CommandExit.UNHEALTHY, 'done, and the node is not quorate, or "status --check" found something'],
 ];

@@ -1,4 +1,4 @@
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 
 /** A family of commands under a heading of help. */
 export interface LoadedFamily {

@@ -12,7 +12,7 @@ import { CommandError } from './context.js';
 import { CommandExit } from './exit-codes.js';
 import { done, withJson } from './options.js';
 import type { JsonOption } from './options.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 
 /** Where Corosync looks for its key. */
 export const DEFAULT_KEY_FILE = '/etc/corosync/authkey';
@@ -37,7 +37,7 @@ interface KeygenOptions extends JsonOption {
 }
 
 /** `chorale keygen`: what corosync-keygen does. It needs no daemon. */
-export const keygenFamily: CommandFamily = (program, { here }) => {
+export const keygenFamily: CommandFamily = (program, { io }) => {
   const command = withJson(
     program
       .command('keygen')
@@ -68,12 +68,12 @@ export const keygenFamily: CommandFamily = (program, { here }) => {
         files.length === 1
           ? `the key of a satellite is ${files[0]}`
           : `${files.length} keys are in ${resolve(options.out)}`;
-      done(here, options, `${what}; give each satellite its own, and delete them here`, { files });
+      done(io, options, `${what}; give each satellite its own, and delete them here`, { files });
       return;
     }
     const file = resolve(options.keyFile);
     writeKey(file, options.size, options.force === true);
-    done(here, options, `a key of ${options.size} bytes is in ${file}; copy it to every node`, {
+    done(io, options, `a key of ${options.size} bytes is in ${file}; copy it to every node`, {
       file,
       bytes: options.size,
     });

@@ -14,7 +14,7 @@ import type { DaemonChoice } from './context.js';
 import { CommandExit } from './exit-codes.js';
 import { positive, withJson } from './options.js';
 import type { JsonOption } from './options.js';
-import type { CommandFamily, Surroundings } from './surroundings.js';
+import type { CommandFamily, CommandIo } from './command-io.js';
 import { timeOf } from './times.js';
 
 /** What `log` and `blackbox` have in common. */
@@ -38,7 +38,7 @@ interface BlackboxOptions extends ShownLines {
 }
 
 /** `chorale log`: the log of one node or of several, living or dead. */
-export const logFamily: CommandFamily = (program, { here, daemon }) => {
+export const logFamily: CommandFamily = (program, { io, daemon }) => {
   shownLines(
     program
       .command('log')
@@ -61,7 +61,7 @@ export const logFamily: CommandFamily = (program, { here, daemon }) => {
       .option('--plugins', 'import the service engines that a recording names, and run them'),
     'one JSON object a line of the log',
   ).action((logs: string[], { subsystem, node, severity, since, until, plugins, ...shown }: LogOptions) =>
-    showLog(logs, shown, here, daemon(), {
+    showLog(logs, shown, io, daemon(), {
       ...(subsystem && { subsystems: subsystem }),
       ...(node && { nodes: node }),
       ...(severity && { severity }),
@@ -73,7 +73,7 @@ export const logFamily: CommandFamily = (program, { here, daemon }) => {
 };
 
 /** `chorale blackbox`: what corosync-blackbox does. */
-export const blackboxFamily: CommandFamily = (program, { here, daemon }) => {
+export const blackboxFamily: CommandFamily = (program, { io, daemon }) => {
   shownLines(
     program
       .command('blackbox')
@@ -87,7 +87,7 @@ export const blackboxFamily: CommandFamily = (program, { here, daemon }) => {
       .addOption(new Option('--file <file>', 'read what a daemon wrote when it failed').conflicts('follow')),
     'one JSON object a line of the log',
   ).action(({ subsystem, severity, file, ...shown }: BlackboxOptions) =>
-    showLog(file === undefined ? [] : [file], shown, here, daemon(), {
+    showLog(file === undefined ? [] : [file], shown, io, daemon(), {
       ...(subsystem !== undefined && { subsystems: [subsystem] }),
       ...(severity && { severity }),
     }),
@@ -108,16 +108,16 @@ const time = (text: string): Date => timeOf(text);
 async function showLog(
   logs: readonly string[],
   { lines, follow, json }: ShownLines,
-  here: Surroundings,
+  io: CommandIo,
   choice: DaemonChoice,
   wanted: ReadLogOptions,
 ): Promise<void> {
   const sources = logs.length > 0 ? logs : [socketOf(choice)];
-  const print = printer(here, json === true, sources.length > 1);
+  const print = printer(io, json === true, sources.length > 1);
   const options = {
     ...wanted,
     timeoutMs: timeoutOf(choice),
-    notice: (text: string) => here.err(`chorale: ${text}`),
+    notice: (text: string) => io.err(`chorale: ${text}`),
   };
   let last: LogEntry | undefined;
   try {
@@ -130,7 +130,7 @@ async function showLog(
     if (lines !== undefined) newest.slice(-lines).forEach(print);
     if (!follow) return;
     const number = last?.number ?? 0;
-    for await (const entry of readLog(sources, { ...options, follow: here.untilInterrupted() })) {
+    for await (const entry of readLog(sources, { ...options, follow: io.untilInterrupted() })) {
       if (entry.number === undefined || entry.number > number) print(entry);
     }
   } catch (error) {
@@ -140,20 +140,20 @@ async function showLog(
 }
 
 /** @param several logs: each line says whose it is */
-function printer(here: Surroundings, json: boolean, several: boolean): (entry: LogEntry) => void {
+function printer(io: CommandIo, json: boolean, several: boolean): (entry: LogEntry) => void {
   let width = 0;
   return (entry) => {
     if (json) {
-      here.out(plainJson(entry));
+      io.out(plainJson(entry));
       return;
     }
     const name = printable(String(entry.nodeId ?? entry.host ?? basename(entry.source)));
     width = Math.max(width, name.length);
-    here.out(`${several ? `${name.padEnd(width)} | ` : ''}${textOf(entry, here)}`);
+    io.out(`${several ? `${name.padEnd(width)} | ` : ''}${textOf(entry, io)}`);
   };
 }
 
-function textOf({ timeMs, severity, subsystem, text }: LogEntry, { style }: Surroundings): string {
+function textOf({ timeMs, severity, subsystem, text }: LogEntry, { style }: CommandIo): string {
   const rank = rankOf(severity);
   const line = { timeMs, rank, subsystem, text, facility: 0 };
   const plain = formatLine(line, 'stderr', 'hires', { program: '', hostname: '', pid: 0 });

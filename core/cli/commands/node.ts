@@ -7,7 +7,7 @@ import type { CountOption, JsonOption } from './options.js';
 import { statusData, statusText } from './status/status-text.js';
 import type { StatusOptions } from './status/status-text.js';
 import { warningsOf } from '../../protocol/node-warnings.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 import { top } from './top/top.js';
 
 interface StatusFlags extends JsonOption, StatusOptions {
@@ -15,7 +15,7 @@ interface StatusFlags extends JsonOption, StatusOptions {
 }
 
 /** Commands about the node as a whole. */
-export const nodeFamily: CommandFamily = (program, { here, daemon, finish }) => {
+export const nodeFamily: CommandFamily = (program, { io, daemon, finish }) => {
   withJson(
     program
       .command('status')
@@ -28,10 +28,10 @@ export const nodeFamily: CommandFamily = (program, { here, daemon, finish }) => 
       .option('--check', 'end with 4 if anything is worth attention; for monitoring'),
   ).action(async ({ json, all, check }: StatusFlags) => {
     const overview = await withControl(daemon(), (control) => control.overview());
-    show(here, { ...(json && { json }) }, statusData(overview), () =>
-      statusText(overview, here.style, { ...(all && { all }) }),
+    show(io, { ...(json && { json }) }, statusData(overview), () =>
+      statusText(overview, io.style, { ...(all && { all }) }),
     );
-    if (check && warningsOf(overview).length > 0) finish(CommandExit.NOT_WELL);
+    if (check && warningsOf(overview).length > 0) finish(CommandExit.UNHEALTHY);
   });
   withJson(
     program
@@ -44,14 +44,14 @@ export const nodeFamily: CommandFamily = (program, { here, daemon, finish }) => 
       .addOption(new Option('-d, --delay <seconds>', 'between two pictures').argParser(seconds).default(1))
       .addOption(countOption('end after so many pictures')),
     'one JSON object a picture, as "status --json" with "perSecond" besides',
-  ).action((options: JsonOption & CountOption & { delay: number }) => top(daemon(), options, here));
+  ).action((options: JsonOption & CountOption & { delay: number }) => top(daemon(), options, io));
   program
     .command('dump')
     .summary('everything the node knows of itself, as JSON')
     .description('Prints all counters and the state of every service as JSON over several lines. Its shape may change.')
     .option('--json', 'on one line')
     .action(async ({ json }: JsonOption) => {
-      here.out(plainJson(await withControl(daemon(), (control) => control.dump()), json ? undefined : 2));
+      io.out(plainJson(await withControl(daemon(), (control) => control.dump()), json ? undefined : 2));
     });
   withJson(
     program
@@ -61,7 +61,7 @@ export const nodeFamily: CommandFamily = (program, { here, daemon, finish }) => 
         'Reads the configuration file of this node again and applies what can change while it runs. A file with errors changes ' +
           'nothing. "chorale cfg reload" does this on every node.',
       ),
-  ).action(async (json: JsonOption) => done(here, json, await withControl(daemon(), (control) => control.reload())));
+  ).action(async (json: JsonOption) => done(io, json, await withControl(daemon(), (control) => control.reload())));
   withJson(
     program
       .command('leave')
@@ -70,5 +70,5 @@ export const nodeFamily: CommandFamily = (program, { here, daemon, finish }) => 
         'Tells the other nodes that this one leaves, so that they go on at once, and ends the daemon. "chorale cfg shutdown" ' +
           'asks those who follow cfg first.',
       ),
-  ).action(async (json: JsonOption) => done(here, json, await withControl(daemon(), (control) => control.leave())));
+  ).action(async (json: JsonOption) => done(io, json, await withControl(daemon(), (control) => control.leave())));
 };

@@ -4,7 +4,7 @@ import { Notifier } from '../../notify/index.js';
 import { SyslogTarget } from '../../notify/line-target.js';
 import { CommandError, socketOf, timeoutOf } from './context.js';
 import { CommandExit } from './exit-codes.js';
-import type { CommandFamily, Surroundings } from './surroundings.js';
+import type { CommandFamily, CommandIo } from './command-io.js';
 
 interface NotifyFlags {
   readonly foreground?: true;
@@ -22,7 +22,7 @@ interface NotifyFlags {
 const several = (text: string, before: readonly string[] = []): string[] => [...before, text];
 
 /** `chorale notify`: what corosync-notifyd does, with its flags, and webhooks. */
-export const notifyFamily: CommandFamily = (program, { here, daemon }) => {
+export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
   program
     .command('notify')
     .summary('tell others what happens: SNMP traps, D-Bus signals, webhooks')
@@ -67,8 +67,8 @@ export const notifyFamily: CommandFamily = (program, { here, daemon }) => {
         },
         {
           daemon: { path: socketOf(daemon()), timeoutMs: timeoutOf(daemon()) },
-          print: (line) => here.out(line),
-          complain: complainer(here),
+          print: (line) => io.out(line),
+          complain: complainer(io),
           signal: stop.signal,
         },
       ).catch((error: unknown) => {
@@ -78,7 +78,7 @@ export const notifyFamily: CommandFamily = (program, { here, daemon }) => {
         goToBackground();
         return;
       }
-      here.untilInterrupted().addEventListener('abort', () => stop.abort());
+      io.untilInterrupted().addEventListener('abort', () => stop.abort());
       await notifier.run();
     });
 };
@@ -87,13 +87,13 @@ export const notifyFamily: CommandFamily = (program, { here, daemon }) => {
 const BACKGROUND = 'CHORALE_NOTIFY_BACKGROUND';
 
 /** Says the same thing once, until something else is wrong; in the background to the system log. */
-function complainer(here: Surroundings): (text: string) => void {
+function complainer(io: CommandIo): (text: string) => void {
   const log = process.env[BACKGROUND] === undefined ? undefined : new SyslogTarget();
   let last = '';
   return (text) => {
     if (text === last) return;
     last = text;
-    if (log === undefined) here.err(`chorale: ${text}`);
+    if (log === undefined) io.err(`chorale: ${text}`);
     else log.warn(text);
   };
 }

@@ -2,10 +2,10 @@ import { Option } from 'commander';
 import { CommandExit } from './exit-codes.js';
 import { positive } from './options.js';
 import type { ReplayOptions } from './replay.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 
 /** Commands that need no daemon: the demonstration, the replay of a recording, codecs. */
-export const offlineFamily: CommandFamily = (program, { here, finish }) => {
+export const offlineFamily: CommandFamily = (program, { io, finish }) => {
   program
     .command('demo')
     .summary('a cluster of three nodes on this machine')
@@ -17,7 +17,7 @@ export const offlineFamily: CommandFamily = (program, { here, finish }) => {
     .addOption(new Option('--seconds <n>', 'how long the plain run sends').argParser(positive).default(15))
     .addOption(new Option('--rate <n>', 'messages per second and node').argParser(positive).default(100))
     .action(async (options: { plain?: true; seconds: number; rate: number }) => {
-      const good = await here.demo({ plain: options.plain === true, seconds: options.seconds, rate: options.rate });
+      const good = await io.demo({ plain: options.plain === true, seconds: options.seconds, rate: options.rate });
       if (!good) finish(CommandExit.FAILED);
     });
   program
@@ -32,7 +32,7 @@ export const offlineFamily: CommandFamily = (program, { here, finish }) => {
     .option('--verify', 'compare with what the recorded node sent, answered and stored')
     .option('--plugins', 'import the service engines that the recording names, and run them')
     .option('--json', 'one JSON object an event')
-    .action(async (file: string, options: ReplayOptions) => (await import('./replay.js')).replay(file, options, here));
+    .action(async (file: string, options: ReplayOptions) => (await import('./replay.js')).replay(file, options, io));
   program
     .command('proto')
     .summary('make TypeScript codecs of .proto files')
@@ -40,6 +40,6 @@ export const offlineFamily: CommandFamily = (program, { here, finish }) => {
     .argument('<file...>', 'messages.proto, for example')
     .option('--c <path>', 'structures and tables for C instead, PATH.h and PATH.c, for the runtime in native/ais/src')
     .action(async (files: string[], options: { c?: string }) =>
-      (await import('./proto.js')).makeCodecs(files, options, here),
+      (await import('./proto.js')).makeCodecs(files, options, io),
     );
 };

@@ -2,10 +2,10 @@ import { withControl } from './context.js';
 import { done, show, withJson } from './options.js';
 import type { JsonOption } from './options.js';
 import { pluginTable } from './status/plugin-table.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 
 /** Commands about the services of the node. */
-export const pluginFamily: CommandFamily = (program, { here, daemon }) => {
+export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
   const plugin = program
     .command('plugin')
     .summary('the services of the running node')
@@ -13,7 +13,7 @@ export const pluginFamily: CommandFamily = (program, { here, daemon }) => {
   withJson(plugin.command('list').description('all services with their state, clients and ring messages')).action(
     async (json: JsonOption) => {
       const { services } = await withControl(daemon(), (control) => control.status());
-      show(here, json, services, () => pluginTable(services, here.style).join('\n'));
+      show(io, json, services, () => pluginTable(services, io.style).join('\n'));
     },
   );
   withJson(
@@ -22,12 +22,12 @@ export const pluginFamily: CommandFamily = (program, { here, daemon }) => {
       .description('load a plugin into the running node')
       .argument('<plugin>', 'its file or folder, or the name of its package'),
   ).action(async (name: string, json: JsonOption) => {
-    done(here, json, await withControl(daemon(), (control) => control.load(name, process.cwd())));
+    done(io, json, await withControl(daemon(), (control) => control.load(name, process.cwd())));
   });
   withJson(
     plugin.command('unload').description('take a service out of the running node').argument('<service>', 'its name'),
   ).action(async (name: string, json: JsonOption) => {
-    done(here, json, await withControl(daemon(), (control) => control.unload(name)));
+    done(io, json, await withControl(daemon(), (control) => control.unload(name)));
   });
   withJson(
     plugin
@@ -37,7 +37,7 @@ export const pluginFamily: CommandFamily = (program, { here, daemon }) => {
       .option('--fresh', 'with the plugin as it is on disk now: for a new version'),
   ).action(async (name: string, { fresh, json }: JsonOption & { fresh?: true }) => {
     done(
-      here,
+      io,
       { ...(json && { json }) },
       await withControl(daemon(), (control) => control.restart(name, fresh === true)),
     );

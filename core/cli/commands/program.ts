@@ -4,10 +4,10 @@ import type { DaemonChoice } from './context.js';
 import { EXIT_MEANINGS } from './exit-codes.js';
 import type { LoadedFamily } from './families.js';
 import { seconds } from './options.js';
-import type { CommandContext, Finish, Surroundings } from './surroundings.js';
+import type { CommandContext, Finish, CommandIo } from './command-io.js';
 
 /** The command line of `chorale`, as far as `families` go. Commands reject with what to tell the person. */
-export function choraleProgram(here: Surroundings, finish: Finish, families: readonly LoadedFamily[]): Command {
+export function choraleProgram(io: CommandIo, finish: Finish, families: readonly LoadedFamily[]): Command {
   const program = new Command('chorale')
     .description('Commands a running choraled, and shows what Chorale does.')
     .version(packageVersion(), '-v, --version', 'print the version')
@@ -18,8 +18,8 @@ export function choraleProgram(here: Surroundings, finish: Finish, families: rea
     .configureHelp({ subcommandTerm: (command) => command.name() })
     .exitOverride()
     .configureOutput({
-      writeOut: (text) => here.out(text.replace(/\n$/, '')),
-      writeErr: (text) => here.err(text.replace(/\n$/, '')),
+      writeOut: (text) => io.out(text.replace(/\n$/, '')),
+      writeErr: (text) => io.err(text.replace(/\n$/, '')),
     })
     .addHelpText('after', () => HELP_END);
   let choice: DaemonChoice = {};
@@ -27,7 +27,7 @@ export function choraleProgram(here: Surroundings, finish: Finish, families: rea
     choice = choiceOf(command);
   });
   for (const option of daemonOptions()) program.addOption(option);
-  const context: CommandContext = { here, daemon: () => choice, finish };
+  const context: CommandContext = { io, daemon: () => choice, finish };
   for (const { heading, family } of families) {
     program.commandsGroup(heading);
     family(program, context);

@@ -7,10 +7,10 @@ import type { MakeOptions } from './qdisk/make.js';
 import { runQuorumDisk } from './qdisk/run.js';
 import { settingOptions } from './qdisk/settings.js';
 import type { SettingOptions } from './qdisk/settings.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 
 /** Commands about a disk that nodes share, and that has votes. */
-export const qdiskFamily: CommandFamily = (program, { here, daemon, finish }) => {
+export const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {
   const qdisk = program
     .command('qdisk')
     .summary('a shared disk that has votes')
@@ -28,7 +28,7 @@ export const qdiskFamily: CommandFamily = (program, { here, daemon, finish }) =>
       .argument('<device>', 'its path')
       .argument('<label>', 'the name by which nodes find it', label)
       .option('-f, --force', 'whatever the device holds: that is lost'),
-  ).action((device: string, name: string, options: MakeOptions) => makeQuorumDisk(device, name, options, here));
+  ).action((device: string, name: string, options: MakeOptions) => makeQuorumDisk(device, name, options, io));
   withJson(
     qdisk
       .command('list')
@@ -37,7 +37,7 @@ export const qdiskFamily: CommandFamily = (program, { here, daemon, finish }) =>
         "Shows the quorum disks among this machine's block devices, or on the devices named, and which nodes use them.",
       )
       .argument('[device...]', 'where to look'),
-  ).action((devices: string[], options: JsonOption) => listDisks(devices, options, here, finish));
+  ).action((devices: string[], options: JsonOption) => listDisks(devices, options, io, finish));
   const run = qdisk
     .command('run')
     .summary('use a quorum disk on this node, until Ctrl-C')
@@ -47,7 +47,7 @@ export const qdiskFamily: CommandFamily = (program, { here, daemon, finish }) =>
         'machine at once.',
     );
   for (const option of settingOptions()) run.addOption(option);
-  run.action((options: SettingOptions) => runQuorumDisk(options, daemon(), here));
+  run.action((options: SettingOptions) => runQuorumDisk(options, daemon(), io));
 };
 
 function label(text: string): string {

@@ -11,11 +11,11 @@ import type { PictureOptions } from './quorum/picture.js';
 import { removeQdevice } from './quorum/qdevice.js';
 import { openVotes } from './quorum/votes.js';
 import { watchQuorum } from './quorum/watch.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 import type { Command } from 'commander';
 
 /** Commands about quorum and votes: what corosync-quorumtool does. */
-export const quorumFamily: CommandFamily = (program, { here, daemon, finish }) => {
+export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => {
   const quorum = program
     .command('quorum')
     .summary('quorum, votes and members')
@@ -27,13 +27,13 @@ export const quorumFamily: CommandFamily = (program, { here, daemon, finish }) =
       .description('Shows quorum, votes and members. Ends with 0 if the node is quorate, with 4 if it is not.'),
   ).action(async (options: PictureOptions & JsonOption) => {
     const picture = await readQuorum(daemon());
-    show(here, options, picture, () => statusLines(picture, options, here.style).join('\n'));
-    if (!picture.quorate) finish(CommandExit.NOT_WELL);
+    show(io, options, picture, () => statusLines(picture, options, io.style).join('\n'));
+    if (!picture.quorate) finish(CommandExit.UNHEALTHY);
   });
   withPicture(quorum.command('nodes').description('the members, a row each')).action(
     async (options: PictureOptions & JsonOption) => {
       const picture = await readQuorum(daemon());
-      show(here, options, picture.nodes, () => nodeRows(picture, options, here.style).join('\n'));
+      show(io, options, picture.nodes, () => nodeRows(picture, options, io.style).join('\n'));
     },
   );
   withJson(
@@ -47,7 +47,7 @@ export const quorumFamily: CommandFamily = (program, { here, daemon, finish }) =
       .argument('<votes>', 'more than half of them are needed then', votes),
   ).action(async (number: number, json: JsonOption) => {
     await withService(daemon(), openVotes, (client) => expectVotes(client, number));
-    done(here, json, `${number} votes are expected`, { expectedVotes: number });
+    done(io, json, `${number} votes are expected`, { expectedVotes: number });
   });
   withJson(
     quorum
@@ -59,7 +59,7 @@ export const quorumFamily: CommandFamily = (program, { here, daemon, finish }) =
   ).action(async (node: string, number: number, json: JsonOption) => {
     const nodeId = await nodeIdOf(daemon(), node);
     await withService(daemon(), openVotes, (client) => client.setVotes(nodeId, number));
-    done(here, json, `node ${nodeId} has ${number} ${number === 1 ? 'vote' : 'votes'}`, { nodeId, votes: number });
+    done(io, json, `node ${nodeId} has ${number} ${number === 1 ? 'vote' : 'votes'}`, { nodeId, votes: number });
   });
   withPicture(
     quorum
@@ -70,7 +70,7 @@ export const quorumFamily: CommandFamily = (program, { here, daemon, finish }) =
   )
     .addOption(countOption('end after so many, the first included'))
     .action((options: PictureOptions & JsonOption & CountOption) =>
-      watchQuorum(daemon(), options, here, here.untilInterrupted()),
+      watchQuorum(daemon(), options, io, io.untilInterrupted()),
     );
   withJson(
     quorum
@@ -82,7 +82,7 @@ export const quorumFamily: CommandFamily = (program, { here, daemon, finish }) =
       .requiredOption('--force', 'yes, I know that the device is gone'),
   ).action(async ({ json }: JsonOption) => {
     const name = await removeQdevice(daemon());
-    done(here, { ...(json && { json }) }, `the quorum device ${name} is unregistered`, { name });
+    done(io, { ...(json && { json }) }, `the quorum device ${name} is unregistered`, { name });
   });
 };
 

@@ -8,11 +8,11 @@ import { positive, show, withJson } from './options.js';
 import type { JsonOption } from './options.js';
 import { printable } from './printable.js';
 import type { Style } from './style.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 import { tableLines } from './table.js';
 
 /** `chorale satellites`: the nodes around the ring. */
-export const satellitesFamily: CommandFamily = (program, { here, daemon }) => {
+export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
   const satellites = program
     .command('satellites')
     .summary('the nodes around the ring')
@@ -27,7 +27,7 @@ export const satellitesFamily: CommandFamily = (program, { here, daemon }) => {
       ),
   ).action(async (json: JsonOption) => {
     const all = await withService(daemon(), open, (client) => client.list());
-    show(here, json, all, () => textOf(all, here.style));
+    show(io, json, all, () => textOf(all, io.style));
   });
   satellites
     .command('move')
@@ -42,7 +42,7 @@ export const satellitesFamily: CommandFamily = (program, { here, daemon }) => {
     .action(async (ids: readonly number[], { from, to }: { readonly from?: number; readonly to?: number }) => {
       const wanted = { satellites: ids, ...(from !== undefined && { from }), ...(to !== undefined && { to }) };
       const asked = await withService(daemon(), open, (client) => client.move(wanted));
-      here.out(asked === 0 ? 'all are where they should be' : `${asked} go elsewhere: see chorale satellites`);
+      io.out(asked === 0 ? 'all are where they should be' : `${asked} go elsewhere: see chorale satellites`);
     });
 };
 

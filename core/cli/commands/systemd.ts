@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Argument } from 'commander';
 import { packageFolder } from '../../platform/package-folder.js';
-import type { CommandFamily } from './surroundings.js';
+import type { CommandFamily } from './command-io.js';
 
 const UNITS = ['choraled', 'chorale-notify'] as const;
 type UnitName = (typeof UNITS)[number];
 
 /** `chorale systemd`: systemd looks for programs in few places, and npm puts them wherever its prefix is. */
-export const systemdFamily: CommandFamily = (program, { here }) => {
+export const systemdFamily: CommandFamily = (program, { io }) => {
   program
     .command('systemd')
     .summary("print the daemon's systemd unit")
@@ -17,7 +17,7 @@ export const systemdFamily: CommandFamily = (program, { here }) => {
         'that runs it. Print it anew after either has moved.',
     )
     .addArgument(new Argument('[unit]', 'which of them').choices(UNITS).default(UNITS[0]))
-    .action((unit: UnitName) => here.write(systemdUnit(process.execPath, packageFolder(), unit)));
+    .action((unit: UnitName) => io.write(systemdUnit(process.execPath, packageFolder(), unit)));
 };
 
 /** A unit that comes with the package, for the programs in this folder. */

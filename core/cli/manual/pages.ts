@@ -16,9 +16,9 @@ export function manualPages(root: URL): ManualPage[] {
   const version = packageVersion();
   const commandsText = readFileSync(new URL('docs/reference/commands.md', root), 'utf8');
   const nothing = (): void => undefined;
-  const here = { out: nothing, err: nothing, write: nothing, style: plainStyle, stdin: process.stdin };
+  const io = { out: nothing, err: nothing, write: nothing, style: plainStyle, stdin: process.stdin };
   const never = { untilInterrupted: () => AbortSignal.abort(), demo: () => Promise.resolve(false) };
-  const program = choraleProgram({ ...here, ...never }, nothing, families);
+  const program = choraleProgram({ ...io, ...never }, nothing, families);
   return [
     ...commandPages(commandTree(program), { version, commandsText }),
     daemonPage(version),

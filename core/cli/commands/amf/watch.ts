@@ -1,7 +1,7 @@
 import { Screen } from '../../demo/screen.js';
 import { plainJson } from '../../../base/plain-json.js';
 import type { CountOption, JsonOption } from '../options.js';
-import type { Surroundings } from '../surroundings.js';
+import type { CommandIo } from '../command-io.js';
 import type { OpenAmf } from './open.js';
 import { treeLines } from './tree-lines.js';
 
@@ -19,28 +19,28 @@ const LOOK_MS = 1000;
 export async function watchAmf(
   open: OpenAmf,
   { json, count = Infinity, plain }: JsonOption & CountOption & { readonly plain?: true },
-  here: Surroundings,
+  io: CommandIo,
 ): Promise<void> {
-  const stop = here.untilInterrupted();
-  const isLive = here.terminal !== undefined && !json && !plain;
+  const stop = io.untilInterrupted();
+  const isLive = io.terminal !== undefined && !json && !plain;
   const changes: Change[] = [];
   let seen = 0;
   let wake = (): void => undefined;
   await open.follow((severity, text) => {
     const change = { timeMs: Date.now(), severity, text };
     changes.push(change);
-    if (!isLive && seen < count) here.out(json ? plainJson(change) : lineOf(change));
+    if (!isLive && seen < count) io.out(json ? plainJson(change) : lineOf(change));
     seen++;
     wake();
   });
   stop.addEventListener('abort', () => wake());
-  const screen = isLive ? new Screen(here.terminal) : undefined;
+  const screen = isLive ? new Screen(io.terminal) : undefined;
   screen?.enter();
-  const head = `${here.style.bold('chorale amf')}  ${here.style.dim('Ctrl-C ends')}`;
+  const head = `${io.style.bold('chorale amf')}  ${io.style.dim('Ctrl-C ends')}`;
   try {
     while (!stop.aborted && seen < count) {
       const tree = await open.amf.tree();
-      screen?.draw([head, '', ...treeLines(tree, here.style), '', ...changes.slice(-LAST_CHANGES).map(lineOf)]);
+      screen?.draw([head, '', ...treeLines(tree, io.style), '', ...changes.slice(-LAST_CHANGES).map(lineOf)]);
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, LOOK_MS);
         wake = () => {

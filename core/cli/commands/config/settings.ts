@@ -7,21 +7,17 @@ import { CommandExit } from '../exit-codes.js';
 import { show } from '../options.js';
 import type { JsonOption } from '../options.js';
 import { printable } from '../printable.js';
-import type { CommandContext } from '../surroundings.js';
+import type { CommandContext } from '../command-io.js';
 import { usable } from './usable.js';
 
 /** Prints every setting that a file amounts to. */
-export async function printSettings(
-  file: string,
-  options: JsonOption,
-  { here, daemon }: CommandContext,
-): Promise<void> {
+export async function printSettings(file: string, options: JsonOption, { io, daemon }: CommandContext): Promise<void> {
   const { config, warnings } = await load(file, daemon().instance, CommandExit.FAILED);
   const settings = effectiveSettings(config);
-  if (!options.json) for (const warning of warnings) here.err(`warning: ${warning}`);
+  if (!options.json) for (const warning of warnings) io.err(`warning: ${warning}`);
   const { nodeId } = config.localNode;
   const data = { file: config.file, nodeId, settings: plainSettings(settings), warnings };
-  show(here, options, data, () => [...settings].map(([key, value]) => line(key, value)).join('\n'));
+  show(io, options, data, () => [...settings].map(([key, value]) => line(key, value)).join('\n'));
 }
 
 /** Prints what differs in effect between two files, and ends as diff does. */
@@ -29,13 +25,13 @@ export async function compareSettings(
   first: string,
   second: string,
   options: JsonOption,
-  { here, daemon, finish }: CommandContext,
+  { io, daemon, finish }: CommandContext,
 ): Promise<void> {
   const { instance } = daemon();
   const before = await load(first, instance, CommandExit.USAGE);
   const after = await load(second, instance, CommandExit.USAGE);
   const warnings = [...before.warnings, ...after.warnings];
-  if (!options.json) for (const warning of warnings) here.err(`warning: ${warning}`);
+  if (!options.json) for (const warning of warnings) io.err(`warning: ${warning}`);
   const differences = differentSettings(effectiveSettings(before.config), effectiveSettings(after.config));
   const same = differences.length === 0;
   const data = {
@@ -44,7 +40,7 @@ export async function compareSettings(
     differences: differences.map((one) => ({ key: one.key, before: plain(one.before), after: plain(one.after) })),
     warnings,
   };
-  show(here, options, data, () =>
+  show(io, options, data, () =>
     same
       ? ''
       : [

@@ -7,7 +7,7 @@ import type { DaemonChoice } from '../context.js';
 import { show } from '../options.js';
 import type { JsonOption } from '../options.js';
 import { printable } from '../printable.js';
-import type { Surroundings } from '../surroundings.js';
+import type { CommandIo } from '../command-io.js';
 import { tableLines } from '../table.js';
 
 export interface GroupsOptions extends JsonOption {
@@ -26,20 +26,20 @@ export async function showGroups(
   choice: DaemonChoice,
   wanted: readonly string[],
   options: GroupsOptions,
-  here: Surroundings,
+  io: CommandIo,
 ): Promise<void> {
   const all = await withService(choice, openCpg, (client) => client.groups());
   const groups = all.filter(({ name }) => wanted.length === 0 || wanted.includes(decoder.decode(name)));
   const nodes = options.json || options.names || groups.length === 0 ? undefined : await readNodes(choice);
   const data = groups.map(({ name, members }) => ({ name: decoder.decode(name), members }));
-  show(here, options, data, () => groupLines(groups, options, nodes, here).join('\n'));
+  show(io, options, data, () => groupLines(groups, options, nodes, io).join('\n'));
 }
 
 function groupLines(
   groups: readonly CpgGroup[],
   options: GroupsOptions,
   nodes: ReadonlyMap<number, ClusterNode> | undefined,
-  here: Surroundings,
+  io: CommandIo,
 ): string[] {
   const text = (name: Uint8Array): string => (options.raw ? decoder.decode(name) : printable(decoder.decode(name)));
   if (options.names) return groups.map(({ name }) => text(name));
@@ -64,6 +64,6 @@ function groupLines(
       nodes?.get(nodeId)?.name ?? '-',
       nodes?.get(nodeId)?.addresses.join(' ') ?? '-',
     ]),
-    here.style,
+    io.style,
   );
 }

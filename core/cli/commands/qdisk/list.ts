@@ -4,7 +4,7 @@ import { CommandExit } from '../exit-codes.js';
 import { show } from '../options.js';
 import type { JsonOption } from '../options.js';
 import { duration } from '../printable.js';
-import type { Finish, Surroundings } from '../surroundings.js';
+import type { Finish, CommandIo } from '../command-io.js';
 import { tableLines } from '../table.js';
 import { findDisks, lookAt } from './find.js';
 import type { FoundDisk } from './find.js';
@@ -18,7 +18,7 @@ const COLUMNS = ['device', 'label', 'made', 'host', 'nodes'].map((title) => ({ t
 export async function listDisks(
   devices: readonly string[],
   json: JsonOption,
-  here: Surroundings,
+  io: CommandIo,
   finish: Finish,
 ): Promise<void> {
   const disks: FoundDisk[] = [];
@@ -26,14 +26,14 @@ export async function listDisks(
   for (const path of devices) {
     const found = await lookAt(path);
     if (typeof found === 'string') {
-      here.err(`chorale: ${path} is no quorum disk: ${found}`);
+      io.err(`chorale: ${path} is no quorum disk: ${found}`);
       finish(CommandExit.FAILED);
     } else {
       disks.push(found);
     }
   }
-  if (devices.length === 0 && disks.length === 0) here.err('no block device of this machine has a quorum disk');
-  show(here, json, disks.map(diskData), () => tableLines(COLUMNS, disks.map(row), here.style).join('\n'));
+  if (devices.length === 0 && disks.length === 0) io.err('no block device of this machine has a quorum disk');
+  show(io, json, disks.map(diskData), () => tableLines(COLUMNS, disks.map(row), io.style).join('\n'));
 }
 
 function diskData({ blocks, created, ...disk }: FoundDisk): unknown {

@@ -6,7 +6,7 @@ import { CommandError } from '../context.js';
 import { CommandExit } from '../exit-codes.js';
 import { done } from '../options.js';
 import type { JsonOption } from '../options.js';
-import type { Surroundings } from '../surroundings.js';
+import type { CommandIo } from '../command-io.js';
 
 export { MOST_LABEL_BYTES } from 'chorale/cman/qdisk';
 
@@ -19,7 +19,7 @@ export async function makeQuorumDisk(
   path: string,
   label: string,
   { force, json }: MakeOptions,
-  here: Surroundings,
+  io: CommandIo,
 ): Promise<void> {
   let content: string | undefined;
   try {
@@ -35,5 +35,5 @@ export async function makeQuorumDisk(
     const text = `${path} holds ${content}, and was not touched: name another device, or have that destroyed with --force`;
     throw new CommandError(CommandExit.FAILED, text);
   }
-  done(here, { ...(json && { json }) }, `${path} is the quorum disk "${label}"`, { device: path, label });
+  done(io, { ...(json && { json }) }, `${path} is the quorum disk "${label}"`, { device: path, label });
 }

@@ -13,7 +13,7 @@ import { SectorDevice } from '../../../platform/sector-device.js';
 import { CommandError, followService, socketOf } from '../context.js';
 import type { DaemonChoice } from '../context.js';
 import { CommandExit } from '../exit-codes.js';
-import type { Surroundings } from '../surroundings.js';
+import type { CommandIo } from '../command-io.js';
 import { deviceWith } from './find.js';
 import { HeuristicPrograms } from './heuristic-programs.js';
 import { readSettingsOf } from './settings.js';
@@ -25,10 +25,10 @@ const RETRY_MS = 500;
 const END_MS = 1000;
 
 /** `chorale qdisk run`. */
-export async function runQuorumDisk(options: SettingOptions, choice: DaemonChoice, here: Surroundings): Promise<void> {
-  const log: Logger = { enabled: () => true, log: (severity, text) => here.err(`${severity}: ${text}`) };
+export async function runQuorumDisk(options: SettingOptions, choice: DaemonChoice, io: CommandIo): Promise<void> {
+  const log: Logger = { enabled: () => true, log: (severity, text) => io.err(`${severity}: ${text}`) };
   const native = loadNative();
-  const stop = here.untilInterrupted();
+  const stop = io.untilInterrupted();
   await followService(
     choice,
     (where) => openOnRing(where, stop, log),
@@ -42,7 +42,7 @@ export async function runQuorumDisk(options: SettingOptions, choice: DaemonChoic
       if (!device.isDirect) log.log('warning', `${path} has no direct I/O: nodes on other machines cannot share it`);
       goFirst(native, settings, log);
       const programs = new HeuristicPrograms(native);
-      const status = new StatusFile(settings.statusFile, here, log);
+      const status = new StatusFile(settings.statusFile, io, log);
       const restart = (reason: string): void => restartMachine(reason, log);
       const onReload = (reload: () => void): void => void process.on('SIGHUP', reload);
       const bindings = { clock: nodeClock, now: Date.now, log, cman, device, programs, status, restart };

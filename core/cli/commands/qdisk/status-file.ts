@@ -3,7 +3,7 @@ import { statusText } from 'chorale/cman/qdisk';
 import type { Report } from 'chorale/cman/qdisk';
 import { messageOf } from '../../../base/errors.js';
 import type { Logger } from '../../../base/logger.js';
-import type { Surroundings } from '../surroundings.js';
+import type { CommandIo } from '../command-io.js';
 
 const STANDARD_OUTPUT = '-';
 
@@ -13,12 +13,12 @@ export class StatusFile {
 
   constructor(
     private readonly path: string | undefined,
-    private readonly here: Pick<Surroundings, 'write'>,
+    private readonly io: Pick<CommandIo, 'write'>,
     private readonly log: Logger,
   ) {}
 
   write(report: Report): void {
-    if (this.path === STANDARD_OUTPUT) this.here.write(statusText(report));
+    if (this.path === STANDARD_OUTPUT) this.io.write(statusText(report));
     else if (this.path !== undefined && !this.isWriting) void this.replace(this.path, statusText(report));
   }
 

@@ -4,7 +4,7 @@ import { followService } from '../context.js';
 import type { DaemonChoice } from '../context.js';
 import { show } from '../options.js';
 import type { CountOption, JsonOption } from '../options.js';
-import type { Surroundings } from '../surroundings.js';
+import type { CommandIo } from '../command-io.js';
 import { decisions } from './decisions.js';
 import { pictureOf, statusLines } from './picture.js';
 import type { PictureOptions } from './picture.js';
@@ -13,7 +13,7 @@ import type { PictureOptions } from './picture.js';
 export async function watchQuorum(
   choice: DaemonChoice,
   options: PictureOptions & JsonOption & CountOption,
-  here: Surroundings,
+  io: CommandIo,
   stop: AbortSignal,
 ): Promise<void> {
   await followService(choice, openQuorum, async (client) => {
@@ -25,8 +25,8 @@ export async function watchQuorum(
     let shown = 0;
     for await (const decision of decisions(events, provided)) {
       const picture = await pictureOf(choice, decision);
-      const heading = here.style.bold(`${shown === 0 ? '' : '\n'}${formatTime(Date.now(), 'on')}`);
-      show(here, options, picture, () => [heading, ...statusLines(picture, options, here.style)].join('\n'));
+      const heading = io.style.bold(`${shown === 0 ? '' : '\n'}${formatTime(Date.now(), 'on')}`);
+      show(io, options, picture, () => [heading, ...statusLines(picture, options, io.style)].join('\n'));
       if (++shown === options.count) break;
     }
     stop.removeEventListener('abort', end);

@@ -1,7 +1,7 @@
 import type { Overview } from '../../../protocol/overview.js';
 import { Screen } from '../../demo/screen.js';
 import type { CountOption, JsonOption } from '../options.js';
-import type { DrawingTerminal, Surroundings } from '../surroundings.js';
+import type { DrawingTerminal, CommandIo } from '../command-io.js';
 import { ratesBetween } from './rates.js';
 import type { Rates } from './rates.js';
 import { problemOf } from './overview-source.js';
@@ -35,7 +35,7 @@ export class LiveTop {
   constructor(
     private readonly source: OverviewSource,
     private readonly options: TopOptions,
-    private readonly here: Surroundings,
+    private readonly io: CommandIo,
     private readonly terminal: DrawingTerminal,
   ) {
     this.screen = new Screen(terminal);
@@ -44,7 +44,7 @@ export class LiveTop {
 
   /** Resolves when the person quits, `stop` is aborted, or all pictures that were asked for are shown. */
   async run(first: Overview, stop: AbortSignal): Promise<void> {
-    const { stdin } = this.here;
+    const { stdin } = this.io;
     process.on('exit', this.giveBack);
     stdin.setRawMode(true).resume();
     this.screen.enter();
@@ -74,7 +74,7 @@ export class LiveTop {
   /** Whatever ends the process, the terminal is as it was. */
   private readonly giveBack = (): void => {
     this.screen.leave();
-    this.here.stdin.setRawMode(false);
+    this.io.stdin.setRawMode(false);
   };
 
   private schedule(): void {
@@ -134,7 +134,7 @@ export class LiveTop {
 
   /** A shell that stopped and continued this process has reset the terminal. */
   private readonly resume = (): void => {
-    this.here.stdin.setRawMode(true);
+    this.io.stdin.setRawMode(true);
     this.screen.enter();
     this.draw();
   };
@@ -142,6 +142,6 @@ export class LiveTop {
   private draw(): void {
     const { overview, rates, problem, paused, help, delaySeconds, screen } = this;
     const model = { overview, rates, problem, paused, help, delaySeconds, sort: SORTS[this.sort]! };
-    screen.draw(topView(model, screen.width, screen.height, this.here.style));
+    screen.draw(topView(model, screen.width, screen.height, this.io.style));
   }
 }

@@ -4,7 +4,7 @@ import { plainJson } from '../../../base/plain-json.js';
 import { followService } from '../context.js';
 import type { DaemonChoice } from '../context.js';
 import { statusData } from '../status/status-text.js';
-import type { Surroundings } from '../surroundings.js';
+import type { CommandIo } from '../command-io.js';
 import { LiveTop } from './live-top.js';
 import type { TopOptions } from './live-top.js';
 import { OverviewSource } from './overview-source.js';
@@ -12,28 +12,23 @@ import { ratesBetween } from './rates.js';
 import { topLine } from './top-view.js';
 
 /** Shows the node again and again until the person has had enough. */
-export async function top(choice: DaemonChoice, options: TopOptions, here: Surroundings): Promise<void> {
-  const stop = here.untilInterrupted();
-  if (here.terminal === undefined || !here.stdin.isTTY || options.json) {
-    await topLines(choice, options, here, stop);
+export async function top(choice: DaemonChoice, options: TopOptions, io: CommandIo): Promise<void> {
+  const stop = io.untilInterrupted();
+  if (io.terminal === undefined || !io.stdin.isTTY || options.json) {
+    await topLines(choice, options, io, stop);
     return;
   }
   const source = new OverviewSource(choice);
   try {
     // Without a daemon at the start it ends as every command does.
     const first = await source.next();
-    await new LiveTop(source, options, here, here.terminal).run(first, stop);
+    await new LiveTop(source, options, io, io.terminal).run(first, stop);
   } finally {
     source.close();
   }
 }
 
-async function topLines(
-  choice: DaemonChoice,
-  options: TopOptions,
-  here: Surroundings,
-  stop: AbortSignal,
-): Promise<void> {
+async function topLines(choice: DaemonChoice, options: TopOptions, io: CommandIo, stop: AbortSignal): Promise<void> {
   await followService(
     choice,
     (where) => ControlClient.connect(where),
@@ -46,7 +41,7 @@ async function topLines(
         const rates = ratesBetween(before, overview);
         before = overview;
         const data = (): object => ({ ...(statusData(overview) as object), perSecond: rates });
-        here.out(options.json ? plainJson(data()) : topLine(overview, rates));
+        io.out(options.json ? plainJson(data()) : topLine(overview, rates));
       }
     },
   );

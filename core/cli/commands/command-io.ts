@@ -6,8 +6,8 @@ import type { Style } from './style.js';
 /** A terminal as `chorale top` draws on it. */
 export type DrawingTerminal = Pick<NodeJS.WriteStream, 'write' | 'columns' | 'rows' | 'on' | 'off'>;
 
-/** What the commands need of their surroundings. */
-export interface Surroundings extends Output {
+/** The input and output of a command. */
+export interface CommandIo extends Output {
   readonly style: Style;
   readonly stdin: NodeJS.ReadStream;
   /** The terminal that standard output is; missing when it is a pipe or a file. */
@@ -20,13 +20,13 @@ export interface Surroundings extends Output {
   demo(options: DemoOptions): Promise<boolean>;
 }
 
-/** Told how a command ended if it was not well. */
+/** Sets the exit code of a command that does not throw. */
 export type Finish = (exitCode: number) => void;
 
-/** What a family of commands is made with. */
+/** The second argument of a `CommandFamily`. */
 export interface CommandContext {
-  readonly here: Surroundings;
-  /** As the options before the command choose it. */
+  readonly io: CommandIo;
+  /** The daemon that the options select. Call it in an action: the options are not parsed before. */
   daemon(): DaemonChoice;
   readonly finish: Finish;
 }
