@@ -19,4 +19,5 @@ export default definePlugin({
   requires: ['files', 'machine', 'power', 'processes'],
   check: ({ files, settings }) => problemsOfInitial(files, settings),
   create: (context) => new AmfEngine(context),
+  commands: { amf: new URL('./cli/index.js', import.meta.url) },
 });

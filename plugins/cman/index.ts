@@ -13,4 +13,8 @@ export default definePlugin({
   requires: ['cfg', 'configuration', 'machine', 'quorum', 'sockets'],
   create: (context) => new CmanEngine(context),
   client: (connection) => new CmanClient(connection),
+  commands: {
+    cman: new URL('./cli/index.js', import.meta.url),
+    qdisk: new URL('./qdisk/cli/index.js', import.meta.url),
+  },
 });

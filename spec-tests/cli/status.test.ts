@@ -3,7 +3,7 @@ import { statusData, statusText } from '../../core/cli/commands/status/status-te
 import { warningsOf } from '../../core/protocol/node-warnings.js';
 import type { Overview } from '../../core/protocol/overview.js';
 import { ansiStyle, plainStyle } from '../../core/cli/commands/style.js';
-import { clip } from '../../core/cli/demo/screen.js';
+import { clip } from '../../core/cli/commands/screen.js';
 import { client, overview, without } from './overviews.js';
 import { WARNED, withFailover, withQuorum, withRoundTrip, withStatus, withTotals } from './warnings.js';
 

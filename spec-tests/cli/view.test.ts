@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { ansiStyle, plainStyle } from '../../core/cli/commands/style.js';
 import { EventLog } from '../../core/cli/demo/event-log.js';
 import { readLogLine, tellsOfTheCluster } from '../../core/cli/demo/log-line.js';
-import { Screen, clip } from '../../core/cli/demo/screen.js';
+import { Screen, clip } from '../../core/cli/commands/screen.js';
 import { view } from '../../core/cli/demo/view.js';
 import type { DemoModel, NodeView } from '../../core/cli/demo/view.js';
 

@@ -19,7 +19,7 @@ export async function resolve(specifier, context, next) {
   const path = paths[specifier];
   if (path !== undefined && isSource(context.parentURL)) return next(new URL(path[0], CHECKOUT).href, context);
   // An import names the file that a build makes.
-  if (/^\.{1,2}\/.*\.js$/.test(specifier) && isSource(context.parentURL)) {
+  if (/^(\.{1,2}|file:)\/.*\.js$/.test(specifier) && isSource(context.parentURL)) {
     const source = new URL(specifier.replace(/\.js$/, '.ts'), context.parentURL);
     if ((await timeOf(source)) > 0) return next(source.href, context);
   }

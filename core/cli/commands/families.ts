@@ -1,3 +1,5 @@
+import { BUNDLED_COMMANDS } from '../../base/service-table.js';
+import type { Plugin } from '../../host/plugin.js';
 import type { CommandFamily } from './command-io.js';
 
 /** A family of commands under a heading of help. */
@@ -33,9 +35,7 @@ const FAMILIES: readonly Family[] = [
   family(TOOLS, 'cmap', async () => (await import('./cmap.js')).cmapFamily),
   family(TOOLS, 'cfg', async () => (await import('./cfg.js')).cfgFamily),
   family(TOOLS, 'cpg', async () => (await import('./cpg.js')).cpgFamily),
-  family(SERVICES, 'cman', async () => (await import('./cman.js')).cmanFamily),
-  family(SERVICES, 'qdisk', async () => (await import('./qdisk.js')).qdiskFamily),
-  family(SERVICES, 'amf', async () => (await import('./amf.js')).amfFamily),
+  ...BUNDLED_COMMANDS.map(([command, plugin]) => family(SERVICES, command, () => bundledFamily(plugin, command))),
   family(TOOLS, 'keygen', async () => (await import('./keygen.js')).keygenFamily),
   family(TOOLS, 'notify', async () => (await import('./notify.js')).notifyFamily),
   family(TOOLS, 'blackbox', async () => (await import('./log.js')).blackboxFamily),
@@ -58,6 +58,11 @@ export async function loadFamilies(args: readonly string[] = []): Promise<Loaded
   const needsAll = own.length === 0 || name === 'completion' || name === 'complete';
   const wanted = /^(-v|--version)$/.test(args.join(' ')) ? [] : needsAll ? FAMILIES : own;
   return Promise.all(wanted.map(async ({ heading, load }) => ({ heading, family: await load() })));
+}
+
+async function bundledFamily(specifier: string, command: string): Promise<CommandFamily> {
+  const { default: plugin } = (await import(specifier)) as { default: Plugin };
+  return ((await import(plugin.commands![command]!.href)) as { default: CommandFamily }).default;
 }
 
 function commandOf(args: readonly string[]): string | undefined {

@@ -38,6 +38,20 @@ export function withJson(command: Command, what = 'as JSON, on one line'): Comma
   return command.option('--json', what);
 }
 
+/** A goal, and the command lines that reach it. */
+export type Example = readonly [goal: string, commands: readonly string[]];
+
+const examples = new WeakMap<Command, readonly Example[]>();
+
+/** Adds examples to the manual page of a command. */
+export function withExamples(command: Command, added: readonly Example[]): void {
+  examples.set(command, added);
+}
+
+export function examplesOf(command: Command): readonly Example[] | undefined {
+  return examples.get(command);
+}
+
 /** The option `-n`. */
 export function countOption(what: string): Option {
   return new Option('-n, --count <number>', what).argParser(positive);

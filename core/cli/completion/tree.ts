@@ -1,4 +1,6 @@
 import type { Argument, Command, Option } from 'commander';
+import { examplesOf } from '../commands/options.js';
+import type { Example } from '../commands/options.js';
 
 /** What stands in a place of the command line, for who completes it. */
 export type ValueKind =
@@ -41,6 +43,7 @@ export interface CommandNode {
   readonly description: string;
   readonly options: readonly OptionNode[];
   readonly arguments: readonly ArgumentNode[];
+  readonly examples: readonly Example[] | undefined;
   readonly children: readonly CommandNode[];
 }
 
@@ -54,6 +57,7 @@ export function commandTree(command: Command, path: readonly string[] = []): Com
     description: command.description(),
     options: help.visibleOptions(command).map(optionNode),
     arguments: command.registeredArguments.map((argument) => argumentNode(argument, path)),
+    examples: examplesOf(command),
     children: help
       .visibleCommands(command)
       .filter((child) => path.length === 0 || child.name() !== 'help')

@@ -2,7 +2,7 @@ import type { Style } from '../commands/style.js';
 import { addressOf } from '../../platform/loopback-places.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { EventLog } from './event-log.js';
-import { Screen } from './screen.js';
+import { Screen } from '../commands/screen.js';
 import { view } from './view.js';
 
 const FRAME_MS = 200;

@@ -86,7 +86,7 @@ function familyPage(family: CommandNode, sources: ManualSources): ManualPage {
       json(page, command, sources);
     }
   }
-  const examples = EXAMPLES[name];
+  const examples = family.examples ?? EXAMPLES[name];
   if (examples !== undefined) {
     page.heading('Examples');
     for (const [want, lines] of examples) page.paragraph(want).example(lines);

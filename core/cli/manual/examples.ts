@@ -1,5 +1,7 @@
-/** Examples of each family's page: what a person wants, and the commands for it. */
-export const EXAMPLES: Readonly<Record<string, readonly (readonly [want: string, commands: readonly string[]])[]>> = {
+import type { Example } from '../commands/options.js';
+
+/** Examples for the manual pages of the built-in commands. */
+export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   status: [
     ['Alarm if anything is worth attention:', ['chorale status --check >/dev/null || echo "look at $(hostname)"']],
     ['The members, for a script:', ["chorale status --json | jq -r '.members[]'"]],
@@ -32,37 +34,6 @@ export const EXAMPLES: Readonly<Record<string, readonly (readonly [want: string,
   cfg: [
     ['After corosync.conf was changed on every node:', ['chorale cfg reload']],
     ['Which nodes are reachable:', ["chorale cfg nodes --json | jq -r '.[] | select(.reachable) | .name'"]],
-  ],
-  amf: [
-    [
-      'Take a machine out of use, and put it back:',
-      ['chorale amf lock safAmfNode=n2', 'chorale amf unlock safAmfNode=n2'],
-    ],
-    [
-      'What a changed file will do, and then do it:',
-      ['chorale amf load --preview amf.json', 'chorale amf load amf.json'],
-    ],
-    [
-      'Have an editor know the configuration: name the schema in its first line, "$schema": "amf.schema.json":',
-      ['chorale amf schema >amf.schema.json'],
-    ],
-  ],
-  cman: [
-    ['After cluster.conf has a larger config_version on every node:', ['chorale cman reload', 'chorale cman version']],
-    [
-      'Take a machine out of the cluster for good, so that the others need fewer votes:',
-      ['chorale cman leave --remove'],
-    ],
-  ],
-  qdisk: [
-    [
-      'Share a disk, made once, on every node:',
-      ['chorale qdisk make /dev/sdb1 shop', 'chorale qdisk run --label shop'],
-    ],
-    [
-      'Who uses it as master:',
-      ['chorale qdisk list --json | jq -r \'.[].nodes[] | select(.state == "master") | .nodeId\''],
-    ],
   ],
   cpg: [
     [

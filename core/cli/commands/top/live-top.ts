@@ -1,5 +1,5 @@
 import type { Overview } from '../../../protocol/overview.js';
-import { Screen } from '../../demo/screen.js';
+import { Screen } from '../screen.js';
 import type { CountOption, JsonOption } from '../options.js';
 import type { DrawingTerminal, CommandIo } from '../command-io.js';
 import { ratesBetween } from './rates.js';

@@ -1,10 +1,9 @@
-import { Option } from 'commander';
-import type { CmanClient } from 'chorale/cman';
-import { readClusterDocument, readSettings } from 'chorale/cman/qdisk';
-import type { GivenSettings, Settings } from 'chorale/cman/qdisk';
-import { openCmap } from '../../../client/cmap/index.js';
-import { socketOf } from '../context.js';
-import type { DaemonChoice } from '../context.js';
+import { openCmap } from 'chorale/cmap';
+import { Option, socketOf } from 'chorale/sdk/cli';
+import type { DaemonChoice } from 'chorale/sdk/cli';
+import type { CmanClient } from '../../index.js';
+import { readClusterDocument, readSettings } from '../index.js';
+import type { GivenSettings, Settings } from '../index.js';
 
 /** Attributes of the element `quorumd`, which are options too: `master_wins` is `--master-wins`. */
 const SETTINGS: readonly (readonly [attribute: string, value: string, meaning: string])[] = [

@@ -1,17 +1,23 @@
 import { readFile } from 'node:fs/promises';
-import type { Command } from 'commander';
-import { AdminOperation, configurationSchema, readConfiguration } from 'chorale/amf';
-import { messageOf } from '../../base/errors.js';
-import { entityOf } from './amf/names.js';
-import { openAmf } from './amf/open.js';
-import { operate } from './amf/operate.js';
-import { treeLines } from './amf/tree-lines.js';
-import { watchAmf } from './amf/watch.js';
-import { CommandError, followService, withService } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { countOption, done, show, withJson } from './options.js';
-import type { CountOption, JsonOption } from './options.js';
-import type { CommandContext, CommandFamily } from './command-io.js';
+import {
+  CommandError,
+  CommandExit,
+  countOption,
+  done,
+  followService,
+  messageOf,
+  show,
+  withExamples,
+  withJson,
+  withService,
+} from 'chorale/sdk/cli';
+import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
+import { AdminOperation, configurationSchema, readConfiguration } from '../index.js';
+import { entityOf } from './names.js';
+import { openAmf } from './open.js';
+import { operate } from './operate.js';
+import { treeLines } from './tree-lines.js';
+import { watchAmf } from './watch.js';
 
 const NAME = 'as "safSu=a,safSg=web,safApp=shop", or the end of its path: "web/a" or "a"';
 
@@ -34,17 +40,33 @@ const OPERATIONS = [
 ] as const;
 
 /** Commands about the availability management framework. */
-export const amfFamily: CommandFamily = (program, context) => {
+const amfFamily: CommandFamily = (program, context) => {
   const amf = program
     .command('amf')
     .summary('applications that are kept up')
     .description(
       'Shows and commands what the service chorale/amf keeps up: applications, their units on the nodes, and who does which work.',
     );
+  withExamples(amf, [
+    [
+      'Take a machine out of use, and put it back:',
+      ['chorale amf lock safAmfNode=n2', 'chorale amf unlock safAmfNode=n2'],
+    ],
+    [
+      'What a changed file will do, and then do it:',
+      ['chorale amf load --preview amf.json', 'chorale amf load amf.json'],
+    ],
+    [
+      'Have an editor know the configuration: name the schema in its first line, "$schema": "amf.schema.json":',
+      ['chorale amf schema >amf.schema.json'],
+    ],
+  ]);
   addShowing(amf, context);
   addOperations(amf, context);
   addConfiguration(amf, context);
 };
+
+export default amfFamily;
 
 function addShowing(amf: Command, { io, daemon }: CommandContext): void {
   withJson(

@@ -1,19 +1,22 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { CmanClient } from 'chorale/cman';
-import { KeeperError, useQuorumDisk } from 'chorale/cman/qdisk';
-import type { Settings } from 'chorale/cman/qdisk';
-import { CsError, CsErrorCode, messageOf } from '../../../base/errors.js';
-import type { Logger } from '../../../base/logger.js';
-import type { ConnectOptions } from '../../../client/connect.js';
-import { MachineSwitch, pullSwitch } from '../../../platform/machine-switch.js';
-import { loadNative } from '../../../platform/native.js';
-import type { NativeAddon } from '../../../platform/native.js';
-import { nodeClock } from '../../../platform/node-clock.js';
-import { SectorDevice } from '../../../platform/sector-device.js';
-import { CommandError, followService, socketOf } from '../context.js';
-import type { DaemonChoice } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
-import type { CommandIo } from '../command-io.js';
+import {
+  CommandError,
+  CommandExit,
+  SectorDevice,
+  followService,
+  messageOf,
+  nodeClock,
+  processControl,
+  rebootMachine,
+  socketOf,
+} from 'chorale/sdk/cli';
+import type { CommandIo, DaemonChoice, ProcessControl } from 'chorale/sdk/cli';
+import type { Logger } from 'chorale/sdk/engine';
+import { CsError, CsErrorCode } from 'chorale/sdk/library';
+import type { ConnectOptions } from 'chorale/sdk/library';
+import { CmanClient } from '../../index.js';
+import { KeeperError, useQuorumDisk } from '../index.js';
+import type { Settings } from '../index.js';
 import { deviceWith } from './find.js';
 import { HeuristicPrograms } from './heuristic-programs.js';
 import { readSettingsOf } from './settings.js';
@@ -27,7 +30,7 @@ const END_MS = 1000;
 /** `chorale qdisk run`. */
 export async function runQuorumDisk(options: SettingOptions, choice: DaemonChoice, io: CommandIo): Promise<void> {
   const log: Logger = { enabled: () => true, log: (severity, text) => io.err(`${severity}: ${text}`) };
-  const native = loadNative();
+  const native = processControl();
   const stop = io.untilInterrupted();
   await followService(
     choice,
@@ -78,13 +81,13 @@ async function openOnRing(where: ConnectOptions, stop: AbortSignal, log: Logger)
 }
 
 /** Two of them would take each other for a disk that answers with old data. */
-function lock(native: NativeAddon, path: string): void {
+function lock(native: ProcessControl, path: string): void {
   const { locked, pid } = native.lockPidFile(path);
   if (locked) return;
   throw new CommandError(CommandExit.FAILED, `this node uses its quorum disk already: process ${pid} has ${path}`);
 }
 
-function goFirst(native: NativeAddon, { scheduler, priority }: Settings, log: Logger): void {
+function goFirst(native: ProcessControl, { scheduler, priority }: Settings, log: Logger): void {
   try {
     native.lockMemory();
     // What tells "rr" from "fifo" matters among several of the same priority only.
@@ -97,14 +100,14 @@ function goFirst(native: NativeAddon, { scheduler, priority }: Settings, log: Lo
 function restartMachine(reason: string, log: Logger): void {
   log.log('emerg', `the machine is restarted: ${reason}`);
   try {
-    pullSwitch(MachineSwitch.RESTART);
+    rebootMachine();
   } catch (error) {
     log.log('emerg', `the machine cannot be restarted: ${messageOf(error)}`);
   }
 }
 
 /** Node.js waits at its end for all that it has asked of a disk. */
-async function closeInTime(device: SectorDevice, native: NativeAddon): Promise<void> {
+async function closeInTime(device: SectorDevice, native: ProcessControl): Promise<void> {
   const isClosed = device.close().then(() => true);
   const isLate = delay(END_MS, false, { ref: false });
   if (!(await Promise.race([isClosed, isLate]))) native.endWithin(END_MS, CommandExit.FAILED);

@@ -1,11 +1,7 @@
-import { DiskState, stateName } from 'chorale/cman/qdisk';
-import type { Damage, NodeBlock } from 'chorale/cman/qdisk';
-import { CommandExit } from '../exit-codes.js';
-import { show } from '../options.js';
-import type { JsonOption } from '../options.js';
-import { duration } from '../printable.js';
-import type { Finish, CommandIo } from '../command-io.js';
-import { tableLines } from '../table.js';
+import { CommandExit, duration, show, tableLines } from 'chorale/sdk/cli';
+import type { CommandIo, Finish, JsonOption } from 'chorale/sdk/cli';
+import { DiskState, stateName } from '../index.js';
+import type { Damage, NodeBlock } from '../index.js';
 import { findDisks, lookAt } from './find.js';
 import type { FoundDisk } from './find.js';
 

@@ -1,7 +1,6 @@
-import { ExtraFlag, NodeState } from 'chorale/cman';
-import type { ClusterRecord, ExtraRecord, NodeRecord, VersionRecord } from 'chorale/cman';
-import { addressText } from '../../../client/cfg/address-text.js';
-import { printable } from '../printable.js';
+import { addressText, printable } from 'chorale/sdk/cli';
+import { ExtraFlag, NodeState } from '../index.js';
+import type { ClusterRecord, ExtraRecord, NodeRecord, VersionRecord } from '../index.js';
 
 /** All that `chorale cman status` shows. */
 export interface CmanPicture {

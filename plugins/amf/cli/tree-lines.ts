@@ -1,6 +1,6 @@
-import type { AmfTree } from 'chorale/amf';
-import type { Style } from '../style.js';
-import { tableLines } from '../table.js';
+import { tableLines } from 'chorale/sdk/cli';
+import type { Style } from 'chorale/sdk/cli';
+import type { AmfTree } from '../index.js';
 import { shortOf } from './names.js';
 
 type Application = AmfTree['applications'][number];

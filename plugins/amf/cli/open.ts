@@ -1,8 +1,7 @@
-import { AmfLibrary } from 'chorale/amf';
-import type { Amf } from 'chorale/amf';
-import { B_01_01, SaError } from 'chorale/sdk/library';
-import { CsError } from '../../../base/errors.js';
-import type { ConnectOptions } from '../../../client/connect.js';
+import { B_01_01, CsError, SaError } from 'chorale/sdk/library';
+import type { ConnectOptions } from 'chorale/sdk/library';
+import { AmfLibrary } from '../index.js';
+import type { Amf } from '../index.js';
 
 /** A connection to the framework, with what it tells of changes. */
 export interface OpenAmf {

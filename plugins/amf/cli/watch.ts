@@ -1,7 +1,5 @@
-import { Screen } from '../../demo/screen.js';
-import { plainJson } from '../../../base/plain-json.js';
-import type { CountOption, JsonOption } from '../options.js';
-import type { CommandIo } from '../command-io.js';
+import { Screen, plainJson } from 'chorale/sdk/cli';
+import type { CommandIo, CountOption, JsonOption } from 'chorale/sdk/cli';
 import type { OpenAmf } from './open.js';
 import { treeLines } from './tree-lines.js';
 

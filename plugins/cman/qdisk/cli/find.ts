@@ -1,10 +1,6 @@
-import { blocksOf, labelOf } from 'chorale/cman/qdisk';
-import type { Damage, DiskLabel, NodeBlock, Settings } from 'chorale/cman/qdisk';
-import { messageOf } from '../../../base/errors.js';
-import { blockDevices } from '../../../platform/block-devices.js';
-import { SectorDevice } from '../../../platform/sector-device.js';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { CommandError, CommandExit, SectorDevice, blockDevices, messageOf } from 'chorale/sdk/cli';
+import { blocksOf, labelOf } from '../index.js';
+import type { Damage, DiskLabel, NodeBlock, Settings } from '../index.js';
 
 /** A quorum disk, and where it is. */
 export interface FoundDisk extends DiskLabel {

@@ -1,16 +1,14 @@
-import { InvalidArgumentError } from 'commander';
-import { withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import { listDisks } from './qdisk/list.js';
-import { makeQuorumDisk, MOST_LABEL_BYTES } from './qdisk/make.js';
-import type { MakeOptions } from './qdisk/make.js';
-import { runQuorumDisk } from './qdisk/run.js';
-import { settingOptions } from './qdisk/settings.js';
-import type { SettingOptions } from './qdisk/settings.js';
-import type { CommandFamily } from './command-io.js';
+import { InvalidArgumentError, withExamples, withJson } from 'chorale/sdk/cli';
+import type { CommandFamily, JsonOption } from 'chorale/sdk/cli';
+import { listDisks } from './list.js';
+import { MOST_LABEL_BYTES, makeQuorumDisk } from './make.js';
+import type { MakeOptions } from './make.js';
+import { runQuorumDisk } from './run.js';
+import { settingOptions } from './settings.js';
+import type { SettingOptions } from './settings.js';
 
 /** Commands about a disk that nodes share, and that has votes. */
-export const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {
+const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {
   const qdisk = program
     .command('qdisk')
     .summary('a shared disk that has votes')
@@ -18,6 +16,16 @@ export const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {
       'Makes, shows and uses quorum disks, as mkqdisk and qdiskd do. Nodes 1 to 16 of a cluster with cman can share one, also with nodes ' +
         'that run the original.',
     );
+  withExamples(qdisk, [
+    [
+      'Share a disk, made once, on every node:',
+      ['chorale qdisk make /dev/sdb1 shop', 'chorale qdisk run --label shop'],
+    ],
+    [
+      'Who uses it as master:',
+      ['chorale qdisk list --json | jq -r \'.[].nodes[] | select(.state == "master") | .nodeId\''],
+    ],
+  ]);
   withJson(
     qdisk
       .command('make')
@@ -49,6 +57,8 @@ export const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {
   for (const option of settingOptions()) run.addOption(option);
   run.action((options: SettingOptions) => runQuorumDisk(options, daemon(), io));
 };
+
+export default qdiskFamily;
 
 function label(text: string): string {
   if (text !== '' && Buffer.byteLength(text) <= MOST_LABEL_BYTES) return text;

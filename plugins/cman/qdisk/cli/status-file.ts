@@ -1,9 +1,9 @@
 import { rename, writeFile } from 'node:fs/promises';
-import { statusText } from 'chorale/cman/qdisk';
-import type { Report } from 'chorale/cman/qdisk';
-import { messageOf } from '../../../base/errors.js';
-import type { Logger } from '../../../base/logger.js';
-import type { CommandIo } from '../command-io.js';
+import { messageOf } from 'chorale/sdk/cli';
+import type { CommandIo } from 'chorale/sdk/cli';
+import type { Logger } from 'chorale/sdk/engine';
+import { statusText } from '../index.js';
+import type { Report } from '../index.js';
 
 const STANDARD_OUTPUT = '-';
 

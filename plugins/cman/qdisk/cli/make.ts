@@ -1,14 +1,9 @@
 import { hostname } from 'node:os';
-import { contentOf, makeDisk } from 'chorale/cman/qdisk';
-import { messageOf } from '../../../base/errors.js';
-import { SectorDevice } from '../../../platform/sector-device.js';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
-import { done } from '../options.js';
-import type { JsonOption } from '../options.js';
-import type { CommandIo } from '../command-io.js';
+import { CommandError, CommandExit, SectorDevice, done, messageOf } from 'chorale/sdk/cli';
+import type { CommandIo, JsonOption } from 'chorale/sdk/cli';
+import { contentOf, makeDisk } from '../index.js';
 
-export { MOST_LABEL_BYTES } from 'chorale/cman/qdisk';
+export { MOST_LABEL_BYTES } from '../index.js';
 
 export interface MakeOptions extends JsonOption {
   readonly force?: true;

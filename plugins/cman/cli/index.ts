@@ -1,30 +1,46 @@
-import type { Command } from 'commander';
-import { CmanClient, CmanError, NodeState } from 'chorale/cman';
-import type { ConnectOptions } from '../../client/connect.js';
-import { addressText } from '../../client/cfg/address-text.js';
-import { flagsOf, nodeJson, nodeLines, statusLines } from './cman/lines.js';
-import type { CmanPicture } from './cman/lines.js';
-import { CommandError, followService, withControl, withService } from './context.js';
-import type { DaemonChoice } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { done, seconds, show, votes, withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { CommandContext, CommandFamily } from './command-io.js';
+import {
+  CommandError,
+  CommandExit,
+  addressText,
+  done,
+  followService,
+  seconds,
+  show,
+  votes,
+  withControl,
+  withExamples,
+  withJson,
+  withService,
+} from 'chorale/sdk/cli';
+import type { Command, CommandContext, CommandFamily, DaemonChoice, JsonOption } from 'chorale/sdk/cli';
+import type { ConnectOptions } from 'chorale/sdk/library';
+import { CmanClient, CmanError, NodeState } from '../index.js';
+import { flagsOf, nodeJson, nodeLines, statusLines } from './lines.js';
+import type { CmanPicture } from './lines.js';
 
 interface NodeOption {
   readonly node?: string;
 }
 
 /** Commands about cman: what cman_tool does. */
-export const cmanFamily: CommandFamily = (program, context) => {
+const cmanFamily: CommandFamily = (program, context) => {
   const cman = program
     .command('cman')
     .summary('the Red Hat cluster suite’s membership')
     .description('Shows and commands what the service chorale/cman counts, as cman_tool does.');
+  withExamples(cman, [
+    ['After cluster.conf has a larger config_version on every node:', ['chorale cman reload', 'chorale cman version']],
+    [
+      'Take a machine out of the cluster for good, so that the others need fewer votes:',
+      ['chorale cman leave --remove'],
+    ],
+  ]);
   addShowing(cman, context);
   addChanges(cman, context);
   addLeaving(cman, context);
 };
+
+export default cmanFamily;
 
 function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void {
   withJson(

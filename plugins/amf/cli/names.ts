@@ -1,6 +1,5 @@
-import type { AmfTree } from 'chorale/amf';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { CommandError, CommandExit } from 'chorale/sdk/cli';
+import type { AmfTree } from '../index.js';
 
 /** Distinguished names of everything. */
 export function namesOf({ name, nodes = [], applications = [] }: Partial<AmfTree>): string[] {

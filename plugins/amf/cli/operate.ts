@@ -1,4 +1,4 @@
-import type { AdminOperation } from 'chorale/amf';
+import type { AdminOperation } from '../index.js';
 import type { OpenAmf } from './open.js';
 
 const LOOK_MS = 50;

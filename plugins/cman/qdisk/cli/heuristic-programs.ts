@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import type { RunProgram } from 'chorale/cman/qdisk';
-import type { NativeAddon } from '../../../platform/native.js';
+import type { ProcessControl } from 'chorale/sdk/cli';
+import type { RunProgram } from '../index.js';
 
 /** Starts heuristics. They have ordinary priority, whatever this program has, and do not outlive it. */
 export class HeuristicPrograms {
   private readonly running = new Set<ChildProcess>();
 
-  constructor(private readonly native: Pick<NativeAddon, 'setChildrenOrdinary'>) {}
+  constructor(private readonly native: Pick<ProcessControl, 'setChildrenOrdinary'>) {}
 
   readonly run: RunProgram = (program, done) => {
     this.native.setChildrenOrdinary(true);

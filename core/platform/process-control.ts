@@ -1,0 +1,16 @@
+import { MachineSwitch, pullSwitch } from './machine-switch.js';
+import { loadNative } from './native.js';
+import type { NativeAddon } from './native.js';
+
+/** The part of the addon that a time-critical program needs for its own process. */
+export type ProcessControl = Pick<
+  NativeAddon,
+  'lockPidFile' | 'lockMemory' | 'setRoundRobin' | 'setChildrenOrdinary' | 'endWithin'
+>;
+
+export const processControl: () => ProcessControl = loadNative;
+
+/** Reboots at once, without a shutdown. Throws if this process is not allowed to. */
+export function rebootMachine(): void {
+  pullSwitch(MachineSwitch.RESTART);
+}

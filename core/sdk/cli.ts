@@ -1,0 +1,34 @@
+/**
+ * What a plugin's commands need: `import ... from 'chorale/sdk/cli'`. The default export of a command module is a `CommandFamily`, and
+ * the manifest's `commands` names the module. Neither the manifest nor the engine should import this part of the SDK.
+ *
+ * @packageDocumentation
+ */
+
+// Context and exit codes
+export type { CommandContext, CommandFamily, CommandIo, Finish } from '../cli/commands/command-io.js';
+export { CommandError, followService, socketOf, withControl, withService } from '../cli/commands/context.js';
+export type { DaemonChoice } from '../cli/commands/context.js';
+export { CommandExit } from '../cli/commands/exit-codes.js';
+export { messageOf } from '../base/errors.js';
+
+// Options
+export { Argument, InvalidArgumentError, Option } from 'commander';
+export type { Command } from 'commander';
+export { countOption, done, positive, seconds, show, votes, withExamples, withJson } from '../cli/commands/options.js';
+export type { CountOption, JsonOption } from '../cli/commands/options.js';
+
+// Output
+export { plainJson } from '../base/plain-json.js';
+export { duration, printable } from '../cli/commands/printable.js';
+export { Screen } from '../cli/commands/screen.js';
+export type { Style } from '../cli/commands/style.js';
+export { fieldLines, tableLines } from '../cli/commands/table.js';
+export { addressText } from '../client/cfg/address-text.js';
+
+// The machine, for commands that run beside the daemon
+export { blockDevices } from '../platform/block-devices.js';
+export { nodeClock } from '../platform/node-clock.js';
+export { processControl, rebootMachine } from '../platform/process-control.js';
+export type { ProcessControl } from '../platform/process-control.js';
+export { SectorDevice } from '../platform/sector-device.js';
