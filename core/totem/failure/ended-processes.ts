@@ -3,26 +3,26 @@ import type { RingState } from '../srp/ring-state.js';
 /** Beyond the time on the network, a running node passes the token on, or answers a JOIN, within these times. */
 const TOKEN_MS = 10;
 const ANSWER_MS = 20;
-/** The first visit of the token after an accusation may have left the accused node before it ended; the second cannot have. */
+/** The first token visit after a report may have left the suspect before its process exited; the second cannot have. */
 const VISITS_AS_PROOF = 2;
-/** A node that was gathering already may have had a JOIN in flight when its process ended. */
+/** A node that was already in GATHER may have had a JOIN in flight when its process exited. */
 const IN_FLIGHT_MS = 10;
-/** How long reports about a node are ignored after it has refuted one; twice as long each time. */
+/** Reports about a node are ignored for this long after it has refuted one. The time doubles with each refutation. */
 const DISTRUST_MS = 10_000;
 const MAX_DISTRUST_MS = 600_000;
 
 interface Accusation {
-  /** A JOIN that arrives from then on shows that the process runs. */
+  /** A JOIN that arrives at or after this time proves that the process runs. */
   readonly countsFrom: number;
-  /** Infinity until the ring gathers for it. */
+  /** The time at which the report is accepted. Infinity until the ring enters GATHER for it. */
   believedAt: number;
   visits: number;
 }
 
 /**
- * Members whose processes are reported to have ended. A report is verified on the ring's port in two steps. If the token still goes
- * round, the report is false and nothing changes. Otherwise the ring gathers with the accused among its members, and a node that runs
- * answers.
+ * Members whose processes are reported to have exited. A report is verified on the ring's port in two steps. If the token still
+ * circulates, the report is false and nothing changes. Otherwise the ring enters GATHER with the suspect in its proc list, and a node
+ * that still runs answers.
  */
 export class EndedProcesses {
   private readonly accused = new Map<number, Accusation>();
@@ -34,19 +34,19 @@ export class EndedProcesses {
     return [...this.accused.keys()];
   }
 
-  /** How long the token gets to refute a report. */
+  /** The time allowed for the token to refute a report. */
   get tokenWaitMs(): number {
     return TOKEN_MS + VISITS_AS_PROOF * this.ring.statistics.rotationMs;
   }
 
-  /** False: the node is accused already, or a report about it was false lately. */
+  /** Returns false if the node is already a suspect, or if a recent report about it was false. */
   accuse(node: number): boolean {
     if (this.accused.has(node) || this.ring.clock.now() < (this.refuted.get(node)?.until ?? -Infinity)) return false;
     this.accused.set(node, { countsFrom: this.ring.clock.now() + IN_FLIGHT_MS, believedAt: Infinity, visits: 0 });
     return true;
   }
 
-  /** The ring gathers, or is about to: the accused nodes have to answer. A rotation takes at least a round trip to each of them. */
+  /** Starts the suspects' deadline to answer in GATHER. A rotation takes at least a round trip to each of them. */
   demandAnswers(): void {
     const { clock, phase, parameters, statistics } = this.ring;
     const waitMs = ANSWER_MS + 1.5 * statistics.rotationMs + (phase === 'operational' ? 0 : parameters.joinMs);
@@ -60,7 +60,7 @@ export class EndedProcesses {
     }
   }
 
-  /** A JOIN of the node has arrived. False: it was sent before the node's process ended. */
+  /** Records a JOIN from the node. Returns false if the JOIN may have been sent before the node's process exited. */
   heard(node: number): boolean {
     const accusation = this.accused.get(node);
     if (accusation === undefined) return true;
@@ -69,7 +69,7 @@ export class EndedProcesses {
     return true;
   }
 
-  /** Milliseconds until the reports about all these nodes are believed; Infinity: not all are accused. */
+  /** Milliseconds until the reports about all these nodes are accepted; Infinity if one of them is not a suspect. */
   believedIn(nodes: readonly number[]): number {
     const now = this.ring.clock.now();
     return Math.max(...nodes.map((node) => (this.accused.get(node)?.believedAt ?? Infinity) - now));

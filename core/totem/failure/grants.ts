@@ -6,14 +6,14 @@ function leaseKey(nodeId: number): string {
   return `lease_${nodeId}`;
 }
 
-/** What this node has promised to others: until when it does not go on without each of them. */
+/** The leases that this node has granted: for each peer, the time until which this node forms no ring without it. */
 export class Grants {
-  /** The members that the token passes, and until when its last visit has granted them a lease. */
+  /** The members that the token passes, and the expiry of the lease that its last visit granted them. */
   private tokenMembers: readonly number[] = [];
   private tokenUntil = 0;
-  /** Nodes whose daemon is known to have ended: nobody relies on their grants any more. */
+  /** Nodes whose daemon is known to have exited: no client relies on their leases any more. */
   private readonly released = new Set<number>();
-  /** Until when grants of this node's previous process may run. */
+  /** The latest time at which a grant by this node's previous process can expire. */
   private forgottenUntil = 0;
   private storedMs = 0;
 
@@ -22,14 +22,14 @@ export class Grants {
     private readonly table: LeaseTable,
   ) {}
 
-  /** The ring starts. `offeredMs`: this node's own timeout. */
+  /** `offeredMs` is this node's own timeout. */
   start(offeredMs: number): void {
     this.storedMs = this.load();
     const longestMs = MAX_STRETCH * Math.max(offeredMs, this.storedMs);
     this.forgottenUntil = this.table.cells.load(Cell.STARTED_AT) + longestMs;
   }
 
-  /** A ring of these other members enters recovery. With `leaseMs` 0 it has no leases. */
+  /** A ring with these peers enters RECOVERY. With `leaseMs` 0 it has no leases. */
   ringForming(peers: readonly number[], leaseMs: number): void {
     const { table } = this;
     for (const node of this.tokenMembers) table.extend(table.rowOf(node)! + Peer.GRANTED_UNTIL, this.tokenUntil);
@@ -65,7 +65,7 @@ export class Grants {
     return Math.max(this.table.read(node, Peer.GRANTED_UNTIL), this.tokenMembers.includes(node) ? this.tokenUntil : 0);
   }
 
-  /** From when on a ring of these members breaks no promise. The others must have been refused. */
+  /** The earliest time at which a ring of these members violates no grant. All other nodes must have been refused. */
   freeAt(members: readonly number[]): number {
     const isComplete = [...this.ring.nodes].every((node) => members.includes(node));
     const absent = this.nodes.filter((node) => !members.includes(node) && !this.released.has(node));
@@ -80,7 +80,7 @@ export class Grants {
     return Math.max(0, ...nodes.map((node) => this.expiryOf(node)));
   }
 
-  /** An entry that cannot be read counts as missing: the node's own timeout still applies, and the ring id reports the disk. */
+  /** An unreadable entry counts as missing: the node's own timeout still applies, and RingSequences logs disk errors. */
   private load(): number {
     try {
       const text = String.fromCharCode(...(this.ring.store.load(leaseKey(this.ring.nodeId))?.subarray(0, 12) ?? []));

@@ -24,8 +24,8 @@ const MIN_ROUND_TRIPS = 2.5;
 const ROUND_TRIP_SMOOTHING = 0.25;
 
 /**
- * Requests and grants leases. While the token circulates it renews all leases, and the agent only probes. The agent takes over when the
- * token is late: a daemon is busy, a ring is being formed, or a line is slow.
+ * Requests and grants leases. While the token circulates it renews all leases, and the agent only probes. The agent takes over when
+ * the token is late: a daemon is busy, a ring is being formed, or a link is slow.
  */
 export class LeaseAgent {
   private readonly timer: Timer;

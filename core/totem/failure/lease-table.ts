@@ -3,14 +3,14 @@ import { MEMBERS_MAX } from '../wire/header.js';
 
 /** A time that no clock reaches. */
 export const NEVER = 2 ** 50;
-/** A holder counts on this share of a lease. The rest covers clock drift and the time to notify its clients. */
+/** A holder relies on this share of a lease. The rest covers clock drift and the time to notify its clients. */
 export const VALID_SHARE = 0.8;
-/** A lease is at most this many times `host_timeout`, however slow the line is. */
+/** A lease is at most this many times `host_timeout`, however slow the link is. */
 export const MAX_STRETCH = 2;
 
-/** The cells that exist once. Times are whole milliseconds of the ring's clock. */
+/** The cells that belong to no peer. Times are whole milliseconds of the ring's clock. */
 export const Cell = {
-  /** Until when this node holds leases from a quorum; NEVER if it needs none. Once it has passed, only the ring sets it again. */
+  /** The time until which this node holds leases from a quorum; NEVER if it needs none. After expiry only the ring resets it. */
   DEADLINE: 0,
   /** The last deadline that passed. */
   EXPIRED_AT: 1,
@@ -33,9 +33,9 @@ export const Peer = {
   /** 1: the agent exchanges leases with this peer. */
   ACTIVE: 1,
   VOTES: 2,
-  /** This node has promised not to go on without the peer until then. */
+  /** This node forms no ring without the peer until this time. */
   GRANTED_UNTIL: 3,
-  /** The peer has promised the same to this node. */
+  /** The peer forms no ring without this node until this time. */
   HELD_UNTIL: 4,
   ROUND_TRIP_US: 5,
   /** When the peer's last grant arrived. */
@@ -91,7 +91,7 @@ export class LeaseTable {
     }
   }
 
-  /** Until when the leases that this node holds add up to a quorum; NEVER if it needs none, or if all together are no quorum. */
+  /** The time until which the held leases add up to a quorum; NEVER if the node needs none, or if all of them are no quorum. */
   quorumUntil(): number {
     const { cells } = this;
     let needed = cells.load(Cell.NEEDED_VOTES);

@@ -9,18 +9,18 @@ import { Cell, LeaseTable, NEVER, Peer, VALID_SHARE } from './lease-table.js';
 const HOLD_SHARE = 0.1;
 /** A busy ring's token updates the shared table once in this share of the timeout. */
 const UPDATE_SHARE = 0.05;
-/** A node that is not a member has so many timeouts to answer while a ring is being formed. */
+/** A node that is not a member has this many timeouts to answer while a ring is being formed. */
 const NEWCOMER_TIMEOUTS = 2;
-/** How often the quorum rules are checked for changes while nothing else is due. */
+/** The interval at which the quorum rules are checked for changes while nothing else is due. */
 const POLL_MS = 1000;
 
-/** What leases set off in the rest of the state machine. */
+/** Lease events that the rest of the state machine acts on. */
 export interface LeaseListener {
   /** This node no longer holds leases from a quorum. */
   leaseExpired(): void;
   /** This node's grants to these nodes have expired. */
   grantsExpired(nodes: readonly number[], silentMs: number): void;
-  /** This node would offer other leases than it did for the present ring. */
+  /** This node's lease offer differs from the one it made for the current ring. */
   offerChanged(): void;
 }
 
@@ -28,9 +28,9 @@ export interface LeaseListener {
 export interface LeaseStatus {
   /** The timeout in force; 0: the ring has no leases. */
   readonly leaseMs: number;
-  /** Why this node offers none although `host_timeout` is set. */
+  /** The reason why this node offers no leases although `host_timeout` is set. */
   readonly obstacle: string | undefined;
-  /** By member: the round trip of lease packets; missing: the member has not answered lately. */
+  /** The round-trip time of lease packets, by member. A member that has not answered recently is missing. */
   readonly roundTripsMs: ReadonlyMap<number, number>;
 }
 
@@ -48,16 +48,16 @@ export class Leases {
   /** The same for the ring whose token circulates, which may still be in recovery, and its other members. */
   private tokenMs = 0;
   private tokenPeers: readonly number[] = [];
-  /** What this node offered when it last passed a commit token on. */
+  /** The timeout that this node offered when it last forwarded a commit token. */
   private offeredMs = 0;
-  /** Every member gives up in time, so a member whose grant has expired may be failed without waiting for `consensus`. */
+  /** Every member leaves the ring when its lease expires, so such a member may be failed without waiting for `consensus`. */
   private mayExclude = false;
-  /** When the token was last here, and when it last updated the table. */
+  /** The time of the last token visit, and of the last visit that updated the table. */
   private visitAt = -Infinity;
   private updatedAt = -Infinity;
   /** The table's deadline when it was last read. The agent only moves it later. */
   private deadline = NEVER;
-  /** When each candidate that is not a member was last heard, or first named. */
+  /** For each candidate that is not a member: the time of its last JOIN, or when it entered the proc list. */
   private readonly newcomers = new Map<number, number>();
   private readonly table: LeaseTable;
   private readonly grants: Grants;
@@ -121,7 +121,7 @@ export class Leases {
     this.tokenMs = agreed?.timeoutMs ?? 0;
     this.tokenPeers = ring.formingMembers.filter((node) => node !== ring.nodeId);
     this.visitAt = this.updatedAt = -Infinity;
-    // A member may still be on a ring without leases, or install one, and would not give up in time there.
+    // A member may still be on a ring without leases, or install one, and would not leave that ring in time.
     this.mayExclude = agreed?.allBound === true;
     this.newcomers.clear();
     this.grants.ringForming(this.tokenPeers, this.tokenMs);
@@ -130,7 +130,7 @@ export class Leases {
     this.binding.wake();
   }
 
-  /** The token is here. It grants a lease to every member, and every member has granted one since its last visit. */
+  /** A token visit grants a lease to every member, and proves that every member has granted one since the previous visit. */
   tokenArrived(now: number): void {
     const { table, tokenMs, visitAt } = this;
     if (tokenMs === 0) return;
@@ -172,12 +172,12 @@ export class Leases {
     if (this.newcomers.has(node)) this.newcomers.set(node, this.ring.clock.now());
   }
 
-  /** A node's daemon has left or ended, so nothing is owed to it. */
+  /** A node's daemon has left or exited, so the next ring need not wait for its lease. */
   release(node: number): void {
     this.grants.release(node);
   }
 
-  /** Grants nothing more to other nodes than these, and returns the time until this node may commit to a ring of them. */
+  /** Stops granting leases to all nodes but these, and returns the time until this node may commit to a ring of them. */
   commitDelayMs(members: readonly number[]): number {
     this.grants.refuseAllBut(members);
     const delayMs = this.grants.freeAt(members) - this.ring.clock.now();
@@ -217,7 +217,7 @@ export class Leases {
     const { table, ring } = this;
     const { cells } = table;
     const ballot = this.ringMs > 0 ? this.ballotOf(ring.members) : undefined;
-    // The ring's leases hold until the next ring is installed, also if something rules new ones out.
+    // The ring's leases hold until the next ring is installed, even if the configuration rules out new ones.
     if (ballot?.obstacle !== undefined && ring.installedEverywhere) return;
     const before = cells.load(Cell.DEADLINE);
     if (before !== NEVER && before <= ring.clock.now()) return;
@@ -234,7 +234,7 @@ export class Leases {
       this.check();
     }
     const { ownMs } = this;
-    // A member that has not installed this ring yet would be torn out of recovery, and its clients would see the others leave.
+    // A member that has not installed this ring yet would be forced out of RECOVERY, and its clients would see the others leave.
     const isSettled = ring.phase === 'operational' && ring.installedEverywhere;
     if (isSettled && ownMs !== this.offeredMs && (ownMs > 0 || this.ringMs > 0)) {
       this.listener.offerChanged();
@@ -252,7 +252,7 @@ export class Leases {
     );
   }
 
-  /** When each node that this one waits for is to be failed, unless it is heard before. */
+  /** For each node that this one waits for: the time at which it is failed unless it responds first. */
   private expiries(now: number): Map<number, number> {
     const { nodeId, members, phase, procList, failedList } = this.ring;
     const expiries = new Map<number, number>();

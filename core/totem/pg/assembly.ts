@@ -1,6 +1,6 @@
 import { ASSEMBLY_BYTES } from './packet.js';
 
-/** Memory that unfinished messages are put together in. */
+/** Memory in which a fragmented message is reassembled. */
 export interface AssemblyBuffer {
   readonly bytes: Uint8Array;
   readonly data: DataView;
@@ -23,13 +23,13 @@ export class BufferPool {
   }
 }
 
-/** What is known of one sender's stream of frames in one assembly set. */
+/** The reassembly state of one sender in one assembly set. */
 export class Assembly {
-  /** The `fragmented` number the next frame has to continue; 0 if it has to begin with a message. */
+  /** The `fragmented` number that the next frame must continue; 0 if it must begin with a new message. */
   lastFragment = 0;
-  /** A fragment was missing: messages are thrown away until the stream can be trusted again. */
+  /** A fragment was missing: messages are discarded until the stream is consistent again (Corosync's THROW_AWAY_ACTIVE). */
   throwingAway = false;
-  /** The unfinished message cannot be completed: its beginning is not known here, or it is too long. */
+  /** The unfinished message cannot be completed: this node lacks its head, or it is too long. */
   incomplete = false;
   /** Bytes of the unfinished message so far. */
   length = 0;
@@ -37,7 +37,7 @@ export class Assembly {
 
   constructor(private readonly pool: BufferPool) {}
 
-  /** The buffer with the unfinished message; there is one after an `append`. */
+  /** The buffer that holds the unfinished message. Valid only after `append`. */
   get buffer(): AssemblyBuffer {
     return this.held!;
   }
@@ -63,14 +63,14 @@ export class Assembly {
     this.incomplete = true;
   }
 
-  /** As if nothing of the sender had come yet. */
+  /** Returns to the state before the sender's first frame. */
   reset(): void {
     this.lastFragment = 0;
     this.throwingAway = false;
     this.endMessage();
   }
 
-  /** The message is finished, or forgotten: the next bytes begin another. */
+  /** The message is complete or abandoned: the next bytes begin a new one. */
   endMessage(): void {
     this.incomplete = false;
     this.length = 0;

@@ -1,20 +1,20 @@
-/** What the packing layer has seen since it was made; numbers only grow. */
+/** Counters of the packing layer since it was created. */
 export interface PackingCounters {
-  /** Messages taken from services. */
+  /** Messages accepted from services. */
   sent: number;
   /** Messages refused because the queue was full or frame memory low. */
   refused: number;
   /** Messages handed to a group's receiver. */
   delivered: number;
-  /** Messages for a group nobody joined here. */
+  /** Messages for a group that this node has not joined. */
   unknownGroup: number;
-  /** Frames dropped because their length table does not add up. */
+  /** Frames dropped because their length table does not match their size. */
   malformedFrames: number;
-  /** Messages dropped because their group prefix, or something their receiver read, is past their end. */
+  /** Messages dropped because their group prefix, or a field that their receiver read, extends past their end. */
   malformedMessages: number;
-  /** Frames whose messages were thrown away because a fragment before them was missing. */
+  /** Frames whose messages were discarded because an earlier fragment was missing. */
   thrownAwayFrames: number;
-  /** Messages whose first fragments were sent before this node listened, or that were longer than allowed. */
+  /** Messages whose first fragments were sent before this node joined, or that exceeded the maximum length. */
   incompleteMessages: number;
 }
 

@@ -4,30 +4,30 @@ import { MCAST_HEADER_BYTES } from '../srp/port.js';
 import { CONTINUATION_AT, COUNT_AT, FRAGMENTED_AT, LENGTH_BYTES, PACKET_HEADER_BYTES } from './packet.js';
 
 /**
- * The frame being filled with pieces of messages, in the frame memory itself.
+ * The frame being filled with chunks (whole messages or fragments), in place in the frame memory.
  *
- * A frame begins with a table of the pieces' lengths, and how many pieces it will hold is not known when the first is
- * copied. So room is left for as many as the frame before had; only if that proves wrong the pieces are moved, once or
- * twice a frame and not once a message. A piece that fills a frame by itself is never moved.
+ * A frame begins with a table of chunk lengths, and the number of chunks is unknown when the first is copied. So the table gets as
+ * many entries as the previous frame had. The chunks are moved only if that guess is wrong: once or twice per frame, not once per
+ * message. A chunk that fills a frame by itself is never moved.
  */
 export class FillingFrame {
   /** The frame's number, -1 if none is being filled. */
   frame = -1;
-  /** The strictest guarantee of what is in it. */
+  /** The strictest delivery guarantee of its chunks. */
   guarantee: Guarantee = Guarantee.AGREED;
-  /** The longest piece an empty frame takes. */
+  /** The longest chunk that fits an empty frame. */
   readonly longestPiece: number;
-  /** Bytes of a frame for length entries and pieces. */
+  /** Bytes available in a frame for length entries and chunks. */
   private readonly capacity: number;
-  /** Where its payload starts in the frame memory. */
+  /** The offset of its payload in the frame memory. */
   private payload = 0;
-  /** Length entries that room is left for; the pieces start behind them. */
+  /** Entries reserved in the length table; the chunks start after them. */
   private entries = 0;
   private pieces = 0;
-  /** Bytes of the pieces. */
+  /** Total bytes of the chunks. */
   private filled = 0;
   private continuation = 0;
-  /** Pieces of the frame before. */
+  /** The number of chunks in the previous frame. */
   private usualPieces = 1;
   private readonly lengthened = { at: 0, piece: 0 };
 
@@ -40,12 +40,12 @@ export class FillingFrame {
     this.longestPiece = this.capacity - LENGTH_BYTES;
   }
 
-  /** The longest piece that still fits; negative in a full frame, and -1 if there is no frame. */
+  /** The longest chunk that still fits; negative in a full frame, and -1 if there is no frame. */
   get room(): number {
     return this.frame < 0 ? -1 : this.capacity - this.filled - LENGTH_BYTES * (this.pieces + 1);
   }
 
-  /** Begins an empty frame, whose first piece will have `length` bytes and continue fragment `continuation`, 0 for none. */
+  /** Begins an empty frame whose first chunk will have `length` bytes and continue fragment `continuation` (0 for none). */
   open(frame: number, length: number, continuation: number): void {
     this.frame = frame;
     this.payload = this.frames.offsetOf(frame) + MCAST_HEADER_BYTES;
@@ -56,7 +56,7 @@ export class FillingFrame {
     this.guarantee = Guarantee.AGREED;
   }
 
-  /** Adds a piece of `length` bytes, at most `room`; returns where in the frame memory its bytes have to be put now. */
+  /** Adds a chunk of `length` bytes, at most `room`. Returns the offset in the frame memory to which the caller copies it. */
   add(length: number, guarantee: Guarantee): number {
     const entry = this.pieces++;
     const most = (this.capacity - this.filled - length) >> 1;
@@ -70,7 +70,7 @@ export class FillingFrame {
     return at;
   }
 
-  /** Makes the last piece longer by `length` bytes, at most `room`; returns where these have to be put, and where the piece begins. */
+  /** Extends the last chunk by `length` bytes, at most `room`. Returns the offsets of the new bytes and of the chunk. */
   lengthen(length: number): { readonly at: number; readonly piece: number } {
     const most = (this.capacity - this.filled - length) >> 1;
     if (this.entries > most) this.movePieces(most);
@@ -85,7 +85,7 @@ export class FillingFrame {
     return this.lengthened;
   }
 
-  /** Completes the payload and returns its bytes. `fragmented`: the number of the fragment it ends with, 0 for a message. */
+  /** Completes the payload and returns its length. `fragmented` is the number of its last fragment; 0 if it ends a message. */
   seal(fragmented: number): number {
     if (this.entries !== this.pieces) this.movePieces(this.pieces);
     if (this.filled < this.longestPiece) this.usualPieces = this.pieces;

@@ -10,7 +10,7 @@ interface JoinedGroup {
 }
 
 /**
- * The groups this node has joined, and the way of a message to them. Each message begins with a group prefix: `u16 g, u16
+ * The groups that this node has joined, and the dispatch of messages to them. Each message begins with a group prefix: `u16 g, u16
  * length[g], g names`, in the sender's byte order.
  */
 export class GroupTable {
@@ -44,7 +44,7 @@ export class GroupTable {
     return prefix;
   }
 
-  /** Shows a whole message, prefix first, to the receiver of each joined group that its prefix names. */
+  /** Passes a complete message, which begins with its prefix, to the receiver of each joined group that the prefix names. */
   dispatch(
     bytes: Uint8Array,
     data: DataView,

@@ -15,13 +15,13 @@ export class HeldFrames {
     this.waiting.push({ frame, length, guarantee });
   }
 
-  /** Gives all of them to the queue now in use, which has places for them. */
+  /** Moves all frames to the active queue, which has room for them. */
   enqueue(): void {
     for (const { frame, length, guarantee } of this.waiting) this.port.enqueue(frame, length, guarantee);
     this.waiting = [];
   }
 
-  /** Gives their memory back. */
+  /** Releases the frames without sending them. */
   discard(): void {
     for (const { frame } of this.waiting) this.port.frames.release(frame);
     this.waiting = [];

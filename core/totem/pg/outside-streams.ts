@@ -1,22 +1,22 @@
 import type { BufferPool } from './assembly.js';
 import { Assembly } from './assembly.js';
 
-/** A message in the name of a node that is not on the ring, as far as it has come. */
+/** A partly received message that a member sends on behalf of node `name`, which is not on the ring. */
 export interface OutsideMessage {
   readonly name: number;
   readonly assembly: Assembly;
 }
 
 /**
- * What members send in the names of nodes that are not on the ring, in one assembly set. A member ends one such message before it begins
- * the next, so that each has one open at most, whatever the number of names.
+ * Reassembly state, in one assembly set, of messages that members send on behalf of nodes outside the ring. A member finishes one such
+ * message before it begins the next, so each member has at most one open, however many nodes it is a proxy for.
  */
 export class OutsideStreams {
   private readonly streams = new Map<number, OutsideMessage>();
 
   constructor(private readonly pool: BufferPool) {}
 
-  /** The record of what this member sends, for a frame in this name. */
+  /** The assembly for a frame that `member` sends on behalf of node `name`. */
   of(member: number, name: number): Assembly {
     const known = this.streams.get(member);
     if (known?.name === name) return known.assembly;
@@ -26,7 +26,7 @@ export class OutsideStreams {
     return stream.assembly;
   }
 
-  /** The message of which only a part has come from this member. */
+  /** The partly received message from this member. */
   unfinishedOf(member: number): OutsideMessage | undefined {
     const stream = this.streams.get(member);
     return stream !== undefined && stream.assembly.lastFragment !== 0 ? stream : undefined;
@@ -38,13 +38,13 @@ export class OutsideStreams {
     return count;
   }
 
-  /** The member is gone: nothing more comes of what it has begun. */
+  /** The member has left: its unfinished message will never be completed. */
   forget(member: number): void {
     this.streams.get(member)?.assembly.endMessage();
     this.streams.delete(member);
   }
 
-  /** The members that have sent any. */
+  /** The members that have sent a proxied message. */
   keys(): Iterable<number> {
     return this.streams.keys();
   }

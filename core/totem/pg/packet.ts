@@ -1,9 +1,8 @@
 /**
  * The packing layer's frame payload, integers in the sender's byte order:
- * `u16 version 0, u16 type 0, u8 fragmented, u8 continuation, u16 n, u16 length[n], the n pieces back to back`.
- *
- * `fragmented` is 0 if the last piece ends a message, else the number of that fragment; `continuation` is the number of
- * the fragment that the first piece continues, or 0. Numbers go 1, 2 ... 255, 1 ... within a message.
+ * `u16 version 0, u16 type 0, u8 fragmented, u8 continuation, u16 n, u16 length[n], the n chunks back to back`.
+ * `fragmented` is 0 if the last chunk ends a message, else the number of that fragment; `continuation` is the number of the fragment
+ * that the first chunk continues, or 0. Numbers go 1, 2 ... 255, 1 ... within a message.
  */
 export const PACKET_HEADER_BYTES = 8;
 export const FRAGMENTED_AT = 4;
@@ -13,12 +12,12 @@ export const COUNT_AT = 6;
 export const LENGTH_BYTES = 2;
 
 /**
- * Corosync's buffer for one sender's unfinished message (1 MiB + 64 KiB). A real node aborts when a message and the frame
- * that completes it need more.
+ * The size of Corosync's reassembly buffer for one sender (1 MiB + 64 KiB). Corosync aborts when a message and the frame that
+ * completes it need more.
  */
 export const ASSEMBLY_BYTES = 1024 * 1024 + 64 * 1024;
 
-/** Longest message, group prefix included, that every receiver of frames with `payloadBytes` can put together. */
+/** The longest message, group prefix included, that every receiver of frames with `payloadBytes` can reassemble. */
 export function longestMessage(payloadBytes: number): number {
   return ASSEMBLY_BYTES - payloadBytes - 1;
 }

@@ -13,10 +13,7 @@ export interface PackingOptions {
   readonly logger: Logger;
   /** This node's byte order, in which it writes; true if not given. */
   readonly littleEndian?: boolean;
-  /**
-   * Small frames of the frame memory that messages to send leave free for what is received. If not given: 128, but at
-   * most a quarter of those free now.
-   */
+  /** Small frames that outgoing messages leave free for incoming ones. Default: 128, but at most a quarter of the free frames. */
   readonly reserveFrames?: number;
 }
 
@@ -34,9 +31,9 @@ export class Packing implements Totem, RingPortListener {
   private readonly hearingListeners: ((heard: readonly number[]) => void)[] = [];
   private readonly leavingListeners: ((companions: readonly number[]) => void)[] = [];
   private started = false;
-  /** Who left with the last transitional configuration. */
+  /** The nodes that left with the last transitional configuration. */
   private left: readonly number[] = [];
-  /** Nodes that are not on the ring, and in whose names this one has spoken there. */
+  /** Nodes outside the ring on whose behalf this node has sent messages on the current ring. */
   private readonly introduced = new Set<number>();
 
   constructor(
@@ -57,7 +54,7 @@ export class Packing implements Totem, RingPortListener {
     return this.port.nodeId;
   }
 
-  /** Senders whose last message is not here completely. */
+  /** The number of senders whose last message is partly received. */
   get unfinished(): number {
     return this.receiver.unfinished;
   }
@@ -83,8 +80,8 @@ export class Packing implements Totem, RingPortListener {
   }
 
   /**
-   * A member that spoke in this name before may have been lost in the middle of a message. Corosync's nodes would put what comes next
-   * behind that, as they forget what members have begun, and nothing else.
+   * The node's previous proxy may have failed in the middle of a message. Corosync discards unfinished messages only for members that
+   * leave, so it would append the next message to that fragment.
    */
   private introduce(name: number): boolean {
     if (this.introduced.has(name) || this.receiver.inTransitionalSet) return true;
@@ -98,7 +95,7 @@ export class Packing implements Totem, RingPortListener {
     this.port.withdraw();
   }
 
-  /** As if sent to the group with the longest name joined here. */
+  /** Assumes the longest group name that this node has joined. */
   canMulticast(length: number): boolean {
     return this.sender.canTake(this.groups.longestPrefix + length);
   }
@@ -107,7 +104,7 @@ export class Packing implements Totem, RingPortListener {
     this.configurationListeners.push(listener);
   }
 
-  /** Called when the ring is left, and when fewer of its members may still come along to the next (RingPortListener.ringLeft). */
+  /** See RingPortListener.ringLeft. */
   onRingLeft(listener: (companions: readonly number[]) => void): void {
     this.leavingListeners.push(listener);
   }
@@ -155,7 +152,7 @@ export class Packing implements Totem, RingPortListener {
     if (configuration.kind === 'transitional') {
       this.left = configuration.left;
     } else {
-      // Not with the transitional event: messages of the old ring, theirs too, may follow that.
+      // Not at the transitional configuration: messages of the old ring, also from these nodes, may follow it.
       for (const node of this.left) this.receiver.forget(node);
       this.receiver.setMembers(configuration.members);
       this.introduced.clear();

@@ -12,19 +12,18 @@ import { CONTINUATION_AT, COUNT_AT, FRAGMENTED_AT, LENGTH_BYTES, PACKET_HEADER_B
 const MISFIT = 'its lengths do not add up';
 
 /**
- * The receiving half: takes frames' payloads in the agreed order and gives whole messages to the groups. A message
- * that lies in one frame is shown in place; a fragmented one is put together first.
+ * The receiving half: takes frame payloads in agreed order and passes complete messages to the groups. A message within one frame is
+ * passed in place; a fragmented one is reassembled first.
  *
- * There are two assembly sets, as in Corosync: the second is used from the regular configuration event until
- * synchronization is complete, so that a message interrupted by a membership change goes on where it was.
+ * There are two assembly sets, as in Corosync. The second is used from the regular configuration until synchronization is complete, so
+ * that a message interrupted by a membership change resumes where it stopped.
  *
- * What is delivered is what a Corosync receiver with the same history delivers, because all members of a
- * ring must deliver the same messages: where it throws away, this throws away. There are two exceptions. Where it
- * would hand up bytes of different messages as one, nothing is delivered. And when it begins to listen in the middle of
- * a sender's stream (after a join or a merge) it loses whole messages, up to the first frame that ends with one, which
- * the sender and the members that were there before do deliver. Here only the message whose beginning was sent earlier
- * is lost, so that this node disagrees with them as little as it can. Only Corosync nodes let others begin there; what
- * Chorale nodes do instead is in stream-repair.ts.
+ * All members must deliver the same messages, so this receiver delivers and discards exactly what a Corosync receiver with the same
+ * history does, with two exceptions. Where Corosync would deliver bytes of different messages as one, nothing is delivered. And when
+ * Corosync starts in the middle of a sender's stream (after a join or a merge), it loses complete messages, up to the first frame that
+ * ends with one, although the sender and the earlier members deliver them. This receiver loses only the message whose head was sent
+ * earlier, so that it differs from those members as little as possible. Only Corosync senders let a receiver start in mid-stream;
+ * Chorale senders repair the stream (stream-repair.ts).
  */
 export class Receiver {
   private readonly pool = new BufferPool();
@@ -42,7 +41,7 @@ export class Receiver {
     private readonly logger: Logger,
   ) {}
 
-  /** Chooses the assembly set for the frames from now on. */
+  /** Selects the assembly set for subsequent frames. */
   useTransitional(transitional: boolean): void {
     this.assemblies = transitional ? this.transitional : this.normal;
   }
@@ -57,7 +56,7 @@ export class Receiver {
     this.normalOutside.forget(nodeId);
   }
 
-  /** Takes frames of these nodes only, from now on: memory is kept for as many senders as there are members. */
+  /** Accepts frames only from these nodes, which bounds reassembly memory by the number of members. */
   setMembers(members: readonly number[]): void {
     this.members = new Set(members);
     const { normal, transitional, normalOutside, transitionalOutside } = this;
@@ -70,19 +69,19 @@ export class Receiver {
     return this.assemblies === this.transitional;
   }
 
-  /** What is here of the sender's unfinished message, in the set in use; undefined if the next frame begins with one. */
+  /** The sender's unfinished message in the active set; undefined if its next frame begins a new message. */
   unfinishedOf(sender: number): Assembly | undefined {
     const assembly = this.assemblies.get(sender);
     return assembly !== undefined && assembly.length > 0 ? assembly : undefined;
   }
 
-  /** The same of what the member sends in the name of a node that is not on the ring. */
+  /** The unfinished message that the member sends on behalf of a node outside the ring. */
   unfinishedOutside(sender: number): OutsideMessage | undefined {
     const message = this.outside.unfinishedOf(sender);
     return message !== undefined && message.assembly.length > 0 ? message : undefined;
   }
 
-  /** Nothing follows of a message that this member has begun in another's name: its beginning is not to be sent again. */
+  /** Drops the proxied message that this member has begun: the rest will not follow, so its head must not be resent. */
   withdraw(sender: number): void {
     this.normalOutside.unfinishedOf(sender)?.assembly.reset();
   }
@@ -122,9 +121,9 @@ export class Receiver {
     try {
       if (deliverable) this.show(assembly, offset, whole, pieces, sender, littleEndian);
     } finally {
-      // Also when a receiver failed: what follows in the stream must not be joined to the wrong bytes.
+      // Runs even if a receiver threw: later fragments must not be appended to the wrong bytes.
       if (fragmented === 0) {
-        // Corosync frees its record here, so that the next frame is taken as it comes.
+        // Corosync frees its assembly here, so it accepts whatever frame comes next.
         assembly.reset();
       } else {
         const continues = count === 1 && continuation !== 0;
@@ -136,7 +135,7 @@ export class Receiver {
     }
   }
 
-  /** Gives the first `whole` messages of a frame to the groups, the first one behind what it continues. */
+  /** Dispatches the first `whole` messages of a frame. The first may complete a fragmented message. */
   private show(
     assembly: Assembly,
     packet: number,
@@ -156,7 +155,7 @@ export class Receiver {
     }
   }
 
-  /** The last fragment of a message: shows the message if all of it is here. */
+  /** Appends the last fragment of a message, and dispatches the message if it is complete. */
   private finish(assembly: Assembly, offset: number, length: number, sender: number, littleEndian: boolean): void {
     assembly.append(this.frames.bytes, offset, length);
     if (assembly.incomplete) {
@@ -167,14 +166,14 @@ export class Receiver {
     }
   }
 
-  /** The sender's record in the set in use; undefined for a stranger. */
+  /** The sender's assembly in the active set; undefined if the sender is not a member. */
   private assemblyOf(sender: number, continuation: number): Assembly | undefined {
     let assembly = this.assemblies.get(sender);
     if (assembly === undefined && this.members.has(sender)) {
       assembly = new Assembly(this.pool);
       this.assemblies.set(sender, assembly);
       if (continuation !== 0) {
-        // Met in the middle of its stream: what the frame continues was the last, only not here.
+        // This node starts in mid-stream: it accepts the fragment number, but lacks the head of the message.
         assembly.lastFragment = continuation;
         assembly.giveUpMessage();
       }
@@ -182,21 +181,21 @@ export class Receiver {
     return assembly;
   }
 
-  /** Of a message that a member sends in the name of a node that is not on the ring; undefined if no member does. */
+  /** The assembly for a message sent on behalf of a node outside the ring; undefined if the proxy is not a member. */
   private outsideAssembly(payload: number, name: number, littleEndian: boolean): Assembly | undefined {
     const member = mcastOriginator(this.frames.view, payload - MCAST_HEADER_BYTES, littleEndian);
     return this.members.has(member) ? this.outside.of(member, name) : undefined;
   }
 
-  /** Compares the frame with what has to come next; whether the messages that end in it are delivered. */
+  /** Checks the frame's fragment number against the expected one. Returns whether the messages that end in it are delivered. */
   private follow(assembly: Assembly, continuation: number, fragmented: number, sender: number): boolean {
     if (!assembly.throwingAway && continuation === assembly.lastFragment) {
       assembly.lastFragment = fragmented;
       return true;
     }
-    // Throwing away ends *behind* a frame with fragmented 0 or 1. The remembered number stays, as it does in Corosync.
+    // Discarding stops *after* a frame with fragmented 0 or 1. `lastFragment` is left unchanged, as in Corosync.
     assembly.throwingAway = !assembly.throwingAway || fragmented > 1;
-    // In other names that is how messages are taken back.
+    // For a proxied sender this is no fault: its proxy aborts messages this way.
     if (!this.members.has(sender)) return false;
     const count = ++this.counters.thrownAwayFrames;
     if (worthALine(count)) {

@@ -9,26 +9,25 @@ import { HeldFrames } from './held-frames.js';
 import { LAST_FRAGMENT, fragmentBefore, longestMessage, nextFragment } from './packet.js';
 
 /**
- * Room at the end of a frame that is worth beginning a message in that does not fit. A message cut in two costs every
- * receiver a copy, so small ones are not cut.
+ * A message that does not fit is started in the current frame only if this much room is left. Fragmentation costs every receiver a
+ * copy, so small messages are not fragmented.
  */
 const WORTH_A_CUT_BYTES = 128;
 /** Parts up to this length are copied byte by byte: that is cheaper than a call of TypedArray.set. */
 const SHORT_PART_BYTES = 24;
 
-/** The piece of a frame that takes an unfinished message back; nobody delivers it. */
+/** The only chunk of a reset frame, which aborts an unfinished message. No receiver delivers it. */
 const RESET = new Uint8Array(1);
 
 const NO_PARTS: readonly Uint8Array[] = [];
 
 /**
- * The sending half: copies messages straight into the frame being filled, many small ones to a frame, big ones cut at
- * frame borders. Whatever follows packs behind the tail of a big one: a Corosync 3.1.7 receiver takes that (its own
+ * The sending half: copies messages straight into the frame being filled. Small messages share a frame, and large ones are fragmented
+ * at frame boundaries. The next message is packed after the tail of a large one, which a Corosync 3.1.7 receiver accepts (its own
  * senders do the same with the tails of small parts).
  *
- * Between calls the stream is always in the same simple state: at most one frame is partly filled, its last message is
- * complete, and a place in the queue is left for it. Enqueueing that frame therefore always works and ends the chain of
- * fragments, which makes every such point a safe one to change the queue.
+ * Between calls at most one frame is partly filled, its last message is complete, and a queue slot is reserved for it. Enqueueing that
+ * frame therefore always succeeds and ends the chain of fragments, so the queue can be switched between any two calls.
  */
 export class Sender {
   private readonly filling: FillingFrame;
@@ -36,36 +35,35 @@ export class Sender {
   private readonly frameBytes: number;
   private readonly longest: number;
 
-  /** The message being cut: its prefix (part -1) and parts, and how far it is copied. */
+  /** The message being fragmented: its prefix (part -1), its parts, and the copy position. */
   private prefix: Uint8Array = new Uint8Array(0);
   private parts = NO_PARTS;
   private part = 0;
   private partOffset = 0;
 
-  /** The message sent last lies in one frame. */
+  /** The last message sent is within one frame. */
   private isLastWhole = false;
 
-  /** Whose message is being sent, if it is not this node's. */
+  /** The node on whose behalf the current message is sent; undefined for this node's own. */
   private name: number | undefined;
 
-  /** Whether the second queue is in use. */
+  /** Whether the transitional queue is active. */
   private transitional = false;
   /** Whether messages wait for the end of synchronization instead of being enqueued. */
   private holding = false;
-  /** Places in an empty queue. */
+  /** Slots in an empty queue. */
   private readonly capacity: number;
   /**
-   * Frames it would take to send the beginning of any waiting message of the normal and of the second queue again. What
-   * services send leaves memory for them: else they could wait for the memory of what is behind them.
+   * For the normal and the transitional queue: the frames needed to resend the head of any queued message. New messages leave this
+   * much memory free; otherwise a resend could wait for memory held by the frames queued after it.
    */
   private readonly again = new Int32Array(2);
-  /** Places the normal queue has while the second one is in use. */
+  /** Free slots of the normal queue while the transitional queue is active. */
   private normalPlaces: number;
 
   /**
-   * `reserveFrames`: small frames of the memory that are left free for what is received. Three quarters of them are open
-   * during synchronization, whose messages must get through even if ordinary ones, which cannot leave meanwhile, fill
-   * the memory.
+   * `reserveFrames` small frames are left free for incoming messages. Synchronization may use three quarters of them: its messages
+   * must get through even if ordinary messages, which cannot be sent meanwhile, fill the memory.
    */
   constructor(
     private readonly port: RingPort,
@@ -80,14 +78,14 @@ export class Sender {
     this.capacity = this.normalPlaces = port.available;
   }
 
-  /** Whether `multicast` would take a message of `length` bytes, prefix included. */
+  /** Whether `multicast` would accept a message of `length` bytes, prefix included. */
   canTake(length: number): boolean {
     return length <= this.longest && (length <= this.filling.room || this.isRoomFor(length));
   }
 
   /**
-   * Copies a message into frames; they leave when they are full or the token comes. False if that takes more frames than
-   * there are places in the queue or than memory allows; then nothing was taken. Throws CS_ERR_TOO_BIG.
+   * Copies a message into frames, which are enqueued when they are full or the token arrives. Returns false, and copies nothing, if
+   * the queue or the memory lacks room for all of them. Throws CS_ERR_TOO_BIG.
    */
   multicast(prefix: Uint8Array, parts: readonly Uint8Array[], guarantee: Guarantee): boolean {
     let length = prefix.length;
@@ -116,8 +114,8 @@ export class Sender {
   }
 
   /**
-   * Puts `parts` at the end of the message that was the `message`th, and adds their length to the i32 at `sizeAt` of it. False, and nothing is
-   * changed: others came behind it, its frame has left, or there is no room in that.
+   * Appends `parts` to message number `message`, and adds their length to the i32 at its offset `sizeAt`. Returns false, and changes
+   * nothing, if another message has followed it, or if its frame is already enqueued or has no room.
    */
   lengthen(message: number, parts: readonly Uint8Array[], sizeAt: number): boolean {
     if (message !== this.counters.sent || !this.isLastWhole) return false;
@@ -134,8 +132,8 @@ export class Sender {
   }
 
   /**
-   * As `multicast`, in the name of a node that is not on the ring: in frames of its own, numbered apart from this node's. False also while
-   * messages wait for the end of synchronization.
+   * Like `multicast`, on behalf of a node outside the ring. The message gets its own frames and fragment numbers. Also returns false
+   * while messages are held until the end of synchronization.
    */
   multicastAs(name: number, prefix: Uint8Array, parts: readonly Uint8Array[], guarantee: Guarantee): boolean {
     if (this.holding) return false;
@@ -149,15 +147,15 @@ export class Sender {
   }
 
   /**
-   * Sends what takes back an unfinished message of a node that is not on the ring, if anybody has one, whoever sent it. False: there is no
-   * room for it now.
+   * Aborts, on every member, any unfinished message of a node outside the ring, whichever proxy sent it. Returns false if there is no
+   * room for the reset frames now.
    */
   takeBack(name: number): boolean {
     const { filling, port } = this;
     this.flush();
     if (this.holding || port.available < 2 || !this.isMemoryFor(2, this.reserveFrames >> 2)) return false;
     this.as(name, () => {
-      // No message ends in the first frame, so that none is delivered if it does continue one. Then the second one does not.
+      // The first frame ends no message, so nothing is delivered if it happens to continue one. The second then cannot match.
       for (const fragmented of [1, 0]) {
         filling.open(port.frames.allocate(this.frameBytes), RESET.length, LAST_FRAGMENT);
         port.frames.bytes.set(RESET, filling.add(RESET.length, Guarantee.AGREED));
@@ -167,10 +165,10 @@ export class Sender {
     return true;
   }
 
-  /** The token is here: what is partly filled may go, unless it has to wait in any case. */
+  /** Enqueues the partly filled frame for this token visit, unless messages are being held. */
   tokenReceived(): void {
     if (this.holding) return;
-    // Nothing waits, so no message can be cut any more.
+    // The queue is empty, so no membership change can split a message.
     if (this.filling.frame < 0 && this.port.available === this.capacity) this.again[this.queue] = 0;
     this.flush();
   }
@@ -189,8 +187,8 @@ export class Sender {
   }
 
   /**
-   * A new ring's synchronization begins. Its first message begins a frame: it may not stand behind the tail of one that
-   * newcomers have not seen the head of. What had to wait for the end of an interrupted synchronization goes on waiting.
+   * A new ring's synchronization begins. Its first message must begin a frame, not follow the tail of a message whose head new members
+   * have not received. Frames held by an interrupted synchronization stay held.
    */
   beginSynchronization(): void {
     this.flush();
@@ -198,8 +196,8 @@ export class Sender {
   }
 
   /**
-   * From now on messages wait for `release`: this node's part of synchronization is queued, and what followed it in the
-   * second queue could reach the members after they changed their assembly set.
+   * Holds further messages until `release`. This node's part of synchronization is queued, and a message that followed it in the
+   * transitional queue could reach the members after they have switched assembly sets.
    */
   hold(): void {
     if (!this.transitional) return;
@@ -207,15 +205,15 @@ export class Sender {
     this.holding = true;
   }
 
-  /** The normal queue is in use again: it gets what waited. */
+  /** Moves the held frames to the normal queue, which is active again. */
   release(): void {
     this.held.enqueue();
   }
 
   /**
-   * Puts in front of the queue in use what takes an unfinished message of this node back, and its beginning again (see
-   * StreamRepair). False if there is not enough memory now; then nothing was done. The frames are agreed ones also for a
-   * safe message: that is delivered with its last frame, which waits for everything before it.
+   * Prepends to the active queue a reset frame and a copy of the head of this node's unfinished message (see StreamRepair). Returns
+   * false, and does nothing, if memory is short. The frames have the agreed guarantee even for a safe message: it is delivered with
+   * its last frame, which waits for all earlier ones.
    */
   sendAgain(beginning: Assembly, name?: number): boolean {
     this.flush();
@@ -228,7 +226,7 @@ export class Sender {
     const fragments = Math.ceil(length / filling.longestPiece);
     if (!this.isMemoryFor(fragments + 1, this.reserveFrames >> 2)) return false;
 
-    // From the last to the first, because each goes in front of the others.
+    // Last fragment first, because each is prepended.
     for (let i = fragments - 1; i >= 0; i--) {
       const offset = i * filling.longestPiece;
       const number = fragmentBefore(lastFragment, fragments - 1 - i);
@@ -256,12 +254,12 @@ export class Sender {
     }
   }
 
-  /** Gives back the memory of what waits for the normal queue. */
+  /** Releases the held frames. */
   discard(): void {
     this.held.discard();
   }
 
-  /** Where messages go that are multicast now: to the normal queue, 0, or the second one. */
+  /** The queue for new messages: 0 for the normal queue, 1 for the transitional one. */
   private get queue(): 0 | 1 {
     return this.transitional && !this.holding ? 1 : 0;
   }
@@ -271,7 +269,7 @@ export class Sender {
     return this.holding ? this.normalPlaces - this.held.count : this.port.available;
   }
 
-  /** Whether there are places and memory for a message that does not fit the frame being filled. */
+  /** Whether there are queue slots and memory for a message that does not fit the frame being filled. */
   private isRoomFor(length: number): boolean {
     const { frame, room, longestPiece } = this.filling;
     const cut = room >= WORTH_A_CUT_BYTES ? room : 0;
@@ -282,14 +280,14 @@ export class Sender {
     return this.isMemoryFor(fresh, Math.max(this.transitional ? least : this.reserveFrames, again + least), again);
   }
 
-  /** Whether `count` frames are free, and after them `reserve` small or `large` large ones. */
+  /** Whether `count` frames are free, plus `reserve` small or `large` large ones. */
   private isMemoryFor(count: number, reserve: number, large = 0): boolean {
     const { frames } = this.port;
     if (this.frameBytes <= frames.slotBytes) return frames.free - count >= reserve;
     return canAllocate(frames, this.frameBytes, count + large);
   }
 
-  /** Copies a message that does not fit the frame being filled. There are places and memory for it. */
+  /** Copies a message that does not fit the frame being filled. The caller has checked `isRoomFor`. */
   private cut(length: number, guarantee: Guarantee): void {
     const { filling } = this;
     if (filling.frame >= 0 && filling.room < WORTH_A_CUT_BYTES) this.close(0);
@@ -313,7 +311,7 @@ export class Sender {
     this.port.wantToken();
   }
 
-  /** Completes the frame being filled and gives it on. */
+  /** Completes the frame being filled, and enqueues or holds it. */
   private close(fragmented: number): void {
     const { frame, guarantee } = this.filling;
     const length = this.filling.seal(fragmented);
@@ -321,7 +319,7 @@ export class Sender {
     else this.port.enqueue(frame, length, guarantee, this.name);
   }
 
-  /** Copies a whole part to `at` and returns the position behind it. */
+  /** Copies a whole part to `at` and returns the offset after it. */
   private copyPart(part: Uint8Array, at: number): number {
     const { bytes } = this.port.frames;
     const { length } = part;
@@ -330,7 +328,7 @@ export class Sender {
     return at + length;
   }
 
-  /** Copies the next `length` bytes of the message being cut. */
+  /** Copies the next `length` bytes of the message being fragmented. */
   private copyNext(at: number, length: number): void {
     for (let rest = length; rest > 0;) {
       const part = this.part < 0 ? this.prefix : this.parts[this.part]!;
@@ -347,7 +345,7 @@ export class Sender {
   }
 }
 
-/** Whether `count` large frames are free. There are few, so they are counted by taking them. */
+/** Whether `count` large frames are free. There are few, so they are counted by allocating them. */
 function canAllocate(frames: RingPort['frames'], bytes: number, count: number): boolean {
   const taken: number[] = [];
   while (taken.length < count) {
@@ -359,7 +357,7 @@ function canAllocate(frames: RingPort['frames'], bytes: number, count: number): 
   return taken.length === count;
 }
 
-/** Frames that `sendAgain` takes at most for a message in `fresh` frames and, if it is `cut`, one that is partly filled. */
+/** The most frames that `resendHead` needs for a message in `fresh` frames plus, if `cut`, one that was partly filled. */
 function framesToSendAgain(fresh: number, cut: boolean): number {
   return fresh > 1 || cut ? fresh + 1 : 0;
 }

@@ -5,30 +5,25 @@ import type { Receiver } from './receiver.js';
 import type { Sender } from './sender.js';
 
 /**
- * Lets newcomers understand a message that a membership change cut in two.
+ * Lets new members receive a message that a membership change has split.
  *
- * Frames that wait when a new ring is installed go out on the new ring. If the first of them continues a message whose
- * beginning went out on the old ring, the members that were there put the message together and deliver it, and those that
- * have joined cannot: members of one configuration would not deliver the same messages in it. Corosync 3.1.7 has this
- * flaw; its receivers then even lose every whole message up to the next frame that ends with one.
+ * Frames that are queued when a new ring is installed are sent on the new ring. If the first of them continues a message whose head
+ * was sent on the old ring, the old members reassemble and deliver it and the new members cannot: members of one configuration would
+ * deliver different messages. Corosync 3.1.7 has this flaw; its receivers then also lose every complete message up to the next frame
+ * that ends with one.
  *
- * So before such a queue goes on, the sender takes back what was sent of the message. In front of the queue go
+ * So before such a queue resumes, the sender aborts the message and prepends to the queue:
+ * 1. A *reset* frame, whose continuation is neither 0 nor the number that the old members expect. Its only chunk is therefore not
+ * delivered, and because its `fragmented` is 0, every receiver, Corosync included, clears its assembly for the sender.
+ * 2. The head of the message again, numbered so that the queued frames continue it.
  *
- * 1. a frame that continues what nobody has (a *reset*): it is no beginning, and its continuation is not the number that
- *    the old members remember. Its one piece therefore cannot be delivered, and because its `fragmented` is 0 every
- *    receiver, Corosync's too, is behind it as if it had never heard the sender;
- * 2. the beginning of the message again, numbered so that the frames that wait continue it.
- *
- * What was sent is what this node has received from itself: at a configuration event a member has delivered everything
- * that it sent before. All who came along have the same of it; that is why nothing is done when nobody joined. If the
- * ring changes again before all of this is out, the same rule holds for what is out by then: the record of a sender
- * begins anew with its reset.
- *
- * The same happens to the messages of an interrupted synchronization, in the second queue and assembly set, when the next
- * one begins.
+ * The head comes from this node's own assembly: at a configuration change a member has delivered everything that it sent before. All
+ * surviving members hold the same head, so nothing is done when no node joined. If the ring changes again during the repair, the same
+ * rule applies to the part sent by then, because the reset frame restarts the sender's assembly. Messages of an interrupted
+ * synchronization are repaired in the same way, in the transitional queue and assembly set, when the next one begins.
  */
 export class StreamRepair {
-  /** Somebody joined since the queue was last known to be understood by all: the normal queue, and the second one. */
+  /** For each queue: whether a node has joined since the queue was last repaired. */
   private newcomers = { normal: false, transitional: false };
   private waiting = false;
 
@@ -39,18 +34,18 @@ export class StreamRepair {
     private readonly logger: Logger,
   ) {}
 
-  /** A regular configuration, before anything is sent in it: the second queue is in use. */
+  /** Called at a regular configuration, before anything is sent in it. The transitional queue is active. */
   configured(joined: readonly number[]): void {
     if (joined.length > 0) this.newcomers = { normal: true, transitional: true };
     this.repair('transitional');
   }
 
-  /** Synchronization is complete: the normal queue is in use, and nothing of it has been sent in this configuration. */
+  /** Synchronization is complete: the normal queue is active, and none of it has been sent in this configuration. */
   synchronized(): void {
     this.repair('normal');
   }
 
-  /** The token is here: what memory was short for may be possible now. */
+  /** Retries a repair that was postponed for lack of memory. */
   tokenReceived(): void {
     if (this.waiting) this.repair(this.receiver.inTransitionalSet ? 'transitional' : 'normal');
   }
@@ -61,11 +56,11 @@ export class StreamRepair {
     if (short !== this.waiting) this.pause(short);
     if (short) return;
     this.newcomers[queue] = false;
-    // Until the reset is out nothing of this queue is: a second one would say the same.
+    // Nothing in this queue is sent before the reset frame, so a second repair until then would be redundant.
     if (own !== undefined) own.assembly.reset();
   }
 
-  /** All frames of a message leave before those of the next, so that one is open at most, in whatever name. */
+  /** All frames of a message are sent before those of the next, so at most one message, own or proxied, is unfinished. */
   private get unfinished(): { readonly name?: number; readonly assembly: Assembly } | undefined {
     const { nodeId } = this.port;
     const assembly = this.receiver.unfinishedOf(nodeId);

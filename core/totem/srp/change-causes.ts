@@ -1,17 +1,17 @@
-/** Why a ring came to its end, and why each member that did not come along is gone. For people: nothing is decided by it. */
+/** The reasons why a ring ended and why each departed member left. For diagnostics only: the protocol does not use them. */
 export class ChangeCauses {
-  /** What made this node leave the ring before the present one; empty before the first. */
+  /** The reason why this node left the previous ring; empty before the first change. */
   begin = '';
-  /** Who was a member of that ring and is not of this one, with the reason: "its process has ended". */
+  /** Members of the previous ring that are not on this one, each with a reason such as "its process has ended". */
   departures: readonly Departure[] = [];
   private readonly gone = new Map<number, string>();
 
-  /** A node is waited for no longer. What was said first counts. */
+  /** Records why a node was failed. The first reason is kept. */
   lost(node: number, why: string): void {
     if (!this.gone.has(node)) this.gone.set(node, why);
   }
 
-  /** The next ring is there, without these. */
+  /** The next ring is installed without the nodes in `left`. */
   installed(left: readonly number[], leavers: ReadonlySet<number>): void {
     this.departures = left.map((nodeId) => ({
       nodeId,

@@ -3,37 +3,37 @@ import type { RingPhase, RingState } from './ring-state.js';
 const PHASES: readonly RingPhase[] = ['gather', 'commit', 'recovery', 'operational'];
 
 /**
- * Takes the time of each step of a change of members: from the last token, or the last grant to the member that is gone, until services
- * serve on the new ring.
+ * Times each step of a membership change: from the last token, or the last grant to the failed member, until services are synchronized
+ * on the new ring.
  */
 export class ChangeClock {
-  /** Milliseconds of the last change that came to its end; undefined before the second ring. */
+  /** The duration of the last completed change; undefined before the second ring. */
   lastMs: number | undefined;
-  /** Since when a member is silent, if that is why the ring is left. */
+  /** The time since which a member has been silent, if that is why this node leaves the ring. */
   silentSince: number | undefined;
   private tokenAt = 0;
   private readonly begins = new Map<RingPhase, number>();
 
   constructor(private readonly ring: RingState) {}
 
-  /** The ring's phase is another one now. An attempt that fails counts with the step that follows it. */
+  /** Records a phase change. A failed attempt to form a ring counts toward the GATHER time. */
   entered(phase: RingPhase): void {
     const { clock } = this.ring;
     if (phase === 'gather' && this.begins.has('gather')) return;
     this.begins.set(phase, clock.now());
   }
 
-  /** A ring that served is left. */
+  /** This node leaves an operational ring. */
   ringLeft(): void {
     const { statistics, tokenHeld, clock } = this.ring;
-    // While the representative holds the token nobody misses it.
+    // A held token is not late.
     const missedSince = tokenHeld ? clock.now() : statistics.lastTokenAt;
     this.tokenAt = statistics.lastTokenAt === 0 ? 0 : (this.silentSince ?? missedSince);
     this.silentSince = undefined;
     this.begins.clear();
   }
 
-  /** The services of the new ring serve. Returns what there is to tell; undefined for a node's first ring. */
+  /** Synchronization of the new ring is complete. Returns the timings for the log; undefined for a node's first ring. */
   served(): string | undefined {
     const times = PHASES.map((phase) => this.begins.get(phase) ?? NaN);
     const steps = [...times, this.ring.clock.now()].map((at, i) => at - (i === 0 ? this.tokenAt : times[i - 1]!));

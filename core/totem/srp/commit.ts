@@ -21,7 +21,7 @@ export function createCommitToken(ring: RingState, members: readonly number[], r
   };
 }
 
-/** Whether a commit token that arrives in GATHER is of the ring this node wants: same members, newer, my turn to fill. */
+/** Whether a commit token that arrives in GATHER has the expected members and a newer ring id, and this node's entry is next. */
 export function isAcceptable(ring: RingState, token: CommitToken): boolean {
   const wanted = candidates(ring);
   return (
@@ -45,10 +45,9 @@ export function isConfirmation(ring: RingState, token: CommitToken): boolean {
 }
 
 /**
- * Fills this node's entry: which ring it comes from and how much of it it has. Among those of the same old ring, whoever
- * has less than the most advanced has not received everything. A gap always means 0, even if an attempt before this one
- * showed that nobody can fill it: a companion that was not through with that attempt may lack what follows the gap, and
- * nobody would send it.
+ * Fills this node's entry with its old ring id and aru. Among members of the same old ring, the received flag is cleared for each
+ * whose aru is below the highest. A gap always clears the flag, even if an earlier attempt showed that no member can fill it: a member
+ * that did not finish that attempt may lack the messages after the gap, and they would not be retransmitted.
  */
 export function fillEntry(ring: RingState, token: CommitToken): void {
   const { order } = ring;
@@ -66,7 +65,7 @@ export function fillEntry(ring: RingState, token: CommitToken): void {
   token.sender = ring.nodeId;
 }
 
-/** Sends the token on and keeps it to be sent again. */
+/** Forwards the commit token and stores it for retransmission. */
 export function sendCommitToken(ring: RingState, token: CommitToken): void {
   token.tokenSeq = (token.tokenSeq + 1) >>> 0;
   token.sender = ring.nodeId;
@@ -83,7 +82,7 @@ export function sendCommitToken(ring: RingState, token: CommitToken): void {
   ring.transport.flush();
 }
 
-/** Where the commit token goes after this node filled its entry. */
+/** The next hop of the commit token after this node has filled its entry. */
 export function commitTarget(token: CommitToken): number {
   return token.members[token.filled % token.members.length]!;
 }

@@ -2,20 +2,19 @@ import type { Join } from '../wire/membership.js';
 import type { RingState } from './ring-state.js';
 
 /**
- * Which members of the last ring may still come along to the next one, while that is being formed. Who is not among them
- * may be in a ring of its own by now, and serve there, so this node does not count on it.
+ * Tracks which members of the last ring may still be on the next one, while that is being formed. Any other member may already be
+ * operational on a ring of its own, so this node must not count its votes.
  *
- * The bound, which holds for a node that is left behind whatever it hears: `token` + `consensus` (2.2 token time-outs, where
- * `consensus` has its usual 1.2) after the last token that came round, or the last JOIN of the other that still wanted this
- * node. The others cannot be done without it before: they wait as long for the token, and for consensus, until they give it up. A
- * member that says that it has failed this node, and one that all have failed, are not counted on from that moment.
+ * A member is dropped `token` + `consensus` (2.2 token timeouts with the default `consensus`) after the last token, or `consensus`
+ * after its last JOIN that still included this node. This bound holds whatever an isolated node receives. The others cannot form a
+ * ring without this node sooner, because they wait as long for the token and for consensus. A member that has failed this node, or
+ * that is on the failed list, is dropped at once. With leases the others may form a ring earlier, but by then this node has left the
+ * ring and counts no other member (failure/leases.ts).
  *
- * With leases the others may go on earlier. This node has left the ring by then, and counts on nobody (failure/leases.ts).
- *
- * Members who gather to form the next ring together send JOINs all the time, so that nobody is missed however long it takes.
+ * Members that form the next ring together send JOINs continuously, so none of them is dropped however long GATHER takes.
  */
 export class Companions {
-  /** By member: until when it is counted on though it says nothing. */
+  /** By member: the time until which it counts without a further JOIN. */
   private readonly until = new Map<number, number>();
   private told = '';
 
@@ -28,22 +27,22 @@ export class Companions {
       until.clear();
       this.told = '';
     }
-    // Of a ring that was only being formed, those who were with this node in the last one, as the commit token said.
+    // For a ring that was still being formed: the transitional members, according to the commit token.
     const members = { operational: ring.members, recovery: ring.transitional, commit: [], gather: [] }[ring.phase];
     for (const node of members) this.countOn(node, this.tokenLostAt());
   }
 
-  /** A JOIN has come: if its sender comes from this node's ring and gathers with this node, it is in no ring without it. */
+  /** A JOIN whose sender comes from this node's ring and includes this node proves that the sender is on no ring without it. */
   heard({ from, sender, ringSeq, procList, failedList }: Join): void {
     const { ring } = this;
     if (sender === 0 || !procList.includes(ring.nodeId) || failedList.includes(ring.nodeId)) return;
-    // A newer ring than ours: it may have been installed without this node. One that this node was to be in was not.
+    // A newer ring may have been installed without this node, unless it is the ring that this node was forming.
     const isOfOurs = ringSeq === ring.ringId.seq && ring.formingMembers.includes(from);
     if (ringSeq > ring.order.ringId.seq && !isOfOurs) return;
     this.countOn(from, ring.clock.now());
   }
 
-  /** Tells who they are, if that has changed. */
+  /** Notifies the listener if the set of surviving members has changed. */
   review(): void {
     const { ring, until } = this;
     const now = ring.clock.now();
@@ -57,10 +56,7 @@ export class Companions {
     ring.listener.ringLeft?.(companions);
   }
 
-  /**
-   * When the others noticed that the token is lost, at the latest. A node that stood still notices later, and the others
-   * have not waited for it.
-   */
+  /** The latest time at which the others detected the token loss. A paused node detects it later, and the others do not wait for it. */
   private tokenLostAt(): number {
     const { clock, statistics, parameters } = this.ring;
     const now = clock.now();

@@ -6,8 +6,8 @@ import type { RingState } from './ring-state.js';
 import { before, next } from './sequence.js';
 
 /**
- * Hands messages up in order until the first gap, or the first safe message that a member may still lack: it is safe
- * when the token's aru covered it in two successive rotations.
+ * Delivers messages in order up to the first gap, or the first safe message that a member may still lack. A message is safe when the
+ * token's aru has covered it in two successive rotations.
  */
 export function deliverInOrder(ring: RingState, order: RingOrder): void {
   while (order.highDelivered !== order.highSeq && !ring.stopped) {
@@ -22,8 +22,8 @@ export function deliverInOrder(ring: RingState, order: RingOrder): void {
 }
 
 /**
- * Ends the old ring's order, in its transitional configuration: everything that is left. Past the first gap only messages
- * of those whose every message is here, so that nothing is delivered whose cause may be missing, and what is owed.
+ * Delivers the remaining messages of the old ring in the transitional configuration. After the first gap only messages from
+ * `deliverMembers` and those in the obligation set are delivered, so that no message is delivered whose cause may be missing.
  */
 export function deliverRest(ring: RingState, order: RingOrder): void {
   let gap = false;

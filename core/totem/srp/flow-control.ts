@@ -4,71 +4,71 @@ import type { RingParameters } from './parameters.js';
 import { before } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
 
-/** What a node may send at a visit of a tuned ring though others have used up the window: nobody is starved. */
+/** Frames that a node on a tuned ring may send per visit even if others have used up the window, so that no node starves. */
 const LEAST_ALLOWED = 4;
 /**
- * Beside members that send little, who has much to send keeps to bursts of so many frames, or of so many times what they send:
- * a message waits for the token, and the token for these bursts.
+ * While other members send little, a heavy sender limits its bursts to this many frames, or this many times their traffic: their
+ * messages wait for the token, and the token waits for these bursts.
  */
 const SHORT_BURST = 40;
 const SHORT_BURST_TIMES = 8;
-/** Visits for which frames may wait: one would do if programs were always there when the queue has been emptied. */
+/** Token visits' worth of frames to queue. One would do if clients always refilled the queue as soon as it is empty. */
 const VISITS_AHEAD = 2;
-/** Visits after which nobody else is counted on to send: a client that waits for its answers misses a token now and then. */
+/** Visits without traffic from others after which this node is the only sender. A request-reply client misses an occasional token. */
 const ALONE_VISITS = 8;
 /** Frames that are longer than any network's packets, as knet's are: a window of them is megabytes. */
 const LONG_FRAME_BYTES = 16 * 1024;
-/** Half of what a program's shared memory holds. What finds no room there is copied twice more. */
+/** Half of a client's shared memory. Messages that do not fit there are copied twice more. */
 const ROTATION_BYTES = 512 * 1024;
-/** A slow rotation carries more, so that a long line of a gigabit is kept full. */
+/** A slow rotation carries more data, so that a gigabit link with high latency stays full. */
 const BYTES_A_MILLISECOND = 125_000;
 
 /**
- * Totem's flow control, with Corosync's arithmetic (u32, wrapping): the token counts what was sent in the last rotation
- * (fcc) and what waits on all nodes (backlog), and each node takes its share of the window.
+ * Totem's flow control, with Corosync's arithmetic (u32, wrapping). The token counts the frames sent in the last rotation (fcc) and
+ * the frames queued on all nodes (backlog), and each node takes its share of the window.
  *
- * While all members agreed on other values (`tune`), these are in use, and the window is what is sent from one visit to
- * the next: what a node itself sent at its last visit does not count against what it may send now. Corosync's rule halves
- * the rate of a single sender whose `max_messages` is the window.
+ * Once all members have agreed on other values (`tune`), those apply, and the window covers the frames sent between two visits: a
+ * node's own frames from its last visit do not count against it. Corosync's rule halves the rate of a single sender whose
+ * `max_messages` equals the window.
  */
 export class FlowControl {
   /** Sent at the last visit (my_trc). */
   private sentBefore = 0;
-  /** Waiting at the last visit (my_pbl). */
+  /** Queued at the last visit (my_pbl). */
   private backlogBefore = 0;
   private backlog = 0;
   private agreed: RingTuning | undefined;
-  /** Visits since others have sent anything. */
+  /** Visits since another member last sent a frame. */
   private alone = ALONE_VISITS;
-  /** Somebody set these values while the node ran: what is agreed may be more, what is sent here may not. */
+  /** Values set at run time. They limit this node even if the members agree on more. */
   private readonly cap = { windowSize: Infinity, maxMessages: Infinity };
 
-  /** A new ring: nothing was sent on it, and its members have agreed on nothing. */
+  /** Starts a new ring, with no traffic history and no agreed tuning. */
   reset(): void {
     this.sentBefore = this.backlogBefore = this.backlog = 0;
     this.alone = ALONE_VISITS;
     this.agreed = undefined;
   }
 
-  /** What the members of the ring agreed on; missing: the configured values are in use. */
+  /** The values that the members agreed on; undefined if the configured values apply. */
   get tuning(): RingTuning | undefined {
     return this.agreed;
   }
 
-  /** Frames that are worth having in the queue: with more, a message waits longer and nothing leaves sooner. */
+  /** The useful queue length in frames: a longer queue adds latency and no throughput. */
   worthQueueing({ maxMessages }: RingParameters): number {
     if (this.isAlone) return VISITS_AHEAD * (this.agreed?.maxMessages ?? maxMessages);
     return SHORT_BURST + VISITS_AHEAD * this.sentBefore;
   }
 
-  /** The same by their bytes; Infinity where frames are short. */
+  /** The useful queue length by bytes, in frames; Infinity if frames are short. */
   longFramesWorthQueueing(frameBytes: number, members: number, rotationMs: number): number {
     if (frameBytes < LONG_FRAME_BYTES) return Infinity;
     const frames = Math.max(ROTATION_BYTES, rotationMs * BYTES_A_MILLISECOND) / frameBytes;
     return Math.max(LEAST_ALLOWED, Math.floor(this.isAlone ? frames : frames / members));
   }
 
-  /** Nobody else has sent anything for some visits. */
+  /** No other member has sent anything for several visits. */
   get isAlone(): boolean {
     return this.alone >= ALONE_VISITS;
   }
@@ -80,13 +80,13 @@ export class FlowControl {
     this.agreed = { windowSize, maxMessages };
   }
 
-  /** From now on no more than these is sent here, whatever the members agree on. */
+  /** Caps these values on this node, whatever the members agree on. */
   limit(set: Partial<Pick<RingTuning, 'windowSize' | 'maxMessages'>>): void {
     Object.assign(this.cap, set);
     if (this.agreed !== undefined) this.tune(this.agreed);
   }
 
-  /** How many frames may be sent at this visit, retransmissions included, when `waiting` frames wait here. */
+  /** The number of frames that may be sent at this visit, retransmissions included, with `waiting` frames queued. */
   allowed(token: OrfToken, waiting: number, parameters: RingParameters): number {
     this.backlog = waiting;
     const { windowSize } = this.agreed ?? parameters;
@@ -101,14 +101,14 @@ export class FlowControl {
     return allowed;
   }
 
-  /** New messages allowed when the ring's oldest unreleased message may not be left more than a window behind. */
+  /** Allows no new messages if they would leave the oldest unreleased message more than the sort queue's window behind. */
   withinWindow(allowed: number, token: OrfToken, lastReleased: number, parameters: RingParameters): number {
     const { windowSize } = this.agreed ?? parameters;
     const limit = (lastReleased + WINDOW - allowed - windowSize) >>> 0;
     return before(limit, token.seq) ? 0 : allowed;
   }
 
-  /** Tells the token what was sent and what is still waiting. */
+  /** Updates the token's fcc and backlog. */
   update(token: OrfToken, sent: number): void {
     token.fcc = (token.fcc + sent - this.sentBefore) >>> 0;
     token.backlog = (token.backlog + this.backlog - this.backlogBefore) >>> 0;

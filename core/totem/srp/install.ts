@@ -4,9 +4,8 @@ import type { Recovery } from './recovery.js';
 import type { RingState } from './ring-state.js';
 
 /**
- * Enters OPERATIONAL: ends the old ring's order and starts the new one's, in the sequence that extended virtual synchrony
- * asks for: old messages that are certain, the transitional configuration, the rest of the old messages, the
- * regular configuration.
+ * Enters OPERATIONAL. Delivers, in the sequence that extended virtual synchrony requires: the old ring's messages that meet their
+ * guarantee, the transitional configuration, the remaining old messages, and the regular configuration.
  */
 export function install(ring: RingState, recovery: Recovery, outsiders: Outsiders): void {
   const { listener, order } = ring;
@@ -35,7 +34,7 @@ export function install(ring: RingState, recovery: Recovery, outsiders: Outsider
   ring.order = ring.forming;
   ring.forming = order;
   order.reset(ring.ringId, ring.firstSeq);
-  // What comes after the recovery messages on the new ring is for the applications.
+  // Messages after the recovery messages on the new ring are delivered to services.
   ring.order.highDelivered = recovery.restoredThrough;
   ring.deliverMembers = new Set();
   ring.owed.clear();

@@ -8,13 +8,13 @@ import type { Outsiders } from './outsiders.js';
 import { isPlausible, type RingSequences } from './ring-seq.js';
 import type { RingState } from './ring-state.js';
 
-/** What the gathering of members sets off in the rest of the state machine. */
+/** Membership events that the rest of the state machine acts on. */
 export interface MembershipListener {
-  /** Leaves COMMIT or RECOVERY: what was recovered goes back to the old ring. */
+  /** Leaves COMMIT or RECOVERY. Recovered messages are kept with the old ring. */
   abandonForming(): void;
   /** GATHER was entered: every token timer stops. */
   gathering(): void;
-  /** Consensus is reached and this node leads: it forms the ring of these members. */
+  /** Consensus is reached and this node is the representative: it forms a ring of these members. */
   formRing(members: readonly number[], ringSeq: number): void;
   /** Starts the token timer, which in GATHER ends the wait for another node's commit token. */
   awaitCommitToken(): void;
@@ -22,17 +22,17 @@ export interface MembershipListener {
   callToken(): void;
 }
 
-/** Why a node is gone that is said to have ended, and does not answer. */
+/** The departure reason of a node whose process is reported to have exited and that does not answer. */
 const ENDED = 'its process has ended';
-/** Between two looks whether the store has the next ring's sequence. */
+/** The interval of checks whether the store has persisted the next ring sequence. */
 const STORE_POLL_MS = 1;
 
-/** The GATHER state: who is there, and does everybody say the same? */
+/** The GATHER state: nodes exchange JOINs until they reach consensus on the proc list and the failed list. */
 export class Membership {
   private readonly joinTimer: Timer;
   private readonly joinDelayTimer: Timer;
   private readonly consensusTimer: Timer;
-  /** Made when it is first needed, which is hardly ever. */
+  /** Created on first use, which is rare. */
   private formTimer: Timer | undefined;
   private endedTimer: Timer | undefined;
   private suspicionTimer: Timer | undefined;
@@ -53,7 +53,7 @@ export class Membership {
     this.consensusTimer = ring.clock.timer(() => this.consensusExpired());
   }
 
-  /** Starts over with the lists as they are; `reason` completes "entering GATHER: ...". */
+  /** Enters GATHER with the current lists. `reason` completes "Entering GATHER: ...". */
   enterGather(reason: string): void {
     const { ring } = this;
     if (ring.stopped) return;
@@ -66,8 +66,8 @@ export class Membership {
   }
 
   /**
-   * This node's lease has expired: it forms a ring of its own at once. It sends no JOIN, which would accuse the others and make them
-   * keep it out; the rings merge as soon as they hear each other.
+   * This node's lease has expired: it forms a singleton ring at once. It sends no JOIN, because its failed list would make the others
+   * exclude it. The rings merge as soon as they receive each other's frames.
    */
   leaveAlone(): void {
     const { ring } = this;
@@ -114,7 +114,7 @@ export class Membership {
     this.endedTimer?.stop();
   }
 
-  /** A new ring serves. */
+  /** A new ring is operational. */
   installed(): void {
     this.ended.installed();
   }
@@ -123,13 +123,13 @@ export class Membership {
     this.ended.tokenArrived();
   }
 
-  /** A node's process is reported to have ended. See EndedProcesses for how the node can refute that. */
+  /** A node's process is reported to have exited. See EndedProcesses for how the node can refute the report. */
   processEnded(node: number): void {
     const { ring } = this;
     const concerned = ring.phase === 'operational' ? ring.members.includes(node) : ring.procList.has(node);
     if (ring.stopped || !concerned || node === ring.nodeId) return;
     if (ring.failedList.has(node)) {
-      // Another member has had its answer already.
+      // Another member has already verified the report.
       this.releaseEnded([node]);
       return;
     }
@@ -156,12 +156,12 @@ export class Membership {
     else this.enterGather(`the process of node ${nodes.join(', ')} has ended`);
   }
 
-  /** No client relies on the lease of a daemon that has ended, so the next ring does not wait for it. */
+  /** No client relies on the lease of a daemon that has exited, so the next ring does not wait for it. */
   private releaseEnded(nodes: readonly number[]): void {
     for (const node of nodes) this.leases?.release(node);
   }
 
-  /** Nobody waits for these nodes any more. `why` completes "Node 3 is gone: ...". */
+  /** Puts these nodes on the failed list. `why` completes "Node 3 is gone: ...". */
   giveUp(nodes: readonly number[], why: string): void {
     const { ring } = this;
     for (const node of nodes) {
@@ -171,7 +171,7 @@ export class Membership {
     this.enterGather(`node ${nodes.join(', ')} is gone`);
   }
 
-  /** A node of another ring was heard. */
+  /** Handles a foreign frame: one from a node of another ring. */
   foreign(from: number, what: string): void {
     const { ring } = this;
     if (this.outsiders.ignores(from)) {
@@ -190,8 +190,7 @@ export class Membership {
   joinReceived(join: Join): void {
     const { ring } = this;
     ring.statistics.joinsReceived++;
-    // The own copy counts while it says what this node still says; an older one, or one that others made up, must not
-    // make this node fail itself.
+    // This node's own JOIN counts only while it matches the current lists. An older or forged one must not make this node fail itself.
     if (join.from === ring.nodeId && !(ring.phase === 'gather' && this.agreesWith(join))) {
       ring.statistics.stale++;
       return;
@@ -219,12 +218,12 @@ export class Membership {
           ring.statistics.unexpected++;
           return;
         }
-        // It left before this ring was formed; its message to this node was only slower than the others' JOINs.
+        // The sender left before this ring was formed; its leave message arrived later than the others' JOINs.
         if (join.sender === 0 && !ring.members.includes(join.from)) {
           ring.statistics.stale++;
           return;
         }
-        // See foreign(): the others are merged when all members have installed this ring.
+        // See SingleRing.foreign: a merge waits until all members have installed this ring.
         if (!ring.installedEverywhere && !ring.members.includes(join.from)) return;
         if (ring.members.includes(join.from) && join.ringSeq < ring.ringId.seq) {
           ring.statistics.stale++;
@@ -243,7 +242,7 @@ export class Membership {
     }
     const wasOperational = ring.phase === 'operational';
     this.process(join);
-    // The first word of this gathering.
+    // Entering GATHER cleared the record of this JOIN.
     if (wasOperational) this.outsiders.joinReceived(join);
   }
 
@@ -268,7 +267,7 @@ export class Membership {
     }
   }
 
-  /** The JOIN that made this node gather may say what this node says now: its sender need not say it again. */
+  /** If the JOIN that caused GATHER already matches this node's lists, it counts toward consensus without being repeated. */
   private noteAgreement(join: Join): void {
     const { hasFastFailover, nodeId } = this.ring;
     if (!hasFastFailover || join.sender === 0 || join.from === nodeId || !this.agreesWith(join)) return;
@@ -277,7 +276,7 @@ export class Membership {
     this.giveUpEnded();
   }
 
-  /** Everybody else has agreed, and those whose processes are said to have ended have not answered. */
+  /** Fails the nodes whose processes are reported to have exited, once all others have agreed and these have not answered. */
   private giveUpEnded(): void {
     const { ring, ended } = this;
     const { procList, failedList, consensus } = ring;
@@ -295,8 +294,8 @@ export class Membership {
   }
 
   /**
-   * Whether a member of the ring that is to be formed has heard of others, or of failures, since it agreed: it does not take the
-   * commit token any more. Corosync waits for that until the token's time-out, 20 s on 32 nodes.
+   * Whether a member of the ring being formed has learned of more nodes or failures since consensus. It will then reject the commit
+   * token. Corosync waits for the token timeout in this case, 20 s on 32 nodes.
    */
   private refusesRing(join: Join): boolean {
     return this.ring.phase === 'commit' && this.isNews(join);
@@ -310,7 +309,7 @@ export class Membership {
     return sameSet(this.ring.procList, join.procList) && sameSet(this.ring.failedList, join.failedList);
   }
 
-  /** Whether the lists would grow past what a JOIN may carry; a real node writes past its tables then. */
+  /** Whether the merged lists would exceed the size of a JOIN. Corosync overflows its tables in that case. */
   private isTooLong(join: Join): boolean {
     const { procList, failedList } = this.ring;
     const most = procList.size + failedList.size + join.procList.length + join.failedList.length;
@@ -324,13 +323,13 @@ export class Membership {
     const known = ring.procList.size + ring.failedList.size;
     for (const node of join.procList) ring.procList.add(node);
     if (join.failedList.includes(ring.nodeId)) {
-      // One that was sent before the ring this node has formed since answers a JOIN that is over: two nodes that formed
-      // rings of their own faster than their JOINs travel would go on failing each other without end.
+      // A JOIN sent before this node's current ring was formed is obsolete. Otherwise two nodes that form singleton rings faster than
+      // their JOINs travel would fail each other forever.
       if (!this.isFromBeforeRing(join)) ring.failedList.add(join.from);
     } else if (ring.members.includes(join.from)) {
       for (const node of join.failedList) this.failLike(join, node);
     }
-    // Answered at once, two JOINs with nothing new would call each other forth without end; the timer repeats ours anyway.
+    // If a JOIN without news were answered at once, two nodes would answer each other forever. The timer repeats ours anyway.
     if (ring.phase === 'gather' && ring.procList.size + ring.failedList.size === known) return;
     const what = join.sender === 0 ? 'leave message' : 'JOIN';
     this.enterGather(`new membership information in a ${what} from node ${join.from}`);
@@ -338,11 +337,11 @@ export class Membership {
   }
 
   /**
-   * Whether a JOIN of a node of another ring was on its way already when this ring was installed. The ring sequence alone
-   * does not say so: rings that formed apart count apart, and one that gathers keeps its low sequence. JOINs are taken to
-   * arrive within their interval. A node that took later ones for old would wait for one that has given it up, and three
-   * rings that gather in turn would do so without end. With leases a slow line breaks a ring up long before its JOINs have arrived, so
-   * they get longer, but still far less than `consensus`.
+   * Whether a JOIN from a node of another ring was already in flight when this ring was installed. The ring sequence alone cannot show
+   * that: separate rings count independently, and a node in GATHER keeps its low sequence. JOINs are assumed to arrive within the
+   * `join` interval. A node that treated later ones as obsolete would wait for a node that has failed it, and three rings could enter
+   * GATHER in turn forever. With leases a slow link breaks a ring long before its JOINs arrive, so they get more time, but still far
+   * less than `consensus`.
    */
   private isFromBeforeRing(join: Join): boolean {
     const { ring } = this;
@@ -391,7 +390,7 @@ export class Membership {
     this.failTheSilent();
   }
 
-  /** The token timer ran out in GATHER: the commit token did not come. */
+  /** The token timer expired in GATHER: the commit token did not arrive. */
   commitTokenMissing(): void {
     this.consensusExpired();
     this.enterGather('the commit token did not come in time');
@@ -407,14 +406,14 @@ export class Membership {
     this.enterGather('consensus timed out');
   }
 
-  /** This node itself waits for another no longer. */
+  /** Fails a node by this node's own decision. */
   private fail(node: number, why: string): void {
     this.ring.causes.lost(node, why);
     this.ring.failedList.add(node);
     this.outsiders.gaveUp(node);
   }
 
-  /** Another member waits for it no longer. */
+  /** Fails a node because it is on the failed list of another member's JOIN. */
   private failLike({ from, sender }: Join, node: number): void {
     const { failedList, logger, causes } = this.ring;
     if (this.ended.nodes.includes(node)) {
@@ -436,7 +435,7 @@ export class Membership {
   private scheduleJoin(): void {
     const { sendJoinMs } = this.ring.parameters;
     if (sendJoinMs === 0) this.sendJoin();
-    // A JOIN that waits already is left to go: moved again and again by a shorter join timeout it never would.
+    // A pending JOIN is not rescheduled: with a shorter `join` timeout it would be postponed forever.
     else if (!this.joinDelayTimer.running) this.joinDelayTimer.start(this.ring.entropy.below(sendJoinMs));
   }
 
@@ -452,7 +451,7 @@ export class Membership {
     });
   }
 
-  /** The leave message: the others form their ring without waiting for time-outs. */
+  /** Sends the leave message, so that the others form their ring without waiting for timeouts. */
   sendLeave(): void {
     const { ring } = this;
     ring.failedList.delete(ring.nodeId);
@@ -485,7 +484,7 @@ export class Membership {
   }
 }
 
-/** Who the next ring would be of: proc list less failed list, ascending. */
+/** The members of the next ring: the proc list minus the failed list, ascending. */
 export function candidates(ring: RingState): number[] {
   return [...ring.procList].filter((node) => !ring.failedList.has(node)).sort((a, b) => a - b);
 }

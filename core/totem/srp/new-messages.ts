@@ -12,7 +12,7 @@ export class NewMessages {
     private readonly token: OrfToken,
   ) {}
 
-  /** Gives up to `allowed` waiting frames their numbers and queues them for the network. Returns how many. */
+  /** Assigns sequence numbers to up to `allowed` queued frames and passes them to the transport. Returns their count. */
   number(order: RingOrder, allowed: number): number {
     const { ring, token } = this;
     const queue = ring.queueInUse;

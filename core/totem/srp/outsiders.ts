@@ -9,54 +9,54 @@ import {
 } from '../wire/membership.js';
 import type { RingState } from './ring-state.js';
 
-/** A node that runs, and that one of the ring's members, or who is with it, has given up: not everybody hears everybody. */
+/** A running node that was failed by a member of this ring, or that failed one, because connectivity is not symmetric. */
 interface Outsider {
-  /** It has given this node up before this node did so: nothing that this node sends seems to arrive there. */
+  /** It failed this node before this node failed it: apparently it receives nothing from this node. */
   accuses: boolean;
-  /** What it sends is no reason to form the ring anew before this time. */
+  /** Its frames cause no membership change before this time. */
   until: number;
 }
 
 /**
- * How long nothing is tried that has failed once, twice, ..., in times of the token's and the consensus time-out together. The
- * first failure may be an accident: words that crossed each other, or a cut that is mended.
+ * The backoff after the first, second, ... failed merge, in multiples of `token` + `consensus`. The first failure may be an accident:
+ * JOINs that crossed, or a partition that has healed.
  */
 const PATIENCE = [0, 2, 10, 20, 40, 80];
-/** The same for one that did not receive: it comes back when it does, unless it is Corosync's, which tries at once. */
+/** The backoff for a node that failed to receive. A Chorale node returns only when it receives again; Corosync retries at once. */
 const DEAF_PATIENCE = [0, 1, 2, 4, 4, 4];
-/** Where in PATIENCE a node begins that does not receive: the others are not back for it before it hears a long frame. */
+/** The first index into BACKOFF on a node that failed to receive: it does not merge before a full-size frame arrives. */
 const FIRST_OF_DEAF = 2;
-/** After how much longer than it was tried again a failure is a first one. */
+/** A failure that comes this many multiples of `token` + `consensus` after the backoff ended counts as a first failure. */
 const FORGOTTEN = 20;
 const PROBE_MS = 1000;
-/** Of how many probes one goes to who accuses this node, while others are silent: it may only repeat what they say. */
+/** While other nodes are silent, only one in this many probes goes to the accuser, which may merely repeat their failed lists. */
 const ACCUSER_PROBES = 30;
 
 /**
- * Nodes that run but cannot be on this ring, because one direction between them and a member is broken. They are heard all the
- * time, and a ring that tried to let them in each time would never serve anybody. It is tried when something has changed,
- * and whoever could not hear the other before notices that: so each node says now and then that it is there, but only to those who
- * may not have heard it. Members of Corosync's, who would form the ring anew at every word, are left in peace by that too.
+ * Running nodes that cannot be on this ring, because one direction between them and a member is broken. Their frames arrive all the
+ * time, and a ring that tried to merge at each would never stay operational. A merge is tried when connectivity has changed, which the
+ * node that could not receive before is the one to detect. So each node sends periodic probes, but only to nodes that may not have
+ * received its frames. This also spares Corosync members, which would enter GATHER at every foreign frame.
  */
 export class Outsiders {
-  /** Whose JOINs came since the last ring was left, and whether they accuse this node. */
+  /** The senders of JOINs since the last ring was left, and whether each accuses this node. */
   private readonly heard = new Map<number, boolean>();
-  /** Those of them that have given others up themselves: who has only just come has not. */
+  /** The failed list of each of these senders. That of a node which has only just started is empty. */
   private readonly apart = new Map<number, readonly number[]>();
-  /** Given up by this node itself, because they did not agree in time, and not heard to want it since; and all that were given up. */
+  /** Nodes that this node failed for lack of consensus and that have not accepted it in a JOIN since; and all failed nodes. */
   private readonly givenUp = new Set<number>();
   private readonly failed = new Set<number>();
-  /** Who accused this node first: others only repeat it. */
+  /** The first node that accused this node; the others only repeat its failed list. */
   private accuser = 0;
-  /** Somebody was not heard at all. */
+  /** A node on the proc list sent no JOIN at all. */
   private isSomebodySilent = false;
-  /** Who left because it did not receive what it lacked. */
+  /** Nodes that left because they failed to receive. */
   private readonly deaf = new Set<number>();
-  /** This node did. It is back with the others when it hears a long frame: until then it would only hold them up. */
+  /** This node failed to receive. It rejoins when a full-size frame arrives; until then it would only stall the ring. */
   isDeaf = false;
   private probes = 0;
   private readonly known = new Map<number, Outsider>();
-  /** How often in a row a node was left outside, and when last. */
+  /** The number of consecutive exclusions of each node, and the time of the last. */
   private readonly failures = new Map<number, { count: number; at: number }>();
   private readonly timer: Timer;
 
@@ -68,7 +68,7 @@ export class Outsiders {
     this.timer.stop();
   }
 
-  /** Whether there are some: they and this ring are told of each other by this class alone. */
+  /** Whether any node is excluded. If so, this class sends the only MERGE frames. */
   get hasAny(): boolean {
     return this.known.size > 0;
   }
@@ -106,19 +106,19 @@ export class Outsiders {
     return this.deaf.has(node) || this.apart.get(node)!.some((other) => members.includes(other));
   }
 
-  /** A long frame has come: the next word of the others is a reason to join them. */
+  /** A full-size frame has arrived: the next foreign frame starts a merge. */
   hearsAgain(): void {
     this.isDeaf = false;
     this.known.clear();
     this.ring.isSilenced = false;
   }
 
-  /** This node has waited for another in vain. */
+  /** This node has failed another by its own decision. */
   gaveUp(node: number): void {
     this.givenUp.add(node);
   }
 
-  /** A ring is being installed; those of the failed list are not on it. */
+  /** A ring is being installed without the nodes on the failed list. */
   installed(): void {
     const { ring, heard, failed, known } = this;
     known.clear();
@@ -132,7 +132,7 @@ export class Outsiders {
     else this.timer.stop();
   }
 
-  /** Whether a frame of this node is no news: it could not be let in, and nothing has changed. */
+  /** Whether frames from this node are ignored: it is excluded and its backoff has not expired. */
   ignores(node: number): boolean {
     const { ring } = this;
     const outsider = this.known.get(node);
@@ -140,14 +140,14 @@ export class Outsiders {
     return ring.clock.now() < outsider.until;
   }
 
-  /** Whether a JOIN is none: one that counts this node in is, if its sender had given this node up, or waits for its answer. */
+  /** Like `ignores`, but a JOIN that lists this node is accepted if it does not fail this node, or if its sender is an accuser. */
   ignoresJoin({ from, procList, failedList }: Join): boolean {
     const { nodeId } = this.ring;
     if (!this.ignores(from)) return false;
     return !procList.includes(nodeId) || (failedList.includes(nodeId) && !this.known.get(from)!.accuses);
   }
 
-  /** Whom this node itself has given up is let in as soon as it is heard: that is what has changed. */
+  /** A node that this node itself failed is not excluded: any frame from it shows that connectivity has changed. */
   private leaveOut(node: number): void {
     const { known, failures, ring } = this;
     if (known.has(node) || this.givenUp.has(node) || ring.members.includes(node)) return;
@@ -165,8 +165,8 @@ export class Outsiders {
   }
 
   /**
-   * Says that this node is there, to all who are not on its ring. A HOLD CANCEL of another ring means nothing to Corosync's
-   * members; they get a MERGE, if they may not have heard this node before. To who did not receive it comes as long as frames get.
+   * Announces this node to all configured nodes outside its ring. Corosync ignores a HOLD CANCEL of another ring, so nodes that may
+   * not have received this node's frames get a MERGE too. A node that failed to receive gets a probe padded to full size.
    */
   private probe(): void {
     const { ring, known, deaf } = this;

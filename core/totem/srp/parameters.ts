@@ -1,22 +1,22 @@
-/** What a ring is tuned with: Corosync's totem directives, after its automatic rules. All members should agree. */
+/** Corosync's totem directives, after its automatic rules. All members should use the same values. */
 export interface RingParameters {
-  /** Silence after which the token counts as lost. Too short: pauses of a busy node or a virtual machine break the ring. */
+  /** The token timeout. If it is too short, pauses of a busy node or a virtual machine break the ring. */
   readonly tokenMs: number;
-  /** Silence after which the last token sent is sent again; several must fit in `tokenMs`. */
+  /** The time without a token after which the last one is retransmitted; several must fit in `tokenMs`. */
   readonly tokenRetransmitMs: number;
-  /** How long the representative of an idle ring keeps the token; shorter than `tokenRetransmitMs`. */
+  /** The time for which the representative of an idle ring holds the token; shorter than `tokenRetransmitMs`. */
   readonly holdMs: number;
-  /** Interval of JOINs while members are gathered. */
+  /** The interval of JOINs in GATHER. */
   readonly joinMs: number;
   /** Random delay before a JOIN, 0 to this, against storms in large clusters. */
   readonly sendJoinMs: number;
-  /** How long to wait for consensus before the silent are declared failed; at least 1.2 times `tokenMs`. */
+  /** The time to wait for consensus before silent nodes are failed; at least 1.2 times `tokenMs`. */
   readonly consensusMs: number;
   /** Delay of a MERGE on an idle ring. */
   readonly mergeMs: number;
   /** Share of `tokenMs` after which a late token is logged; 0 turns the warning off. */
   readonly tokenWarningPercent: number;
-  /** Rotations without progress of the own aru after which this node takes itself out. */
+  /** Rotations without progress of this node's aru after which it leaves the ring (FAILED TO RECEIVE). */
   readonly failRecvConst: number;
   /** Rotations without a new message after which the token is held. */
   readonly seqnoUnchangedConst: number;

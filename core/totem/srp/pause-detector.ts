@@ -2,9 +2,8 @@ import type { Timer } from '../../base/clock.js';
 import type { RingState } from './ring-state.js';
 
 /**
- * Notices that this process was not running for a while (SIGSTOP, a frozen virtual machine). The JOINs that waited in
- * its sockets meanwhile tell of a membership that is over; acting on them would break the next one, so they are
- * dropped.
+ * Detects that this process was paused (SIGSTOP, a frozen virtual machine). JOINs that waited in its sockets meanwhile describe an
+ * obsolete membership. Acting on them would break the next one, so they are dropped.
  */
 export class PauseDetector {
   private readonly timer: Timer;
@@ -24,7 +23,7 @@ export class PauseDetector {
     this.timer.stop();
   }
 
-  /** Whether a JOIN that just arrived may have waited through a pause. Throws away what else waits. */
+  /** Whether a JOIN that just arrived may have waited through a pause. If so, discards all other pending frames. */
   isStale(): boolean {
     this.check();
     if (!this.stale) return false;
@@ -32,7 +31,7 @@ export class PauseDetector {
     return true;
   }
 
-  /** What arrived together has been handled: what comes next was sent after the pause. */
+  /** The batch has been handled: later frames were sent after the pause. */
   batchDone(): void {
     this.stale = false;
   }

@@ -3,30 +3,30 @@ import type { Configuration, Guarantee, Position } from '../../base/ring.js';
 
 export { MCAST_HEADER_BYTES } from '../wire/mcast.js';
 
-/** What the packing layer (pg) needs of the ring protocol (srp) below it. */
+/** The interface of the ring protocol (srp) to the packing layer (pg) above it. */
 export interface RingPort {
   readonly nodeId: number;
   readonly frames: FrameMemory;
-  /** Most payload bytes of a frame: netmtu - 90 (1410 by default), so that an encapsulated copy still fits. */
+  /** The maximum payload of a frame: netmtu - 90 (1410 by default), so that an encapsulated copy still fits. */
   readonly payloadBytes: number;
-  /** Free places in the send queue now in use. */
+  /** Free slots in the active send queue. */
   readonly available: number;
   /** See `Totem.order`. */
   readonly position: Position;
   /**
-   * Gives a filled frame to the ring: `length` payload bytes from MCAST_HEADER_BYTES of the frame. The ring writes the
-   * header, owns the frame and sends it at a token visit. It goes to the queue now in use: the normal one or, between a
-   * regular configuration and the end of its synchronization, the transitional one. Only when `available` > 0. `name`: whose
-   * message it is, if not this node's.
+   * Passes a filled frame to the ring, with `length` payload bytes at offset MCAST_HEADER_BYTES. The ring takes ownership, writes the
+   * header and sends the frame at a token visit. The frame goes to the active queue: the normal one or, between a regular
+   * configuration and the end of its synchronization, the transitional one. Requires `available` > 0. `name` is the node on whose
+   * behalf the frame is sent; by default this node.
    */
   enqueue(frame: number, length: number, guarantee: Guarantee, name?: number): void;
-  /** As `enqueue`, but in front of everything in the queue in use, which takes it also when it is full. */
+  /** Like `enqueue`, but at the head of the active queue, and even if that is full. */
   prepend(frame: number, length: number, guarantee: Guarantee, name?: number): void;
-  /** Forgets the frames of the normal queue that are in other names than this node's. */
+  /** Drops the frames in the normal queue that are sent on behalf of other nodes. */
   withdraw(): void;
-  /** While `paused`, the token is passed on without frames of the queues; everything else goes on. */
+  /** While `paused`, token visits send no frames from the queues; the rest of the protocol continues. */
   pauseSending(paused: boolean): void;
-  /** Something is waiting that has not been enqueued yet (a partly filled frame): a held token must be released. */
+  /** Releases a held token, because data is waiting that is not enqueued yet (a partly filled frame). */
   wantToken(): void;
   afterToken(listener: () => boolean): void;
   /** Synchronization of the last regular configuration is complete: the normal queue is in use again. */
@@ -35,24 +35,25 @@ export interface RingPort {
   leave(): void;
 }
 
-/** What the ring protocol calls in the packing layer, all in the agreed order. */
+/** Callbacks from the ring protocol to the packing layer, in agreed order. */
 export interface RingPortListener {
-  /** The token is here and messages are about to be sent: enqueue what is partly filled. */
+  /** The token has arrived and messages are about to be sent: enqueue the partly filled frame. */
   tokenReceived(): void;
   /** A frame's payload, in place: `length` bytes at `offset` of the frame memory. Valid until it returns. */
   deliver(offset: number, length: number, sender: number, littleEndian: boolean): void;
   configuration(configuration: Configuration): void;
   /**
-   * The send queue is about to change: with `transitional` true to the second one, just before the messages that end the
-   * old configuration; with false back to the normal one (synchronization is complete). Enqueue what is partly filled
-   * before returning: it belongs to the queue that is still in use during this call.
+   * The send queue is about to be switched: to the transitional queue just before the last messages of the old configuration, or back
+   * to the normal queue when synchronization is complete. Enqueue the partly filled frame before returning: it belongs to the queue
+   * that is still active during this call.
    */
   queueChanging(transitional: boolean): void;
   /** The regular configuration event comes next: from now on, until synchronized, assemble in the second set. */
   assemblyChanging(): void;
   /**
-   * The ring is left and the next one is being formed: these of its members, this node among them, may still come along.
-   * Called again when they change. Not in the order of messages: those of the ring that are still missing come later.
+   * This node has left the ring and the next one is being formed. `companions` are the surviving members, this node included: those
+   * that may still be on the next ring. Called again when they change. The call is not ordered with messages: the old ring's
+   * undelivered messages come later.
    */
   ringLeft?(companions: readonly number[]): void;
   /** @deprecated See ServiceEngine.membersHeard. */

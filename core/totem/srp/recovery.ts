@@ -15,33 +15,33 @@ import type { RingState } from './ring-state.js';
 import { before, distance, earlier, later, next, notAfter } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
 
-/** Token visits in a row without anything to send again, after which the end of recovery is known, and then is certain. */
+/** Consecutive visits with retrans_flg clear (my_retrans_flg_count) after which install_seq is set, and then is final. */
 const QUIET_TO_INSTALL = 2;
 const QUIET_TO_FINISH = 3;
 const ROTATIONS_TO_FINISH = 2;
-/** In the guarantee field of a recovery message, which Corosync writes as 0 and never reads: its sender owes what it carries. */
+/** Marks a recovery message from its sender's obligation set, in the guarantee field, which Corosync writes as 0 and never reads. */
 const OWED = 2;
 
 /**
- * The RECOVERY state: those who come from the same old ring give each other the messages some of them lack, as messages
- * of the new ring that carry the old ones. When every member has all of them the new ring becomes operational.
+ * The RECOVERY state: members from the same old ring retransmit the messages that some of them lack, encapsulated in messages of the
+ * new ring. When every member has all of them, the new ring becomes operational.
  */
 export class Recovery {
-  /** Old messages still to be sent here: numbers after `originated` up to `originateTo`, and how many are held of them. */
+  /** Old messages still to be retransmitted: sequence numbers after `originated` up to `originateTo`, and how many this node has. */
   private originated = 0;
   private originateTo = 0;
   private waitingCount = 0;
-  /** Old messages that came in this attempt, to all: nobody needs them from here. */
+  /** Old messages that another member multicast in this attempt, so this node need not. */
   private readonly restored = new Set<number>();
-  /** Old messages that a companion owes, as its recovery messages say. */
+  /** Old messages that another transitional member has marked as OWED. */
   private readonly owedByCompanions = new Set<number>();
   private setRetransFlag = false;
   private quietVisits = 0;
   private rotations = 0;
   private installSeq = 0;
-  /** Messages of the new ring up to here are recovery messages, and what they carry is in the old order. */
+  /** Messages of the new ring up to this one are recovery messages whose contents are already in the old order. */
   restoredThrough = 0;
-  /** Highest old message that some companion delivered: the others may deliver it in the old configuration too. */
+  /** The highest old message that a transitional member delivered. The others may deliver it in the old configuration too. */
   private deliveredByCompanions = 0;
 
   constructor(private readonly ring: RingState) {}
@@ -85,7 +85,7 @@ export class Recovery {
     );
   }
 
-  /** Old messages waiting to be sent again. */
+  /** The number of old messages still to be retransmitted. */
   get waiting(): number {
     return this.waitingCount;
   }
@@ -131,7 +131,7 @@ export class Recovery {
     return sent;
   }
 
-  /** The first token of the new ring says whether its creator has something to send again. */
+  /** Sets retrans_flg in the new ring's first token if the representative has old messages to retransmit. */
   markInitialToken(token: OrfToken): void {
     if (this.waitingCount > 0) {
       token.retransFlag = 1;
@@ -139,7 +139,7 @@ export class Recovery {
     }
   }
 
-  /** This node's part of the token's recovery fields. True: every member has everything; enter OPERATIONAL. */
+  /** Updates the token's retrans_flg. Returns true when every member has every message and the ring can be installed. */
   visit(token: OrfToken): boolean {
     if (this.waitingCount > 0) {
       if (token.retransFlag === 0) {
@@ -159,20 +159,20 @@ export class Recovery {
   }
 
   /**
-   * Every member has the messages of the new ring up to `through`: what they carry goes into the old order, and their
-   * frames are free. Each companion sends all that anyone may lack, so that the frames of a whole recovery would be more
-   * than a node has memory for, or than the window between the first and the last of them.
+   * Every member has the new ring's messages up to `through`: moves their contents into the old order and frees their frames. Each
+   * transitional member retransmits everything that any other may lack, so the frames of a whole recovery could exceed a node's memory
+   * or the sort queue's window.
    */
   release(through: number): void {
     const { aru, queue } = this.ring.forming;
-    // What this node lacks not everybody has, whatever a token says.
+    // The token's aru is not trusted beyond this node's own.
     const received = earlier(through, aru);
     if (!before(queue.lastReleased, received)) return;
     this.restore(received);
     queue.releaseTo(received);
   }
 
-  /** Puts the old messages that came as messages of the new ring, up to its number `through`, into the old ring's order. */
+  /** Moves the old messages encapsulated in the new ring's messages up to `through` into the old ring's order. */
   restoreOldMessages(through: number): void {
     const { ring } = this;
     const { order, forming } = ring;
@@ -194,7 +194,7 @@ export class Recovery {
     order.advanceAru();
   }
 
-  /** Safe messages that a companion has delivered are delivered in the old configuration here too. */
+  /** Safe messages that a transitional member has delivered are delivered in the old configuration on this node too. */
   trustCompanions(): void {
     const { order } = this.ring;
     order.safeThrough = later(order.safeThrough, this.deliveredByCompanions);
@@ -206,9 +206,9 @@ export class Recovery {
   }
 
   /**
-   * Everybody has everything: from now on one member may install the ring and deliver, past a gap too, before another
-   * that then fails to. Who gets on in another attempt owes these messages, though their senders may not be with it any
-   * more (Totem's obligation set): a safe one may have been delivered.
+   * Every member has every message. From now on one member may install the ring and deliver messages, even after a gap, while another
+   * fails to install it. That member must deliver them after a later attempt, even if their senders have left by then, because a safe
+   * message may have been delivered (Totem's obligation set).
    */
   private takeOn(): void {
     const { ring } = this;
@@ -237,8 +237,8 @@ export class Recovery {
 }
 
 /**
- * The lowest of `arus` that is at or before `high`. Those of companions lie within a window of it; what a false token
- * names beyond that is left out, as a walk from there would go around the whole circle.
+ * The lowest of `arus` that is at or before `high`. Valid values are within a window of it. Values beyond that come from a corrupt
+ * token and are ignored, because iterating from them would cover the whole sequence space.
  */
 function lowestAru(arus: readonly number[], high: number): number {
   const behind = arus.map((aru) => distance(aru, high)).filter((steps) => steps < WINDOW);

@@ -3,24 +3,25 @@ import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, next } from './sequence.js';
 
-/** What was in vain so often in a row was not lost by chance. */
+/** After this many consecutive failed retransmissions the loss is not random. */
 const CHANCES = 4;
-/** Visits for which others count as being in need of help once they were. */
+/** Visits for which this node keeps helping after another member's retransmissions have failed. */
 const HELP_VISITS = 100;
 
 /**
- * Messages that somebody lacks: the token carries requests for them, and whoever has one sends it again. Where that stays
- * in vain, the way from there to whoever asks is broken, and others may still reach it: requests are left to them, until each
- * has had its turn. Corosync's members always answer themselves and take the request off the token; what they send again
- * and again is sent from here too, though nobody here was asked.
+ * Retransmission: the token carries requests for missing messages, and a member that has one multicasts it again.
+ *
+ * If that fails repeatedly, the path from this member to the requester is broken, but other members may still reach it. This member
+ * then leaves requests on the token until each of the others has had a turn. Corosync members always answer and remove the request, so
+ * this node also retransmits, unrequested, the messages that they retransmit repeatedly.
  */
 export class Retransmission {
   /** Visits of the token on this ring. */
   private visits = 0;
-  /** Requests answered at the last visit, and how often in a row all of them came back. */
+  /** Requests answered at the last visit, and the number of consecutive visits at which all answered requests came back. */
   private answered = 0;
   private inVain = 0;
-  /** Messages that others have sent again in vain, and until which visit one such repetition is enough to say so. */
+  /** Messages that others have retransmitted without success, and the visit until which a single repetition indicates that. */
   private readonly unasked = new Uint32Array(RETRANSMIT_ENTRIES_MAX);
   private unaskedCount = 0;
   private helpUntil = 0;
@@ -34,7 +35,7 @@ export class Retransmission {
     this.visits = this.answered = this.inVain = this.unaskedCount = this.helpUntil = 0;
   }
 
-  /** A message that is here has come once more: somebody was asked for it. */
+  /** Records a duplicate of a message that this node has: another member has retransmitted it. */
   repeated(order: RingOrder, seq: number): void {
     if (!order.queue.has(seq)) return;
     const repeats = order.queue.repeat(seq);
@@ -43,7 +44,7 @@ export class Retransmission {
     if (this.unaskedCount < this.unasked.length) this.unasked[this.unaskedCount++] = seq;
   }
 
-  /** Sends up to `allowed` messages that others lack and this node has. Returns how many. */
+  /** Answers up to `allowed` retransmit requests. Returns the number of frames sent. */
   answer(order: RingOrder, allowed: number): number {
     const { ring, token } = this;
     this.visits++;
@@ -71,7 +72,7 @@ export class Retransmission {
     return sent;
   }
 
-  /** Sends what others sent again in vain. */
+  /** Retransmits the messages that others have retransmitted without success. */
   private help(order: RingOrder, allowed: number): number {
     let sent = 0;
     for (let i = 0; i < this.unaskedCount && sent < allowed; i++) {
@@ -89,14 +90,14 @@ export class Retransmission {
     queue.answered(seq, this.visits);
   }
 
-  /** Each of the others has its turn first, and again before this node sends the message once more. */
+  /** Every other member gets a turn before this node retransmits the message, and between its retransmissions. */
   private isMyTurn(order: RingOrder, seq: number): boolean {
     const isNew = order.queue.answeredAt(seq) === 0;
     if (isNew) order.queue.answered(seq, this.visits);
     return !isNew && !this.sentLately(order, seq);
   }
 
-  /** Whether not every other member has had its turn since this node had its own with a message. */
+  /** Whether some other member has not had its turn since this node last retransmitted the message. */
   private sentLately({ queue }: RingOrder, seq: number): boolean {
     const { phase, formingMembers, members } = this.ring;
     const others = (phase === 'recovery' ? formingMembers : members).length - 1;
@@ -104,7 +105,7 @@ export class Retransmission {
     return last > 0 && this.visits - last < others;
   }
 
-  /** Asks for messages that were missing at several visits: one that is only late needs no request. */
+  /** Requests messages that were missing at several visits; a message that is only late needs no request. */
   request(order: RingOrder): void {
     const { ring, token } = this;
     const { missCountConst } = ring.parameters;
@@ -117,7 +118,7 @@ export class Retransmission {
     }
   }
 
-  /** Whether a request is for a message of this ring; those of others are left as they are. */
+  /** Whether a request is for a message of this ring. Requests of other rings stay on the token. */
   private isOfThisRing(request: number): boolean {
     const { token } = this;
     const { representative, seq } = this.ring.ringId;

@@ -3,19 +3,19 @@ import type { RingId } from '../../base/ring.js';
 import { later, next, notAfter } from './sequence.js';
 import { SortQueue } from './sort-queue.js';
 
-/** The order of messages on one ring, as far as this node has it. */
+/** This node's part of the total order of one ring's messages. */
 export class RingOrder {
   readonly queue: SortQueue;
   ringId: RingId = { representative: 0, seq: 0 };
-  /** Everything up to here has been received. */
+  /** All messages up to this one have been received (my_aru). */
   aru = 0;
-  /** Highest sequence number seen. */
+  /** The highest sequence number received (my_high_seq_received). */
   highSeq = 0;
-  /** Everything up to here has been delivered. */
+  /** All messages up to this one have been delivered (my_high_delivered). */
   highDelivered = 0;
-  /** The token's aru at the visit before. */
+  /** The token's aru at the previous visit. */
   lastAru = 0;
-  /** Every member has everything up to here: the token said so in two successive rotations. */
+  /** Every member has all messages up to this one: the token's aru covered it in two successive rotations. */
   safeThrough = 0;
 
   constructor(frames: FrameMemory) {
@@ -29,12 +29,12 @@ export class RingOrder {
     this.aru = this.highSeq = this.highDelivered = this.lastAru = this.safeThrough = seq;
   }
 
-  /** Whether a message is wanted: it is not known already and within the window. */
+  /** Whether a message is within the window and not yet received. */
   lacks(seq: number): boolean {
     return !notAfter(seq, this.aru) && this.queue.inRange(seq) && !this.queue.has(seq);
   }
 
-  /** Takes a frame into the order; false, and the frame stays the caller's, if the order does not lack it. */
+  /** Takes ownership of a frame. Returns false, and the caller keeps the frame, unless the order lacks the message. */
   insert(seq: number, frame: number, start: number, bytes: number): boolean {
     if (!this.lacks(seq)) return false;
     this.queue.add(seq, frame, start, bytes);

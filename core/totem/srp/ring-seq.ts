@@ -7,15 +7,15 @@ import type { RingState } from './ring-state.js';
 const RING_SEQ_STEP = 4;
 /** Sequences that no cluster reaches by itself: 10^15 changes of membership. */
 const RING_SEQ_FAR = 2 ** 52;
-/** How far ahead of this node another may be out there. */
+/** The largest accepted jump to a sequence beyond RING_SEQ_FAR. */
 const RING_SEQ_LEAP = 2 ** 20;
-/** Steps among which a sequence is drawn that the store does not keep; beyond RING_SEQ_FAR others take no longer leap. */
+/** The range, in steps, of a random sequence. Beyond RING_SEQ_FAR it is smaller, because other nodes reject a longer jump. */
 const DRAWN_STEPS = 2 ** 28;
 const DRAWN_STEPS_OUT_THERE = RING_SEQ_LEAP / RING_SEQ_STEP;
 
 /**
- * Whether a ring sequence may be true. One false JOIN close below 2^53 would leave no number for the next ring, on no
- * node and, as it is stored, for good.
+ * Whether a ring sequence is credible. One forged JOIN just below 2^53 would leave no number for the next ring on any node, and
+ * permanently so, because the sequence is stored.
  */
 export function isPlausible(ring: RingState, ringSeq: number): boolean {
   return ringSeq <= RING_SEQ_FAR || ringSeq - Math.max(ring.highestRingSeq, ring.doubtfulRingSeq) <= RING_SEQ_LEAP;
@@ -36,29 +36,28 @@ export function encodeRingSeq(seq: number): Uint8Array {
 }
 
 /**
- * The ring sequences of this node, of which none may serve twice: members of two rings of one name would take each other's
- * messages for their own.
+ * This node's ring sequences. None may be used twice: members of two rings with the same id would accept each other's messages. A ring
+ * id is the representative and a sequence that it chooses, so each node is responsible only for its own ids.
  *
- * A ring's name is the node that leads it and a sequence that this node chooses, so each node answers for its own names
- * alone. It counts on from the highest sequence it knows of, and its store has the sequence before the first frame of the
- * ring leaves; the next life of the node begins above that.
+ * A node counts up from the highest sequence it knows, and stores the sequence before it sends the ring's first frame. After a restart
+ * it begins above the stored value.
  *
- * A disk that takes nothing must not end the ring. The next life would then begin too low. What the others' JOINs tell it
- * does not always help: who was in the ring that it forgot may be out of reach, and the others, who were not, lead it to the
- * same number. So a sequence that the store does not have is drawn at random, far above those that are known: nobody who
- * counts comes upon it. A node that cannot use what it stored knows none of its numbers, and begins with a drawn one.
+ * A disk that cannot be written must not stop the ring, but the node would then restart with too low a sequence. The others' JOINs do
+ * not always correct that: the members of the forgotten ring may be unreachable, and the remaining nodes lead it to the same number.
+ * So a sequence that cannot be stored is chosen at random, far above all known ones, where counting will not reach it. A node whose
+ * stored value is unusable also begins with a random sequence.
  */
 export class RingSequences {
-  /** What was saved last. */
+  /** The sequence that was last saved. */
   private saved = -1;
-  /** The store refused it. */
+  /** The last save failed. */
   private refused = false;
-  /** This node does not know which sequences it has used, and has drawn none yet. */
+  /** This node does not know which sequences it has used, and has not chosen a random one yet. */
   private forgotten = false;
 
   constructor(private readonly ring: RingState) {}
 
-  /** The ring id that this life of the node begins with, alone: one above what is stored. */
+  /** The ring id with which the node starts: one above the stored sequence. */
   begin(): RingId {
     const { ring } = this;
     let seq = 0;
@@ -67,7 +66,7 @@ export class RingSequences {
       bytes = ring.store.load(ringIdKey(ring.nodeId));
       if (bytes !== undefined) seq = decodeRingSeq(bytes);
       if (seq > RING_SEQ_FAR) {
-        // If it is true after all, the others' are close to it.
+        // If the value is correct after all, the other nodes' sequences are close to it.
         ring.doubtfulRingSeq = seq;
         seq = 0;
         throw new Error('no cluster has come to its number');
@@ -85,7 +84,7 @@ export class RingSequences {
     return { representative: ring.nodeId, seq: seq + 1 };
   }
 
-  /** For the ring that this node is about to lead; undefined: the store is not through with it yet, ask again soon. */
+  /** The sequence for a ring that this node is about to form; undefined if it is not on disk yet, so the caller must retry. */
   next(): number | undefined {
     const { ring } = this;
     const counted = ring.highestRingSeq + RING_SEQ_STEP;
@@ -97,14 +96,14 @@ export class RingSequences {
     return this.draw(counted);
   }
 
-  /** For a ring of this node alone that cannot wait for the disk: the reserved sequence if the store has it, else a drawn one. */
+  /** The sequence for a singleton ring that cannot wait for the disk: the reserved one if it is stored, else a random one. */
   nextAtOnce(): number {
     const counted = this.ring.ringId.seq + RING_SEQ_STEP;
     const isReserved = !this.forgotten && counted === this.saved && this.save(counted) === 'yes';
     return isReserved ? counted : this.draw(this.ring.highestRingSeq + RING_SEQ_STEP);
   }
 
-  /** This node enters a ring, its own or another's. `reserves`: the store gets the next ring's sequence ahead of time. */
+  /** Stores the sequence of the ring that this node commits to or, with `reserves`, that of the next ring ahead of time. */
   entered(seq: number, reserves: boolean): void {
     this.save(reserves ? seq + RING_SEQ_STEP : seq);
   }

@@ -20,7 +20,7 @@ import type { Answers } from '../../base/answers.js';
 
 export type RingPhase = 'operational' | 'gather' | 'commit' | 'recovery';
 
-/** What a single ring is built from. */
+/** The dependencies and settings of a SingleRing. */
 export interface SingleRingOptions {
   readonly nodeId: number;
   readonly transport: Transport;
@@ -33,13 +33,13 @@ export interface SingleRingOptions {
   readonly netmtu: number;
   /** Node ids of the configured nodes, this one among them. Frames of others are dropped. */
   readonly nodes: readonly number[];
-  /** Missing: nobody answers at once. */
+  /** Without it the token is never held for replies. */
   readonly answers?: Answers | undefined;
-  /** Missing: a process that has ended is noticed by timeouts only. */
+  /** The failure detector. Without it an exited process is detected only by timeouts. */
   readonly witness?: Witness | undefined;
-  /** Missing: this node offers no leases. */
+  /** Without it this node offers no leases. */
   readonly leases?: LeaseBinding | undefined;
-  /** How the quorum provider counts these members; missing or undefined: there is no provider. */
+  /** The quorum provider's votes for these members; missing or undefined if there is no provider. */
   readonly ballotOf?: (members: readonly number[]) => Ballot | undefined;
   /** Byte order of the frames this node writes; every node reads both. Default: little-endian. */
   readonly littleEndian?: boolean;
@@ -50,10 +50,10 @@ export interface SingleRingOptions {
 
 /** Corosync's send queues: 4 MiB of packets each. */
 const SEND_QUEUE_BYTES = 4 * 1024 * 1024;
-/** Frames that messages leave free: a node that cannot receive the token or send a JOIN any more never frees a frame again. */
+/** Frames reserved for control traffic: a node that can no longer receive the token or send a JOIN never frees a frame again. */
 const FRAMES_FOR_CONTROL = 16;
 
-/** Frames that a send queue takes. */
+/** The capacity of a send queue, in frames. */
 export function queueFrames(netmtu: number): number {
   return Math.floor(SEND_QUEUE_BYTES / (netmtu - MCAST_OVERHEAD));
 }
@@ -95,22 +95,22 @@ export class RingState {
   forming: RingOrder;
   /** Highest ring sequence seen in any JOIN: a new ring goes 4 above it. */
   highestRingSeq = 0;
-  /** A stored ring sequence that is too high to be believed. */
+  /** A stored ring sequence that is implausibly high. */
   doubtfulRingSeq = 0;
 
-  /** Members of the last operational ring, of the ring being formed, and of both who came together; ascending. */
+  /** Members of the last operational ring, of the ring being formed, and of the transitional configuration; ascending. */
   members: readonly number[] = [];
   formingMembers: readonly number[] = [];
   transitional: readonly number[] = [];
-  /** Whose messages are delivered past a gap of the old ring. */
+  /** The senders whose messages are delivered after a gap in the old ring (my_deliver_memb_list). */
   deliverMembers: ReadonlySet<number> = new Set();
-  /** Old messages that are delivered past a gap whoever sent them: others may have delivered them after an attempt that failed here. */
+  /** The obligation set: old messages delivered after a gap whatever their sender, as other members may have delivered them. */
   readonly owed = new Set<number>();
 
   readonly procList = new Set<number>();
   readonly failedList = new Set<number>();
   readonly consensus = new Set<number>();
-  /** Who said it was leaving: only for the log. */
+  /** Nodes that sent a leave message; used only for logging. */
   readonly leavers = new Set<number>();
   failedToReceive = false;
 
@@ -122,20 +122,20 @@ export class RingState {
   discardTokens = false;
   /** Between a regular configuration and the end of its synchronization. */
   waitingTransitionalAck = false;
-  /** The packing layer cannot let the queue in use go yet. */
+  /** The packing layer has paused the active queue. */
   sendingPaused = false;
   /** This node believes that the representative holds the token. */
   tokenHeld = false;
   seqUnchanged = 0;
-  /** Most bytes of a message that has come since this node lacks one. */
+  /** The size of the longest message received since this node began to miss one. */
   longestHeard = 0;
-  /** What this node multicasts reaches only those whom it would disturb (outsiders.ts). */
+  /** New messages are not multicast: they would reach only excluded nodes and disturb their rings (excluded-nodes.ts). */
   isSilenced = false;
-  /** The token's seq then. */
+  /** The token's seq at the previous visit. */
   seqAtLastVisit = 0;
   /** With leases the token is held for at most this long. */
   maxHoldMs = Infinity;
-  /** The token passed last, kept to be sent again. */
+  /** The last token forwarded, kept for retransmission. */
   readonly storedToken: number;
   storedTokenBytes = 0;
   tokenTarget = 0;
@@ -182,7 +182,7 @@ export class RingState {
     return this.waitingTransitionalAck ? this.transitionalQueue : this.normalQueue;
   }
 
-  /** Whether this node skips waits that Corosync has and that exclude nobody. `host_timeout: 0` turns that off. */
+  /** Whether this node skips those of Corosync's waits that exclude no node. `host_timeout: 0` turns that off. */
   get hasFastFailover(): boolean {
     return this.parameters.detectsExits ?? (this.parameters.hostTimeoutMs ?? 0) > 0;
   }
@@ -200,7 +200,7 @@ export class RingState {
     return `${this.ringId.representative}.${this.ringId.seq.toString(16)}`;
   }
 
-  /** Whether the memory that is left is needed for tokens and membership: a message is as good as lost, and asked for again. */
+  /** Whether the remaining memory is reserved for tokens and membership. Messages are then dropped and requested again later. */
   get isOutOfFrames(): boolean {
     return this.frames.free < FRAMES_FOR_CONTROL;
   }

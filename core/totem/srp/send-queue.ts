@@ -1,11 +1,11 @@
-/** A queue of filled frames waiting for the token: numbers in a ring buffer, nothing allocated a message. */
+/** Filled frames that wait for the token, as frame numbers in a ring buffer, so that nothing is allocated per message. */
 export class SendQueue {
   private frame: Int32Array;
   private bytes: Int32Array;
   private head = 0;
   private count = 0;
 
-  /** `capacity` frames are taken from above; what `append` and `unshift` put in may exceed it for a while. */
+  /** `capacity` limits the packing layer; `append` and `unshift` may exceed it temporarily. */
   constructor(private readonly capacity: number) {
     this.frame = new Int32Array(capacity);
     this.bytes = new Int32Array(capacity);
@@ -41,7 +41,7 @@ export class SendQueue {
     return this.bytes[this.head]!;
   }
 
-  /** Takes the first frame; there is one. */
+  /** Removes and returns the first frame. The queue must not be empty. */
   shift(): number {
     const frame = this.frame[this.head]!;
     this.head = (this.head + 1) % this.frame.length;
@@ -49,7 +49,7 @@ export class SendQueue {
     return frame;
   }
 
-  /** Moves everything of another queue behind this one's. */
+  /** Moves all frames of another queue to the end of this one. */
   append(other: SendQueue): void {
     while (other.count > 0) {
       const bytes = other.firstBytes;

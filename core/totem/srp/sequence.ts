@@ -13,7 +13,7 @@ export function notAfter(a: number, b: number): boolean {
   return ((a - b) | 0) <= 0;
 }
 
-/** How many steps lead from a to b: a u32. */
+/** The number of steps from a to b, as a u32. */
 export function distance(a: number, b: number): number {
   return (b - a) >>> 0;
 }

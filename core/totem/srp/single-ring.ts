@@ -43,13 +43,11 @@ import { TokenResend } from './token-resend.js';
 import { TokenVisit } from './token-visit.js';
 
 /**
- * Totem's single ring protocol (Corosync 3.1.7's totemsrp): one order of messages for the members of a ring, and the
- * forming of a new ring when they change. A pure state machine: frames and timers go in, frames and ordered messages
- * come out.
+ * Totem's single ring protocol (Corosync 3.1.7's totemsrp): a total order of messages for the members of a ring, and the formation of
+ * a new ring when the membership changes. It is a pure state machine: frames and timers go in, frames and ordered messages come out.
  *
- * This class is the state machine's frame: it reads what a frame is, starts and stops the timers, and moves between
- * OPERATIONAL, GATHER (membership.ts), COMMIT (commit.ts) and RECOVERY (recovery.ts, install.ts). The work of a token
- * visit is in token-visit.ts.
+ * This class dispatches frames by type, starts and stops the timers, and moves between OPERATIONAL, GATHER (membership.ts), COMMIT
+ * (commit.ts) and RECOVERY (recovery.ts, install.ts). Token handling is in token-visit.ts.
  */
 export class SingleRing implements RingPort, FrameReceiver {
   private readonly ring: RingState;
@@ -60,7 +58,7 @@ export class SingleRing implements RingPort, FrameReceiver {
   private readonly standstill: Standstill;
   private readonly visit: TokenVisit;
   private readonly pause: PauseDetector;
-  /** Missing: this node has no lease agent. */
+  /** Undefined if this node has no lease agent. */
   private readonly leases: Leases | undefined;
   /** A commit token that waits until this node's grants to the nodes outside the new ring have expired. */
   private heldCommitToken: CommitToken | undefined;
@@ -72,15 +70,15 @@ export class SingleRing implements RingPort, FrameReceiver {
   private readonly heartbeatTimer: Timer;
   private readonly tokenListeners = new TokenListeners();
   private readonly resend: TokenResend;
-  /** This node has asked the representative to go on with the token, which has not come yet. */
+  /** This node has sent a HOLD CANCEL, and the token has not arrived yet. */
   private cancelsHold = false;
-  /** Somebody has asked it: the token is on its way. */
+  /** A HOLD CANCEL was received: the token is on its way. */
   private isTokenDue = false;
   /** The representative of a ring being recovered sends its first token once. */
   private originatedToken = false;
-  /** Frames arrived that may be deliverable: looked at once a batch. */
+  /** Frames arrived that may be deliverable; checked once per batch. */
   private deliverable = false;
-  /** The transport's last word on its interface: the local address is on one that is up. */
+  /** The transport's last report: the local address is on an interface that is up. */
   interfaceUp = false;
 
   constructor(options: SingleRingOptions) {
@@ -159,7 +157,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     return this.ring.queueInUse.length;
   }
 
-  /** Whether another frame in the queue would only make messages wait longer. */
+  /** Whether enough frames are queued: another would only add latency. */
   get isSated(): boolean {
     const { flow, parameters, payloadBytes, members, statistics } = this.ring;
     const byLength = flow.longFramesWorthQueueing(payloadBytes, members.length, statistics.rotationMs);
@@ -187,26 +185,26 @@ export class SingleRing implements RingPort, FrameReceiver {
     return this.ring.parameters;
   }
 
-  /** Why this node does not get on, and what to do about it; undefined: it does. */
+  /** The reason why the ring makes no progress, with the remedy; undefined if it does. */
   get trouble(): string | undefined {
     return this.standstill.trouble;
   }
 
-  /** What the members of the present ring agreed on; undefined: the configured values are in use. */
+  /** The values that the members of the current ring agreed on; undefined if the configured values apply. */
   get tuning(): RingTuning | undefined {
     return this.ring.flow.tuning;
   }
 
   /**
-   * All members of the ring agreed on these values. Those of a ring that is over are ignored, and what is in use ends with
-   * its ring: every new one begins with the configured values.
+   * Applies values that all members agreed on. Values for an earlier ring are ignored, and every new ring begins with the configured
+   * values.
    */
   tune(ringId: RingId, tuning: RingTuning): void {
     const { ring } = this;
     if (ring.phase === 'operational' && sameRing(ringId, ring.ringId)) ring.flow.tune(tuning);
   }
 
-  /** Nobody has sent anything for a while: the representative keeps the token. */
+  /** Whether the representative holds the token because no member has sent anything for a while. */
   get isIdle(): boolean {
     return this.ring.tokenHeld;
   }
@@ -225,7 +223,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     return this.leases?.status;
   }
 
-  /** Of each other member: whether it answers lease requests, and whether it gives up in time if it is cut off. */
+  /** For each other member: whether it answers lease requests, and whether it leaves the ring in time when it is isolated. */
   get watches(): readonly { readonly nodeId: number; readonly host: boolean; readonly givesUp: boolean }[] {
     const { leaseMs = 0, roundTripsMs } = this.leaseStatus ?? {};
     return this.members
@@ -233,17 +231,17 @@ export class SingleRing implements RingPort, FrameReceiver {
       .map((nodeId) => ({ nodeId, host: roundTripsMs?.has(nodeId) === true, givesUp: leaseMs > 0 }));
   }
 
-  /** Milliseconds that the last change of members took; undefined before the second ring. */
+  /** The duration of the last membership change; undefined before the second ring. */
   get changeTookMs(): number | undefined {
     return this.ring.change.lastMs;
   }
 
-  /** Why the ring before this one ended, and who did not come along. */
+  /** The reason why the previous ring ended, and the members that left. */
   get causes(): Readonly<Pick<ChangeCauses, 'begin' | 'departures'>> {
     return this.ring.causes;
   }
 
-  /** Leaves the ring if this node's lease has expired. Whoever serves a client calls this first. */
+  /** Leaves the ring if this node's lease has expired. Call it before serving a client. */
   checkLease(): void {
     if (!this.ring.stopped) this.leases?.check();
   }
@@ -254,10 +252,10 @@ export class SingleRing implements RingPort, FrameReceiver {
     if (this.ring.started && !this.ring.stopped) this.leases?.reviewSoon();
   }
 
-  /** Opens the transport; the ring begins to form when the transport says that its interface is up. */
+  /** Opens the transport. The ring begins to form when the transport reports that its interface is up. */
   start(listener: RingPortListener): void {
     this.ring.listener = listener;
-    // What services send before the first ring belongs to its synchronization.
+    // Messages sent before the first ring belong to its synchronization.
     listener.queueChanging(true);
     this.ring.waitingTransitionalAck = true;
     this.ring.transport.open(this);
@@ -272,7 +270,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.stop();
   }
 
-  /** Forms the ring anew with the same members: every service synchronizes again. */
+  /** Re-forms the ring with the same members, so that every service synchronizes again. */
   reform(): void {
     if (this.ring.started && !this.ring.stopped && this.ring.phase === 'operational') {
       this.membership.enterGather('asked to form the ring anew');
@@ -356,7 +354,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.leases?.reviewSoon();
     const took = ring.change.served();
     if (took !== undefined) ring.logger.log('info', `Ring ${ring.ringText} serves after ${took}.`);
-    // What services sent during synchronization was sent after everything that waits in the normal queue.
+    // Messages sent during synchronization are newer than all those in the normal queue.
     ring.normalQueue.append(ring.transitionalQueue);
     if (ring.normalQueue.length > 0) this.wantToken();
   }
@@ -488,9 +486,9 @@ export class SingleRing implements RingPort, FrameReceiver {
   }
 
   /**
-   * A frame of another ring: a late one of a ring this member was on before, or a ring to merge with. Merging waits until
-   * every member has installed this ring: else the first to install would tear the others out of recovery, and two rings
-   * that hear each other could form anew without end.
+   * Handles a frame of another ring: a late one from a member's previous ring, or one from a ring to merge with. A merge waits until
+   * every member has installed this ring. Otherwise the first to install it would force the others out of RECOVERY, and two rings that
+   * receive each other's frames could re-form forever.
    */
   private foreign(from: number, ringSeq: number, what: string): void {
     const { ring } = this;
@@ -499,7 +497,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     else if (ring.phase !== 'operational' || ring.installedEverywhere) this.membership.foreign(from, what);
   }
 
-  /** A node that left the others because long frames did not arrive goes back when one does. */
+  /** A node that left the ring because long frames did not arrive rejoins when one does. */
   private longFrame(length: number): void {
     if (!this.outsiders.isDeaf || length < this.ring.payloadBytes + MCAST_HEADER_BYTES) return;
     this.outsiders.hearsAgain();
@@ -629,8 +627,8 @@ export class SingleRing implements RingPort, FrameReceiver {
   }
 
   /**
-   * The ring being formed came to nothing. What was recovered is kept with the old ring: others may have delivered it
-   * because this node said that it has it.
+   * The attempt to form a ring has failed. Recovered messages are kept with the old ring: other members may have delivered them
+   * because this node acknowledged them.
    */
   private abandonForming(): void {
     const { ring } = this;

@@ -1,7 +1,7 @@
 import type { FrameMemory } from '../../net/frame-memory.js';
 import { distance } from './sequence.js';
 
-/** Messages a ring may have under way: Corosync aborts when a member falls this far behind. A power of two. */
+/** The maximum number of unreleased messages; Corosync aborts when a member falls this far behind. A power of two. */
 export const WINDOW = 16384;
 const MASK = WINDOW - 1;
 
@@ -13,9 +13,9 @@ export class SortQueue {
   private readonly frame = new Int32Array(WINDOW).fill(-1);
   private readonly start = new Uint8Array(WINDOW);
   private readonly bytes = new Int32Array(WINDOW);
-  /** How often a message was found missing or, when it is here, came once more. */
+  /** For a missing message, the visits at which it was missing; for a received one, its duplicates. */
   private readonly misses = new Uint32Array(WINDOW);
-  /** At which visit of the token a message here was sent again last; 0: never. */
+  /** The token visit at which this node last retransmitted the message; 0 if never. */
   private readonly answers = new Uint32Array(WINDOW);
   /** Everything up to here was released. */
   private released = 0;
@@ -24,7 +24,7 @@ export class SortQueue {
 
   constructor(private readonly frames: FrameMemory) {}
 
-  /** Releases everything and starts anew after `seq`. */
+  /** Releases all frames and restarts after `seq`. */
   reset(seq: number): void {
     for (let i = 0; this.held > 0 && i < WINDOW; i++) if (this.frame[i]! >= 0) this.drop(i);
     this.misses.fill(0);
@@ -78,7 +78,7 @@ export class SortQueue {
     return this.bytes[seq & MASK]!;
   }
 
-  /** Counts that `seq` was found missing once more and returns how often that was. */
+  /** Increments and returns the miss count of `seq`. */
   miss(seq: number): number {
     const i = seq & MASK;
     const misses = this.misses[i]! + 1;
@@ -94,12 +94,12 @@ export class SortQueue {
     this.answers[seq & MASK] = visit;
   }
 
-  /** Counts that a message that is here came once more and returns how often that was. */
+  /** Increments and returns the duplicate count of `seq`. */
   repeat(seq: number): number {
     return this.miss(seq);
   }
 
-  /** Gives the frame to the caller; the place is empty afterwards. */
+  /** Transfers the frame to the caller and empties its slot. */
   take(seq: number): number {
     const i = seq & MASK;
     const frame = this.frame[i]!;

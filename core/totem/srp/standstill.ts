@@ -2,20 +2,20 @@ import { MCAST_HEADER_BYTES } from '../wire/mcast.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 
-/** So many visits at least show that messages are sent again in vain, and are not only late. */
+/** It takes at least this many visits to show that retransmissions fail and are not merely late. */
 const LEAST_VISITS = 10;
-/** Frames that are shorter by so much say as much about the way as the longest. */
+/** A frame within this many bytes of the maximum size rules out an MTU problem. */
 const NEARLY = 100;
-/** A standstill of so many milliseconds is worth a word to who asks. */
+/** A stall of this duration is reported in the node's status. */
 const NOTICEABLE_MS = 1000;
 
-/** Whether this node still receives what it lacks, and what can be said of the reason if it does not. */
+/** Detects that a member fails to receive retransmissions, and diagnoses the cause. */
 export class Standstill {
   private visits = 0;
   private since = 0;
-  /** Who lacks them, by the token. */
+  /** The member that lacks messages (the token's aru_addr). */
   private who = 0;
-  /** What was wrong when this node left the others, until it is with them again and gets on. */
+  /** The diagnosis from when this node left the ring, kept until it receives again. */
   private left = '';
 
   constructor(private readonly ring: RingState) {}
@@ -24,7 +24,7 @@ export class Standstill {
     this.visits = 0;
   }
 
-  /** The token was here; `stuck`: node `who` lacks messages, and no more have come there since its last visit. */
+  /** Records a token visit. `stuck` means that node `who` lacks messages and its aru has not advanced since the last visit. */
   visit(who: number, stuck: boolean): void {
     const { ring } = this;
     this.who = who;
@@ -35,24 +35,24 @@ export class Standstill {
     ring.longestHeard = 0;
   }
 
-  /** Whether nobody can help: after so many visits as Corosync asks for, or after as long as a silent member is waited for. */
+  /** Whether the stall has lasted `fail_recv_const` visits, as in Corosync, or longer than the consensus timeout. */
   get isHopeless(): boolean {
     const { visits, since, ring } = this;
     const { failRecvConst, consensusMs } = ring.parameters;
     return visits > failRecvConst || (visits > LEAST_VISITS && ring.statistics.lastTokenAt - since > consensusMs);
   }
 
-  /** This node leaves the others for it. */
+  /** This node leaves the ring because of the stall. Returns the diagnosis. */
   leave(order: RingOrder): string {
     return (this.left = this.describe(order));
   }
 
-  /** A long frame has come, or a ring with others serves. */
+  /** A full-size frame has arrived, or a ring with other members is operational. */
   over(): void {
     this.left = '';
   }
 
-  /** What is wrong now, for whoever looks at this node; undefined: nothing. */
+  /** The current diagnosis, for the node's status; undefined if there is no stall. */
   get trouble(): string | undefined {
     const { ring, visits, since, left } = this;
     const isStuck = visits > LEAST_VISITS && ring.clock.now() - since > NOTICEABLE_MS;

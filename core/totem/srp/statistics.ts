@@ -1,4 +1,4 @@
-/** What the ring counts: Corosync's `stats.srp` names in our style, and one counter for each reason to drop a frame. */
+/** The ring's counters: those of Corosync's `stats.srp`, and one for each reason to drop a frame. */
 export class RingStatistics {
   tokensReceived = 0;
   tokensSent = 0;
@@ -26,21 +26,21 @@ export class RingStatistics {
   recoveryEntered = 0;
   recoveryTokenLost = 0;
   consensusTimeouts = 0;
-  /** Consensus time-outs in a row. */
+  /** Consecutive consensus timeouts. */
   continuousGather = 0;
 
   /** Frames that are not Totem's, of another version, too short or with impossible contents. */
   malformed = 0;
   /** Frames of nodes that are not configured. */
   unknownSender = 0;
-  /** Frames of a ring that is over, tokens seen before, messages known already. */
+  /** Frames of an earlier ring, and tokens or messages that were already received. */
   stale = 0;
   duplicates = 0;
-  /** Frames of nodes that run but cannot be on this ring (outsiders.ts). */
+  /** Frames of running nodes that are excluded from this ring (excluded-nodes.ts). */
   outsiders = 0;
-  /** Frames that do not fit what the ring is doing now. */
+  /** Frames that do not fit the current state. */
   unexpected = 0;
-  /** Frames dropped or not sent for want of frame memory. */
+  /** Frames dropped or not sent for lack of frame memory. */
   noFrames = 0;
   /** JOINs that had waited while this process was not running. */
   droppedAfterPause = 0;

@@ -1,4 +1,4 @@
-/** What runs each time that the token was passed on, as long as it says so. */
+/** Callbacks that run each time the token is forwarded, for as long as they return true. */
 export class TokenListeners {
   private readonly listeners: (() => boolean)[] = [];
 

@@ -1,18 +1,18 @@
 import type { RingState } from './ring-state.js';
 
-/** A token that is late is sent again after so long, or after so many usual rotations, and then after twice as long each time. */
+/** A late token is retransmitted after this time or this many typical rotations, and then with exponential backoff. */
 const LATE_MS = 50;
 const LATE_ROTATIONS = 10;
-/** Where tokens get lost: never sooner than this, as a busy member has its turn first. */
+/** The minimum delay on a lossy path, which leaves a busy member time to forward the token. */
 const LEAST_MS = 10;
 const ROTATIONS = 3;
 const SMOOTHING = 0.1;
-/** For so many tokens the way of the token counts as one that loses some. */
+/** The path counts as lossy for this many tokens after a loss. */
 const LOSSY_TOKENS = 5000;
 
 /**
- * When the last token is sent again though no later one has come. Usually that means a member is slow, and it drops what it has had.
- * But the token may be lost, and then everybody waits for that time. Where sending it again has helped lately, it is sent again as
+ * Chooses when to retransmit the last token if no newer one has arrived. Usually a member is slow, and it drops the duplicate. But if
+ * the token is lost, the whole ring waits for this delay. So where a retransmission has helped recently, the token is retransmitted as
  * soon as a rotation takes longer than those without a loss.
  */
 export class TokenResend {
@@ -24,22 +24,22 @@ export class TokenResend {
 
   constructor(private readonly ring: RingState) {}
 
-  /** The token has come; returns the time to wait for the next. */
+  /** The token has arrived. Returns the time to wait for the next. */
   accepted(): number {
     const { ring } = this;
     const { lastTokenAt, tokensReceived } = ring.statistics;
-    // What comes long after it was sent again has been with a slow member.
+    // A token that arrives long after the retransmission was delayed by a slow member, not lost.
     if (lastTokenAt - this.resentAt <= this.soonMs) this.lossyUntil = tokensReceived + LOSSY_TOKENS;
     else if (Number.isNaN(this.resentAt) && this.lastAt > 0 && !ring.tokenHeld)
       this.rotationMs += SMOOTHING * (lastTokenAt - this.lastAt - this.rotationMs);
     this.lastAt = lastTokenAt;
     this.resentAt = NaN;
     this.repeats = 0;
-    // While the representative holds the token nobody knows whether it is lost.
+    // A held token cannot be distinguished from a lost one.
     return ring.tokenHeld ? ring.parameters.tokenRetransmitMs : this.delayMs;
   }
 
-  /** The token was sent again; returns the time until that is done once more. */
+  /** The token was retransmitted. Returns the time until the next retransmission. */
   again(): number {
     this.resentAt = this.ring.clock.now();
     this.repeats++;

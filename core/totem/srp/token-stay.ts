@@ -3,20 +3,20 @@ import type { NewMessages } from './new-messages.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 
-/** Milliseconds; in a long rotation nobody else is to wait longer for this node's programs. */
+/** Bounds the delay that this node's clients cause other members in a long rotation. */
 const LONGEST_STAY = 1;
-/** So many times as long as it was away it may stay: most messages of such a program wait for no rotation then. */
+/** The hold may last this multiple of the token's absence, so that most messages of such a client wait for no rotation. */
 const TIMES_AWAY = 8;
 
 /**
- * Keeps the token for a moment where a program of this node answers at once to its messages: its next one leaves now, not a
- * rotation later. Messages do not wait, they leave as always. Nobody else suffers much: the token stays only while no other
- * member sends anything, and a millisecond at most.
+ * Holds the token briefly when a local client replies at once to its messages, so that the reply is sent in this visit and not a
+ * rotation later. Messages are sent without delay as always. The cost to other members is small: the token is held only while none of
+ * them sends, and for at most a millisecond.
  */
 export class TokenStay {
-  /** When the token left, or came if it did not stay. */
+  /** The time at which the token left or, if it was not held, arrived. */
   private leftAt = 0;
-  /** How long it was away then. */
+  /** The time for which the token was away before this visit. */
   private away = 0;
 
   constructor(
@@ -30,8 +30,8 @@ export class TokenStay {
   }
 
   /**
-   * The messages of this visit have their numbers. Delivers them and sends what comes in answer, up to `allowed` frames. Returns how
-   * many. A message may end this node or have the ring formed anew: then the token is not to be passed on.
+   * Delivers the messages sent in this visit and sends up to `allowed` frames of replies. Returns their count. A delivered message may
+   * stop this node or re-form the ring; the caller must then not forward the token.
    */
   sendAnswers(order: RingOrder, allowed: number): number {
     const { ring, newMessages } = this;
@@ -41,11 +41,11 @@ export class TokenStay {
     let sent = 0;
     for (let now = this.leftAt; now < until; now = this.leftAt = clock.now()) {
       deliverInOrder(ring, order);
-      // Whoever is woken first has a processor first where nodes and programs share a few.
+      // Where nodes and clients share a few CPUs, the process that is woken first runs first.
       answers.wake();
       if (ring.stopped) break;
       ring.transport.flush();
-      // Who waits for a safe message does not answer yet.
+      // A client that waits for a safe message cannot reply yet.
       if (ring.discardTokens || order.highDelivered !== order.highSeq || !answers.within(until - now)) break;
       if (ring.stopped || ring.discardTokens) break;
       ring.listener.tokenReceived();

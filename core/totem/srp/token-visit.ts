@@ -12,32 +12,32 @@ import { WINDOW } from './sort-queue.js';
 import type { Standstill } from './standstill.js';
 import { TokenStay } from './token-stay.js';
 
-/** What a token visit sets off in the rest of the state machine. */
+/** Token events that the rest of the state machine acts on. */
 export interface TokenVisitListener {
   /** Recovery is complete: the ring becomes operational, before the token is passed on. */
   install(): void;
-  /** This node cannot keep up: it leaves the others. */
+  /** This node has failed to receive and leaves the ring. */
   failedToReceive(order: RingOrder): void;
   /** The ring's next token has arrived. */
   tokenArrived(now: number): void;
-  /** The token is at hand but not passed on yet: start the timers that wait for its next visit. */
+  /** The token was handled: start the timers that wait for its next visit. */
   tokenAccepted(): void;
-  /** An idle ring was seen again: two rings may have to find each other. */
+  /** The rotation carried no message: a MERGE may be needed for two rings to find each other. */
   ringIsIdle(): void;
   ringIsBusy(): void;
-  /** The token was passed on: run what waits for that. */
+  /** The token was forwarded: run the token listeners. */
   tokenPassed(): void;
-  /** It came after its time-out. */
+  /** The token arrived after the token timeout. */
   tokenLost(): void;
 }
 
-/** Rotations without a message after which nobody waits for the token any more. */
+/** Rotations without a message after which the transport stops polling for the token. */
 const QUIET_ROTATIONS = 4;
 const ROTATION_SMOOTHING = 0.1;
-/** One visit in so many is measured. */
+/** One in this many visits is measured. */
 const WORKLOAD_SAMPLES = 16;
 
-/** Order of the ring's messages: what happens when the ORF token arrives. */
+/** Handles the ORF token, which orders the ring's messages. */
 export class TokenVisit {
   private readonly token = new OrfToken();
   private myTokenSeq = 0;
@@ -58,7 +58,7 @@ export class TokenVisit {
     this.stay = new TokenStay(ring, this.newMessages);
   }
 
-  /** A new ring's tokens are about to come. */
+  /** Prepares for the tokens of a new ring. */
   reset(): void {
     this.myTokenSeq = (this.ring.firstTokenSeq - 1) >>> 0;
     this.standstill.reset();
@@ -72,7 +72,7 @@ export class TokenVisit {
     this.holdTimer.stop();
   }
 
-  /** A message of the ring came that is not wanted: it is here, or nobody needs it any more. */
+  /** Records a message of this ring that was already received or released. */
   repeated(order: RingOrder, seq: number): void {
     this.ring.statistics.duplicates++;
     this.retransmission.repeated(order, seq);
@@ -153,14 +153,14 @@ export class TokenVisit {
     this.pass(true);
   }
 
-  /** Sends the stored token (an ORF or a commit token) again. */
+  /** Retransmits the stored token (an ORF or a commit token). */
   resend(): void {
     const { ring } = this;
     ring.transport.unicast(ring.storedToken, ring.storedTokenBytes, ring.tokenTarget);
     ring.transport.flush();
   }
 
-  /** Whether this is the ring's next token, with numbers that can be. */
+  /** Whether this is the ring's next token, with plausible sequence numbers. */
   private isNext(order: RingOrder): boolean {
     const { ring, token } = this;
     if (token.representative !== ring.ringId.representative || token.ringSeq !== ring.ringId.seq) {
@@ -171,7 +171,7 @@ export class TokenVisit {
       ring.statistics.duplicates++;
       return false;
     }
-    // aru trails seq by less than a window; a false one half a circle away would be released to.
+    // aru trails seq by less than a window. A corrupt aru half the sequence space away would release messages up to it.
     if (
       before(token.seq, order.highSeq) ||
       distance(order.aru, token.seq) >= WINDOW ||
@@ -184,8 +184,8 @@ export class TokenVisit {
   }
 
   /**
-   * A process that stood still finds the token in its socket before its own time-out runs. The others have given it up, and
-   * may serve without this node.
+   * After a pause the process reads the token from its socket before its token timer fires. The others have failed it by then, and may
+   * be operational without it.
    */
   private isTooLate(now: number): boolean {
     const { phase, statistics, parameters } = this.ring;
@@ -203,7 +203,7 @@ export class TokenVisit {
     this.stay.tokenCame(now);
   }
 
-  /** Only at some visits: looking at the clock costs as much as a small message. */
+  /** Samples only some visits: reading the clock costs as much as a small message. */
   private noteWorkload(): void {
     const { statistics, clock } = this.ring;
     if (statistics.tokensReceived % WORKLOAD_SAMPLES !== 0) return;
@@ -253,7 +253,7 @@ export class TokenVisit {
     return forward;
   }
 
-  /** Lowers the token's aru to ours, or raises what we had lowered; notices when ours stands still. */
+  /** Lowers the token's aru to this node's, or raises it if this node had lowered it, and tracks whether it is stalled. */
   private updateAru(order: RingOrder, lastAru: number): void {
     const { ring, token } = this;
     if (before(order.aru, token.aru) || token.aruAddr === ring.nodeId || token.aruAddr === 0) {
@@ -263,7 +263,7 @@ export class TokenVisit {
     this.standstill.visit(token.aruAddr, token.aru === lastAru && token.aruAddr !== 0);
   }
 
-  /** Stores the token and, unless it is held here, sends it on behind the messages of this visit. */
+  /** Stores the token and, unless it is held here, forwards it after the messages of this visit. */
   private pass(forward: boolean): void {
     const { ring, token } = this;
     token.sender = ring.nodeId;

@@ -26,7 +26,7 @@ export const FrameType = {
 
 export const Encapsulation = { NONE: 0, RECOVERY: 1, NORMAL: 2 } as const;
 
-/** Most members of a ring (Corosync's PROCESSOR_COUNT_MAX); longer lists are refused. */
+/** The maximum number of members (Corosync's PROCESSOR_COUNT_MAX); longer lists are rejected. */
 export const MEMBERS_MAX = 384;
 
 /** Bytes of a packed ring id: u32 representative, u64 sequence. */
@@ -68,8 +68,8 @@ export function writeHeader(
 const TWO_32 = 0x1_0000_0000;
 
 /**
- * A u64 as a number. Ring sequences grow by 4 a membership change; one past 2^53 is no ring's and reads as NaN, which
- * the decoders refuse.
+ * Reads a u64 as a number. Ring sequences grow by 4 per membership change, so a value above 2^53 is invalid. It reads as NaN, which
+ * the decoders reject.
  */
 export function readU64(view: DataView, offset: number, littleEndian: boolean): number {
   const first = view.getUint32(offset, littleEndian);

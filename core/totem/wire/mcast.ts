@@ -7,8 +7,8 @@ import { Encapsulation, FrameType, HEADER_BYTES, readU64, senderOf, writeHeader,
  *
  * | offset | type | field                                      |
  * | ------ | ---- | ------------------------------------------ |
- * | 13     | u32  | system_from: the member that sends it. The header's sender is whose message it is: the same, or a node that |
- * |        |      | is not on the ring and has its messages sent by this member |
+ * | 13     | u32  | system_from: the sending member. The header's sender is the same node or, for a proxied message, the node |
+ * |        |      | outside the ring on whose behalf it is sent |
  * | 17     | u32  | seq                                        |
  * | 21     | i32  | this_seqno, a diagnostic counter           |
  * | 25     | 12   | ring id                                    |
@@ -16,7 +16,7 @@ import { Encapsulation, FrameType, HEADER_BYTES, readU64, senderOf, writeHeader,
  * | 41     | i32  | guarantee; Corosync sends 0 and reads none |
  */
 export const MCAST_HEADER_BYTES = 45;
-/** What the longest frame is shorter by: in recovery a frame is sent inside another, each with its header. */
+/** The header bytes of the longest frame: in RECOVERY one MCAST is encapsulated in another. */
 export const MCAST_OVERHEAD = 2 * MCAST_HEADER_BYTES;
 
 export function isEncapsulated(view: DataView, offset: number): boolean {
@@ -46,12 +46,12 @@ export function mcastGuarantee(view: DataView, offset: number, littleEndian: boo
   return view.getInt32(offset + 41, littleEndian);
 }
 
-/** Names the node whose message the frame has, if that is not the one that sends it; `writeMcastHeader` is told of it. */
+/** Sets the header's sender: the node on whose behalf the frame is sent. Pass it to `writeMcastHeader` too. */
 export function setMcastName(view: DataView, offset: number, name: number, littleEndian: boolean): void {
   view.setUint32(offset + 5, name, littleEndian);
 }
 
-/** Marks how sure a frame must be before delivery; `writeMcastHeader` keeps it. */
+/** Sets the frame's delivery guarantee, which `writeMcastHeader` preserves. */
 export function setMcastGuarantee(view: DataView, offset: number, guarantee: number, littleEndian: boolean): void {
   view.setInt32(offset + 41, guarantee, littleEndian);
 }

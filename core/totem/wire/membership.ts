@@ -22,7 +22,7 @@ export function joinBytes(procs: number, failed: number): number {
   return JOIN_FIXED_BYTES + 4 * (procs + failed);
 }
 
-/** Undefined if the frame is shorter than it says, a list is too long, or a node id is 0. */
+/** Undefined if the frame is truncated, a list is too long, or a node id is 0. */
 export function decodeJoin(view: DataView, offset: number, length: number, littleEndian: boolean): Join | undefined {
   if (length < JOIN_FIXED_BYTES) return undefined;
   const procs = view.getUint32(offset + 17, littleEndian);
@@ -54,9 +54,8 @@ export function encodeJoin(view: DataView, offset: number, join: Join, littleEnd
   return at - offset;
 }
 
-/** What a member of the ring being formed says of the ring it comes from. */
+/** A member's report on its old ring (Corosync's memb_commit_token_memb_entry). */
 export interface CommitEntry {
-  /** The ring it comes from. */
   ringId: RingId;
   aru: number;
   highDelivered: number;
@@ -86,7 +85,7 @@ export interface CommitToken {
   /** The ring being formed. */
   ringId: RingId;
   retransFlag: number;
-  /** How many entries are filled in: each member fills the one at its own position. */
+  /** The number of filled entries (memb_index); each member fills the one at its own position. */
   filled: number;
   /** Ascending. */
   readonly members: readonly number[];
@@ -102,7 +101,7 @@ export function commitTokenBytes(members: number): number {
   return COMMIT_FIXED_BYTES + members * (4 + COMMIT_ENTRY_BYTES);
 }
 
-/** Undefined if the frame is shorter than it says, names more entries filled than members, node id 0 or an impossible ring. */
+/** Undefined if the frame is truncated, or has more filled entries than members, node id 0 or an invalid ring sequence. */
 export function decodeCommitToken(
   view: DataView,
   offset: number,
@@ -170,7 +169,7 @@ export function encodeCommitToken(view: DataView, offset: number, token: CommitT
   return at + LEASE_OFFER_BYTES - offset;
 }
 
-/** MERGE detect, type 2, 29 bytes: how two idle rings find each other. */
+/** MERGE detect, type 2, 29 bytes: lets two idle rings find each other. */
 export interface MergeDetect {
   readonly sender: number;
   readonly target: number;
@@ -205,7 +204,7 @@ export function encodeMergeDetect(view: DataView, offset: number, merge: MergeDe
   return MERGE_DETECT_BYTES;
 }
 
-/** HOLD CANCEL, type 5, 25 bytes: somebody wants to send while the representative holds the token. */
+/** HOLD CANCEL, type 5, 25 bytes: a member wants to send while the representative holds the token. */
 export interface HoldCancel {
   readonly sender: number;
   readonly target: number;

@@ -1,6 +1,6 @@
 import { FrameType, RING_ID_BYTES, readU64, senderOf, writeHeader, writeU64 } from './header.js';
 
-/** Most retransmit requests a token may carry; a real node overflows on more. */
+/** The maximum number of retransmit requests in a token; Corosync overflows on more. */
 export const RETRANSMIT_ENTRIES_MAX = 30;
 
 const FIXED_BYTES = 57;
@@ -8,19 +8,18 @@ const ENTRY_BYTES = RING_ID_BYTES + 4;
 export const ORF_TOKEN_BYTES_MAX = FIXED_BYTES + RETRANSMIT_ENTRIES_MAX * ENTRY_BYTES;
 
 /**
- * ORF token, type 0: 57 bytes and 16 for each retransmit request. One object is read into and written from again and
- * again.
+ * ORF token, type 0: 57 bytes and 16 for each retransmit request. One object is reused for every token.
  *
  * | offset  | type | field                                                 |
  * | ------- | ---- | ----------------------------------------------------- |
  * | 13      | u32  | seq: highest message sequence number on the ring      |
  * | 17      | u32  | token_seq: one more at every hop                      |
  * | 21      | u32  | aru: all received up to                               |
- * | 25      | u32  | aru_addr: who lowered aru, 0 nobody                   |
+ * | 25      | u32  | aru_addr: node that lowered aru, or 0                 |
  * | 29      | 12   | ring id                                               |
  * | 41      | u32  | backlog                                               |
  * | 45      | u32  | fcc: messages sent in the last rotation               |
- * | 49      | i32  | retrans_flg: somebody has old messages to send again  |
+ * | 49      | i32  | retrans_flg: a member has old messages to retransmit  |
  * | 53      | i32  | number of retransmit requests                         |
  * | 57+16i  | 16   | ring id and u32 seq of each                           |
  */
@@ -41,7 +40,7 @@ export class OrfToken {
   readonly requestRingSeq = new Float64Array(RETRANSMIT_ENTRIES_MAX);
   readonly requestSeq = new Uint32Array(RETRANSMIT_ENTRIES_MAX);
 
-  /** False if the frame is shorter than it says, or says what no node may send. */
+  /** Returns false if the frame is truncated or has invalid values. */
   read(view: DataView, offset: number, length: number, littleEndian: boolean): boolean {
     if (length < FIXED_BYTES) return false;
     const requests = view.getInt32(offset + 53, littleEndian);

@@ -151,8 +151,8 @@ export const membershipMutations: readonly Mutation[] = [
     id: 'failed-list-holds-oneself',
     breaks: 'who is failed by another fails that one, never itself (totem.md, JOIN)',
     file: MEMBERSHIP,
-    find: 'if (join.failedList.includes(ring.nodeId)) {\n      // One that',
-    replace: 'if (join.failedList.includes(ring.nodeId) && join.failedList.length < 0) {\n      // One that',
+    find: 'if (join.failedList.includes(ring.nodeId)) {\n      // A JOIN sent',
+    replace: 'if (join.failedList.includes(ring.nodeId) && join.failedList.length < 0) {\n      // A JOIN sent',
     properties: [...LIVENESS, ...CONFIGURATIONS, 'no exception'],
   },
   {
