@@ -12,7 +12,7 @@ const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => headi
 const SOURCES = [
   'core/protocol/node-warnings.ts',
   'core/protocol/application-warnings.ts',
-  'core/totem/srp/standstill.ts',
+  'core/totem/srp/receive-stall.ts',
 ];
 
 /** What is fixed in a text, without single words. */

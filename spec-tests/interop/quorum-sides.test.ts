@@ -6,7 +6,7 @@ import { QuorumWatch } from './quorum-watch.js';
 
 /** The laboratory's; consensus is 1.2 times that. */
 const TOKEN_MS = 1000;
-/** How long a node that is left behind may call itself quorate (core/totem/srp/companions.ts). */
+/** How long a node that is left behind may call itself quorate (core/totem/srp/surviving-members.ts). */
 const BOUND_MS = 2.2 * TOKEN_MS;
 /** For a loaded machine, and until Corosync's tool has written what it was told. Without the rule it takes 20 s. */
 const SLACK_MS = 6000;

@@ -25,7 +25,7 @@ import {
   type Join,
   type MergeDetect,
 } from '../../core/totem/wire/membership.js';
-import { ORF_TOKEN_BYTES_MAX, OrfToken } from '../../core/totem/wire/orf-token.js';
+import { MAX_ORF_TOKEN_BYTES, OrfToken } from '../../core/totem/wire/orf-token.js';
 
 /** An ORF token as plain values. */
 export interface Token {
@@ -106,7 +106,7 @@ export function encodeFrame(frame: Frame): Uint8Array {
   const { littleEndian } = frame;
   switch (frame.type) {
     case 'token':
-      return encoded(ORF_TOKEN_BYTES_MAX, (view) => orfTokenOf(frame.token).write(view, 0, littleEndian));
+      return encoded(MAX_ORF_TOKEN_BYTES, (view) => orfTokenOf(frame.token).write(view, 0, littleEndian));
     case 'mcast':
       return mcastBytes(frame.mcast, littleEndian);
     case 'merge':

@@ -149,17 +149,17 @@ describe('what clients may queue of long frames (docs/internals/flow-control.md)
 
   it("is half a program's shared memory, and a share of that beside other senders", () => {
     const flow = new FlowControl();
-    expect(flow.longFramesWorthQueueing(KNET_FRAME, 3, 0.5)).to.equal(8);
+    expect(flow.longFrameQueueTarget(KNET_FRAME, 3, 0.5)).to.equal(8);
     flow.allowed(Object.assign(new OrfToken(), { fcc: 5 }), 0, parameters);
-    expect([2, 32].map((members) => flow.longFramesWorthQueueing(KNET_FRAME, members, 0.5))).to.deep.equal([4, 4]);
+    expect([2, 32].map((members) => flow.longFrameQueueTarget(KNET_FRAME, members, 0.5))).to.deep.equal([4, 4]);
   });
 
   it('keeps a long line full', () => {
-    const bitsPerSecond = (8 * KNET_FRAME * new FlowControl().longFramesWorthQueueing(KNET_FRAME, 3, 50)) / 0.05;
+    const bitsPerSecond = (8 * KNET_FRAME * new FlowControl().longFrameQueueTarget(KNET_FRAME, 3, 50)) / 0.05;
     expect(bitsPerSecond).to.be.closeTo(1e9, 2e7);
   });
 
   it('is no limit for frames that fit a packet', () => {
-    expect(new FlowControl().longFramesWorthQueueing(8900, 3, 0.5)).to.equal(Infinity);
+    expect(new FlowControl().longFrameQueueTarget(8900, 3, 0.5)).to.equal(Infinity);
   });
 });

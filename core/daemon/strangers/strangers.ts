@@ -2,7 +2,7 @@ import { isIPv4 } from 'node:net';
 import { reachOf } from '../../config/addresses.js';
 import type { ClusterConfig } from '../../config/model.js';
 import type { Peer, Transport } from '../../net/transport.js';
-import { MEMBERS_MAX } from '../../totem/wire/header.js';
+import { MAX_MEMBERS } from '../../totem/wire/header.js';
 import { peersOf } from '../node-options.js';
 import { ListeningTransport } from './listening-transport.js';
 
@@ -33,7 +33,7 @@ export class Strangers {
     const address = [24, 16, 8, 0].map((bits) => (nodeId >>> bits) & 0xff).join('.');
     const peers = this.beside(config);
     const isPeer = peers.some((peer) => peer.nodeId === nodeId);
-    if (isPeer || reachOf(address) === 'nowhere' || peers.length >= MEMBERS_MAX) return;
+    if (isPeer || reachOf(address) === 'nowhere' || peers.length >= MAX_MEMBERS) return;
     this.met.push({ nodeId, address });
     // The frames that tell of it are with the ring still, which hears it again soon.
     setImmediate(this.changed);

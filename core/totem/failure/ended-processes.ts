@@ -11,11 +11,11 @@ const IN_FLIGHT_MS = 10;
 const DISTRUST_MS = 10_000;
 const MAX_DISTRUST_MS = 600_000;
 
-interface Accusation {
+interface Suspicion {
   /** A JOIN that arrives at or after this time proves that the process runs. */
   readonly countsFrom: number;
   /** The time at which the report is accepted. Infinity until the ring enters GATHER for it. */
-  believedAt: number;
+  acceptedAt: number;
   visits: number;
 }
 
@@ -25,13 +25,13 @@ interface Accusation {
  * that still runs answers.
  */
 export class EndedProcesses {
-  private readonly accused = new Map<number, Accusation>();
+  private readonly suspects = new Map<number, Suspicion>();
   private readonly refuted = new Map<number, { readonly times: number; readonly until: number }>();
 
   constructor(private readonly ring: RingState) {}
 
   get nodes(): number[] {
-    return [...this.accused.keys()];
+    return [...this.suspects.keys()];
   }
 
   /** The time allowed for the token to refute a report. */
@@ -40,9 +40,9 @@ export class EndedProcesses {
   }
 
   /** Returns false if the node is already a suspect, or if a recent report about it was false. */
-  accuse(node: number): boolean {
-    if (this.accused.has(node) || this.ring.clock.now() < (this.refuted.get(node)?.until ?? -Infinity)) return false;
-    this.accused.set(node, { countsFrom: this.ring.clock.now() + IN_FLIGHT_MS, believedAt: Infinity, visits: 0 });
+  suspect(node: number): boolean {
+    if (this.suspects.has(node) || this.ring.clock.now() < (this.refuted.get(node)?.until ?? -Infinity)) return false;
+    this.suspects.set(node, { countsFrom: this.ring.clock.now() + IN_FLIGHT_MS, acceptedAt: Infinity, visits: 0 });
     return true;
   }
 
@@ -50,38 +50,38 @@ export class EndedProcesses {
   demandAnswers(): void {
     const { clock, phase, parameters, statistics } = this.ring;
     const waitMs = ANSWER_MS + 1.5 * statistics.rotationMs + (phase === 'operational' ? 0 : parameters.joinMs);
-    for (const one of this.accused.values()) one.believedAt = Math.min(one.believedAt, clock.now() + waitMs);
+    for (const one of this.suspects.values()) one.acceptedAt = Math.min(one.acceptedAt, clock.now() + waitMs);
   }
 
   tokenArrived(): void {
-    if (this.accused.size === 0) return;
-    for (const [node, accusation] of this.accused) {
-      if (this.ring.formingMembers.includes(node) && ++accusation.visits >= VISITS_AS_PROOF) this.refute(node);
+    if (this.suspects.size === 0) return;
+    for (const [node, suspicion] of this.suspects) {
+      if (this.ring.formingMembers.includes(node) && ++suspicion.visits >= VISITS_AS_PROOF) this.refute(node);
     }
   }
 
   /** Records a JOIN from the node. Returns false if the JOIN may have been sent before the node's process exited. */
-  heard(node: number): boolean {
-    const accusation = this.accused.get(node);
-    if (accusation === undefined) return true;
-    if (this.ring.clock.now() < accusation.countsFrom) return false;
+  joinReceived(node: number): boolean {
+    const suspicion = this.suspects.get(node);
+    if (suspicion === undefined) return true;
+    if (this.ring.clock.now() < suspicion.countsFrom) return false;
     this.refute(node);
     return true;
   }
 
   /** Milliseconds until the reports about all these nodes are accepted; Infinity if one of them is not a suspect. */
-  believedIn(nodes: readonly number[]): number {
+  acceptedIn(nodes: readonly number[]): number {
     const now = this.ring.clock.now();
-    return Math.max(...nodes.map((node) => (this.accused.get(node)?.believedAt ?? Infinity) - now));
+    return Math.max(...nodes.map((node) => (this.suspects.get(node)?.acceptedAt ?? Infinity) - now));
   }
 
   /** A ring has been installed: its members run, and the others no longer matter. */
   installed(): void {
-    this.accused.clear();
+    this.suspects.clear();
   }
 
   private refute(node: number): void {
-    this.accused.delete(node);
+    this.suspects.delete(node);
     const times = (this.refuted.get(node)?.times ?? 0) + 1;
     const distrustMs = Math.min(DISTRUST_MS * 2 ** (times - 1), MAX_DISTRUST_MS);
     this.refuted.set(node, { times, until: this.ring.clock.now() + distrustMs });

@@ -1,5 +1,5 @@
 import type { SharedCells } from '../../base/leases.js';
-import { MEMBERS_MAX } from '../wire/header.js';
+import { MAX_MEMBERS } from '../wire/header.js';
 
 /** A time that no clock reaches. */
 export const NEVER = 2 ** 50;
@@ -43,7 +43,7 @@ export const Peer = {
 } as const;
 const ROW_CELLS = 8;
 /** The members of the old ring and of the new one. */
-const MAX_ROWS = 2 * MEMBERS_MAX;
+const MAX_ROWS = 2 * MAX_MEMBERS;
 
 export const LEASE_TABLE_CELLS = FIRST_ROW + MAX_ROWS * ROW_CELLS;
 

@@ -98,8 +98,8 @@ export class Leases {
 
   get status(): LeaseStatus {
     const { ring, table } = this;
-    const lately = ring.clock.now() - 3 * POLL_MS;
-    const answering = ring.members.filter((node) => table.read(node, Peer.ANSWERED_AT) > Math.max(0, lately));
+    const recently = ring.clock.now() - 3 * POLL_MS;
+    const answering = ring.members.filter((node) => table.read(node, Peer.ANSWERED_AT) > Math.max(0, recently));
     return {
       leaseMs: this.ringMs,
       obstacle: this.ballotOf(ring.members)?.obstacle,

@@ -46,7 +46,7 @@ export class Assembly {
   append(bytes: Uint8Array, offset: number, length: number): void {
     if (this.incomplete) return;
     const total = this.length + length;
-    if (total > ASSEMBLY_BYTES) return this.giveUpMessage();
+    if (total > ASSEMBLY_BYTES) return this.abandonMessage();
     let buffer = (this.held ??= this.pool.take());
     if (buffer.bytes.length < total) {
       buffer = newBuffer(Math.min(ASSEMBLY_BYTES, Math.max(total, 4 * buffer.bytes.length)));
@@ -58,7 +58,7 @@ export class Assembly {
   }
 
   /** The unfinished message will not be delivered, whatever follows. */
-  giveUpMessage(): void {
+  abandonMessage(): void {
     this.endMessage();
     this.incomplete = true;
   }

@@ -17,7 +17,7 @@ export class GroupTable {
   private readonly groups: JoinedGroup[] = [];
   private readonly message = new MessageView();
   /** Bytes of the longest prefix this node puts before a message. */
-  longestPrefix = 0;
+  maxPrefixBytes = 0;
 
   constructor(
     private readonly counters: PackingCounters,
@@ -40,7 +40,7 @@ export class GroupTable {
     view.setUint16(0, 1, this.littleEndian);
     view.setUint16(2, bytes.length, this.littleEndian);
     prefix.set(bytes, 4);
-    this.longestPrefix = Math.max(this.longestPrefix, prefix.length);
+    this.maxPrefixBytes = Math.max(this.maxPrefixBytes, prefix.length);
     return prefix;
   }
 
@@ -67,7 +67,7 @@ export class GroupTable {
         if (nameLength === group.name.length && sameBytes(group.name, bytes, at)) {
           known = true;
           this.message.set(bytes, data, offset + body, length - body, littleEndian);
-          this.show(group, sender);
+          this.deliver(group, sender);
           break;
         }
         at += nameLength;
@@ -76,7 +76,7 @@ export class GroupTable {
     if (!known) this.counters.unknownGroup++;
   }
 
-  private show(group: JoinedGroup, sender: number): void {
+  private deliver(group: JoinedGroup, sender: number): void {
     try {
       group.receive(this.message, sender);
       this.counters.delivered++;

@@ -18,7 +18,7 @@ export const LENGTH_BYTES = 2;
 export const ASSEMBLY_BYTES = 1024 * 1024 + 64 * 1024;
 
 /** The longest message, group prefix included, that every receiver of frames with `payloadBytes` can reassemble. */
-export function longestMessage(payloadBytes: number): number {
+export function maxMessageBytes(payloadBytes: number): number {
   return ASSEMBLY_BYTES - payloadBytes - 1;
 }
 

@@ -85,7 +85,7 @@ export class Packing implements Totem, RingPortListener {
    */
   private introduce(name: number): boolean {
     if (this.introduced.has(name) || this.receiver.inTransitionalSet) return true;
-    if (!this.sender.takeBack(name)) return false;
+    if (!this.sender.abortMessage(name)) return false;
     this.introduced.add(name);
     return true;
   }
@@ -97,7 +97,7 @@ export class Packing implements Totem, RingPortListener {
 
   /** Assumes the longest group name that this node has joined. */
   canMulticast(length: number): boolean {
-    return this.sender.canTake(this.groups.longestPrefix + length);
+    return this.sender.canTake(this.groups.maxPrefixBytes + length);
   }
 
   onConfiguration(listener: (configuration: Configuration) => void): void {

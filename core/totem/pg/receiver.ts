@@ -5,11 +5,11 @@ import { Assembly, BufferPool } from './assembly.js';
 import { MCAST_HEADER_BYTES, mcastOriginator } from '../wire/mcast.js';
 import type { PackingCounters } from './counters.js';
 import type { GroupTable } from './groups.js';
-import { OutsideStreams } from './outside-streams.js';
-import type { OutsideMessage } from './outside-streams.js';
+import { ProxiedStreams } from './proxied-streams.js';
+import type { ProxiedMessage } from './proxied-streams.js';
 import { CONTINUATION_AT, COUNT_AT, FRAGMENTED_AT, LENGTH_BYTES, PACKET_HEADER_BYTES } from './packet.js';
 
-const MISFIT = 'its lengths do not add up';
+const BAD_LENGTHS = 'its lengths do not add up';
 
 /**
  * The receiving half: takes frame payloads in agreed order and passes complete messages to the groups. A message within one frame is
@@ -30,8 +30,8 @@ export class Receiver {
   private readonly normal = new Map<number, Assembly>();
   private readonly transitional = new Map<number, Assembly>();
   private assemblies = this.normal;
-  private readonly normalOutside = new OutsideStreams(this.pool);
-  private readonly transitionalOutside = new OutsideStreams(this.pool);
+  private readonly normalProxied = new ProxiedStreams(this.pool);
+  private readonly transitionalProxied = new ProxiedStreams(this.pool);
   private members: ReadonlySet<number> = new Set();
 
   constructor(
@@ -52,15 +52,15 @@ export class Receiver {
       set.get(nodeId)?.endMessage();
       set.delete(nodeId);
     }
-    this.transitionalOutside.forget(nodeId);
-    this.normalOutside.forget(nodeId);
+    this.transitionalProxied.forget(nodeId);
+    this.normalProxied.forget(nodeId);
   }
 
   /** Accepts frames only from these nodes, which bounds reassembly memory by the number of members. */
   setMembers(members: readonly number[]): void {
     this.members = new Set(members);
-    const { normal, transitional, normalOutside, transitionalOutside } = this;
-    for (const map of [normal, transitional, normalOutside, transitionalOutside]) {
+    const { normal, transitional, normalProxied, transitionalProxied } = this;
+    for (const map of [normal, transitional, normalProxied, transitionalProxied]) {
       for (const sender of [...map.keys()]) if (!this.members.has(sender)) this.forget(sender);
     }
   }
@@ -76,14 +76,14 @@ export class Receiver {
   }
 
   /** The unfinished message that the member sends on behalf of a node outside the ring. */
-  unfinishedOutside(sender: number): OutsideMessage | undefined {
-    const message = this.outside.unfinishedOf(sender);
+  unfinishedProxied(sender: number): ProxiedMessage | undefined {
+    const message = this.proxied.unfinishedOf(sender);
     return message !== undefined && message.assembly.length > 0 ? message : undefined;
   }
 
   /** Drops the proxied message that this member has begun: the rest will not follow, so its head must not be resent. */
   withdraw(sender: number): void {
-    this.normalOutside.unfinishedOf(sender)?.assembly.reset();
+    this.normalProxied.unfinishedOf(sender)?.assembly.reset();
   }
 
   /** Senders with an unfinished message, for dumps and tests. */
@@ -92,34 +92,34 @@ export class Receiver {
     for (const set of [this.normal, this.transitional]) {
       for (const assembly of set.values()) if (assembly.length > 0) count++;
     }
-    return count + this.normalOutside.unfinished + this.transitionalOutside.unfinished;
+    return count + this.normalProxied.unfinished + this.transitionalProxied.unfinished;
   }
 
-  private get outside(): OutsideStreams {
-    return this.inTransitionalSet ? this.transitionalOutside : this.normalOutside;
+  private get proxied(): ProxiedStreams {
+    return this.inTransitionalSet ? this.transitionalProxied : this.normalProxied;
   }
 
   /** A frame's payload: `length` bytes at `offset` of the frame memory. */
   frame(offset: number, length: number, sender: number, littleEndian: boolean): void {
     const { bytes, view } = this.frames;
-    if (length < PACKET_HEADER_BYTES) return this.drop(sender, MISFIT);
+    if (length < PACKET_HEADER_BYTES) return this.drop(sender, BAD_LENGTHS);
     const fragmented = bytes[offset + FRAGMENTED_AT]!;
     const continuation = bytes[offset + CONTINUATION_AT]!;
     const count = view.getUint16(offset + COUNT_AT, littleEndian);
     const table = offset + PACKET_HEADER_BYTES;
-    const pieces = table + LENGTH_BYTES * count;
+    const chunks = table + LENGTH_BYTES * count;
     const end = offset + length;
-    if (pieces > end || (count === 0 && fragmented !== 0)) return this.drop(sender, MISFIT);
-    let sum = pieces;
-    for (let at = table; at < pieces; at += LENGTH_BYTES) sum += view.getUint16(at, littleEndian);
-    if (sum !== end) return this.drop(sender, MISFIT);
+    if (chunks > end || (count === 0 && fragmented !== 0)) return this.drop(sender, BAD_LENGTHS);
+    let sum = chunks;
+    for (let at = table; at < chunks; at += LENGTH_BYTES) sum += view.getUint16(at, littleEndian);
+    if (sum !== end) return this.drop(sender, BAD_LENGTHS);
 
-    const assembly = this.assemblyOf(sender, continuation) ?? this.outsideAssembly(offset, sender, littleEndian);
+    const assembly = this.assemblyOf(sender, continuation) ?? this.proxiedAssembly(offset, sender, littleEndian);
     if (assembly === undefined) return this.drop(sender, 'the node is no member of the ring');
     const deliverable = this.follow(assembly, continuation, fragmented, sender);
     const whole = fragmented === 0 ? count : count - 1;
     try {
-      if (deliverable) this.show(assembly, offset, whole, pieces, sender, littleEndian);
+      if (deliverable) this.deliver(assembly, offset, whole, chunks, sender, littleEndian);
     } finally {
       // Runs even if a receiver threw: later fragments must not be appended to the wrong bytes.
       if (fragmented === 0) {
@@ -128,25 +128,25 @@ export class Receiver {
       } else {
         const continues = count === 1 && continuation !== 0;
         if (!continues) assembly.endMessage();
-        else if (!deliverable) assembly.giveUpMessage();
-        const tail = view.getUint16(pieces - LENGTH_BYTES, littleEndian);
+        else if (!deliverable) assembly.abandonMessage();
+        const tail = view.getUint16(chunks - LENGTH_BYTES, littleEndian);
         assembly.append(bytes, end - tail, tail);
       }
     }
   }
 
   /** Dispatches the first `whole` messages of a frame. The first may complete a fragmented message. */
-  private show(
+  private deliver(
     assembly: Assembly,
     packet: number,
     whole: number,
-    pieces: number,
+    chunks: number,
     sender: number,
     littleEndian: boolean,
   ): void {
     const { bytes, view } = this.frames;
     let entry = packet + PACKET_HEADER_BYTES;
-    let at = pieces;
+    let at = chunks;
     for (let i = 0; i < whole; i++, entry += LENGTH_BYTES) {
       const length = view.getUint16(entry, littleEndian);
       if (i === 0 && bytes[packet + CONTINUATION_AT] !== 0) this.finish(assembly, at, length, sender, littleEndian);
@@ -175,16 +175,16 @@ export class Receiver {
       if (continuation !== 0) {
         // This node starts in mid-stream: it accepts the fragment number, but lacks the head of the message.
         assembly.lastFragment = continuation;
-        assembly.giveUpMessage();
+        assembly.abandonMessage();
       }
     }
     return assembly;
   }
 
   /** The assembly for a message sent on behalf of a node outside the ring; undefined if the proxy is not a member. */
-  private outsideAssembly(payload: number, name: number, littleEndian: boolean): Assembly | undefined {
+  private proxiedAssembly(payload: number, name: number, littleEndian: boolean): Assembly | undefined {
     const member = mcastOriginator(this.frames.view, payload - MCAST_HEADER_BYTES, littleEndian);
-    return this.members.has(member) ? this.outside.of(member, name) : undefined;
+    return this.members.has(member) ? this.proxied.of(member, name) : undefined;
   }
 
   /** Checks the frame's fragment number against the expected one. Returns whether the messages that end in it are delivered. */

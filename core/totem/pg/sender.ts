@@ -6,13 +6,13 @@ import type { Assembly } from './assembly.js';
 import type { PackingCounters } from './counters.js';
 import { FillingFrame } from './filling-frame.js';
 import { HeldFrames } from './held-frames.js';
-import { LAST_FRAGMENT, fragmentBefore, longestMessage, nextFragment } from './packet.js';
+import { LAST_FRAGMENT, fragmentBefore, maxMessageBytes, nextFragment } from './packet.js';
 
 /**
  * A message that does not fit is started in the current frame only if this much room is left. Fragmentation costs every receiver a
  * copy, so small messages are not fragmented.
  */
-const WORTH_A_CUT_BYTES = 128;
+const MIN_FRAGMENT_BYTES = 128;
 /** Parts up to this length are copied byte by byte: that is cheaper than a call of TypedArray.set. */
 const SHORT_PART_BYTES = 24;
 
@@ -33,7 +33,7 @@ export class Sender {
   private readonly filling: FillingFrame;
   private readonly held: HeldFrames;
   private readonly frameBytes: number;
-  private readonly longest: number;
+  private readonly maxLength: number;
 
   /** The message being fragmented: its prefix (part -1), its parts, and the copy position. */
   private prefix: Uint8Array = new Uint8Array(0);
@@ -57,9 +57,9 @@ export class Sender {
    * For the normal and the transitional queue: the frames needed to resend the head of any queued message. New messages leave this
    * much memory free; otherwise a resend could wait for memory held by the frames queued after it.
    */
-  private readonly again = new Int32Array(2);
+  private readonly resendFrames = new Int32Array(2);
   /** Free slots of the normal queue while the transitional queue is active. */
-  private normalPlaces: number;
+  private normalSlots: number;
 
   /**
    * `reserveFrames` small frames are left free for incoming messages. Synchronization may use three quarters of them: its messages
@@ -74,13 +74,13 @@ export class Sender {
     this.filling = new FillingFrame(port.frames, port.payloadBytes, littleEndian);
     this.held = new HeldFrames(port);
     this.frameBytes = MCAST_HEADER_BYTES + port.payloadBytes;
-    this.longest = longestMessage(port.payloadBytes);
-    this.capacity = this.normalPlaces = port.available;
+    this.maxLength = maxMessageBytes(port.payloadBytes);
+    this.capacity = this.normalSlots = port.available;
   }
 
   /** Whether `multicast` would accept a message of `length` bytes, prefix included. */
   canTake(length: number): boolean {
-    return length <= this.longest && (length <= this.filling.room || this.isRoomFor(length));
+    return length <= this.maxLength && (length <= this.filling.room || this.isRoomFor(length));
   }
 
   /**
@@ -96,7 +96,7 @@ export class Sender {
       for (let i = 0; i < parts.length; i++) at = this.copyPart(parts[i]!, at);
       this.isLastWhole = true;
     } else {
-      if (length > this.longest) throw tooBig(length - prefix.length, this.longest - prefix.length);
+      if (length > this.maxLength) throw tooBig(length - prefix.length, this.maxLength - prefix.length);
       if (!this.isRoomFor(length)) {
         this.counters.refused++;
         return false;
@@ -123,11 +123,11 @@ export class Sender {
     for (let i = 0; i < parts.length; i++) length += parts[i]!.length;
     const { filling, littleEndian } = this;
     if (length > filling.room) return false;
-    const { at, piece } = filling.lengthen(length);
+    const { at, chunk } = filling.lengthen(length);
     let to = at;
     for (let i = 0; i < parts.length; i++) to = this.copyPart(parts[i]!, to);
     const { view } = this.port.frames;
-    view.setInt32(piece + sizeAt, view.getInt32(piece + sizeAt, littleEndian) + length, littleEndian);
+    view.setInt32(chunk + sizeAt, view.getInt32(chunk + sizeAt, littleEndian) + length, littleEndian);
     return true;
   }
 
@@ -150,7 +150,7 @@ export class Sender {
    * Aborts, on every member, any unfinished message of a node outside the ring, whichever proxy sent it. Returns false if there is no
    * room for the reset frames now.
    */
-  takeBack(name: number): boolean {
+  abortMessage(name: number): boolean {
     const { filling, port } = this;
     this.flush();
     if (this.holding || port.available < 2 || !this.isMemoryFor(2, this.reserveFrames >> 2)) return false;
@@ -169,7 +169,7 @@ export class Sender {
   tokenReceived(): void {
     if (this.holding) return;
     // The queue is empty, so no membership change can split a message.
-    if (this.filling.frame < 0 && this.port.available === this.capacity) this.again[this.queue] = 0;
+    if (this.filling.frame < 0 && this.port.available === this.capacity) this.resendFrames[this.queue] = 0;
     this.flush();
   }
 
@@ -182,7 +182,7 @@ export class Sender {
   queueChanging(transitional: boolean): void {
     this.flush();
     this.holding = false;
-    if (transitional && !this.transitional) this.normalPlaces = this.port.available;
+    if (transitional && !this.transitional) this.normalSlots = this.port.available;
     this.transitional = transitional;
   }
 
@@ -215,34 +215,34 @@ export class Sender {
    * false, and does nothing, if memory is short. The frames have the agreed guarantee even for a safe message: it is delivered with
    * its last frame, which waits for all earlier ones.
    */
-  sendAgain(beginning: Assembly, name?: number): boolean {
+  resendHead(head: Assembly, name?: number): boolean {
     this.flush();
-    return this.as(name, () => this.sendBeginning(beginning));
+    return this.as(name, () => this.prependHead(head));
   }
 
-  private sendBeginning(beginning: Assembly): boolean {
+  private prependHead(head: Assembly): boolean {
     const { filling } = this;
-    const { length, lastFragment } = beginning;
-    const fragments = Math.ceil(length / filling.longestPiece);
+    const { length, lastFragment } = head;
+    const fragments = Math.ceil(length / filling.maxChunkBytes);
     if (!this.isMemoryFor(fragments + 1, this.reserveFrames >> 2)) return false;
 
     // Last fragment first, because each is prepended.
     for (let i = fragments - 1; i >= 0; i--) {
-      const offset = i * filling.longestPiece;
+      const offset = i * filling.maxChunkBytes;
       const number = fragmentBefore(lastFragment, fragments - 1 - i);
-      const piece = beginning.buffer.bytes.subarray(offset, Math.min(length, offset + filling.longestPiece));
-      this.prepend(piece, i === 0 ? 0 : fragmentBefore(number, 1), number);
+      const chunk = head.buffer.bytes.subarray(offset, Math.min(length, offset + filling.maxChunkBytes));
+      this.prepend(chunk, i === 0 ? 0 : fragmentBefore(number, 1), number);
     }
     this.prepend(RESET, nextFragment(lastFragment), 0);
     return true;
   }
 
-  private prepend(piece: Uint8Array, continuation: number, fragmented: number): void {
+  private prepend(chunk: Uint8Array, continuation: number, fragmented: number): void {
     const { filling, port } = this;
     const frame = port.frames.allocate(this.frameBytes);
-    filling.open(frame, piece.length, continuation);
-    port.frames.bytes.set(piece, filling.add(piece.length, Guarantee.AGREED));
-    port.prepend(frame, filling.seal(fragmented), Guarantee.AGREED, this.name);
+    filling.open(frame, chunk.length, continuation);
+    port.frames.bytes.set(chunk, filling.add(chunk.length, Guarantee.AGREED));
+    port.prepend(frame, filling.finish(fragmented), Guarantee.AGREED, this.name);
   }
 
   private as<T>(name: number | undefined, send: () => T): T {
@@ -265,19 +265,23 @@ export class Sender {
   }
 
   /** Frames that may be enqueued, the partly filled one included. */
-  private get places(): number {
-    return this.holding ? this.normalPlaces - this.held.count : this.port.available;
+  private get freeSlots(): number {
+    return this.holding ? this.normalSlots - this.held.count : this.port.available;
   }
 
   /** Whether there are queue slots and memory for a message that does not fit the frame being filled. */
   private isRoomFor(length: number): boolean {
-    const { frame, room, longestPiece } = this.filling;
-    const cut = room >= WORTH_A_CUT_BYTES ? room : 0;
-    const fresh = Math.ceil((length - cut) / longestPiece);
-    if (fresh + (frame < 0 ? 0 : 1) > this.places) return false;
-    const least = this.reserveFrames >> 2;
-    const again = Math.max(this.again[this.queue]!, framesToSendAgain(fresh, cut > 0));
-    return this.isMemoryFor(fresh, Math.max(this.transitional ? least : this.reserveFrames, again + least), again);
+    const { frame, room, maxChunkBytes } = this.filling;
+    const cut = room >= MIN_FRAGMENT_BYTES ? room : 0;
+    const fresh = Math.ceil((length - cut) / maxChunkBytes);
+    if (fresh + (frame < 0 ? 0 : 1) > this.freeSlots) return false;
+    const minReserve = this.reserveFrames >> 2;
+    const resendFrames = Math.max(this.resendFrames[this.queue]!, framesToResend(fresh, cut > 0));
+    return this.isMemoryFor(
+      fresh,
+      Math.max(this.transitional ? minReserve : this.reserveFrames, resendFrames + minReserve),
+      resendFrames,
+    );
   }
 
   /** Whether `count` frames are free, plus `reserve` small or `large` large ones. */
@@ -290,19 +294,19 @@ export class Sender {
   /** Copies a message that does not fit the frame being filled. The caller has checked `isRoomFor`. */
   private cut(length: number, guarantee: Guarantee): void {
     const { filling } = this;
-    if (filling.frame >= 0 && filling.room < WORTH_A_CUT_BYTES) this.close(0);
+    if (filling.frame >= 0 && filling.room < MIN_FRAGMENT_BYTES) this.close(0);
     const cut = filling.frame >= 0;
-    const fresh = Math.ceil((length - (cut ? filling.room : 0)) / filling.longestPiece);
-    this.again[this.queue] = Math.max(this.again[this.queue]!, framesToSendAgain(fresh, cut));
+    const fresh = Math.ceil((length - (cut ? filling.room : 0)) / filling.maxChunkBytes);
+    this.resendFrames[this.queue] = Math.max(this.resendFrames[this.queue]!, framesToResend(fresh, cut));
     let fragment = 0;
     for (let rest = length; rest > 0;) {
       if (filling.frame < 0) {
         const frame = this.port.frames.allocate(this.frameBytes);
-        filling.open(frame, Math.min(rest, filling.longestPiece), fragment);
+        filling.open(frame, Math.min(rest, filling.maxChunkBytes), fragment);
       }
-      const piece = Math.min(rest, filling.room);
-      this.copyNext(filling.add(piece, guarantee), piece);
-      rest -= piece;
+      const chunk = Math.min(rest, filling.room);
+      this.copyNext(filling.add(chunk, guarantee), chunk);
+      rest -= chunk;
       if (rest > 0) {
         fragment = nextFragment(fragment);
         this.close(fragment);
@@ -314,7 +318,7 @@ export class Sender {
   /** Completes the frame being filled, and enqueues or holds it. */
   private close(fragmented: number): void {
     const { frame, guarantee } = this.filling;
-    const length = this.filling.seal(fragmented);
+    const length = this.filling.finish(fragmented);
     if (this.holding) this.held.add(frame, length, guarantee);
     else this.port.enqueue(frame, length, guarantee, this.name);
   }
@@ -358,7 +362,7 @@ function canAllocate(frames: RingPort['frames'], bytes: number, count: number): 
 }
 
 /** The most frames that `resendHead` needs for a message in `fresh` frames plus, if `cut`, one that was partly filled. */
-function framesToSendAgain(fresh: number, cut: boolean): number {
+function framesToResend(fresh: number, cut: boolean): number {
   return fresh > 1 || cut ? fresh + 1 : 0;
 }
 

@@ -52,7 +52,7 @@ export class StreamRepair {
 
   private repair(queue: 'normal' | 'transitional'): void {
     const own = this.newcomers[queue] ? this.unfinished : undefined;
-    const short = own !== undefined && !this.sender.sendAgain(own.assembly, own.name);
+    const short = own !== undefined && !this.sender.resendHead(own.assembly, own.name);
     if (short !== this.waiting) this.pause(short);
     if (short) return;
     this.newcomers[queue] = false;
@@ -64,7 +64,7 @@ export class StreamRepair {
   private get unfinished(): { readonly name?: number; readonly assembly: Assembly } | undefined {
     const { nodeId } = this.port;
     const assembly = this.receiver.unfinishedOf(nodeId);
-    return assembly === undefined ? this.receiver.unfinishedOutside(nodeId) : { assembly };
+    return assembly === undefined ? this.receiver.unfinishedProxied(nodeId) : { assembly };
   }
 
   private pause(short: boolean): void {

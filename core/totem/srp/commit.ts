@@ -58,9 +58,9 @@ export function fillEntry(ring: RingState, token: CommitToken): void {
     receivedFlag: order.aru === order.highSeq ? 1 : 0,
   };
   token.entries[token.filled] = mine;
-  const companions = token.entries.slice(0, token.filled + 1).filter((entry) => sameRing(entry.ringId, mine.ringId));
-  const highest = companions.reduce((high, entry) => later(high, entry.aru), mine.aru);
-  for (const entry of companions) if (before(entry.aru, highest)) entry.receivedFlag = 0;
+  const peers = token.entries.slice(0, token.filled + 1).filter((entry) => sameRing(entry.ringId, mine.ringId));
+  const highest = peers.reduce((high, entry) => later(high, entry.aru), mine.aru);
+  for (const entry of peers) if (before(entry.aru, highest)) entry.receivedFlag = 0;
   token.filled++;
   token.sender = ring.nodeId;
 }

@@ -5,13 +5,13 @@ import { before } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
 
 /** Frames that a node on a tuned ring may send per visit even if others have used up the window, so that no node starves. */
-const LEAST_ALLOWED = 4;
+const MIN_ALLOWED = 4;
 /**
  * While other members send little, a heavy sender limits its bursts to this many frames, or this many times their traffic: their
  * messages wait for the token, and the token waits for these bursts.
  */
 const SHORT_BURST = 40;
-const SHORT_BURST_TIMES = 8;
+const SHORT_BURST_FACTOR = 8;
 /** Token visits' worth of frames to queue. One would do if clients always refilled the queue as soon as it is empty. */
 const VISITS_AHEAD = 2;
 /** Visits without traffic from others after which this node is the only sender. A request-reply client misses an occasional token. */
@@ -21,7 +21,7 @@ const LONG_FRAME_BYTES = 16 * 1024;
 /** Half of a client's shared memory. Messages that do not fit there are copied twice more. */
 const ROTATION_BYTES = 512 * 1024;
 /** A slow rotation carries more data, so that a gigabit link with high latency stays full. */
-const BYTES_A_MILLISECOND = 125_000;
+const BYTES_PER_MS = 125_000;
 
 /**
  * Totem's flow control, with Corosync's arithmetic (u32, wrapping). The token counts the frames sent in the last rotation (fcc) and
@@ -56,16 +56,16 @@ export class FlowControl {
   }
 
   /** The useful queue length in frames: a longer queue adds latency and no throughput. */
-  worthQueueing({ maxMessages }: RingParameters): number {
+  queueTarget({ maxMessages }: RingParameters): number {
     if (this.isAlone) return VISITS_AHEAD * (this.agreed?.maxMessages ?? maxMessages);
     return SHORT_BURST + VISITS_AHEAD * this.sentBefore;
   }
 
   /** The useful queue length by bytes, in frames; Infinity if frames are short. */
-  longFramesWorthQueueing(frameBytes: number, members: number, rotationMs: number): number {
+  longFrameQueueTarget(frameBytes: number, members: number, rotationMs: number): number {
     if (frameBytes < LONG_FRAME_BYTES) return Infinity;
-    const frames = Math.max(ROTATION_BYTES, rotationMs * BYTES_A_MILLISECOND) / frameBytes;
-    return Math.max(LEAST_ALLOWED, Math.floor(this.isAlone ? frames : frames / members));
+    const frames = Math.max(ROTATION_BYTES, rotationMs * BYTES_PER_MS) / frameBytes;
+    return Math.max(MIN_ALLOWED, Math.floor(this.isAlone ? frames : frames / members));
   }
 
   /** No other member has sent anything for several visits. */
@@ -117,8 +117,8 @@ export class FlowControl {
   }
 
   private tuned(others: number, { windowSize, maxMessages }: RingTuning): number {
-    const burst = this.isAlone ? maxMessages : Math.max(SHORT_BURST, SHORT_BURST_TIMES * others);
-    return Math.min(maxMessages, burst, Math.max(LEAST_ALLOWED, windowSize - others));
+    const burst = this.isAlone ? maxMessages : Math.max(SHORT_BURST, SHORT_BURST_FACTOR * others);
+    return Math.min(maxMessages, burst, Math.max(MIN_ALLOWED, windowSize - others));
   }
 }
 

@@ -1,5 +1,5 @@
 import { deliverInOrder, deliverRest } from './delivery.js';
-import type { Outsiders } from './outsiders.js';
+import type { ExcludedNodes } from './excluded-nodes.js';
 import type { Recovery } from './recovery.js';
 import type { RingState } from './ring-state.js';
 
@@ -7,9 +7,9 @@ import type { RingState } from './ring-state.js';
  * Enters OPERATIONAL. Delivers, in the sequence that extended virtual synchrony requires: the old ring's messages that meet their
  * guarantee, the transitional configuration, the remaining old messages, and the regular configuration.
  */
-export function install(ring: RingState, recovery: Recovery, outsiders: Outsiders): void {
+export function install(ring: RingState, recovery: Recovery, excluded: ExcludedNodes): void {
   const { listener, order } = ring;
-  recovery.trustCompanions();
+  recovery.adoptPeerDeliveries();
   deliverInOrder(ring, order);
 
   const left = ring.members.filter((node) => !ring.transitional.includes(node));
@@ -38,7 +38,7 @@ export function install(ring: RingState, recovery: Recovery, outsiders: Outsider
   ring.order.highDelivered = recovery.restoredThrough;
   ring.deliverMembers = new Set();
   ring.owed.clear();
-  outsiders.installed();
+  excluded.installed();
   ring.procList.clear();
   for (const node of ring.members) ring.procList.add(node);
   ring.failedList.clear();

@@ -1,10 +1,10 @@
 import type { Timer } from '../../base/clock.js';
 import { EndedProcesses } from '../failure/ended-processes.js';
 import type { Leases } from '../failure/leases.js';
-import { MEMBERS_MAX } from '../wire/header.js';
+import { MAX_MEMBERS } from '../wire/header.js';
 import { encodeJoin, encodeMergeDetect, joinBytes, MERGE_DETECT_BYTES, type Join } from '../wire/membership.js';
-import { Companions } from './companions.js';
-import type { Outsiders } from './outsiders.js';
+import { SurvivingMembers } from './surviving-members.js';
+import type { ExcludedNodes } from './excluded-nodes.js';
 import { isPlausible, type RingSequences } from './ring-seq.js';
 import type { RingState } from './ring-state.js';
 
@@ -37,16 +37,16 @@ export class Membership {
   private endedTimer: Timer | undefined;
   private suspicionTimer: Timer | undefined;
   private readonly ended: EndedProcesses;
-  private readonly companions: Companions;
+  private readonly survivors: SurvivingMembers;
 
   constructor(
     private readonly ring: RingState,
     private readonly sequences: RingSequences,
-    private readonly outsiders: Outsiders,
+    private readonly excluded: ExcludedNodes,
     private readonly listener: MembershipListener,
     private readonly leases: Leases | undefined,
   ) {
-    this.companions = new Companions(ring);
+    this.survivors = new SurvivingMembers(ring);
     this.ended = new EndedProcesses(ring);
     this.joinTimer = ring.clock.timer(() => this.repeatJoin());
     this.joinDelayTimer = ring.clock.timer(() => this.sendJoin());
@@ -62,7 +62,7 @@ export class Membership {
     this.joinTimer.start(ring.parameters.joinMs);
     this.consensusTimer.start(ring.parameters.consensusMs);
     ring.logger.log('debug', `Entering GATHER: ${reason}.`);
-    this.companions.review();
+    this.survivors.review();
   }
 
   /**
@@ -79,7 +79,7 @@ export class Membership {
     );
     for (const node of others) this.fail(node, "this node's lease expired");
     this.beginGather("this node's lease expired");
-    this.companions.review();
+    this.survivors.review();
     ring.listener.membersHeard?.([ring.nodeId]);
     ring.failedToReceive = false;
     this.listener.formRing([ring.nodeId], this.sequences.nextAtOnce());
@@ -89,11 +89,11 @@ export class Membership {
     const { ring } = this;
     if (ring.phase === 'commit' || ring.phase === 'recovery') this.listener.abandonForming();
     if (ring.phase === 'operational') {
-      this.outsiders.ringLeft();
+      this.excluded.ringLeft();
       ring.change.ringLeft();
       ring.causes.begin = reason;
     }
-    if (ring.phase !== 'gather') this.companions.ringLeft();
+    if (ring.phase !== 'gather') this.survivors.ringLeft();
     ring.discardTokens = true;
     ring.procList.add(ring.nodeId);
     ring.consensus.clear();
@@ -133,7 +133,7 @@ export class Membership {
       this.releaseEnded([node]);
       return;
     }
-    if (!this.ended.accuse(node)) return;
+    if (!this.ended.suspect(node)) return;
     if (ring.phase !== 'operational') {
       this.gatherForEnded();
       return;
@@ -152,7 +152,7 @@ export class Membership {
       ring.causes.lost(node, ENDED);
       ring.consensus.delete(node);
     }
-    if (ring.phase === 'gather') this.giveUpEnded();
+    if (ring.phase === 'gather') this.failEnded();
     else this.enterGather(`the process of node ${nodes.join(', ')} has ended`);
   }
 
@@ -162,7 +162,7 @@ export class Membership {
   }
 
   /** Puts these nodes on the failed list. `why` completes "Node 3 is gone: ...". */
-  giveUp(nodes: readonly number[], why: string): void {
+  failNodes(nodes: readonly number[], why: string): void {
     const { ring } = this;
     for (const node of nodes) {
       this.fail(node, why);
@@ -174,7 +174,7 @@ export class Membership {
   /** Handles a foreign frame: one from a node of another ring. */
   foreign(from: number, what: string): void {
     const { ring } = this;
-    if (this.outsiders.ignores(from)) {
+    if (this.excluded.ignores(from)) {
       ring.statistics.outsiders++;
     } else if (ring.phase === 'operational') {
       ring.procList.add(from);
@@ -200,17 +200,17 @@ export class Membership {
       return;
     }
     ring.highestRingSeq = Math.max(ring.highestRingSeq, join.ringSeq);
-    if (join.sender !== 0 && !this.ended.heard(join.from)) {
+    if (join.sender !== 0 && !this.ended.joinReceived(join.from)) {
       ring.statistics.stale++;
       return;
     }
-    const isIgnored = this.outsiders.ignoresJoin(join);
-    this.outsiders.joinReceived(join);
+    const isIgnored = this.excluded.ignoresJoin(join);
+    this.excluded.joinReceived(join);
     if (isIgnored) {
       ring.statistics.outsiders++;
       return;
     }
-    this.companions.heard(join);
+    this.survivors.joinReceived(join);
     this.leases?.joinReceived(join.from);
     switch (ring.phase) {
       case 'operational':
@@ -243,7 +243,7 @@ export class Membership {
     const wasOperational = ring.phase === 'operational';
     this.process(join);
     // Entering GATHER cleared the record of this JOIN.
-    if (wasOperational) this.outsiders.joinReceived(join);
+    if (wasOperational) this.excluded.joinReceived(join);
   }
 
   private process(join: Join): void {
@@ -254,8 +254,8 @@ export class Membership {
     if (this.agreesWith(join)) {
       if (!isLeave) ring.consensus.add(join.from);
       this.formIfAgreed();
-      this.giveUpEnded();
-    } else if (this.isNews(join)) {
+      this.failEnded();
+    } else if (this.hasNewInformation(join)) {
       if (!ring.failedList.has(join.from)) {
         this.merge(join);
         return;
@@ -273,24 +273,24 @@ export class Membership {
     if (!hasFastFailover || join.sender === 0 || join.from === nodeId || !this.agreesWith(join)) return;
     this.ring.consensus.add(join.from);
     this.formIfAgreed();
-    this.giveUpEnded();
+    this.failEnded();
   }
 
   /** Fails the nodes whose processes are reported to have exited, once all others have agreed and these have not answered. */
-  private giveUpEnded(): void {
+  private failEnded(): void {
     const { ring, ended } = this;
     const { procList, failedList, consensus } = ring;
     if (ring.phase !== 'gather' || ended.nodes.length === 0) return;
     const missing = [...procList].filter((node) => !failedList.has(node) && !consensus.has(node));
-    const believedIn = missing.length === 0 ? Infinity : ended.believedIn(missing);
-    if (believedIn === Infinity) return;
-    if (believedIn <= 0) {
+    const acceptedIn = missing.length === 0 ? Infinity : ended.acceptedIn(missing);
+    if (acceptedIn === Infinity) return;
+    if (acceptedIn <= 0) {
       this.releaseEnded(missing);
-      this.giveUp(missing, ENDED);
+      this.failNodes(missing, ENDED);
       return;
     }
-    this.endedTimer ??= ring.clock.timer(() => this.giveUpEnded());
-    this.endedTimer.start(believedIn);
+    this.endedTimer ??= ring.clock.timer(() => this.failEnded());
+    this.endedTimer.start(acceptedIn);
   }
 
   /**
@@ -298,10 +298,10 @@ export class Membership {
    * token. Corosync waits for the token timeout in this case, 20 s on 32 nodes.
    */
   private refusesRing(join: Join): boolean {
-    return this.ring.phase === 'commit' && this.isNews(join);
+    return this.ring.phase === 'commit' && this.hasNewInformation(join);
   }
 
-  private isNews(join: Join): boolean {
+  private hasNewInformation(join: Join): boolean {
     return !contains(this.ring.procList, join.procList) || !contains(this.ring.failedList, join.failedList);
   }
 
@@ -312,10 +312,10 @@ export class Membership {
   /** Whether the merged lists would exceed the size of a JOIN. Corosync overflows its tables in that case. */
   private isTooLong(join: Join): boolean {
     const { procList, failedList } = this.ring;
-    const most = procList.size + failedList.size + join.procList.length + join.failedList.length;
-    if (most <= MEMBERS_MAX) return false;
+    const total = procList.size + failedList.size + join.procList.length + join.failedList.length;
+    if (total <= MAX_MEMBERS) return false;
     const all = new Set([...procList, ...failedList, ...join.procList, ...join.failedList]);
-    return all.size > MEMBERS_MAX;
+    return all.size > MAX_MEMBERS;
   }
 
   private merge(join: Join): void {
@@ -327,7 +327,7 @@ export class Membership {
       // their JOINs travel would fail each other forever.
       if (!this.isFromBeforeRing(join)) ring.failedList.add(join.from);
     } else if (ring.members.includes(join.from)) {
-      for (const node of join.failedList) this.failLike(join, node);
+      for (const node of join.failedList) this.adoptFailure(join, node);
     }
     // If a JOIN without news were answered at once, two nodes would answer each other forever. The timer repeats ours anyway.
     if (ring.phase === 'gather' && ring.procList.size + ring.failedList.size === known) return;
@@ -387,7 +387,7 @@ export class Membership {
       this.listener.awaitCommitToken();
       return;
     }
-    this.failTheSilent();
+    this.failSilentNodes();
   }
 
   /** The token timer expired in GATHER: the commit token did not arrive. */
@@ -397,7 +397,7 @@ export class Membership {
     this.ring.statistics.continuousGather++;
   }
 
-  private failTheSilent(): void {
+  private failSilentNodes(): void {
     const { ring } = this;
     for (const node of ring.procList) {
       if (ring.consensus.has(node) || ring.failedList.has(node)) continue;
@@ -410,11 +410,11 @@ export class Membership {
   private fail(node: number, why: string): void {
     this.ring.causes.lost(node, why);
     this.ring.failedList.add(node);
-    this.outsiders.gaveUp(node);
+    this.excluded.failedByThisNode(node);
   }
 
   /** Fails a node because it is on the failed list of another member's JOIN. */
-  private failLike({ from, sender }: Join, node: number): void {
+  private adoptFailure({ from, sender }: Join, node: number): void {
     const { failedList, logger, causes } = this.ring;
     if (this.ended.nodes.includes(node)) {
       causes.lost(node, ENDED);
@@ -427,7 +427,7 @@ export class Membership {
 
   private repeatJoin(): void {
     if (this.ring.phase !== 'gather' && this.ring.phase !== 'commit') return;
-    this.companions.review();
+    this.survivors.review();
     this.scheduleJoin();
     this.joinTimer.start(this.ring.parameters.joinMs);
   }
@@ -475,7 +475,7 @@ export class Membership {
 
   sendMergeDetect(): void {
     const { ring } = this;
-    if (this.outsiders.hasAny) return;
+    if (this.excluded.hasAny) return;
     ring.statistics.mergesSent++;
     const merge = { sender: ring.nodeId, target: 0, from: ring.nodeId, ringId: ring.ringId };
     ring.multicastControl(MERGE_DETECT_BYTES, (offset) =>

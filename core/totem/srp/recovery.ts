@@ -34,7 +34,7 @@ export class Recovery {
   /** Old messages that another member multicast in this attempt, so this node need not. */
   private readonly restored = new Set<number>();
   /** Old messages that another transitional member has marked as OWED. */
-  private readonly owedByCompanions = new Set<number>();
+  private readonly owedByPeers = new Set<number>();
   private setRetransFlag = false;
   private quietVisits = 0;
   private rotations = 0;
@@ -42,7 +42,7 @@ export class Recovery {
   /** Messages of the new ring up to this one are recovery messages whose contents are already in the old order. */
   restoredThrough = 0;
   /** The highest old message that a transitional member delivered. The others may deliver it in the old configuration too. */
-  private deliveredByCompanions = 0;
+  private deliveredByPeers = 0;
 
   constructor(private readonly ring: RingState) {}
 
@@ -51,26 +51,26 @@ export class Recovery {
     const { ring } = this;
     const { order } = ring;
     ring.forming.reset(token.ringId, ring.firstSeq);
-    const companions = token.members
+    const peers = token.members
       .map((node, i) => ({ node, entry: token.entries[i]! }))
       .filter(({ node, entry }) => ring.members.includes(node) && sameRing(entry.ringId, order.ringId));
-    ring.transitional = companions.map(({ node }) => node);
+    ring.transitional = peers.map(({ node }) => node);
     this.setRetransFlag = false;
     this.quietVisits = this.rotations = 0;
     this.installSeq = this.restoredThrough = ring.firstSeq;
     this.originated = this.originateTo = order.highSeq;
     this.waitingCount = 0;
     this.restored.clear();
-    this.owedByCompanions.clear();
-    this.deliveredByCompanions = order.highDelivered;
-    for (const { entry } of companions) {
-      this.deliveredByCompanions = later(this.deliveredByCompanions, entry.highDelivered);
+    this.owedByPeers.clear();
+    this.deliveredByPeers = order.highDelivered;
+    for (const { entry } of peers) {
+      this.deliveredByPeers = later(this.deliveredByPeers, entry.highDelivered);
     }
-    if (companions.every(({ entry }) => entry.receivedFlag !== 0)) return;
+    if (peers.every(({ entry }) => entry.receivedFlag !== 0)) return;
 
     ring.deliverMembers = new Set(ring.transitional);
     const low = lowestAru(
-      companions.map(({ entry }) => entry.aru),
+      peers.map(({ entry }) => entry.aru),
       order.highSeq,
     );
     this.originated = later(low, order.queue.lastReleased);
@@ -154,7 +154,7 @@ export class Recovery {
     if (this.quietVisits === QUIET_TO_INSTALL) this.installSeq = token.seq;
     const all = this.quietVisits >= QUIET_TO_FINISH && notAfter(this.installSeq, token.aru);
     this.rotations = all ? this.rotations + 1 : 0;
-    if (this.rotations === 1) this.takeOn();
+    if (this.rotations === 1) this.takeObligations();
     return this.rotations === ROTATIONS_TO_FINISH;
   }
 
@@ -185,7 +185,7 @@ export class Recovery {
       const oldSeq = mcastSeq(ring.view, inner, byteOrderOf(ring.view, inner, bytes)!);
       const outer = forming.queue.offsetAt(seq);
       const isOwed = mcastGuarantee(ring.view, outer, byteOrderOf(ring.view, outer, MCAST_HEADER_BYTES)!) === OWED;
-      if (isOwed) this.owedByCompanions.add(oldSeq);
+      if (isOwed) this.owedByPeers.add(oldSeq);
       if (order.lacks(oldSeq)) {
         order.insert(oldSeq, forming.queue.take(seq), MCAST_HEADER_BYTES, bytes);
         this.restored.add(oldSeq);
@@ -195,9 +195,9 @@ export class Recovery {
   }
 
   /** Safe messages that a transitional member has delivered are delivered in the old configuration on this node too. */
-  trustCompanions(): void {
+  adoptPeerDeliveries(): void {
     const { order } = this.ring;
-    order.safeThrough = later(order.safeThrough, this.deliveredByCompanions);
+    order.safeThrough = later(order.safeThrough, this.deliveredByPeers);
   }
 
   private restore(through: number): void {
@@ -210,11 +210,11 @@ export class Recovery {
    * fails to install it. That member must deliver them after a later attempt, even if their senders have left by then, because a safe
    * message may have been delivered (Totem's obligation set).
    */
-  private takeOn(): void {
+  private takeObligations(): void {
     const { ring } = this;
     const { order, deliverMembers, owed, view } = ring;
     this.restore(earlier(this.installSeq, ring.forming.aru));
-    for (const seq of this.owedByCompanions) owed.add(seq);
+    for (const seq of this.owedByPeers) owed.add(seq);
     for (let seq = order.aru; seq !== order.highSeq;) {
       seq = next(seq);
       if (!order.queue.has(seq)) continue;

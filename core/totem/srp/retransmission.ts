@@ -1,10 +1,10 @@
-import { type OrfToken, RETRANSMIT_ENTRIES_MAX } from '../wire/orf-token.js';
+import { type OrfToken, MAX_RETRANSMIT_ENTRIES } from '../wire/orf-token.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, next } from './sequence.js';
 
 /** After this many consecutive failed retransmissions the loss is not random. */
-const CHANCES = 4;
+const MAX_RANDOM_LOSSES = 4;
 /** Visits for which this node keeps helping after another member's retransmissions have failed. */
 const HELP_VISITS = 100;
 
@@ -20,10 +20,10 @@ export class Retransmission {
   private visits = 0;
   /** Requests answered at the last visit, and the number of consecutive visits at which all answered requests came back. */
   private answered = 0;
-  private inVain = 0;
+  private failures = 0;
   /** Messages that others have retransmitted without success, and the visit until which a single repetition indicates that. */
-  private readonly unasked = new Uint32Array(RETRANSMIT_ENTRIES_MAX);
-  private unaskedCount = 0;
+  private readonly unrequested = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
+  private unrequestedCount = 0;
   private helpUntil = 0;
 
   constructor(
@@ -32,16 +32,16 @@ export class Retransmission {
   ) {}
 
   reset(): void {
-    this.visits = this.answered = this.inVain = this.unaskedCount = this.helpUntil = 0;
+    this.visits = this.answered = this.failures = this.unrequestedCount = this.helpUntil = 0;
   }
 
   /** Records a duplicate of a message that this node has: another member has retransmitted it. */
   repeated(order: RingOrder, seq: number): void {
     if (!order.queue.has(seq)) return;
     const repeats = order.queue.repeat(seq);
-    if (repeats <= (this.visits < this.helpUntil ? 1 : CHANCES)) return;
+    if (repeats <= (this.visits < this.helpUntil ? 1 : MAX_RANDOM_LOSSES)) return;
     this.helpUntil = this.visits + HELP_VISITS;
-    if (this.unaskedCount < this.unasked.length) this.unasked[this.unaskedCount++] = seq;
+    if (this.unrequestedCount < this.unrequested.length) this.unrequested[this.unrequestedCount++] = seq;
   }
 
   /** Answers up to `allowed` retransmit requests. Returns the number of frames sent. */
@@ -57,15 +57,15 @@ export class Retransmission {
         continue;
       }
       if (order.queue.answeredAt(seq) === this.visits - 1) cameBack++;
-      if (this.inVain >= CHANCES && !this.isMyTurn(order, seq)) {
+      if (this.failures >= MAX_RANDOM_LOSSES && !this.isMyTurn(order, seq)) {
         i++;
         continue;
       }
-      this.sendAgain(order, seq);
+      this.retransmit(order, seq);
       token.removeRequest(i);
       sent++;
     }
-    if (this.answered > 0) this.inVain = cameBack < this.answered ? 0 : this.inVain + 1;
+    if (this.answered > 0) this.failures = cameBack < this.answered ? 0 : this.failures + 1;
     this.answered = sent;
     sent += this.help(order, allowed - sent);
     ring.statistics.retransmitted += sent;
@@ -75,17 +75,17 @@ export class Retransmission {
   /** Retransmits the messages that others have retransmitted without success. */
   private help(order: RingOrder, allowed: number): number {
     let sent = 0;
-    for (let i = 0; i < this.unaskedCount && sent < allowed; i++) {
-      const seq = this.unasked[i]!;
-      if (!order.queue.has(seq) || this.sentLately(order, seq)) continue;
-      this.sendAgain(order, seq);
+    for (let i = 0; i < this.unrequestedCount && sent < allowed; i++) {
+      const seq = this.unrequested[i]!;
+      if (!order.queue.has(seq) || this.sentRecently(order, seq)) continue;
+      this.retransmit(order, seq);
       sent++;
     }
-    this.unaskedCount = 0;
+    this.unrequestedCount = 0;
     return sent;
   }
 
-  private sendAgain({ queue }: RingOrder, seq: number): void {
+  private retransmit({ queue }: RingOrder, seq: number): void {
     this.ring.transport.multicast(queue.frameAt(seq), queue.bytesAt(seq), false);
     queue.answered(seq, this.visits);
   }
@@ -94,11 +94,11 @@ export class Retransmission {
   private isMyTurn(order: RingOrder, seq: number): boolean {
     const isNew = order.queue.answeredAt(seq) === 0;
     if (isNew) order.queue.answered(seq, this.visits);
-    return !isNew && !this.sentLately(order, seq);
+    return !isNew && !this.sentRecently(order, seq);
   }
 
   /** Whether some other member has not had its turn since this node last retransmitted the message. */
-  private sentLately({ queue }: RingOrder, seq: number): boolean {
+  private sentRecently({ queue }: RingOrder, seq: number): boolean {
     const { phase, formingMembers, members } = this.ring;
     const others = (phase === 'recovery' ? formingMembers : members).length - 1;
     const last = queue.answeredAt(seq);
@@ -109,7 +109,7 @@ export class Retransmission {
   request(order: RingOrder): void {
     const { ring, token } = this;
     const { missCountConst } = ring.parameters;
-    for (let seq = order.aru; before(seq, token.seq) && token.requests < RETRANSMIT_ENTRIES_MAX;) {
+    for (let seq = order.aru; before(seq, token.seq) && token.requests < MAX_RETRANSMIT_ENTRIES;) {
       seq = next(seq);
       if (!order.queue.inRange(seq)) return;
       if (order.queue.has(seq) || order.queue.miss(seq) < missCountConst || this.isRequested(seq)) continue;

@@ -8,17 +8,17 @@ const RING_SEQ_STEP = 4;
 /** Sequences that no cluster reaches by itself: 10^15 changes of membership. */
 const RING_SEQ_FAR = 2 ** 52;
 /** The largest accepted jump to a sequence beyond RING_SEQ_FAR. */
-const RING_SEQ_LEAP = 2 ** 20;
+const MAX_RING_SEQ_JUMP = 2 ** 20;
 /** The range, in steps, of a random sequence. Beyond RING_SEQ_FAR it is smaller, because other nodes reject a longer jump. */
-const DRAWN_STEPS = 2 ** 28;
-const DRAWN_STEPS_OUT_THERE = RING_SEQ_LEAP / RING_SEQ_STEP;
+const RANDOM_STEPS = 2 ** 28;
+const FAR_RANDOM_STEPS = MAX_RING_SEQ_JUMP / RING_SEQ_STEP;
 
 /**
  * Whether a ring sequence is credible. One forged JOIN just below 2^53 would leave no number for the next ring on any node, and
  * permanently so, because the sequence is stored.
  */
 export function isPlausible(ring: RingState, ringSeq: number): boolean {
-  return ringSeq <= RING_SEQ_FAR || ringSeq - Math.max(ring.highestRingSeq, ring.doubtfulRingSeq) <= RING_SEQ_LEAP;
+  return ringSeq <= RING_SEQ_FAR || ringSeq - Math.max(ring.highestRingSeq, ring.suspectRingSeq) <= MAX_RING_SEQ_JUMP;
 }
 
 const RING_ID_FILE_BYTES = 8;
@@ -67,7 +67,7 @@ export class RingSequences {
       if (bytes !== undefined) seq = decodeRingSeq(bytes);
       if (seq > RING_SEQ_FAR) {
         // If the value is correct after all, the other nodes' sequences are close to it.
-        ring.doubtfulRingSeq = seq;
+        ring.suspectRingSeq = seq;
         seq = 0;
         throw new Error('no cluster has come to its number');
       }
@@ -110,7 +110,7 @@ export class RingSequences {
 
   private draw(counted: number): number {
     const { ring } = this;
-    const steps = counted + DRAWN_STEPS * RING_SEQ_STEP <= RING_SEQ_FAR ? DRAWN_STEPS : DRAWN_STEPS_OUT_THERE;
+    const steps = counted + RANDOM_STEPS * RING_SEQ_STEP <= RING_SEQ_FAR ? RANDOM_STEPS : FAR_RANDOM_STEPS;
     const drawn = counted + RING_SEQ_STEP * (1 + ring.entropy.below(steps - 1));
     this.forgotten = false;
     this.save(drawn);

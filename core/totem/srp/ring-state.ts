@@ -96,7 +96,7 @@ export class RingState {
   /** Highest ring sequence seen in any JOIN: a new ring goes 4 above it. */
   highestRingSeq = 0;
   /** A stored ring sequence that is implausibly high. */
-  doubtfulRingSeq = 0;
+  suspectRingSeq = 0;
 
   /** Members of the last operational ring, of the ring being formed, and of the transitional configuration; ascending. */
   members: readonly number[] = [];
@@ -128,7 +128,7 @@ export class RingState {
   tokenHeld = false;
   seqUnchanged = 0;
   /** The size of the longest message received since this node began to miss one. */
-  longestHeard = 0;
+  longestReceived = 0;
   /** New messages are not multicast: they would reach only excluded nodes and disturb their rings (excluded-nodes.ts). */
   isSilenced = false;
   /** The token's seq at the previous visit. */

@@ -28,7 +28,7 @@ import { commitTarget, createCommitToken, fillEntry, isAcceptable, isConfirmatio
 import { deliverInOrder } from './delivery.js';
 import { install } from './install.js';
 import { Membership } from './membership.js';
-import { Outsiders } from './outsiders.js';
+import { ExcludedNodes } from './excluded-nodes.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingParameters } from './parameters.js';
 import { PauseDetector } from './pause-detector.js';
@@ -37,9 +37,9 @@ import { Recovery } from './recovery.js';
 import { RingSequences } from './ring-seq.js';
 import { RingState, type RingPhase, type SingleRingOptions } from './ring-state.js';
 import type { RingStatistics } from './statistics.js';
-import { Standstill } from './standstill.js';
+import { ReceiveStall } from './receive-stall.js';
 import { TokenListeners } from './token-listeners.js';
-import { TokenResend } from './token-resend.js';
+import { TokenRetransmit } from './token-retransmit.js';
 import { TokenVisit } from './token-visit.js';
 
 /**
@@ -54,8 +54,8 @@ export class SingleRing implements RingPort, FrameReceiver {
   private readonly sequences: RingSequences;
   private readonly membership: Membership;
   private readonly recovery: Recovery;
-  private readonly outsiders: Outsiders;
-  private readonly standstill: Standstill;
+  private readonly excluded: ExcludedNodes;
+  private readonly stall: ReceiveStall;
   private readonly visit: TokenVisit;
   private readonly pause: PauseDetector;
   /** Undefined if this node has no lease agent. */
@@ -69,7 +69,7 @@ export class SingleRing implements RingPort, FrameReceiver {
   private readonly mergeTimer: Timer;
   private readonly heartbeatTimer: Timer;
   private readonly tokenListeners = new TokenListeners();
-  private readonly resend: TokenResend;
+  private readonly resend: TokenRetransmit;
   /** This node has sent a HOLD CANCEL, and the token has not arrived yet. */
   private cancelsHold = false;
   /** A HOLD CANCEL was received: the token is on its way. */
@@ -85,14 +85,14 @@ export class SingleRing implements RingPort, FrameReceiver {
     const ring = (this.ring = new RingState(options));
     this.recovery = new Recovery(ring);
     this.sequences = new RingSequences(ring);
-    this.outsiders = new Outsiders(ring);
+    this.excluded = new ExcludedNodes(ring);
     this.leases =
       options.leases &&
       new Leases(ring, options.leases, options.ballotOf ?? (() => undefined), {
         leaseExpired: () => this.membership.leaveAlone(),
         grantsExpired: (nodes, silentMs) => {
           if (ring.phase === 'operational') ring.change.silentSince = ring.clock.now() - silentMs;
-          this.membership.giveUp(nodes, `it has been silent for ${silentMs} ms`);
+          this.membership.failNodes(nodes, `it has been silent for ${silentMs} ms`);
         },
         offerChanged: () => this.membership.enterGather('the lease settings have changed'),
       });
@@ -104,9 +104,9 @@ export class SingleRing implements RingPort, FrameReceiver {
       awaitCommitToken: () => this.startTokenTimer(),
       callToken: () => this.wantToken(),
     };
-    this.membership = new Membership(ring, this.sequences, this.outsiders, forming, this.leases);
-    this.standstill = new Standstill(ring);
-    this.visit = new TokenVisit(ring, this.recovery, this.standstill, {
+    this.membership = new Membership(ring, this.sequences, this.excluded, forming, this.leases);
+    this.stall = new ReceiveStall(ring);
+    this.visit = new TokenVisit(ring, this.recovery, this.stall, {
       install: () => this.enterOperational(),
       failedToReceive: (order) => this.failedToReceive(order),
       tokenArrived: (now) => {
@@ -122,7 +122,7 @@ export class SingleRing implements RingPort, FrameReceiver {
       },
     });
     this.pause = new PauseDetector(ring);
-    this.resend = new TokenResend(ring);
+    this.resend = new TokenRetransmit(ring);
     this.tokenTimer = ring.clock.timer(() => this.tokenLost());
     this.tokenWarningTimer = ring.clock.timer(() => this.tokenIsLate());
     this.retransmitTimer = ring.clock.timer(() => this.retransmitToken());
@@ -160,8 +160,8 @@ export class SingleRing implements RingPort, FrameReceiver {
   /** Whether enough frames are queued: another would only add latency. */
   get isSated(): boolean {
     const { flow, parameters, payloadBytes, members, statistics } = this.ring;
-    const byLength = flow.longFramesWorthQueueing(payloadBytes, members.length, statistics.rotationMs);
-    return this.waiting >= Math.min(flow.worthQueueing(parameters), byLength);
+    const byLength = flow.longFrameQueueTarget(payloadBytes, members.length, statistics.rotationMs);
+    return this.waiting >= Math.min(flow.queueTarget(parameters), byLength);
   }
 
   get statistics(): Readonly<RingStatistics> {
@@ -187,7 +187,7 @@ export class SingleRing implements RingPort, FrameReceiver {
 
   /** The reason why the ring makes no progress, with the remedy; undefined if it does. */
   get trouble(): string | undefined {
-    return this.standstill.trouble;
+    return this.stall.trouble;
   }
 
   /** The values that the members of the current ring agreed on; undefined if the configured values apply. */
@@ -285,7 +285,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.pause.stop();
     this.leases?.stop();
     this.ring.witness?.close();
-    this.outsiders.stop();
+    this.excluded.stop();
     this.stopTokenTimers();
     ring.transport.close();
   }
@@ -442,7 +442,7 @@ export class SingleRing implements RingPort, FrameReceiver {
       return false;
     }
     ring.statistics.messagesReceived++;
-    if (length > ring.longestHeard) ring.longestHeard = length;
+    if (length > ring.longestReceived) ring.longestReceived = length;
     if (!mcastIsOf(ring.view, offset, ring.ringId, littleEndian)) {
       this.foreignMcast(offset, length, littleEndian);
       return false;
@@ -499,9 +499,9 @@ export class SingleRing implements RingPort, FrameReceiver {
 
   /** A node that left the ring because long frames did not arrive rejoins when one does. */
   private longFrame(length: number): void {
-    if (!this.outsiders.isDeaf || length < this.ring.payloadBytes + MCAST_HEADER_BYTES) return;
-    this.outsiders.hearsAgain();
-    this.standstill.over();
+    if (!this.excluded.hasReceiveFailure || length < this.ring.payloadBytes + MCAST_HEADER_BYTES) return;
+    this.excluded.receivesAgain();
+    this.stall.over();
   }
 
   private handleJoin(offset: number, length: number, littleEndian: boolean): void {
@@ -637,22 +637,19 @@ export class SingleRing implements RingPort, FrameReceiver {
   }
 
   private enterOperational(): void {
-    install(this.ring, this.recovery, this.outsiders);
+    install(this.ring, this.recovery, this.excluded);
     this.membership.installed();
     this.leases?.installed();
     this.ring.maxHoldMs = this.leases?.maxHoldMs ?? Infinity;
-    if (!this.outsiders.isDeaf) this.standstill.over();
+    if (!this.excluded.hasReceiveFailure) this.stall.over();
     this.pause.start();
   }
 
   private failedToReceive(order: RingOrder): void {
     const { ring } = this;
-    ring.logger.log(
-      'error',
-      `FAILED TO RECEIVE: node ${ring.nodeId} leaves the others: ${this.standstill.leave(order)}.`,
-    );
+    ring.logger.log('error', `FAILED TO RECEIVE: node ${ring.nodeId} leaves the others: ${this.stall.leave(order)}.`);
     ring.failedToReceive = true;
-    this.outsiders.isDeaf = true;
+    this.excluded.hasReceiveFailure = true;
     ring.failedList.add(ring.nodeId);
     this.membership.enterGather('failed to receive');
   }

@@ -9,8 +9,8 @@ import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, distance, earlier, next, notAfter } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
-import type { Standstill } from './standstill.js';
-import { TokenStay } from './token-stay.js';
+import type { ReceiveStall } from './receive-stall.js';
+import { ReplyHold } from './reply-hold.js';
 
 /** Token events that the rest of the state machine acts on. */
 export interface TokenVisitListener {
@@ -44,24 +44,24 @@ export class TokenVisit {
   private readonly holdTimer: Timer;
   private readonly retransmission: Retransmission;
   private readonly newMessages: NewMessages;
-  private readonly stay: TokenStay;
+  private readonly replyHold: ReplyHold;
 
   constructor(
     private readonly ring: RingState,
     private readonly recovery: Recovery,
-    private readonly standstill: Standstill,
+    private readonly stall: ReceiveStall,
     private readonly listener: TokenVisitListener,
   ) {
     this.holdTimer = ring.clock.timer(() => this.holdExpired());
     this.retransmission = new Retransmission(ring, this.token);
     this.newMessages = new NewMessages(ring, this.token);
-    this.stay = new TokenStay(ring, this.newMessages);
+    this.replyHold = new ReplyHold(ring, this.newMessages);
   }
 
   /** Prepares for the tokens of a new ring. */
   reset(): void {
     this.myTokenSeq = (this.ring.firstTokenSeq - 1) >>> 0;
-    this.standstill.reset();
+    this.stall.reset();
     this.retransmission.reset();
     this.ring.seqUnchanged = 0;
     this.ring.statistics.lastTokenAt = 0;
@@ -116,7 +116,7 @@ export class TokenVisit {
     const passOn = this.sendAndRequest(order, forward);
     if (ring.stopped || ring.discardTokens) return;
     this.updateAru(order, lastAru);
-    if (this.standstill.isHopeless && token.aruAddr === ring.nodeId) {
+    if (this.stall.hasTimedOut && token.aruAddr === ring.nodeId) {
       ring.transport.flush();
       this.listener.failedToReceive(order);
       return;
@@ -200,7 +200,7 @@ export class TokenVisit {
       statistics.rotationMs += ROTATION_SMOOTHING * (now - statistics.lastTokenAt - statistics.rotationMs);
     }
     statistics.lastTokenAt = now;
-    this.stay.tokenCame(now);
+    this.replyHold.tokenArrived(now);
   }
 
   /** Samples only some visits: reading the clock costs as much as a small message. */
@@ -248,7 +248,7 @@ export class TokenVisit {
     let sent =
       ring.phase === 'recovery' ? recovery.sendOldMessages(token, allowed) : this.newMessages.number(order, allowed);
     order.advanceAru();
-    if (sent > 0 && ring.phase === 'operational') sent += this.stay.sendAnswers(order, allowed - sent);
+    if (sent > 0 && ring.phase === 'operational') sent += this.replyHold.sendReplies(order, allowed - sent);
     flow.update(token, retransmitted + sent);
     return forward;
   }
@@ -260,7 +260,7 @@ export class TokenVisit {
       token.aru = order.aru;
       token.aruAddr = token.aru === token.seq ? 0 : ring.nodeId;
     }
-    this.standstill.visit(token.aruAddr, token.aru === lastAru && token.aruAddr !== 0);
+    this.stall.visit(token.aruAddr, token.aru === lastAru && token.aruAddr !== 0);
   }
 
   /** Stores the token and, unless it is held here, forwards it after the messages of this visit. */

@@ -27,7 +27,7 @@ export const FrameType = {
 export const Encapsulation = { NONE: 0, RECOVERY: 1, NORMAL: 2 } as const;
 
 /** The maximum number of members (Corosync's PROCESSOR_COUNT_MAX); longer lists are rejected. */
-export const MEMBERS_MAX = 384;
+export const MAX_MEMBERS = 384;
 
 /** Bytes of a packed ring id: u32 representative, u64 sequence. */
 export const RING_ID_BYTES = 12;

@@ -1,5 +1,5 @@
 import type { RingId } from '../../base/ring.js';
-import { FrameType, HEADER_BYTES, MEMBERS_MAX, readU64, senderOf, writeHeader, writeU64 } from './header.js';
+import { FrameType, HEADER_BYTES, MAX_MEMBERS, readU64, senderOf, writeHeader, writeU64 } from './header.js';
 
 /**
  * JOIN, type 3: 33 bytes and 4 for each node of both lists. A leave message is a JOIN with header sender 0, the leaver
@@ -27,7 +27,7 @@ export function decodeJoin(view: DataView, offset: number, length: number, littl
   if (length < JOIN_FIXED_BYTES) return undefined;
   const procs = view.getUint32(offset + 17, littleEndian);
   const failed = view.getUint32(offset + 21, littleEndian);
-  if (procs > MEMBERS_MAX || failed > MEMBERS_MAX || length < joinBytes(procs, failed)) return undefined;
+  if (procs > MAX_MEMBERS || failed > MAX_MEMBERS || length < joinBytes(procs, failed)) return undefined;
   const procList = readNodeIds(view, offset + JOIN_FIXED_BYTES, procs, littleEndian);
   const failedList = readNodeIds(view, offset + JOIN_FIXED_BYTES + 4 * procs, failed, littleEndian);
   const from = view.getUint32(offset + HEADER_BYTES, littleEndian);
@@ -111,7 +111,7 @@ export function decodeCommitToken(
   if (length < COMMIT_FIXED_BYTES) return undefined;
   const filled = view.getInt32(offset + 33, littleEndian);
   const count = view.getInt32(offset + 37, littleEndian);
-  if (count < 1 || count > MEMBERS_MAX || length < commitTokenBytes(count) || filled < 0 || filled > count) {
+  if (count < 1 || count > MAX_MEMBERS || length < commitTokenBytes(count) || filled < 0 || filled > count) {
     return undefined;
   }
   const members = readNodeIds(view, offset + COMMIT_FIXED_BYTES, count, littleEndian);

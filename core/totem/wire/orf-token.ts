@@ -1,11 +1,11 @@
 import { FrameType, RING_ID_BYTES, readU64, senderOf, writeHeader, writeU64 } from './header.js';
 
 /** The maximum number of retransmit requests in a token; Corosync overflows on more. */
-export const RETRANSMIT_ENTRIES_MAX = 30;
+export const MAX_RETRANSMIT_ENTRIES = 30;
 
 const FIXED_BYTES = 57;
 const ENTRY_BYTES = RING_ID_BYTES + 4;
-export const ORF_TOKEN_BYTES_MAX = FIXED_BYTES + RETRANSMIT_ENTRIES_MAX * ENTRY_BYTES;
+export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_BYTES;
 
 /**
  * ORF token, type 0: 57 bytes and 16 for each retransmit request. One object is reused for every token.
@@ -36,15 +36,15 @@ export class OrfToken {
   fcc = 0;
   retransFlag = 0;
   requests = 0;
-  readonly requestRepresentative = new Uint32Array(RETRANSMIT_ENTRIES_MAX);
-  readonly requestRingSeq = new Float64Array(RETRANSMIT_ENTRIES_MAX);
-  readonly requestSeq = new Uint32Array(RETRANSMIT_ENTRIES_MAX);
+  readonly requestRepresentative = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
+  readonly requestRingSeq = new Float64Array(MAX_RETRANSMIT_ENTRIES);
+  readonly requestSeq = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
 
   /** Returns false if the frame is truncated or has invalid values. */
   read(view: DataView, offset: number, length: number, littleEndian: boolean): boolean {
     if (length < FIXED_BYTES) return false;
     const requests = view.getInt32(offset + 53, littleEndian);
-    if (requests < 0 || requests > RETRANSMIT_ENTRIES_MAX || length < FIXED_BYTES + requests * ENTRY_BYTES)
+    if (requests < 0 || requests > MAX_RETRANSMIT_ENTRIES || length < FIXED_BYTES + requests * ENTRY_BYTES)
       return false;
     this.sender = senderOf(view, offset, littleEndian);
     this.target = view.getUint32(offset + 9, littleEndian);
@@ -70,7 +70,7 @@ export class OrfToken {
     return sane;
   }
 
-  /** Writes the token and returns its length; at most ORF_TOKEN_BYTES_MAX. */
+  /** Writes the token and returns its length; at most MAX_ORF_TOKEN_BYTES. */
   write(view: DataView, offset: number, littleEndian: boolean): number {
     writeHeader(view, offset, FrameType.ORF_TOKEN, 0, this.sender, littleEndian, this.target);
     view.setUint32(offset + 13, this.seq, littleEndian);

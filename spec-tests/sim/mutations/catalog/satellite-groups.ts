@@ -96,7 +96,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
     id: 'half-a-message-of-a-lost-parent-stays',
     breaks: 'what a lost parent has said of a message is taken back before the next one speaks for its satellite',
     file: 'core/totem/pg/packing.ts',
-    find: 'if (!this.sender.takeBack(name)) return false;',
+    find: 'if (!this.sender.abortMessage(name)) return false;',
     replace: '',
     properties: ['T8'],
     runs: 'groups',

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { RingPhase, RingState } from '../../core/totem/srp/ring-state.js';
-import { Companions } from '../../core/totem/srp/companions.js';
+import { SurvivingMembers } from '../../core/totem/srp/surviving-members.js';
 import { FakeClock } from '../support/fake-clock.js';
 
 const TOKEN_MS = 1000;
@@ -26,7 +26,7 @@ class Bench {
     statistics: { lastTokenAt: this.clock.now() || 1 },
     listener: { ringLeft: (companions: readonly number[]) => this.told.push(companions.join(' ')) },
   };
-  readonly companions = new Companions(this.ring as unknown as RingState);
+  readonly companions = new SurvivingMembers(this.ring as unknown as RingState);
 
   /** The ring is left so long after the last token. */
   leave(afterMs: number): this {
@@ -43,7 +43,7 @@ class Bench {
   }
 
   join(from: number, { ringSeq = RING_SEQ, failed = [] as number[] } = {}): this {
-    this.companions.heard({ sender: from, target: 0, from, ringSeq, procList: [1, 2, 3], failedList: failed });
+    this.companions.joinReceived({ sender: from, target: 0, from, ringSeq, procList: [1, 2, 3], failedList: failed });
     return this;
   }
 }

@@ -3,14 +3,14 @@ import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 
 /** It takes at least this many visits to show that retransmissions fail and are not merely late. */
-const LEAST_VISITS = 10;
+const MIN_VISITS = 10;
 /** A frame within this many bytes of the maximum size rules out an MTU problem. */
-const NEARLY = 100;
+const FULL_SIZE_MARGIN = 100;
 /** A stall of this duration is reported in the node's status. */
 const NOTICEABLE_MS = 1000;
 
 /** Detects that a member fails to receive retransmissions, and diagnoses the cause. */
-export class Standstill {
+export class ReceiveStall {
   private visits = 0;
   private since = 0;
   /** The member that lacks messages (the token's aru_addr). */
@@ -32,14 +32,14 @@ export class Standstill {
     this.since = ring.statistics.lastTokenAt;
     if (stuck) return;
     this.visits = 0;
-    ring.longestHeard = 0;
+    ring.longestReceived = 0;
   }
 
   /** Whether the stall has lasted `fail_recv_const` visits, as in Corosync, or longer than the consensus timeout. */
-  get isHopeless(): boolean {
+  get hasTimedOut(): boolean {
     const { visits, since, ring } = this;
     const { failRecvConst, consensusMs } = ring.parameters;
-    return visits > failRecvConst || (visits > LEAST_VISITS && ring.statistics.lastTokenAt - since > consensusMs);
+    return visits > failRecvConst || (visits > MIN_VISITS && ring.statistics.lastTokenAt - since > consensusMs);
   }
 
   /** This node leaves the ring because of the stall. Returns the diagnosis. */
@@ -55,7 +55,7 @@ export class Standstill {
   /** The current diagnosis, for the node's status; undefined if there is no stall. */
   get trouble(): string | undefined {
     const { ring, visits, since, left } = this;
-    const isStuck = visits > LEAST_VISITS && ring.clock.now() - since > NOTICEABLE_MS;
+    const isStuck = visits > MIN_VISITS && ring.clock.now() - since > NOTICEABLE_MS;
     if (ring.phase !== 'operational' || !isStuck) return left || undefined;
     if (this.who === ring.nodeId) return this.describe(ring.order);
     return `node ${this.who} does not receive what it lacks, however often that is sent again: see the log and the status there`;
@@ -65,10 +65,11 @@ export class Standstill {
     const { ring } = this;
     const longest = ring.payloadBytes + MCAST_HEADER_BYTES;
     const missing = `messages from ${order.aru + 1} on of ring ${ring.ringText} do not arrive, however often they are sent again`;
-    if (ring.longestHeard > longest - NEARLY) {
+    if (ring.longestReceived > longest - FULL_SIZE_MARGIN) {
       return `${missing}: look for packet loss or a full receive buffer on this node`;
     }
-    const heard = ring.longestHeard > 0 ? `frames of up to ${ring.longestHeard} bytes arrive` : 'no message arrives';
+    const heard =
+      ring.longestReceived > 0 ? `frames of up to ${ring.longestReceived} bytes arrive` : 'no message arrives';
     return (
       `${missing}: ${heard}, longer ones (up to ${longest} bytes) do not. Make the MTU the same on the whole way between the ` +
       `nodes and let ICMP and fragments through (ping -M do -s ${longest} shows where it ends), or lower totem.netmtu on all nodes`

@@ -4,7 +4,7 @@ import type { RingState } from './ring-state.js';
 const LATE_MS = 50;
 const LATE_ROTATIONS = 10;
 /** The minimum delay on a lossy path, which leaves a busy member time to forward the token. */
-const LEAST_MS = 10;
+const MIN_DELAY_MS = 10;
 const ROTATIONS = 3;
 const SMOOTHING = 0.1;
 /** The path counts as lossy for this many tokens after a loss. */
@@ -15,7 +15,7 @@ const LOSSY_TOKENS = 5000;
  * the token is lost, the whole ring waits for this delay. So where a retransmission has helped recently, the token is retransmitted as
  * soon as a rotation takes longer than those without a loss.
  */
-export class TokenResend {
+export class TokenRetransmit {
   private lastAt = 0;
   private rotationMs = 0;
   private resentAt = NaN;
@@ -57,6 +57,6 @@ export class TokenResend {
   }
 
   private get soonMs(): number {
-    return Math.max(LEAST_MS, ROTATIONS * this.rotationMs);
+    return Math.max(MIN_DELAY_MS, ROTATIONS * this.rotationMs);
   }
 }

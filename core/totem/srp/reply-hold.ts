@@ -4,16 +4,16 @@ import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 
 /** Bounds the delay that this node's clients cause other members in a long rotation. */
-const LONGEST_STAY = 1;
+const MAX_HOLD_MS = 1;
 /** The hold may last this multiple of the token's absence, so that most messages of such a client wait for no rotation. */
-const TIMES_AWAY = 8;
+const HOLD_FACTOR = 8;
 
 /**
  * Holds the token briefly when a local client replies at once to its messages, so that the reply is sent in this visit and not a
  * rotation later. Messages are sent without delay as always. The cost to other members is small: the token is held only while none of
  * them sends, and for at most a millisecond.
  */
-export class TokenStay {
+export class ReplyHold {
   /** The time at which the token left or, if it was not held, arrived. */
   private leftAt = 0;
   /** The time for which the token was away before this visit. */
@@ -24,7 +24,7 @@ export class TokenStay {
     private readonly newMessages: NewMessages,
   ) {}
 
-  tokenCame(now: number): void {
+  tokenArrived(now: number): void {
     this.away = now - this.leftAt;
     this.leftAt = now;
   }
@@ -33,11 +33,11 @@ export class TokenStay {
    * Delivers the messages sent in this visit and sends up to `allowed` frames of replies. Returns their count. A delivered message may
    * stop this node or re-form the ring; the caller must then not forward the token.
    */
-  sendAnswers(order: RingOrder, allowed: number): number {
+  sendReplies(order: RingOrder, allowed: number): number {
     const { ring, newMessages } = this;
     const { answers, clock } = ring;
     if (answers === undefined || !ring.flow.isAlone || ring.queueInUse.length > 0 || !answers.expected()) return 0;
-    const until = this.leftAt + Math.min(TIMES_AWAY * this.away, LONGEST_STAY);
+    const until = this.leftAt + Math.min(HOLD_FACTOR * this.away, MAX_HOLD_MS);
     let sent = 0;
     for (let now = this.leftAt; now < until; now = this.leftAt = clock.now()) {
       deliverInOrder(ring, order);

@@ -13,10 +13,10 @@ import type { RingState } from './ring-state.js';
  *
  * Members that form the next ring together send JOINs continuously, so none of them is dropped however long GATHER takes.
  */
-export class Companions {
+export class SurvivingMembers {
   /** By member: the time until which it counts without a further JOIN. */
   private readonly until = new Map<number, number>();
-  private told = '';
+  private lastReported = '';
 
   constructor(private readonly ring: RingState) {}
 
@@ -25,21 +25,21 @@ export class Companions {
     const { ring, until } = this;
     if (ring.phase === 'operational') {
       until.clear();
-      this.told = '';
+      this.lastReported = '';
     }
     // For a ring that was still being formed: the transitional members, according to the commit token.
     const members = { operational: ring.members, recovery: ring.transitional, commit: [], gather: [] }[ring.phase];
-    for (const node of members) this.countOn(node, this.tokenLostAt());
+    for (const node of members) this.keepUntilConsensus(node, this.tokenLostAt());
   }
 
   /** A JOIN whose sender comes from this node's ring and includes this node proves that the sender is on no ring without it. */
-  heard({ from, sender, ringSeq, procList, failedList }: Join): void {
+  joinReceived({ from, sender, ringSeq, procList, failedList }: Join): void {
     const { ring } = this;
     if (sender === 0 || !procList.includes(ring.nodeId) || failedList.includes(ring.nodeId)) return;
     // A newer ring may have been installed without this node, unless it is the ring that this node was forming.
     const isOfOurs = ringSeq === ring.ringId.seq && ring.formingMembers.includes(from);
     if (ringSeq > ring.order.ringId.seq && !isOfOurs) return;
-    this.countOn(from, ring.clock.now());
+    this.keepUntilConsensus(from, ring.clock.now());
   }
 
   /** Notifies the listener if the set of surviving members has changed. */
@@ -47,13 +47,13 @@ export class Companions {
     const { ring, until } = this;
     const now = ring.clock.now();
     const isAlone = ring.failedList.has(ring.nodeId);
-    const companions = ring.members.filter(
+    const survivors = ring.members.filter(
       (node) => node === ring.nodeId || (!isAlone && !ring.failedList.has(node) && (until.get(node) ?? 0) > now),
     );
-    const text = companions.join();
-    if (text === this.told) return;
-    this.told = text;
-    ring.listener.ringLeft?.(companions);
+    const text = survivors.join();
+    if (text === this.lastReported) return;
+    this.lastReported = text;
+    ring.listener.ringLeft?.(survivors);
   }
 
   /** The latest time at which the others detected the token loss. A paused node detects it later, and the others do not wait for it. */
@@ -63,7 +63,7 @@ export class Companions {
     return statistics.lastTokenAt > 0 ? Math.min(now, statistics.lastTokenAt + parameters.tokenMs) : now;
   }
 
-  private countOn(node: number, from: number): void {
+  private keepUntilConsensus(node: number, from: number): void {
     const until = from + this.ring.parameters.consensusMs;
     if (until > (this.until.get(node) ?? -Infinity)) this.until.set(node, until);
   }

@@ -2,7 +2,7 @@ import type { BufferPool } from './assembly.js';
 import { Assembly } from './assembly.js';
 
 /** A partly received message that a member sends on behalf of node `name`, which is not on the ring. */
-export interface OutsideMessage {
+export interface ProxiedMessage {
   readonly name: number;
   readonly assembly: Assembly;
 }
@@ -11,8 +11,8 @@ export interface OutsideMessage {
  * Reassembly state, in one assembly set, of messages that members send on behalf of nodes outside the ring. A member finishes one such
  * message before it begins the next, so each member has at most one open, however many nodes it is a proxy for.
  */
-export class OutsideStreams {
-  private readonly streams = new Map<number, OutsideMessage>();
+export class ProxiedStreams {
+  private readonly streams = new Map<number, ProxiedMessage>();
 
   constructor(private readonly pool: BufferPool) {}
 
@@ -27,7 +27,7 @@ export class OutsideStreams {
   }
 
   /** The partly received message from this member. */
-  unfinishedOf(member: number): OutsideMessage | undefined {
+  unfinishedOf(member: number): ProxiedMessage | undefined {
     const stream = this.streams.get(member);
     return stream !== undefined && stream.assembly.lastFragment !== 0 ? stream : undefined;
   }
