@@ -62,7 +62,7 @@ export function clusterPicture(changes: Partial<ClusterPicture['overview']> = {}
     history: [
       change(0, '1.8', [1, 2], { joined: [1, 2], cause: '' }),
       change(1, '1.12', [1, 2, 3, 4], { joined: [3, 4], tookMs: 96 }),
-      change(31, '1.16', [1, 2, 3], { left: [{ nodeId: 4, why: 'it left in good order' }], tookMs: 12 }),
+      change(31, '1.16', [1, 2, 3], { left: [{ nodeId: 4, why: 'it left gracefully' }], tookMs: 12 }),
       change(44, '1.20', [1, 2, 3, 4], { joined: [4], tookMs: 104 }),
       change(62, '1.24', [1, 2, 4], {
         left: [{ nodeId: 3, why: 'its host has been silent for 350 ms' }],

@@ -61,7 +61,7 @@ describe('daemon: the page (needs chromium)', () => {
     for (const part of [
       '3 of 4 votes, 3 needed',
       'reaches 1 of 2',
-      'berlin-4 is gone: it left in good order',
+      'berlin-4 is gone: it left gracefully',
       'served after 480 ms',
       'link 1 to berlin-4 is down',
       'orders',

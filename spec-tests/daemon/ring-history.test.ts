@@ -28,7 +28,7 @@ describe('daemon: the history of rings', () => {
     await cluster.formed(1, 2);
     const { left, members, tookMs } = history.last!;
     expect({ left, members }).to.deep.equal({
-      left: [{ nodeId: 3, why: 'it left in good order' }],
+      left: [{ nodeId: 3, why: 'it left gracefully' }],
       members: [1, 2],
     });
     expect(tookMs).to.be.above(0).and.below(5000);
@@ -60,7 +60,7 @@ describe('daemon: the history of rings', () => {
     }
     expect(history.changes).to.have.length(100).and.to.not.include(first);
     expect(history.count).to.be.at.least(count + 105);
-    expect(history.last!.cause).to.equal('asked to form the ring anew');
+    expect(history.last!.cause).to.equal('asked to re-form the ring');
   });
 });
 

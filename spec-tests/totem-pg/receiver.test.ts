@@ -165,7 +165,7 @@ describe('packing: frames that no correct node sends', () => {
     expect(texts()).to.deep.equal(['ab', 'c']);
     expect(node.packing.counters.malformedFrames).to.equal(bad.length);
     expect(lines).to.have.length(Math.floor(Math.log2(bad.length)) + 1);
-    expect(lines[0]).to.equal('Dropped a frame of node 2: its lengths do not add up (1 frames so far)');
+    expect(lines[0]).to.equal('Dropped a frame of node 2: its length table does not match its size (1 frames so far)');
   });
 
   it('drops frames of nodes that are no members, so that strangers cost no memory', () => {

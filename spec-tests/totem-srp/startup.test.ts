@@ -118,8 +118,8 @@ describe('totem srp: ring ids that cannot be stored', () => {
     const damaged: [Uint8Array, RegExp][] = [
       [new Uint8Array(0), /it has 0 bytes, not 8/],
       [new Uint8Array(7).fill(9), /it has 7 bytes/],
-      [Buffer.from('garbage\n'), /past 2\^53/],
-      [new Uint8Array(8).fill(0xff), /past 2\^53/],
+      [Buffer.from('garbage\n'), /exceeds 2\^53/],
+      [new Uint8Array(8).fill(0xff), /exceeds 2\^53/],
     ];
     for (const [bytes, why] of damaged) {
       const bench = new RingBench({ below, stored: new Map([[KEY, bytes]]) }).start();

@@ -29,10 +29,10 @@ export class GroupTable {
   join(name: string, receive: MessageReceiver): Uint8Array {
     const bytes = Uint8Array.from(name, (character) => character.charCodeAt(0));
     if (bytes.length === 0 || bytes.length > 255 || bytes.some((byte, i) => byte !== name.charCodeAt(i))) {
-      throw new RangeError(`"${name}" cannot name a group: use 1 to 255 ASCII characters`);
+      throw new RangeError(`"${name}" is not a valid group name: use 1 to 255 ASCII characters`);
     }
     if (this.groups.some((group) => group.name.length === bytes.length && sameBytes(group.name, bytes, 0))) {
-      throw new Error(`group "${name}" is joined already: it has one receiver a node, join another name`);
+      throw new Error(`group "${name}" is already joined: a group has one receiver per node, so use another name`);
     }
     this.groups.push({ name: bytes, receive });
     const prefix = new Uint8Array(4 + bytes.length);
@@ -55,9 +55,9 @@ export class GroupTable {
   ): void {
     const names = length < 2 ? 0 : data.getUint16(offset, littleEndian);
     let body = 2 + 2 * names;
-    if (length < 2 || body > length) return this.malformed(sender, 'its group prefix is cut short');
+    if (length < 2 || body > length) return this.malformed(sender, 'its group prefix is truncated');
     for (let i = 0; i < names; i++) body += data.getUint16(offset + 2 + 2 * i, littleEndian);
-    if (body > length) return this.malformed(sender, 'its group names are longer than it');
+    if (body > length) return this.malformed(sender, 'its group names extend past its end');
 
     let known = false;
     for (const group of this.groups) {

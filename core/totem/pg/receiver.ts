@@ -9,7 +9,7 @@ import { ProxiedStreams } from './proxied-streams.js';
 import type { ProxiedMessage } from './proxied-streams.js';
 import { CONTINUATION_AT, COUNT_AT, FRAGMENTED_AT, LENGTH_BYTES, PACKET_HEADER_BYTES } from './packet.js';
 
-const BAD_LENGTHS = 'its lengths do not add up';
+const BAD_LENGTHS = 'its length table does not match its size';
 
 /**
  * The receiving half: takes frame payloads in agreed order and passes complete messages to the groups. A message within one frame is
@@ -115,7 +115,7 @@ export class Receiver {
     if (sum !== end) return this.drop(sender, BAD_LENGTHS);
 
     const assembly = this.assemblyOf(sender, continuation) ?? this.proxiedAssembly(offset, sender, littleEndian);
-    if (assembly === undefined) return this.drop(sender, 'the node is no member of the ring');
+    if (assembly === undefined) return this.drop(sender, 'the node is not a member of the ring');
     const deliverable = this.follow(assembly, continuation, fragmented, sender);
     const whole = fragmented === 0 ? count : count - 1;
     try {
@@ -201,7 +201,7 @@ export class Receiver {
     if (worthALine(count)) {
       this.logger.log(
         'warning',
-        `Threw away a frame of node ${sender}: it continues fragment ${continuation}, fragment ` +
+        `Discarded a frame from node ${sender}: it continues fragment ${continuation}, but fragment ` +
           `${assembly.lastFragment} was the last (${count} frames so far)`,
       );
     }

@@ -73,8 +73,8 @@ export class StreamRepair {
     if (!short) return;
     this.logger.log(
       'warning',
-      'Frame memory is short: what this node has queued waits until the beginning of a message can be sent again. If ' +
-        'other messages do not get through either, look for a member that does not receive.',
+      'Frame memory is low: queued messages wait until the head of a fragmented message can be resent. If ' +
+        'other messages do not get through either, check for a member that fails to receive.',
     );
   }
 }

@@ -15,7 +15,7 @@ export class ChangeCauses {
   installed(left: readonly number[], leavers: ReadonlySet<number>): void {
     this.departures = left.map((nodeId) => ({
       nodeId,
-      why: leavers.has(nodeId) ? 'it left in good order' : (this.gone.get(nodeId) ?? 'it went on without this node'),
+      why: leavers.has(nodeId) ? 'it left gracefully' : (this.gone.get(nodeId) ?? 'it formed a ring without this node'),
     }));
     this.gone.clear();
   }

@@ -41,6 +41,6 @@ export class ChangeClock {
     if (isFirst) return undefined;
     const all = (this.lastMs = steps.reduce((sum, step) => sum + step, 0));
     const text = steps.map((step) => Math.round(step));
-    return `${Math.round(all)} ms: ${text[0]} until it was noticed, ${text[1]} to agree, ${text[2]} to commit, ${text[3]} to recover, ${text[4]} to synchronize`;
+    return `${Math.round(all)} ms: ${text[0]} to detect, ${text[1]} to agree, ${text[2]} to commit, ${text[3]} to recover, ${text[4]} to synchronize`;
   }
 }

@@ -75,7 +75,7 @@ export function sendCommitToken(ring: RingState, token: CommitToken): void {
   if (!ring.transport.unicast(ring.storedToken, ring.storedTokenBytes, ring.tokenTarget)) {
     ring.logger.log(
       'error',
-      `The commit token of ring ${ring.ringText} cannot go to node ${ring.tokenTarget}, which is not in this node's nodelist: ` +
+      `The commit token of ring ${ring.ringText} cannot be sent to node ${ring.tokenTarget}, which is not in this node's nodelist: ` +
         'make the nodelist the same on all nodes.',
     );
   }

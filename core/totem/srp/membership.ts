@@ -421,7 +421,7 @@ export class Membership {
       this.releaseEnded([node]);
     }
     causes.lost(node, `node ${from} could not reach it`);
-    if (sender !== 0 && !failedList.has(node)) logger.log('info', `Node ${node} is gone, says node ${from}.`);
+    if (sender !== 0 && !failedList.has(node)) logger.log('info', `Node ${node} is gone, according to node ${from}.`);
     failedList.add(node);
   }
 

@@ -53,7 +53,7 @@ export class PauseDetector {
     this.ring.logger.log(
       'warning',
       `Process pause detected for ${Math.round(pausedMs)} ms: this node did not run. ` +
-        'Give it a real-time priority, locked memory and enough processor time.',
+        'Give it a real-time priority, locked memory and enough CPU time.',
     );
   }
 }

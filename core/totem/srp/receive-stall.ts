@@ -58,21 +58,21 @@ export class ReceiveStall {
     const isStuck = visits > MIN_VISITS && ring.clock.now() - since > NOTICEABLE_MS;
     if (ring.phase !== 'operational' || !isStuck) return left || undefined;
     if (this.who === ring.nodeId) return this.describe(ring.order);
-    return `node ${this.who} does not receive what it lacks, however often that is sent again: see the log and the status there`;
+    return `node ${this.who} does not receive retransmitted messages: see the log and the status of that node`;
   }
 
   private describe(order: RingOrder): string {
     const { ring } = this;
     const longest = ring.payloadBytes + MCAST_HEADER_BYTES;
-    const missing = `messages from ${order.aru + 1} on of ring ${ring.ringText} do not arrive, however often they are sent again`;
+    const missing = `messages from ${order.aru + 1} onward on ring ${ring.ringText} do not arrive despite retransmissions`;
     if (ring.longestReceived > longest - FULL_SIZE_MARGIN) {
-      return `${missing}: look for packet loss or a full receive buffer on this node`;
+      return `${missing}: check for packet loss or a full receive buffer on this node`;
     }
     const heard =
       ring.longestReceived > 0 ? `frames of up to ${ring.longestReceived} bytes arrive` : 'no message arrives';
     return (
-      `${missing}: ${heard}, longer ones (up to ${longest} bytes) do not. Make the MTU the same on the whole way between the ` +
-      `nodes and let ICMP and fragments through (ping -M do -s ${longest} shows where it ends), or lower totem.netmtu on all nodes`
+      `${missing}: ${heard}, longer ones (up to ${longest} bytes) do not. Set the same MTU on the whole path between the ` +
+      `nodes and let ICMP and fragments through (ping -M do -s ${longest} tests the path), or lower totem.netmtu on all nodes`
     );
   }
 }

@@ -81,7 +81,7 @@ export class Recovery {
     ring.logger.log(
       'debug',
       `Recovering ring ${order.ringId.representative}.${order.ringId.seq.toString(16)}: ` +
-        `${this.waitingCount} messages after ${low.toString(16)} to send again.`,
+        `${this.waitingCount} messages after ${low.toString(16)} to retransmit.`,
     );
   }
 

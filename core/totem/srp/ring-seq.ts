@@ -69,7 +69,7 @@ export class RingSequences {
         // If the value is correct after all, the other nodes' sequences are close to it.
         ring.suspectRingSeq = seq;
         seq = 0;
-        throw new Error('no cluster has come to its number');
+        throw new Error('its sequence number is implausibly high');
       }
     } catch (error) {
       this.forgotten = true;
@@ -77,7 +77,7 @@ export class RingSequences {
         'error',
         `The stored ring id of node ${ring.nodeId} (${ringIdKey(ring.nodeId)} in the state directory) is damaged: ` +
           `${textOf(error)}. The node joins the others without it and writes a new one, far above those it may have used; ` +
-          'no node has to be stopped, and nothing removed. Look for what damaged the file.',
+          'no node has to be stopped, and nothing removed. Find out what damaged the file.',
       );
     }
     if (bytes === undefined && !this.forgotten) this.save(0);
@@ -139,7 +139,7 @@ export class RingSequences {
 function decodeRingSeq(bytes: Uint8Array): number {
   if (bytes.length < RING_ID_FILE_BYTES) throw new Error(`it has ${bytes.length} bytes, not ${RING_ID_FILE_BYTES}`);
   const seq = readU64(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength), 0, true);
-  if (Number.isNaN(seq)) throw new Error('its number is past 2^53');
+  if (Number.isNaN(seq)) throw new Error('its sequence number exceeds 2^53');
   return seq;
 }
 

@@ -273,7 +273,7 @@ export class SingleRing implements RingPort, FrameReceiver {
   /** Re-forms the ring with the same members, so that every service synchronizes again. */
   reform(): void {
     if (this.ring.started && !this.ring.stopped && this.ring.phase === 'operational') {
-      this.membership.enterGather('asked to form the ring anew');
+      this.membership.enterGather('asked to re-form the ring');
     }
   }
 
@@ -367,7 +367,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     if (ring.stopped) return;
     if (!ring.started) {
       if (up) this.begin();
-      else ring.logger.log('warning', 'The local address is on no interface that is up: waiting for it.');
+      else ring.logger.log('warning', 'The local address is not on any interface that is up: waiting for it.');
       return;
     }
     this.membership.enterGather(up ? 'the network interface is up' : 'the network interface is down');
@@ -532,7 +532,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     }
     ring.statistics.holdCancelsReceived++;
     if (!sameRing(cancel.ringId, ring.ringId)) {
-      if (cancel.target === ring.nodeId) this.foreign(cancel.sender, cancel.ringId.seq, 'a sign');
+      if (cancel.target === ring.nodeId) this.foreign(cancel.sender, cancel.ringId.seq, 'a probe');
       else ring.statistics.stale++;
       this.longFrame(length);
       return;
@@ -647,7 +647,7 @@ export class SingleRing implements RingPort, FrameReceiver {
 
   private failedToReceive(order: RingOrder): void {
     const { ring } = this;
-    ring.logger.log('error', `FAILED TO RECEIVE: node ${ring.nodeId} leaves the others: ${this.stall.leave(order)}.`);
+    ring.logger.log('error', `FAILED TO RECEIVE: node ${ring.nodeId} leaves the ring: ${this.stall.leave(order)}.`);
     ring.failedToReceive = true;
     this.excluded.hasReceiveFailure = true;
     ring.failedList.add(ring.nodeId);
