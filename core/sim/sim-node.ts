@@ -7,6 +7,7 @@ import type { LoadRequest } from '../host/plugin-instance.js';
 import { WriteBehindStore } from '../host/write-behind-store.js';
 import type { Peer } from '../net/transport.js';
 import type { Answers } from '../base/answers.js';
+import { simulatedWorkers } from './workers.js';
 import type { ProcessInfo } from './checker/history.js';
 import type { VirtualNetwork } from './network.js';
 import type { Random } from './random.js';
@@ -154,7 +155,7 @@ export class SimNode {
         loggerOf: (subsystem) => this.loggerOf(subsystem),
         options,
         plugins: plugins(life),
-        capabilities: capabilities?.() ?? {},
+        capabilities: { workers: (user) => simulatedWorkers(clock, user), ...capabilities?.() },
         answers: answers?.(life),
         ...host,
       });

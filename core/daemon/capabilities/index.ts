@@ -1,6 +1,8 @@
 import type { Power } from '../../base/power.js';
 import type { Processes } from '../../base/processes.js';
 import type { Sockets } from '../../base/sockets.js';
+import { runTask } from '../../base/workers.js';
+import type { Workers } from '../../base/workers.js';
 import type { Capabilities } from '../../host/capabilities.js';
 import type { SatelliteLinks } from '../../satellites/server/messages.js';
 import type { Icmap } from '../../services/cmap/index.js';
@@ -11,6 +13,8 @@ import type { ServerThread } from '../satellites/server-thread.js';
 import type { EventPorts } from './event-ports.js';
 import { LocalProcesses, endListener } from './local-processes.js';
 import { LocalSockets } from './local-sockets.js';
+import { LocalWorkers } from './local-workers.js';
+import type { TaskEnd } from './local-workers.js';
 import { MapConfiguration } from './map-configuration.js';
 
 /** What a daemon provides to the engines that require it. */
@@ -27,6 +31,7 @@ export function daemonCapabilities(
     power: () => power,
     processes: (user) => new LocalProcesses(user, ports, helper),
     sockets: (user) => new LocalSockets(user, ports),
+    workers: (user) => new LocalWorkers(user, ports),
   };
 }
 
@@ -59,6 +64,12 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
         ports.open(user, 'a report of satellites', listener);
         return { order: nothing, close: nothing };
       },
+    }),
+    workers: (user): Workers => ({
+      run: (task, input, done) =>
+        void ports.open<TaskEnd>(user, 'a task', ({ failure }) =>
+          done(failure === undefined ? runTask(task, input) : { failure }),
+        ),
     }),
     sockets: (user): Sockets => ({
       listen: ({ path }, listener) => {

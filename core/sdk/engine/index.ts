@@ -68,6 +68,7 @@ export type {
   WatchedEnd,
 } from '../../base/processes.js';
 export type { ListenOptions, ListeningSocket, SocketEvent, Sockets } from '../../base/sockets.js';
+export type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
 export type { NextConfiguration, NodeControl, ReloadOrder } from '../../services/cfg/control.js';
 export type { QuorumReport, QuorumSeat } from '../../services/quorum/engine.js';
 export type { Capabilities, CapabilityUser } from '../../host/capabilities.js';

@@ -1,0 +1,100 @@
+import { Worker } from 'node:worker_threads';
+import type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
+import type { CapabilityUser } from '../../host/capabilities.js';
+import { loadNative } from '../../platform/native.js';
+import type { EventPorts } from './event-ports.js';
+
+const MAIN = new URL(import.meta.url.endsWith('.ts') ? './worker-main.ts' : './worker-main.js', import.meta.url);
+/** A task that needs more fails; the daemon goes on. */
+const MEMORY = { maxOldGenerationSizeMb: 512 };
+
+interface Job {
+  readonly module: string;
+  readonly input: unknown;
+  readonly done: (result: WorkerResult<unknown>) => void;
+}
+
+/** Runs an engine's tasks on a thread that exists only while there are some. */
+export class LocalWorkers implements Workers {
+  /** The first one is running. */
+  private readonly jobs: Job[] = [];
+  private thread: Worker | undefined;
+
+  constructor(
+    private readonly user: CapabilityUser,
+    private readonly ports: EventPorts,
+  ) {
+    user.onEnd(() => {
+      this.jobs.length = 0;
+      this.stopThread();
+    });
+  }
+
+  run<Input, Output>(
+    task: WorkerTask<Input, Output>,
+    input: Input,
+    done: (result: WorkerResult<Output>) => void,
+  ): void {
+    // The flight recorder is not given the output, which can be megabytes: a replay computes it again.
+    let output: unknown;
+    const port = this.ports.open<TaskEnd>(this.user, 'a task', ({ failure }) =>
+      done(failure === undefined ? { output: output as Output } : { failure }),
+    );
+    const finish = (result: WorkerResult<unknown>): void => {
+      if ('output' in result) output = result.output;
+      port.tell('output' in result ? {} : result);
+      port.close();
+    };
+    if (this.jobs.push({ module: task.module, input, done: finish }) === 1) this.next();
+  }
+
+  private next(): void {
+    const [job] = this.jobs;
+    if (job === undefined) return this.stopThread();
+    try {
+      this.thread ??= this.startThread();
+      this.thread.postMessage({ module: job.module, input: job.input });
+    } catch (error) {
+      this.failed(error);
+    }
+  }
+
+  private startThread(): Worker {
+    const native = loadNative();
+    // The daemon's real-time priority is for the ring.
+    native.setChildrenOrdinary(true);
+    try {
+      const thread = new Worker(MAIN, { resourceLimits: MEMORY, name: 'tasks' });
+      thread.on('message', (result: WorkerResult<unknown>) => thread === this.thread && this.finish(result));
+      thread.on('error', (error) => thread === this.thread && this.failed(error));
+      thread.unref();
+      return thread;
+    } finally {
+      native.setChildrenOrdinary(false);
+    }
+  }
+
+  private stopThread(): void {
+    void this.thread?.terminate();
+    this.thread = undefined;
+  }
+
+  private failed(error: unknown): void {
+    this.stopThread();
+    this.finish({ failure: String(error) });
+  }
+
+  /** In a later turn of the event loop: copying the output has taken this one. */
+  private finish(result: WorkerResult<unknown>): void {
+    setTimeout(() => {
+      const job = this.jobs.shift();
+      this.next();
+      job?.done(result);
+    });
+  }
+}
+
+/** What a recording has of a task. */
+export interface TaskEnd {
+  readonly failure?: string;
+}
