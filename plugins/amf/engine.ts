@@ -1,6 +1,6 @@
 import { LATER, ReplicatedEngine, runOfOwner } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
-import type { Nothing, Operation } from 'chorale/sdk/library';
+import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
 import type {
   Activation,
   Client,
@@ -12,16 +12,17 @@ import type {
   PluginContext,
   Power,
   Processes,
+  ReplyTo,
+  Workers,
 } from 'chorale/sdk/engine';
 import type { Severity } from 'chorale/sdk/engine';
 import { readInitial } from './configuration/initial.js';
-import { readConfiguration } from './configuration/index.js';
-import { configurationOf } from './configuration/request.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { RecommendedRecovery } from './states.js';
 import type { AdminOperation } from './states.js';
 import { healthOf } from './health.js';
 import type { ApplicationHealth } from './health.js';
+import { Loader } from './loader.js';
 import type { Effects } from './model/effects.js';
 import type { AmfNode, Component } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
@@ -33,10 +34,12 @@ import { Operations, SERVICE, callback, change, protectionGroup } from './operat
 import { ProtectionGroups, protectionGroupOf } from './protection-groups.js';
 import { planOf } from './reconfiguration.js';
 import { AmfState } from './replicated-state.js';
-import type { Callback } from './messages.proto.js';
+import type { Callback, ConfigurationText } from './messages.proto.js';
 
 /** What changes which programs run. */
 const COMMANDS: readonly number[] = [Operations.configure.id, Operations.administer.id];
+/** 1: configurations are parsed on a worker thread before they are used. */
+const GENERATION = 1;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -52,14 +55,20 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly duty: NodeDuty;
   private readonly groups: ProtectionGroups;
   private readonly followers = new Set<OwnerId>();
+  private readonly loader: Loader;
+  /** Calls of this node's clients that wait for a proposal. */
+  private loading: ReplyTo[] = [];
   private hasRead = false;
+  /** This node's own configuration, once it is known to be valid, until the cluster has one. */
+  private initial: ConfigurationText | undefined;
 
   constructor(private readonly context: PluginContext) {
-    super(context, { ...SERVICE, priority: 10 }, new AmfState());
+    super(context, { ...SERVICE, priority: 10, generation: GENERATION }, new AmfState());
     this.files = context.capability<Files>('files');
     this.machineView = context.capability<Machine>('machine');
     this.groups = new ProtectionGroups((owner, group) => this.notify(owner, protectionGroup, group));
     this.duty = this.newDuty();
+    this.loader = this.newLoader();
     this.serveComponents();
     this.serveNodes();
     this.serveOperators();
@@ -124,13 +133,14 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       if (participants.get(node)?.run !== run) this.state.serving.delete(node);
     }
     this.membersChanged(undefined);
-    this.configureFirst();
+    this.resumeLoading();
     this.duty.synchronized();
   }
 
   protected override nodeStopped(node: number): void {
     this.state.serving.delete(node);
     this.membersChanged(undefined);
+    this.loader.decideIfComplete();
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
@@ -199,17 +209,30 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.change(Operations.administer, ({ operation, name }) =>
       this.model.administer(operation as AdminOperation, name),
     );
-    this.serve(Operations.configure, ({ file, text }, context) => {
-      // Nodes give theirs where nobody has given one.
-      if (isOfNode(context) && this.state.configuration !== undefined) return { lines: [] };
-      const lines = this.configure(configurationOf(text, file));
-      this.settle();
-      return { lines };
+    this.serve(Operations.configure, (source, context) => {
+      const client = isOfNode(context) ? undefined : { owner: context.owner, call: context.call };
+      if (client === undefined && this.state.configuration !== undefined) return LATER;
+      if (this.generation === 0) this.loaded(client, this.loader.parseNow(source));
+      else {
+        this.loader.propose({ ...source, id: context.sequence, ...(client && { client }), checkedBy: [] });
+        if (client !== undefined && this.isLocal(client.owner)) this.loading.push(client);
+      }
+      return LATER;
     });
-    this.serveLocal(Operations.preview, ({ file, text }) => {
-      const next = configurationOf(text, file);
-      const { model } = this.state;
-      return { lines: model === undefined ? ['AMF begins'] : planOf(model, next) };
+    this.serve(Operations.checked, (checked, context) => {
+      assertOfNode(context);
+      this.loader.checked(context.node, checked);
+      return LATER;
+    });
+    this.serveLocal(Operations.preview, (source, to) => {
+      if (this.loader.isBusy) throw new SaError('ERR_TRY_AGAIN', 'other configurations are being checked; try again');
+      this.loader.parse(source, (result) => {
+        const { model } = this.state;
+        if (result instanceof SaError) this.refuseWith(to, result);
+        else
+          this.reply(to, Operations.preview, { lines: model === undefined ? ['AMF begins'] : planOf(model, result) });
+      });
+      return LATER;
     });
     this.serveLocal(Operations.tree, () => ({ json: JSON.stringify(this.dump()) }));
     this.serveLocal(Operations.progress, ({ operation, name }) => ({
@@ -290,7 +313,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   private fromNodes<Q>(operation: Operation<Q, Nothing>, handle: (request: Q, context: OrderedContext) => void): void {
     this.change(operation, (request, context) => {
-      if (!isOfNode(context)) throw new SaError('ERR_BAD_OPERATION', 'nodes alone say this');
+      assertOfNode(context);
       handle(request, context);
     });
   }
@@ -322,19 +345,69 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return ['AMF begins'];
   }
 
-  /** Gives the cluster this node's configuration if it has none. */
-  private configureFirst(): void {
-    if (this.hasRead) return;
-    this.hasRead = true;
-    try {
-      const found = readInitial(this.files, this.context.settings);
-      if (found === undefined) return;
-      readConfiguration(found.text, found.file);
-      this.command(Operations.configure, found);
-    } catch (error) {
-      const what = `${(error as Error).message}. AMF keeps nothing up; correct this, then: chorale amf load`;
-      this.log.log('error', what);
+  /** `client`: undefined for a node's own file, which counts only where nobody has given one. */
+  private loaded(client: ReplyTo | undefined, result: ClusterConfiguration | SaError): void {
+    this.loading = this.loading.filter((one) => !isSameCall(one, client));
+    if (result instanceof SaError) {
+      if (client === undefined) this.cannotStart(result.advice);
+      else this.refuseWith(client, result);
+    } else if (client !== undefined || this.state.configuration === undefined) {
+      const lines = this.configure(result);
+      this.settle();
+      if (client !== undefined) this.reply(client, Operations.configure, { lines });
     }
+  }
+
+  /** Proposals are lost with the losing side of a merge, and when a node of an earlier release joins. */
+  private resumeLoading(): void {
+    const { state } = this;
+    if (this.generation === 0) state.proposals = [];
+    const lost = this.loading.filter((one) => !state.proposals.some(({ client }) => isSameCall(one, client)));
+    for (const client of lost)
+      this.loaded(client, new SaError('ERR_TRY_AGAIN', 'the membership has changed; load it again'));
+    this.loader.restart();
+    if (this.hasRead) this.offerInitial();
+    else this.checkInitial();
+  }
+
+  private checkInitial(): void {
+    this.hasRead = true;
+    let found: ConfigurationText | undefined;
+    try {
+      found = readInitial(this.files, this.context.settings);
+    } catch (error) {
+      this.cannotStart((error as Error).message);
+    }
+    if (found === undefined) return;
+    this.loader.parse(found, (result) => {
+      if (result instanceof SaError) return this.cannotStart(result.advice);
+      this.initial = found;
+      this.offerInitial();
+    });
+  }
+
+  /** Gives the cluster this node's configuration if it has none. */
+  private offerInitial(): void {
+    if (this.state.configuration !== undefined) this.initial = undefined;
+    if (this.initial !== undefined) this.command(Operations.configure, this.initial);
+  }
+
+  private cannotStart(problem: string): void {
+    this.log.log('error', `${problem}. AMF keeps nothing up; correct this, then: chorale amf load`);
+  }
+
+  private refuseWith(to: ReplyTo, { spec, advice }: SaError): void {
+    this.refuse(to, spec.slice('SA_AIS_'.length) as SaErrorName, advice);
+  }
+
+  private newLoader(): Loader {
+    return new Loader({
+      workers: this.context.capability<Workers>('workers'),
+      proposals: () => this.state.proposals,
+      members: () => [...this.participants.keys()],
+      announce: (checked) => this.command(Operations.checked, checked),
+      decided: ({ client }, result) => this.loaded(client, result),
+    });
   }
 
   /** `fresh`: a node that runs nothing, whatever is known of it. */
@@ -404,6 +477,14 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 /** Whether an operation is of a node itself, and not of a client. */
 function isOfNode({ owner }: OrderedContext): boolean {
   return owner.endsWith('.0');
+}
+
+function assertOfNode(context: OrderedContext): void {
+  if (!isOfNode(context)) throw new SaError('ERR_BAD_OPERATION', 'nodes alone say this');
+}
+
+function isSameCall(one: ReplyTo, other: ReplyTo | undefined): boolean {
+  return one.owner === other?.owner && one.call === other.call;
 }
 
 /** Of a client. */

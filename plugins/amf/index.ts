@@ -16,7 +16,7 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  requires: ['files', 'machine', 'power', 'processes'],
+  requires: ['files', 'machine', 'power', 'processes', 'workers'],
   check: ({ files, settings }) => problemsOfInitial(files, settings),
   create: (context) => new AmfEngine(context),
   commands: { amf: new URL('./cli/index.js', import.meta.url) },

@@ -260,6 +260,50 @@ function readConfigurationText(reader: protobuf.Reader, length: number): Configu
   return message;
 }
 
+/** A node has parsed a configuration that was delivered. */
+export interface Checked {
+  id: number;
+  /** Empty: it can be used. */
+  problem: string;
+  /** The problem is the node's, and not the file's. */
+  isTemporary: boolean;
+}
+
+export const Checked = codec('Checked', writeChecked, readChecked, false);
+
+function writeChecked(writer: protobuf.Writer, message: Checked): void {
+  if (message.id !== 0) writer.uint32(8).uint64(whole(message.id));
+  if (message.problem !== '') writer.uint32(18).string(message.problem);
+  if (message.isTemporary !== false) writer.uint32(24).bool(message.isTemporary);
+}
+
+function readChecked(reader: protobuf.Reader, length: number): Checked {
+  const end = reader.pos + length;
+  const message: Checked = {
+    id: 0,
+    problem: '',
+    isTemporary: false,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.id = whole(reader.uint64());
+        break;
+      case 18:
+        message.problem = reader.string();
+        break;
+      case 24:
+        message.isTemporary = reader.bool();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 /** What will happen, a line each. */
 export interface Plan {
   lines: string[];

@@ -4,6 +4,7 @@ import {
   Answer,
   Callback,
   Change,
+  Checked,
   ComponentName,
   ConfigurationText,
   ErrorReport,
@@ -52,6 +53,8 @@ export const Operations = {
   progress: local(22, AdminRequest, Progress),
   preview: local(23, ConfigurationText, Plan),
   follow: local(24, Nothing, Nothing),
+  // Of nodes alone, from generation 1 on.
+  checked: ordered(25, Checked, Nothing),
 } as const;
 
 export const callback = notice(1, Callback);

@@ -42,19 +42,23 @@ export interface Step {
 export class Reconfiguration {
   private readonly leaving = new Set<string>();
   private readonly renewed = new Set<string>();
+  private readonly groups: ReadonlyMap<GroupConfiguration, Group>;
+  private readonly units: ReadonlyMap<UnitConfiguration, Unit>;
 
   constructor(
     private readonly model: AmfModel,
     private readonly next: ClusterConfiguration,
-  ) {}
+  ) {
+    this.groups = new Map(model.cluster.groups().map((group) => [group.configuration, group]));
+    this.units = new Map(model.cluster.units().map((unit) => [unit.configuration, unit]));
+  }
 
   step(): Step {
     const { applications } = this.model.cluster.configuration;
     const mixed = pairsOf(applications, this.next.applications).flatMap((pair) => this.application(...pair));
     const hosts = new Set(mixed.flatMap(({ groups }) => groups.flatMap(({ units }) => units.map(({ node }) => node))));
-    const gone = this.model.cluster.configuration.nodes.filter(
-      ({ name }) => hosts.has(name) && !this.next.nodes.some(named(name)),
-    );
+    for (const { name } of this.next.nodes) hosts.delete(name);
+    const gone = this.model.cluster.configuration.nodes.filter(({ name }) => hosts.has(name));
     const configuration = { ...this.next, nodes: [...this.next.nodes, ...gone], applications: mixed };
     return { configuration, leaving: this.leaving, renewed: this.renewed };
   }
@@ -65,39 +69,32 @@ export class Reconfiguration {
   ): ApplicationConfiguration[] {
     if (before === undefined) return [next!];
     const { name } = before;
-    const groups = pairsOf(before.groups, next?.groups).flatMap((pair) => this.group(name, ...pair));
+    const groups = pairsOf(before.groups, next?.groups).flatMap((pair) => this.group(...pair));
     const instances = pairsOf(before.instances, next?.instances).flatMap((pair) => this.instance(name, ...pair));
     return groups.length + instances.length === 0 && next === undefined ? [] : [{ name, groups, instances }];
   }
 
-  private group(
-    application: string,
-    before: GroupConfiguration | undefined,
-    next: GroupConfiguration | undefined,
-  ): GroupConfiguration[] {
+  private group(before: GroupConfiguration | undefined, next: GroupConfiguration | undefined): GroupConfiguration[] {
     if (before === undefined) return [next!];
-    const group = [...this.model.cluster.groups()].find(
-      ({ name }) => name === `safSg=${before.name},safApp=${application}`,
-    )!;
+    const group = this.groups.get(before)!;
     // Another model gives work by other rules: nobody may have any in between.
     const isOther = next !== undefined && next.model !== before.model;
     const isEmpty = group.units.every(isIdle);
     if (isOther && isEmpty) return [next];
     const pairs = pairsOf(before.units, next?.units);
-    const units = pairs.flatMap(([old, fresh]) => this.unit(group, old, fresh, isOther));
+    const units = pairs.flatMap(([old, fresh]) => this.unit(old, fresh, isOther));
     this.restartNext(group, pairs);
     if (units.length === 0 && next === undefined) return [];
     return [{ ...(isOther ? before : (next ?? before)), units }];
   }
 
   private unit(
-    group: Group,
     before: UnitConfiguration | undefined,
     next: UnitConfiguration | undefined,
     isOtherModel: boolean,
   ): UnitConfiguration[] {
     if (before === undefined) return isOtherModel ? [] : [next!];
-    const unit = group.units.find(({ configuration }) => configuration.name === before.name)!;
+    const unit = this.units.get(before)!;
     if (next === undefined || isOtherModel) {
       if (next === undefined && isIdle(unit)) return [];
       this.leaving.add(unit.name);
@@ -113,9 +110,10 @@ export class Reconfiguration {
   private restartNext(group: Group, pairs: readonly Pair<UnitConfiguration>[]): void {
     const changed = pairs.flatMap(([before, next]) =>
       before !== undefined && next !== undefined && !hasSameLife(before, next)
-        ? group.units.filter((unit) => unit.configuration.name === before.name && !isIdle(unit))
+        ? [this.units.get(before)!].filter((unit) => !isIdle(unit))
         : [],
     );
+    if (changed.length === 0) return;
     const begun = changed.find(({ state }) => state.leaves);
     const isActive = ({ assignments }: Unit): boolean => assignments.some(([, { ha }]) => ha === HaState.ACTIVE);
     const chosen = begun ?? changed.find((unit) => !isActive(unit)) ?? changed[0];
@@ -157,19 +155,19 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
       ),
     );
   const [units, after] = [unitsOf(configuration), unitsOf(next)];
-  const ending: string[] = [];
+  const ending = new Set<string>();
   for (const [name, unit] of after) {
     const known = units.get(name);
     if (known === undefined) lines.push(`${name} is new`);
     else if (!hasSameLife(known, unit)) {
       lines.push(`${name} is restarted with its new settings, when the others of its group are well`);
-      ending.push(name);
+      ending.add(name);
     }
   }
   for (const name of units.keys()) {
     if (after.has(name)) continue;
     lines.push(`${name} ends`);
-    ending.push(name);
+    ending.add(name);
   }
   const [instances, later] = [instancesOf(configuration), instancesOf(next)];
   for (const [name, instance] of later) {
@@ -179,7 +177,7 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   }
   for (const name of instances.keys()) if (!later.has(name)) lines.push(`${name} ends`);
   const moving = [...model.cluster.instances.values()].filter(
-    (one) => later.has(one.name) && one.holders(HaState.ACTIVE).some((unit) => ending.includes(unit.name)),
+    (one) => later.has(one.name) && one.holders(HaState.ACTIVE).some((unit) => ending.has(unit.name)),
   );
   if (moving.length > 0) lines.push(`${moving.length} instance${moving.length === 1 ? '' : 's'} will move`);
   if (lines.length > 0) return lines;
@@ -188,29 +186,36 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   ];
 }
 
-function named(name: string): (one: { readonly name: string }) => boolean {
-  return (one) => one.name === name;
-}
-
 /** Something as it is, and as it will be; undefined: not there. */
 type Pair<T> = readonly [before: T | undefined, next: T | undefined];
 
 /** Things of both configurations by their names: those of the next one first, in its order. */
 function pairsOf<T extends { readonly name: string }>(before: readonly T[], next: readonly T[] = []): Pair<T>[] {
-  const names = new Set([...next, ...before].map(({ name }) => name));
-  return [...names].map((name) => [before.find(named(name)), next.find(named(name))]);
+  const unpaired = new Map(before.map((one) => [one.name, one]));
+  const pairs = next.map((one): Pair<T> => [unpaired.get(one.name), one]);
+  for (const { name } of next) unpaired.delete(name);
+  for (const one of unpaired.values()) pairs.push([one, undefined]);
+  return pairs;
 }
 
-function sameText(one: unknown, other: unknown): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
+/** Whether two values are the same as JSON, in which the order of keys counts. Parts that both share are not read. */
+export function sameText(one: unknown, other: unknown): boolean {
+  if (one === other) return true;
+  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
+  if (Array.isArray(one) && Array.isArray(other)) {
+    return one.length === other.length && one.every((item, at) => sameText(item, other[at]));
+  }
+  const [keys, otherKeys] = [Object.keys(one), Object.keys(other)];
+  const [values, otherValues] = [Object.values(one), Object.values(other)];
+  return sameText(keys, otherKeys) && sameText(values, otherValues);
 }
 
 function hasSameLife(before: UnitConfiguration, next: UnitConfiguration): boolean {
-  const lifeOf = (unit: UnitConfiguration): unknown => [
-    unit.node,
-    unit.components.map((component) => OF_ITS_LIFE.map((key) => component[key])),
-  ];
-  return sameText(lifeOf(before), lifeOf(next));
+  if (before === next) return true;
+  if (before.node !== next.node || before.components.length !== next.components.length) return false;
+  return before.components.every((one, at) =>
+    OF_ITS_LIFE.every((key) => sameText(one[key], next.components[at]![key])),
+  );
 }
 
 /** It has no work, and nothing of it runs. */

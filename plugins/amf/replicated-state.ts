@@ -1,7 +1,8 @@
 import type { ClusterConfiguration } from './configuration/types.js';
+import type { Proposal } from './loader.js';
 import type { Effects } from './model/effects.js';
 import { AmfModel } from './model/index.js';
-import { Reconfiguration } from './reconfiguration.js';
+import { Reconfiguration, sameText } from './reconfiguration.js';
 
 /** A node that may run components. */
 export interface Serving {
@@ -18,6 +19,8 @@ export class AmfState {
   configuration: ClusterConfiguration | undefined;
   /** The one that takes its place, as far as that has to wait. */
   next: ClusterConfiguration | undefined;
+  /** Configurations that the members are parsing, the oldest first. */
+  proposals: Proposal[] = [];
   model: AmfModel | undefined;
   /** Nodes that may run components. */
   serving = new Map<number, Serving>();
@@ -35,7 +38,7 @@ export class AmfState {
   reconfigure(effects: Effects): boolean {
     if (this.next === undefined || this.model === undefined) return false;
     const { configuration, leaving, renewed } = new Reconfiguration(this.model, this.next).step();
-    const isOther = JSON.stringify(configuration) !== JSON.stringify(this.configuration);
+    const isOther = !sameText(configuration, this.configuration);
     if (isOther) {
       this.configure(configuration, effects);
       for (const unit of this.model.cluster.units()) if (renewed.has(unit.name)) this.model.renew(unit);
@@ -47,7 +50,7 @@ export class AmfState {
       if (leaving.has(name)) state.leaves = true;
       else delete state.leaves;
     }
-    if (leaving.size === 0 && JSON.stringify(configuration) === JSON.stringify(this.next)) {
+    if (leaving.size === 0 && sameText(configuration, this.next)) {
       this.next = undefined;
       effects.log('notice', undefined, 'the new configuration is in use');
     }
@@ -56,15 +59,23 @@ export class AmfState {
 
   /** All of it as plain data. */
   toJSON(): object {
-    const { configuration, next, serving, lastId, model } = this;
-    return { configuration, next, serving: [...serving], lastId, states: model?.states };
+    const { configuration, next, proposals, serving, lastId, model } = this;
+    return { configuration, next, proposals, serving: [...serving], lastId, states: model?.states };
   }
 
   /** Takes over what `toJSON` gave elsewhere. */
   load(text: string, effects: Effects): void {
-    const { configuration, next, serving, lastId, states } = JSON.parse(text) as {
+    const {
+      configuration,
+      next,
+      proposals = [],
+      serving,
+      lastId,
+      states,
+    } = JSON.parse(text) as {
       readonly configuration?: ClusterConfiguration;
       readonly next?: ClusterConfiguration;
+      readonly proposals?: Proposal[];
       readonly serving: readonly (readonly [number, Serving])[];
       readonly lastId: number;
       readonly states?: Readonly<Record<string, object>>;
@@ -72,6 +83,7 @@ export class AmfState {
     this.serving = new Map(serving);
     this.lastId = lastId;
     this.next = next;
+    this.proposals = proposals;
     if (configuration === undefined) return;
     this.configure(configuration, effects);
     this.model!.restore(states ?? {});

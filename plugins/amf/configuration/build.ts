@@ -14,6 +14,9 @@ const WITHOUT_EFFECT = new Set(['clmCluster', 'external', 'works', 'path', 'comm
 
 /** Makes the configuration of entries. `strict`: what openais's format must have has to be there. */
 export class Builder {
+  /** The units of a group's `nodes` share their components, which are built once. */
+  private readonly components = new Map<Entry, Thing>();
+
   constructor(
     private readonly file: string,
     private readonly strict: boolean,
@@ -52,12 +55,13 @@ export class Builder {
       const twice = things.find((one) => names.size === names.add(one.name).size);
       if (twice !== undefined)
         throw this.bad(twice.line, `${of.name} "${name}" has two ${child.plural} "${twice.name}"`);
-      thing[child.plural] = things.map((one) => this.thing(child, one, commandPath));
+      thing[child.plural] = things.map((one) => this.components.get(one) ?? this.thing(child, one, commandPath));
     }
     for (const { key, line: at } of entries) this.known(of, key, at);
     if (of.name === 'component') this.commands(thing, entries, commandPath);
     const used: Thing = {};
     for (const key in thing) if (!WITHOUT_EFFECT.has(key)) used[key] = thing[key];
+    if (of.name === 'component') this.components.set(entry, used);
     return used;
   }
 
@@ -142,7 +146,7 @@ export class Builder {
     for (const key of ['command', 'instantiate', 'terminate', 'cleanup']) {
       const words = component[key] as string[];
       if (words.length > 0 && path !== '' && !words[0]!.startsWith('/'))
-        words[0] = `${path.replace(/\/$/, '')}/${words[0]}`;
+        words[0] = `${path}${path.endsWith('/') ? '' : '/'}${words[0]}`;
     }
     const by = (key: string): void => void (component[key] ??= component['commandTimeout']);
     for (const key of ['instantiateTimeout', 'terminateTimeout', 'cleanupTimeout']) by(key);

@@ -7,21 +7,23 @@ import type {
   UnitConfiguration,
 } from './types.js';
 import { CLUSTER } from './directives.js';
+import { levelsOf } from './levels.js';
+import { MAX_COMPONENTS, MAX_EXPANDED_BYTES, expandedSize, tooManyComponents } from './limits.js';
 
 /** What is wrong with a thing of the configuration: its names from the outside in, and the problem. */
 export type Complaint = (names: readonly string[], problem: string) => never;
 
-/** Ten times what is usual. More would keep the ring waiting while all nodes think of what follows. */
-const MOST_COMPONENTS = 5000;
-
 /** Fills in what things tell of each other, and refuses what does not fit together. */
 export function checked(cluster: ClusterConfiguration, complain: Complaint): ClusterConfiguration {
-  const applications = cluster.applications.map((one) => withGroups(one, complain));
-  const units = applications.flatMap(({ groups }) => groups.flatMap((group) => group.units));
+  const units = cluster.applications.flatMap(({ groups }) => groups.flatMap((group) => group.units));
   const count = units.reduce((sum, { components }) => sum + components.length, 0);
-  if (count > MOST_COMPONENTS) {
-    complain([applications[0]!.name], `there are ${count} components on all nodes; ${MOST_COMPONENTS} are the most`);
+  if (count > MAX_COMPONENTS) complain([cluster.applications[0]!.name], tooManyComponents(count));
+  const size = expandedSize(cluster);
+  if (size > MAX_EXPANDED_BYTES) {
+    const what = `with its defaults, and each component once for each node, it has ${size} bytes`;
+    complain([cluster.name], `${what}, and the limit is ${MAX_EXPANDED_BYTES}: move long settings into files`);
   }
+  const applications = cluster.applications.map((one) => withGroups(one, complain));
   const given = cluster.nodes.map((node) => ({ ...node, host: node.host || node.name }));
   // Without nodes the units name those of the cluster.
   const nodes = given.length > 0 ? given : [...new Set(units.map(({ node }) => node))].filter(Boolean).map(plainNode);
@@ -46,88 +48,86 @@ function plainNode(name: string): NodeConfiguration {
 
 function withGroups(application: ApplicationConfiguration, complain: Complaint): ApplicationConfiguration {
   const { name, groups } = application;
+  const indexes = new Map(groups.map((group) => [group.name, indexOf(group)]));
   const instances = application.instances.map((instance) => {
     const only = groups.length === 1 ? groups[0]!.name : '';
     const group = instance.group || only;
     if (group === '') complain([name, instance.name], 'there are several groups: say which one does it');
-    const found = groups.find((one) => one.name === group);
-    if (found === undefined) complain([name, instance.name], `there is no group "${group}"`);
+    const index = indexes.get(group) ?? complain([name, instance.name], `there is no group "${group}"`);
+    index.instances++;
     const work = instance.work.map((one) => ({ ...one, type: one.type || one.name }));
-    return checkedInstance(name, { ...instance, group, work }, found!, application, complain);
+    const full = { ...instance, group, work };
+    checkInstance([name, instance.name], full, index, complain);
+    return full;
   });
-  for (const group of groups)
-    checkGroup(
-      name,
-      group,
-      instances.filter((one) => one.group === group.name),
-      complain,
-    );
+  checkDependencies(
+    instances,
+    ({ dependencies }) => dependencies.map((one) => one.name),
+    (other) => `it depends on "${other}", which there is not`,
+    (instance, problem) => complain([name, instance], problem),
+  );
+  for (const index of indexes.values()) checkGroup(name, index, complain);
   return { name, groups, instances };
 }
 
-function checkedInstance(
-  application: string,
-  instance: InstanceConfiguration,
-  group: GroupConfiguration,
-  { instances }: ApplicationConfiguration,
-  complain: Complaint,
-): InstanceConfiguration {
-  const names = [application, instance.name];
-  for (const { name } of instance.dependencies) {
-    if (!instances.some((one) => one.name === name)) complain(names, `it depends on "${name}", which there is not`);
-  }
-  if (
-    comesBack(instance.name, (name) => instances.find((one) => one.name === name)?.dependencies.map((one) => one.name))
-  ) {
-    complain(names, 'it depends on itself');
-  }
-  for (const { name } of instance.preferred) {
-    if (!group.units.some((unit) => unit.name === name)) complain(names, `its group has no unit "${name}"`);
-  }
-  for (const { name, type, dependencies } of instance.work) {
-    for (const other of dependencies) {
-      if (!instance.work.some((one) => one.name === other)) complain([...names, name], `there is no work "${other}"`);
-    }
-    if (comesBack(name, (one) => instance.work.find((work) => work.name === one)?.dependencies)) {
-      complain([...names, name], 'it depends on itself');
-    }
-    const unable = group.units.find((unit) => !typesOf(unit).has(type));
-    if (unable !== undefined)
-      complain([...names, name], `unit "${unable.name}" has no component for work of type "${type}"`);
-  }
-  return instance;
+/** What the checks of instances look up in their group. */
+interface GroupIndex {
+  readonly group: GroupConfiguration;
+  /** By unit: the types of work that it can do. */
+  readonly units: ReadonlyMap<string, ReadonlySet<string>>;
+  /** Types that all units were found to have. */
+  readonly commonTypes: Set<string>;
+  instances: number;
 }
 
-const TYPES = new WeakMap<UnitConfiguration, ReadonlySet<string>>();
-
-/** The kinds of work that a unit can do. */
-function typesOf(unit: UnitConfiguration): ReadonlySet<string> {
-  if (!TYPES.has(unit)) TYPES.set(unit, new Set(unit.components.flatMap(({ types }) => types)));
-  return TYPES.get(unit)!;
+function indexOf(group: GroupConfiguration): GroupIndex {
+  const units = new Map(
+    group.units.map(({ name, components }) => [name, new Set(components.flatMap(({ types }) => types))]),
+  );
+  return { group, units, commonTypes: new Set(), instances: 0 };
 }
 
-function comesBack(name: string, next: (name: string) => readonly string[] | undefined): boolean {
-  const seen = new Set<string>();
-  const ways = [...(next(name) ?? [])];
-  for (let one = ways.pop(); one !== undefined; one = ways.pop()) {
-    if (one === name) return true;
-    if (seen.has(one)) continue;
-    seen.add(one);
-    ways.push(...(next(one) ?? []));
-  }
-  return false;
-}
-
-function checkGroup(
-  application: string,
-  group: GroupConfiguration,
-  instances: readonly InstanceConfiguration[],
+function checkInstance(
+  names: readonly string[],
+  { preferred, work }: InstanceConfiguration,
+  { units, commonTypes }: GroupIndex,
   complain: Complaint,
 ): void {
+  for (const { name } of preferred) if (!units.has(name)) complain(names, `its group has no unit "${name}"`);
+  checkDependencies(
+    work,
+    ({ dependencies }) => dependencies,
+    (other) => `there is no work "${other}"`,
+    (name, problem) => complain([...names, name], problem),
+  );
+  for (const { name, type } of work) {
+    if (commonTypes.has(type)) continue;
+    for (const [unit, types] of units) {
+      if (!types.has(type)) complain([...names, name], `unit "${unit}" has no component for work of type "${type}"`);
+    }
+    commonTypes.add(type);
+  }
+}
+
+function checkDependencies<T extends { readonly name: string }>(
+  all: readonly T[],
+  dependenciesOf: (one: T) => readonly string[],
+  missing: (other: string) => string,
+  complain: (name: string, problem: string) => never,
+): void {
+  const names = new Set(all.map(({ name }) => name));
+  for (const one of all) {
+    for (const other of dependenciesOf(one)) if (!names.has(other)) complain(one.name, missing(other));
+  }
+  const { cyclic } = levelsOf(all, dependenciesOf);
+  if (cyclic !== undefined) complain(cyclic, 'it depends on itself');
+}
+
+function checkGroup(application: string, { group, instances }: GroupIndex, complain: Complaint): void {
   const { name, model, active, maxActive, units } = group;
-  const needed = Math.ceil(instances.length / Math.max(1, maxActive));
+  const needed = Math.ceil(instances / Math.max(1, maxActive));
   if (model === 'nplusm' && active < needed) {
-    complain([application, name], `${instances.length} instances need ${needed} active units, and it has ${active}`);
+    complain([application, name], `${instances} instances need ${needed} active units, and it has ${active}`);
   }
   for (const unit of units) checkComponents([application, name], group, unit, complain);
 }

@@ -2,6 +2,7 @@ import { readAmfConf } from './amf-conf.js';
 import { Builder } from './build.js';
 import { checked } from './check.js';
 import { readJson } from './json.js';
+import { MAX_FILE_BYTES } from './limits.js';
 import { readSections } from './sections.js';
 import { inFull } from './short-forms.js';
 import { AmfConfigurationError } from './tree.js';
@@ -11,23 +12,30 @@ import type { ClusterConfiguration } from './types.js';
 export { AmfConfigurationError } from './tree.js';
 export type * from './types.js';
 
-/** What one request to the daemon holds, with room for the file's name. */
-const MAX_BYTES = 1_040_000;
-
 /**
  * Reads what AMF keeps up: JSON, openais's amf.conf, or the section `amf` of a corosync.conf. Throws an AmfConfigurationError that
  * names the line.
  */
 export function readConfiguration(text: string, file: string): ClusterConfiguration {
   const { length } = new TextEncoder().encode(text);
-  if (length > MAX_BYTES) {
+  if (length > MAX_FILE_BYTES) {
     throw new AmfConfigurationError(
       file,
       1,
-      `it has ${length} bytes, and the limit is ${MAX_BYTES}: remove indentation or comments`,
+      `it has ${length} bytes, and the limit is ${MAX_FILE_BYTES}: remove indentation or comments`,
     );
   }
-  const plain = text.replace(/^\uFEFF/, '');
+  try {
+    return parse(text.replace(/^\uFEFF/, ''), file);
+  } catch (error) {
+    // The stack has overflowed.
+    if (error instanceof RangeError)
+      throw new AmfConfigurationError(file, 1, 'it is nested too deeply: check its brackets');
+    throw error;
+  }
+}
+
+function parse(plain: string, file: string): ClusterConfiguration {
   const isAmfConf = /^[^\S\r\n]*safAmfCluster\s*=/m.test(plain);
   if (isAmfConf) {
     const [cluster, ...more] = readAmfConf(plain, file);
@@ -41,7 +49,10 @@ export function readConfiguration(text: string, file: string): ClusterConfigurat
     throw new AmfConfigurationError(file, 1, what);
   }
   const name = entries.find(({ key }) => key === 'name');
-  const rest = inFull(entries.filter((entry) => entry !== name));
+  const rest = inFull(
+    entries.filter((entry) => entry !== name),
+    file,
+  );
   return made(name === undefined ? 'cluster' : String(name.value), 1, rest, file, false);
 }
 

@@ -1,7 +1,8 @@
 import { CLUSTER } from './directives.js';
 import type { EntityClass } from './directives.js';
-import type { Entry } from './tree.js';
-import { wordsOf } from './tree.js';
+import { MAX_COMPONENTS, tooManyComponents } from './limits.js';
+import type { Entry, Value } from './tree.js';
+import { AmfConfigurationError, wordsOf } from './tree.js';
 
 const APPLICATION = CLUSTER.children.find(({ name }) => name === 'application')!;
 const GROUP = APPLICATION.children.find(({ name }) => name === 'group')!;
@@ -11,8 +12,29 @@ const GROUP = APPLICATION.children.find(({ name }) => name === 'group')!;
  * filled in. An application with components of its own is one group, a group with `nodes` has a unit on each, and a group whose
  * work nobody names does the one that its components are for.
  */
-export function inFull(entries: readonly Entry[]): Entry[] {
-  return named(entries, CLUSTER).map((entry) => (entry.key === 'application' ? application(entry) : entry));
+export function inFull(entries: readonly Entry[], file: string): Entry[] {
+  const short = named(entries, CLUSTER);
+  // Counted before they are copied: a small file can name millions.
+  const count = componentsIn(short.filter(({ key }) => key === 'application'));
+  if (count > MAX_COMPONENTS) {
+    const { name, line } = short.find(({ key }) => key === 'application')!;
+    throw new AmfConfigurationError(file, line, `${name}: ${tooManyComponents(count)}`);
+  }
+  return short.map((entry) => (entry.key === 'application' ? application(entry) : entry));
+}
+
+/** How many components there will be on all nodes. */
+function componentsIn(entries: readonly Entry[]): number {
+  const copies = listOf(entries.find(({ key }) => key === 'nodes')?.value ?? 'one').length;
+  const countOf = ({ key, entries: inner = [] }: Entry): number => {
+    if (key === 'component') return copies;
+    return key === 'application' || key === 'group' || key === 'unit' ? componentsIn(inner) : 0;
+  };
+  return entries.reduce((sum, entry) => sum + countOf(entry), 0);
+}
+
+function listOf(value: Value): readonly string[] {
+  return typeof value === 'object' ? value : wordsOf(String(value).replaceAll(',', ' '));
 }
 
 /** `plural { NAME { } }` as one entry for each NAME, here and further down. */
@@ -55,9 +77,8 @@ function group(entry: Entry): Entry {
   const { entries = [] } = entry;
   const nodes = entries.find(({ key }) => key === 'nodes');
   const components = entries.filter(({ key }) => key === 'component');
-  if (nodes === undefined) return entry;
-  const names = typeof nodes.value === 'string' ? wordsOf(nodes.value.replaceAll(',', ' ')) : (nodes.value as string[]);
-  const units = names.map((node): Entry => {
+  if (nodes?.value === undefined) return entry;
+  const units = listOf(nodes.value).map((node): Entry => {
     const { line } = nodes;
     return { key: 'unit', name: node, line, entries: [{ key: 'node', line, value: node }, ...components] };
   });
@@ -71,7 +92,7 @@ function instance({ name, line, entries = [] }: Entry): Entry {
     .filter(({ key }) => key === 'component')
     .flatMap((component): Entry[] => {
       const types = component.entries?.find(({ key }) => key === 'types')?.value ?? component.name!;
-      const [type] = typeof types === 'string' ? wordsOf(types) : (types as string[]);
+      const [type] = typeof types === 'object' ? types : wordsOf(String(types));
       return [{ key: 'work', name: component.name!, line, entries: [{ key: 'type', line, value: type! }] }];
     });
   const units = entries.filter(({ key }) => key === 'unit').length;

@@ -7,6 +7,7 @@ import type {
   UnitConfiguration,
   WorkConfiguration,
 } from '../configuration/types.js';
+import { levelsOf } from '../configuration/levels.js';
 import { AdminState, HaState, Presence } from '../states.js';
 import type {
   AdminRecord,
@@ -43,6 +44,8 @@ export class Cluster implements Administered {
   readonly above = [];
   readonly name: string;
   readonly nodes: readonly AmfNode[];
+  /** By their names in the configuration. */
+  readonly nodesByName: ReadonlyMap<string, AmfNode>;
   readonly applications: readonly Application[];
   readonly components = new Map<string, Component>();
   readonly instances = new Map<string, Instance>();
@@ -50,11 +53,16 @@ export class Cluster implements Administered {
   readonly works = new Map<string, Instance>();
   /** Everything but components: what can be locked. */
   readonly administered: readonly (Cluster | AmfNode | Application | Group | Unit | Instance)[];
+  private readonly allGroups: readonly Group[];
+  private readonly allUnits: readonly Unit[];
 
   constructor(readonly configuration: ClusterConfiguration) {
     this.name = `safAmfCluster=${configuration.name}`;
     this.nodes = configuration.nodes.map((node) => new AmfNode(this, node));
+    this.nodesByName = new Map(this.nodes.map((node) => [node.configuration.name, node]));
     this.applications = configuration.applications.map((one) => new Application(this, one));
+    this.allGroups = this.applications.flatMap(({ groups }) => groups);
+    this.allUnits = this.allGroups.flatMap(({ units }) => units);
     for (const unit of this.units())
       for (const component of unit.components) this.components.set(component.name, component);
     for (const { instances } of this.applications) {
@@ -63,32 +71,21 @@ export class Cluster implements Administered {
         for (const { name } of instance.works) this.works.set(name, instance);
       }
     }
-    this.administered = [...this.all()].flatMap((entity) => (entity instanceof Component ? [] : [entity]));
+    const { nodes, applications, allGroups, allUnits } = this;
+    this.administered = [this, ...nodes, ...applications, ...this.instances.values(), ...allGroups, ...allUnits];
   }
 
-  *groups(): Iterable<Group> {
-    for (const { groups } of this.applications) yield* groups;
+  groups(): readonly Group[] {
+    return this.allGroups;
   }
 
-  *units(): Iterable<Unit> {
-    for (const { units } of this.groups()) yield* units;
+  units(): readonly Unit[] {
+    return this.allUnits;
   }
 
-  /** Everything that has a state, by name. */
-  *all(): Iterable<Cluster | AmfNode | Application | Group | Unit | Component | Instance> {
-    yield this;
-    yield* this.nodes;
-    for (const application of this.applications) {
-      yield application;
-      yield* application.instances;
-      for (const group of application.groups) {
-        yield group;
-        for (const unit of group.units) {
-          yield unit;
-          yield* unit.components;
-        }
-      }
-    }
+  /** Everything that has a state. */
+  all(): readonly (Cluster | AmfNode | Application | Group | Unit | Component | Instance)[] {
+    return [...this.administered, ...this.components.values()];
   }
 }
 
@@ -122,16 +119,14 @@ export class Application implements Administered {
     this.name = `safApp=${name}`;
     this.above = [cluster];
     this.groups = groups.map((group) => new Group(this, cluster, group));
-    this.instances = instances.map((instance, order) => new Instance(this, instance, order));
-    for (const group of this.groups) {
-      const own = this.instances.filter((one) => one.configuration.group === group.configuration.name);
-      group.instances.push(...own.sort((a, b) => a.order - b.order));
-    }
+    const groupsByName = new Map(this.groups.map((group) => [group.configuration.name, group]));
+    this.instances = instances.map((one, order) => new Instance(this, groupsByName.get(one.group)!, one, order));
+    const byName = new Map(this.instances.map((instance) => [instance.configuration.name, instance]));
     for (const instance of this.instances) {
-      for (const { name: other } of instance.configuration.dependencies) {
-        instance.sponsors.push(this.instances.find((one) => one.configuration.name === other)!);
-      }
+      instance.group.instances.push(instance);
+      for (const other of instance.configuration.dependencies) instance.sponsors.push(byName.get(other.name)!);
     }
+    for (const group of this.groups) group.instances.sort((a, b) => a.order - b.order);
   }
 }
 
@@ -182,7 +177,7 @@ export class Unit implements Administered {
   ) {
     this.name = `safSu=${configuration.name},${group.name}`;
     this.order = orderOf(configuration.rank, place);
-    this.node = cluster.nodes.find((node) => node.configuration.name === configuration.node)!;
+    this.node = cluster.nodesByName.get(configuration.node)!;
     this.node.units.push(this);
     this.above = [group, this.node];
     const components = configuration.components.map((component) => new Component(this, component));
@@ -244,10 +239,8 @@ export class Unit implements Administered {
 
   /** Whether a component has to be there before the unit gets work. One whose proxy gets his here comes after that. */
   private needs({ isPreInstantiable, isProxied, configuration }: Component): boolean {
-    const isProxyHere = this.group.instances.some(({ works }) =>
-      works.some((work) => work.configuration.name === configuration.proxyWork),
-    );
-    return isPreInstantiable && !(isProxied && isProxyHere);
+    const isProxyWork = (work: Work): boolean => work.configuration.name === configuration.proxyWork;
+    return isPreInstantiable && !(isProxied && this.group.instances.some(({ works }) => works.some(isProxyWork)));
   }
 
   /** It could be given work. */
@@ -323,18 +316,16 @@ export class Instance implements Administered {
 
   constructor(
     readonly application: Application,
+    readonly group: Group,
     readonly configuration: InstanceConfiguration,
     place: number,
   ) {
     this.name = `safSi=${configuration.name},${application.name}`;
     this.order = orderOf(configuration.rank, place);
     this.above = [application];
-    this.works = configuration.work.map((work) => new Work(this, work));
+    const { levels } = levelsOf(configuration.work, ({ dependencies }) => dependencies);
+    this.works = configuration.work.map((work) => new Work(this, work, levels.get(work.name)!));
     this.hasLevels = this.works.some(({ level }) => level > 0);
-  }
-
-  get group(): Group {
-    return this.application.groups.find(({ configuration }) => configuration.name === this.configuration.group)!;
   }
 
   get isUnlocked(): boolean {
@@ -353,19 +344,13 @@ export class Instance implements Administered {
 /** A piece of an instance for one component (CSI). */
 export class Work {
   readonly name: string;
-  /** It begins after those of lower levels. */
-  readonly level: number;
 
   constructor(
     readonly instance: Instance,
     readonly configuration: WorkConfiguration,
+    /** It begins after those of lower levels. */
+    readonly level: number,
   ) {
     this.name = `safCsi=${configuration.name},${instance.name}`;
-    const levelOf = (one: WorkConfiguration): number =>
-      Math.max(
-        0,
-        ...one.dependencies.map((name) => 1 + levelOf(instance.configuration.work.find((work) => work.name === name)!)),
-      );
-    this.level = levelOf(configuration);
   }
 }

@@ -44,6 +44,13 @@ static const struct proto_field amf_configuration_text_fields[] = {
 };
 const struct proto_type amf_configuration_text_type = {sizeof(struct amf_configuration_text), amf_configuration_text_fields, 2};
 
+static const struct proto_field amf_checked_fields[] = {
+    {1, PROTO_UINT64, false, offsetof(struct amf_checked, id), PROTO_ALWAYS, NULL},
+    {2, PROTO_BYTES, false, offsetof(struct amf_checked, problem), PROTO_ALWAYS, NULL},
+    {3, PROTO_BOOL, false, offsetof(struct amf_checked, is_temporary), PROTO_ALWAYS, NULL},
+};
+const struct proto_type amf_checked_type = {sizeof(struct amf_checked), amf_checked_fields, 3};
+
 static const struct proto_field amf_plan_fields[] = {
     {1, PROTO_BYTES, true, offsetof(struct amf_plan, lines), PROTO_ALWAYS, NULL},
 };

@@ -57,6 +57,16 @@ struct amf_configuration_text {
 };
 extern const struct proto_type amf_configuration_text_type;
 
+/* A node has parsed a configuration that was delivered. */
+struct amf_checked {
+    uint64_t id;
+    /* Empty: it can be used. */
+    struct proto_bytes problem;
+    /* The problem is the node's, and not the file's. */
+    bool is_temporary;
+};
+extern const struct proto_type amf_checked_type;
+
 /* What will happen, a line each. */
 struct amf_plan {
     struct { const struct proto_bytes *items; size_t count; } lines;

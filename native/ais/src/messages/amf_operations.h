@@ -30,6 +30,7 @@ static const struct operation AMF_TREE = {21, NULL, &amf_tree_type};
 static const struct operation AMF_PROGRESS = {22, &amf_admin_request_type, &amf_progress_type};
 static const struct operation AMF_PREVIEW = {23, &amf_configuration_text_type, &amf_plan_type};
 static const struct operation AMF_FOLLOW = {24, NULL, NULL};
+static const struct operation AMF_CHECKED = {25, &amf_checked_type, NULL};
 
 enum {
     AMF_CALLBACK = 1,

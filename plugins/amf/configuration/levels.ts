@@ -1,0 +1,37 @@
+/** Something that others of its kind can depend on. */
+interface Named {
+  readonly name: string;
+}
+
+/**
+ * By name: the length of the longest chain of dependencies below each thing. `cyclic` is one that depends on itself; the levels are
+ * incomplete then. Every dependency must name one of `all`. Chains can be thousands long, so there is no recursion.
+ */
+export function levelsOf<T extends Named>(
+  all: readonly T[],
+  dependenciesOf: (one: T) => readonly string[],
+): { readonly levels: ReadonlyMap<string, number>; readonly cyclic?: string } {
+  const byName = new Map(all.map((one) => [one.name, one]));
+  const levels = new Map<string, number>();
+  const entered = new Set<string>();
+  const path: { readonly name: string; readonly below: readonly string[]; next: number; level: number }[] = [];
+  const enter = (name: string): void => {
+    entered.add(name);
+    path.push({ name, below: dependenciesOf(byName.get(name)!), next: 0, level: 0 });
+  };
+  for (const { name } of all) {
+    if (!entered.has(name)) enter(name);
+    for (let top = path.at(-1); top !== undefined; top = path.at(-1)) {
+      const other = top.below[top.next];
+      if (other === undefined) {
+        levels.set(top.name, top.level);
+        path.pop();
+      } else if (levels.has(other)) {
+        top.level = Math.max(top.level, levels.get(other)! + 1);
+        top.next++;
+      } else if (entered.has(other)) return { levels, cyclic: other };
+      else enter(other);
+    }
+  }
+  return { levels };
+}

@@ -1,0 +1,20 @@
+import type { WorkerTask } from 'chorale/sdk/engine';
+import type { ConfigurationText } from '../messages.proto.js';
+import { AmfConfigurationError, readConfiguration } from './index.js';
+import type { ClusterConfiguration } from './types.js';
+
+/** `problem` says where the text is wrong. */
+export type Parsed = { readonly configuration: ClusterConfiguration } | { readonly problem: string };
+
+/** Parses and checks a configuration, which takes up to a second. */
+export default {
+  module: import.meta.url,
+  run({ text, file }) {
+    try {
+      return { configuration: readConfiguration(text, file) };
+    } catch (error) {
+      if (error instanceof AmfConfigurationError) return { problem: error.message };
+      throw error;
+    }
+  },
+} satisfies WorkerTask<ConfigurationText, Parsed>;
