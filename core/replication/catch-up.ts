@@ -1,3 +1,4 @@
+import type { Clock, Timer } from '../base/clock.js';
 import type { Guarantee } from '../base/ring.js';
 import type { ServiceRing } from '../host/service-engine.js';
 import type { StateTransfer } from './state-transfer.js';
@@ -21,10 +22,13 @@ export class CatchUp {
   private skipped: OwnMessage[] = [];
   private unsent: OwnMessage[] = [];
   private armed = false;
+  /** Created on first use: recordings of releases without it number their timers in the order of creation. */
+  private timer: Timer | undefined;
 
   constructor(
     private readonly ring: ServiceRing,
-    private readonly transfer: Pick<StateTransfer<unknown>, 'resume'>,
+    private readonly clock: Clock,
+    private readonly transfer: Pick<StateTransfer<unknown>, 'step' | 'resume'>,
   ) {}
 
   /** Nothing new may be multicast: it would be skipped, or overtake what has to be sent again. */
@@ -59,8 +63,16 @@ export class CatchUp {
     this.armed = true;
     this.ring.whenRoom(() => {
       this.armed = false;
-      if (this.blocks && (this.ring.synchronizing || !this.send())) this.schedule();
+      this.proceed();
     });
+  }
+
+  private proceed(): void {
+    if (!this.blocks) return;
+    if (this.ring.synchronizing) return this.schedule();
+    // The event loop runs between two steps.
+    if (this.frozen && this.transfer.step()) (this.timer ??= this.clock.timer(() => this.proceed())).start(0);
+    if (!this.send()) this.schedule();
   }
 
   /** False: the queue is full. */

@@ -99,7 +99,7 @@ export interface Hello {
   /** The last ring on which the sender's state was quorate; 0: none. */
   quorateSeq: number;
   quorateMembers: number[];
-  /** The sender has messages to send again, and later ones may still be queued: the members have to wait for `drained`. */
+  /** The sender has messages to send again, and later ones may still be queued: the members have to wait for `ready`. */
   resends: boolean;
 }
 
@@ -210,8 +210,12 @@ export interface Chunk {
   last: boolean;
   /** The records are deadlines, not the service's. */
   deadlines: boolean;
-  /** No state, but every member's first message of a catch-up: what it had queued before the ring changed is delivered. */
-  drained: boolean;
+  /** No state, but every member's last message of a catch-up: it has loaded all states, and what it had queued before the ring changed is delivered. */
+  ready: boolean;
+  /** No state, but blocks of the sender's snapshot. An empty list in synchronization announces that the rest will follow. */
+  blocks?: BlockList;
+  /** No state, but the answer to a complete list of blocks. */
+  request?: BlockRequest;
 }
 
 export const Chunk = codec('Chunk', writeChunk, readChunk, true);
@@ -223,7 +227,9 @@ function writeChunk(writer: protobuf.Writer, message: Chunk): void {
   if (message.cut !== false) writer.uint32(32).bool(message.cut);
   if (message.last !== false) writer.uint32(40).bool(message.last);
   if (message.deadlines !== false) writer.uint32(48).bool(message.deadlines);
-  if (message.drained !== false) writer.uint32(56).bool(message.drained);
+  if (message.ready !== false) writer.uint32(56).bool(message.ready);
+  if (message.blocks !== undefined) nested(writer.uint32(66), message.blocks, writeBlockList);
+  if (message.request !== undefined) nested(writer.uint32(74), message.request, writeBlockRequest);
 }
 
 function readChunk(reader: protobuf.Reader, length: number): Chunk {
@@ -235,7 +241,7 @@ function readChunk(reader: protobuf.Reader, length: number): Chunk {
     cut: false,
     last: false,
     deadlines: false,
-    drained: false,
+    ready: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -259,7 +265,112 @@ function readChunk(reader: protobuf.Reader, length: number): Chunk {
         message.deadlines = reader.bool();
         break;
       case 56:
-        message.drained = reader.bool();
+        message.ready = reader.bool();
+        break;
+      case 66:
+        message.blocks = readBlockList(reader, reader.uint32());
+        break;
+      case 74:
+        message.request = readBlockRequest(reader, reader.uint32());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+export interface BlockList {
+  /** 16 bytes for each block. */
+  digests: Uint8Array;
+  /** The number of records in each block. */
+  counts: number[];
+  last: boolean;
+}
+
+export const BlockList = codec('BlockList', writeBlockList, readBlockList, true);
+
+function writeBlockList(writer: protobuf.Writer, message: BlockList): void {
+  if (message.digests.length > 0) writer.uint32(10).bytes(message.digests);
+  if (message.counts.length > 0) {
+    writer.uint32(18).fork();
+    for (const one of message.counts) writer.uint32(one);
+    writer.ldelim();
+  }
+  if (message.last !== false) writer.uint32(24).bool(message.last);
+}
+
+function readBlockList(reader: protobuf.Reader, length: number): BlockList {
+  const end = reader.pos + length;
+  const message: BlockList = {
+    digests: noBytes,
+    counts: [],
+    last: false,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.digests = bytesOf(reader);
+        break;
+      case 16:
+        message.counts.push(reader.uint32());
+        break;
+      case 18:
+        for (const last = packedEnd(reader); reader.pos < last;) message.counts.push(reader.uint32());
+        break;
+      case 24:
+        message.last = reader.bool();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+export interface BlockRequest {
+  /** The member that listed the blocks. */
+  node: number;
+  /** A bit for each block that the sender lacks, the lowest bit first. */
+  missing: Uint8Array;
+}
+
+export const BlockRequest = {
+  ...codec('BlockRequest', writeBlockRequest, readBlockRequest, true),
+  parts(message: BlockRequest): Uint8Array[] {
+    const writer = protobuf.Writer.create();
+    writeBlockRequestHead(writer, message);
+    if (message.missing.length > 0) writer.uint32(18).uint32(message.missing.length);
+    return [writer.finish(), message.missing];
+  },
+};
+
+function writeBlockRequest(writer: protobuf.Writer, message: BlockRequest): void {
+  writeBlockRequestHead(writer, message);
+  if (message.missing.length > 0) writer.uint32(18).bytes(message.missing);
+}
+
+function writeBlockRequestHead(writer: protobuf.Writer, message: BlockRequest): void {
+  if (message.node !== 0) writer.uint32(8).uint32(message.node);
+}
+
+function readBlockRequest(reader: protobuf.Reader, length: number): BlockRequest {
+  const end = reader.pos + length;
+  const message: BlockRequest = {
+    node: 0,
+    missing: noBytes,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.node = reader.uint32();
+        break;
+      case 18:
+        message.missing = bytesOf(reader);
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -310,6 +421,12 @@ function readDeadlineRecord(reader: protobuf.Reader, length: number): DeadlineRe
   }
   if (reader.pos !== end) throw new RangeError('a field is longer than its message');
   return message;
+}
+
+function nested<T>(writer: protobuf.Writer, message: T, write: (writer: protobuf.Writer, message: T) => void): void {
+  writer.fork();
+  write(writer, message);
+  writer.ldelim();
 }
 
 function packedEnd(reader: protobuf.Reader): number {

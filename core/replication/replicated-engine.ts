@@ -32,6 +32,9 @@ const OPERATION_BYTES = 24;
 /** Of what a node has done for a client that has not asked: no client counts so far, and nobody is answered. */
 const NO_CALL = 2 ** 32 - 1;
 
+/** Between two log lines about a catch-up that is still running. */
+const PROGRESS_INTERVAL_MS = 5000;
+
 /** What a handler returns that answers later, with `reply` or `refuse`. */
 export const LATER = Symbol('later');
 
@@ -143,6 +146,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   private readonly headerData = new DataView(this.header.buffer);
   private sequence = 0;
   #transferring = false;
+  #catchUpBegan = 0;
+  #progressLogged = 0;
   /** Something may have happened to the state since it began empty. */
   private touched = false;
 
@@ -169,7 +174,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       announce: (key, stamp) => this.outbox.send(Fn.EXPIRED, Expired.encode({ key, stamp })),
     });
     this.transfer = new StateTransfer(this.transferSource(generation, catchUp));
-    this.#catchUp = new CatchUp(context.ring, this.transfer);
+    this.#catchUp = new CatchUp(context.ring, this.clock, this.transfer);
     this.messages = [
       (message, sender) => this.operationCame(bodyOf(message), sender),
       (message, sender) => this.gone(bodyOf(message), sender),
@@ -198,6 +203,12 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * Branches may know the same owner: only the branch whose `nodes` hold the owner's node speaks for it (`speaksFor`).
    */
   protected abstract merge(branches: readonly Branch<S>[]): S;
+
+  /**
+   * The same result as `merge`, for a service whose merge takes long. A large state is merged by this generator instead, and the
+   * event loop runs at each `yield`. A new ring may abandon it at any of them, so it must not change the states given.
+   */
+  protected mergeInSteps?(branches: readonly Branch<S>[]): Iterator<void, S>;
 
   /**
    * These clients are gone, here or anywhere: drop what belonged to them, and go on with what waited for them. `outOfReach`:
@@ -352,6 +363,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       'notice',
       `Service ${this.name} transfers its state in the background; its requests wait until that is done`,
     );
+    this.#catchUpBegan = this.#progressLogged = this.clock.now();
     this.#catchUp.begin();
   }
 
@@ -363,9 +375,16 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.transfer.chunk(message, sender);
     // Behind a transitional configuration the next ring's transfer takes over.
     if (!this.#catchUp.frozen || this.#hostRing.synchronizing) return;
-    if (!this.transfer.isCaughtUp) return this.#catchUp.schedule();
-    this.log.log('notice', `Service ${this.name} has transferred its state`);
-    this.#activate();
+    const now = this.clock.now();
+    const { bytes, isCaughtUp } = this.transfer;
+    if (isCaughtUp || now - this.#progressLogged >= PROGRESS_INTERVAL_MS) {
+      this.#progressLogged = now;
+      const amount = `${Math.round(bytes / 1024)} KiB in ${((now - this.#catchUpBegan) / 1000).toFixed(1)} s`;
+      const verb = isCaughtUp ? 'has transferred' : 'is still transferring';
+      this.log.log('notice', `Service ${this.name} ${verb} its state: ${amount}`);
+    }
+    if (isCaughtUp) this.#activate();
+    else this.#catchUp.schedule();
   }
 
   #activate(): void {
@@ -378,7 +397,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const replaced = branches.length > 1 || (branches.length === 1 && own === undefined);
     this.generation = generation;
     this.touched ||= branches.length > 0;
-    if (branches.length > 1) this.state = this.merge(branches);
+    if (branches.length > 1) this.state = result.merged ?? this.merge(branches);
     else if (replaced) this.state = branches[0]!.state;
     if (replaced) this.expiries.merge(deadlines);
     this.sequence = sequence + 1;
@@ -530,6 +549,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       snapshot: () => this.snapshot(this.state),
       stage: () => this.stage(),
       load: (stage, record) => this.load(stage, record),
+      mergeInSteps: (branches) => this.mergeInSteps?.(branches),
       multicastHello: (body) => this.ring.multicast(Fn.HELLO, [body]),
       multicastChunk: (body) => this.ring.multicast(Fn.CHUNK, [body]),
     };

@@ -5,8 +5,11 @@ import { inMergeOrder, latestRing } from './branch-order.js';
 import type { QuorateRing } from './branch-order.js';
 import type { Deadline, Expiries } from './expiries.js';
 import { Chunk, Hello } from './messages.proto.js';
+import { blocksOf, costOf } from './snapshot-blocks.js';
+import type { Block } from './snapshot-blocks.js';
 import { chunksOf } from './snapshot-chunks.js';
 import type { ChunkContent } from './snapshot-chunks.js';
+import { SnapshotDelta, indexOf, listsOf } from './snapshot-delta.js';
 
 /** A member of the ring that has the service. */
 export interface Participant {
@@ -42,6 +45,8 @@ export interface TransferResult<S> {
   readonly participants: ReadonlyMap<number, Participant>;
   /** The most recently quorate first, then the largest, then that with the lowest node id. Empty: nobody had any state. */
   readonly branches: readonly Branch<S>[];
+  /** The branches' states as one, if `mergeInSteps` has made it during a catch-up. */
+  readonly merged: S | undefined;
   /** The times that each branch awaits; undefined: its times are this node's. */
   readonly deadlines: readonly (readonly Deadline[] | undefined)[];
   /** The position of this node's own branch; undefined: its engine was new, or its branch could not be sent. */
@@ -79,6 +84,8 @@ export interface TransferSource<S> {
   stage(): S;
   /** Adds one record of a snapshot to a stage. */
   load(stage: S, record: Uint8Array): void;
+  /** See `ReplicatedEngine`. Undefined: the service merges in one piece. */
+  mergeInSteps(branches: readonly Branch<S>[]): Iterator<void, S> | undefined;
   multicastHello(body: Uint8Array): boolean;
   multicastChunk(body: Uint8Array): boolean;
 }
@@ -87,6 +94,12 @@ export interface TransferSource<S> {
 const BATCH_CHUNKS = 4;
 /** Short records take longer to make than to send: a batch ends after so many. */
 const BATCH_RECORDS = 500;
+
+/** The work of one step of a catch-up, see `costOf`: a few milliseconds. */
+const STEP_COST = 256 * 1024;
+
+/** What a step of a catch-up ends with: there is more to do at once, or only after the next message. */
+type Step = 'more' | 'wait';
 
 const NO_CONTENT: ChunkContent = { records: [], cut: false, last: false, deadlines: false };
 
@@ -97,8 +110,12 @@ interface Staged<S> {
   readonly deadlines: Deadline[];
   /** The beginning of a record that was cut. */
   cut: Uint8Array[];
+  /** Undefined: the sender sends its whole snapshot. */
+  delta?: SnapshotDelta;
   complete: boolean;
 }
+
+type StagedBranch<S> = Branch<S> & { readonly lineage: string; readonly deadlines: readonly Deadline[] };
 
 /**
  * The exchange of state in synchronization. Every member says hello first; whoever's hello is the first of its lineage in
@@ -106,7 +123,7 @@ interface Staged<S> {
  * the lineage itself keep what they have; the others load the records as they come, aside, and use them at the end.
  *
  * Nothing is sent where all members have one lineage. A state of more than one batch is finished after synchronization (`CatchUp`),
- * unless a member runs a release that cannot do that.
+ * unless a member runs a release that cannot do that. At a merge, only those parts of it are sent that differ (`SnapshotDelta`).
  */
 export class StateTransfer<S> {
   private lineage = '';
@@ -130,8 +147,14 @@ export class StateTransfer<S> {
   private allSent = false;
   /** Chunks of this node that are not delivered yet. */
   private inFlight = 0;
-  private drainedSent = false;
-  private readonly drained = new Set<number>();
+  /** This node's part of a catch-up. */
+  private steps: Iterator<Step, void> | undefined;
+  /** Messages of a catch-up that hold no state and are not sent yet. */
+  private control: Partial<Chunk>[] = [];
+  private merged: S | undefined;
+  private readonly ready = new Set<number>();
+  /** Bytes of all members' messages in this transfer so far. */
+  bytes = 0;
 
   constructor(private readonly source: TransferSource<S>) {}
 
@@ -172,7 +195,11 @@ export class StateTransfer<S> {
     if (allKnown && [...this.hellos.values()].every(({ lineage }) => lineage === this.lineage)) {
       return this.send({ ...NO_CONTENT, last: true });
     }
-    this.sendBatch();
+    if (allKnown && this.chunks === undefined && this.mayCompare && !this.fitsInBatch) {
+      return this.multicast({ blocks: { digests: new Uint8Array(0), counts: [], last: false } });
+    }
+    this.chunks ??= chunksOf(this.source.snapshot(), this.source.expiries.records());
+    this.sendBatch(this.chunks);
     return this.allSent || (allKnown && this.allCatchUp);
   }
 
@@ -181,17 +208,24 @@ export class StateTransfer<S> {
     return this.allCatchUp && (!this.allComplete || [...this.hellos.values()].some(({ resends }) => resends));
   }
 
+  /** Does one step of this node's work in a catch-up. True: the next one need not wait for a message. */
+  step(): boolean {
+    if (this.ringId === undefined) return false;
+    this.steps ??= this.catchUp();
+    return this.steps.next().value === 'more';
+  }
+
   /** Sends the next batch of a catch-up, once the last one is delivered. False: the ring's queue is full. */
   resume(): boolean {
-    if (this.ringId === undefined) return true;
-    this.drainedSent ||= this.source.multicastChunk(Chunk.encode({ ...this.ring(), ...NO_CONTENT, drained: true }));
-    return this.drainedSent && (!this.hasToSend || this.inFlight > 0 || this.sendBatch());
+    while (this.control.length > 0) {
+      if (!this.multicast(this.control[0]!)) return false;
+      this.control.shift();
+    }
+    return this.chunks === undefined || this.inFlight > 0 || this.sendBatch(this.chunks);
   }
 
   get isCaughtUp(): boolean {
-    return (
-      this.ringId !== undefined && this.allComplete && [...this.hellos.keys()].every((node) => this.drained.has(node))
-    );
+    return this.ringId !== undefined && [...this.hellos.keys()].every((node) => this.ready.has(node));
   }
 
   /** A hello has come. */
@@ -211,8 +245,18 @@ export class StateTransfer<S> {
     const lineage = this.hellos.get(sender)?.lineage ?? '';
     const staged = this.staged.get(lineage);
     if (!this.isOfRing(chunk)) return;
-    if (chunk.drained) return void this.drained.add(sender);
+    this.bytes += message.length;
+    if (chunk.ready) return void this.ready.add(sender);
+    if (chunk.request !== undefined) {
+      const { node, missing } = chunk.request;
+      return this.staged.get(this.hellos.get(node)?.lineage ?? '')?.delta?.request(sender, missing);
+    }
     if (staged?.sender !== sender) return;
+    if (chunk.blocks !== undefined) {
+      const others = [...this.hellos].filter(([, hello]) => hello.lineage !== lineage);
+      staged.delta ??= new SnapshotDelta(new Set(others.map(([node]) => node)));
+      return staged.delta.list(chunk.blocks);
+    }
     if (sender === this.source.nodeId) this.inFlight--;
     if (chunk.last) staged.complete = true;
     if (staged.state === undefined) return;
@@ -223,13 +267,8 @@ export class StateTransfer<S> {
       }
       const whole = staged.cut.length === 0 ? record : concat([...staged.cut, record]);
       staged.cut = [];
-      try {
-        if (chunk.deadlines) staged.deadlines.push(this.source.expiries.read(whole));
-        else this.source.load(staged.state!, whole);
-      } catch (error) {
-        const why = error instanceof Error ? error.message : String(error);
-        throw new Error(`node ${sender} sent state that cannot be loaded: ${why}`, { cause: error });
-      }
+      if (staged.delta !== undefined && !chunk.deadlines) staged.delta.add(whole);
+      else this.load(staged, whole, chunk.deadlines);
     });
   }
 
@@ -239,30 +278,8 @@ export class StateTransfer<S> {
     const participants = new Map(
       [...this.hellos].sort(([a], [b]) => a - b).map(([node, { run, announcement }]) => [node, { run, announcement }]),
     );
-    const nodesOf = (lineage: string): number[] =>
-      [...participants.keys()].filter((node) => this.hellos.get(node)!.lineage === lineage);
     const hellos = [...this.hellos.values()];
-    const allKnow = hellos.every(({ now }) => now > 0);
-    const earliest = (nodes: readonly number[]): number | undefined =>
-      smallest(nodes.map((node) => this.hellos.get(node)!.since));
-    const allTrack = hellos.every(({ catchesUp }) => catchesUp);
-    const lastQuorateOf = (nodes: readonly number[]): QuorateRing | undefined =>
-      latestRing(nodes.map((node) => quorateRingOf(this.hellos.get(node)!)));
-    const unordered = [...this.staged]
-      .filter(([, staged]) => staged.complete)
-      .map(([lineage, { state = this.source.state, deadlines }]) => ({
-        lineage,
-        nodes: nodesOf(lineage),
-        quorate: nodesOf(lineage).some((node) => this.hellos.get(node)!.quorate),
-        ...(allKnow && {
-          since: earliest(nodesOf(lineage)),
-          runs: new Map(nodesOf(lineage).map((node) => [node, this.hellos.get(node)!.run])),
-        }),
-        ...(allTrack && { lastQuorate: lastQuorateOf(nodesOf(lineage)) }),
-        state,
-        deadlines,
-      }));
-    const branches = inMergeOrder(unordered);
+    const branches = this.branches();
     const position = branches.findIndex((branch) => branch.lineage === this.lineage);
     const own = position < 0 ? undefined : position;
     const deadlines = branches.map((branch, index) => (index === own ? undefined : branch.deadlines));
@@ -272,15 +289,15 @@ export class StateTransfer<S> {
     const sequence = Math.max(...hellos.map((hello) => hello.sequence));
     const generation = Math.min(...hellos.map((hello) => hello.generation));
     const begins = this.source.quorate ? smallest(hellos.map(({ now }) => now || undefined)) : undefined;
-    const since = earliest([...participants.keys()]) ?? begins;
-    const { members } = this;
-    this.lastQuorate = lastQuorateOf([...participants.keys()]);
+    const since = smallest(hellos.map((hello) => hello.since)) ?? begins;
+    const { members, merged } = this;
+    this.lastQuorate = latestRing(hellos.map(quorateRingOf));
     this.activeRing = { seq: ringId.seq, members };
     this.abort();
     this.lineage = formatRingId(ringId);
     this.since = since;
     this.settled = true;
-    return { ringId, members, participants, branches, deadlines, own, sequence, generation };
+    return { ringId, members, participants, branches, merged, deadlines, own, sequence, generation };
   }
 
   /** Forgets what was collected. */
@@ -293,8 +310,112 @@ export class StateTransfer<S> {
     this.waiting = undefined;
     this.allSent = false;
     this.inFlight = 0;
-    this.drainedSent = false;
-    this.drained.clear();
+    this.steps = undefined;
+    this.control = [];
+    this.merged = undefined;
+    this.ready.clear();
+    this.bytes = 0;
+  }
+
+  private branches(): StagedBranch<S>[] {
+    const allKnow = [...this.hellos.values()].every(({ now }) => now > 0);
+    const allTrack = [...this.hellos.values()].every(({ catchesUp }) => catchesUp);
+    const complete = [...this.staged].filter(([, staged]) => staged.complete);
+    return inMergeOrder(
+      complete.map(([lineage, { state = this.source.state, deadlines }]) => {
+        const members = [...this.hellos].filter(([, hello]) => hello.lineage === lineage).sort(([a], [b]) => a - b);
+        const hellos = members.map(([, hello]) => hello);
+        return {
+          lineage,
+          nodes: members.map(([node]) => node),
+          quorate: hellos.some(({ quorate }) => quorate),
+          ...(allKnow && {
+            since: smallest(hellos.map(({ since }) => since)),
+            runs: new Map(members.map(([node, { run }]) => [node, run])),
+          }),
+          ...(allTrack && { lastQuorate: latestRing(hellos.map(quorateRingOf)) }),
+          state,
+          deadlines,
+        };
+      }),
+    );
+  }
+
+  /** Changes nothing but the stages, so that a new ring can abandon it after any step. */
+  private *catchUp(): Generator<Step, void> {
+    for (const [staged, records] of yield* this.compare()) {
+      let cost = 0;
+      for (const record of records) {
+        if (record === undefined) {
+          if (staged.complete) throw new Error(`node ${staged.sender} sent fewer records than it had listed`);
+          yield 'wait';
+          continue;
+        }
+        this.load(staged, record, false);
+        cost += costOf(record);
+        if (cost < STEP_COST) continue;
+        cost = 0;
+        yield 'more';
+      }
+    }
+    while (!this.allComplete) yield 'wait';
+    const merge = this.staged.size > 1 ? this.source.mergeInSteps(this.branches()) : undefined;
+    if (merge !== undefined) {
+      let step = merge.next();
+      for (; step.done !== true; step = merge.next()) yield 'more';
+      this.merged = step.value;
+    }
+    this.control.push({ ready: true });
+  }
+
+  /** Exchanges the lists of blocks and the requests. Returns the snapshots that this node has to load. */
+  private *compare(): Generator<Step, [Staged<S>, Iterable<Uint8Array | undefined>][]> {
+    const own = this.hasToSend ? this.staged.get(this.lineage)!.delta : undefined;
+    const others = [...this.staged.values()].filter(({ delta, state }) => delta !== undefined && state !== undefined);
+    if (own === undefined && others.length === 0) return [];
+    const blocks: Block[] = [];
+    let cost = 0;
+    for (const block of blocksOf(this.source.snapshot())) {
+      blocks.push(block);
+      for (const record of block.records) cost += costOf(record);
+      if (cost < STEP_COST) continue;
+      cost = 0;
+      yield 'more';
+    }
+    if (own !== undefined) for (const list of listsOf(blocks)) this.control.push({ blocks: list });
+    const index = indexOf(blocks);
+    for (const { delta, sender } of others) {
+      while (!delta!.listed) yield 'wait';
+      this.control.push({ request: { node: sender, missing: delta!.missingIn(index) } });
+    }
+    while (own?.allRequested === false || others.some(({ delta }) => !delta!.allRequested)) yield 'wait';
+    if (own !== undefined) this.chunks = chunksOf(own.requestedOf(blocks), this.source.expiries.records());
+    return others.map((staged) => [staged, staged.delta!.records(index)]);
+  }
+
+  private load(staged: Staged<S>, record: Uint8Array, isDeadline: boolean): void {
+    try {
+      if (isDeadline) staged.deadlines.push(this.source.expiries.read(record));
+      else this.source.load(staged.state!, record);
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      throw new Error(`node ${staged.sender} sent state that cannot be loaded: ${why}`, { cause: error });
+    }
+  }
+
+  /** A member without state needs all of it anyway. */
+  private get mayCompare(): boolean {
+    return this.allCatchUp && [...this.hellos.values()].every(({ lineage }) => lineage !== '');
+  }
+
+  /** Sending so little is quicker than comparing it. */
+  private get fitsInBatch(): boolean {
+    let [chunks, records] = [0, 0];
+    for (const chunk of chunksOf(this.source.snapshot(), this.source.expiries.records())) {
+      records += chunk.records.length;
+      if (!chunk.last && (++chunks >= BATCH_CHUNKS || records >= BATCH_RECORDS)) return false;
+    }
+    return true;
   }
 
   private get hasToSend(): boolean {
@@ -324,12 +445,10 @@ export class StateTransfer<S> {
   }
 
   /** False: the ring's queue is full. */
-  private sendBatch(): boolean {
-    const { source } = this;
-    this.chunks ??= chunksOf(source.snapshot(), source.expiries.records());
+  private sendBatch(chunks: Iterator<ChunkContent, void>): boolean {
     let records = 0;
     for (let sent = 0; sent < BATCH_CHUNKS && records < BATCH_RECORDS && !this.allSent; sent++) {
-      this.waiting ??= this.chunks.next().value!;
+      this.waiting ??= chunks.next().value!;
       if (!this.send(this.waiting)) return false;
       records += this.waiting.records.length;
       this.waiting = undefined;
@@ -338,10 +457,14 @@ export class StateTransfer<S> {
   }
 
   private send(content: ChunkContent): boolean {
-    if (!this.source.multicastChunk(Chunk.encode({ ...this.ring(), ...content, drained: false }))) return false;
+    if (!this.multicast(content)) return false;
     this.inFlight++;
     this.allSent = content.last;
     return true;
+  }
+
+  private multicast(content: Partial<Chunk>): boolean {
+    return this.source.multicastChunk(Chunk.encode({ ...this.ring(), ...NO_CONTENT, ready: false, ...content }));
   }
 
   private ring(): { representative: number; seq: number } {

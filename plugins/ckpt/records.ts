@@ -50,7 +50,10 @@ function checkpointRecord(checkpoint: Checkpoint): Uint8Array {
 function sectionRecord(section: Section, offset: number): Uint8Array {
   const { id, expiration, lastUpdate, size, made } = section;
   const data = section.data.subarray(offset, offset + PART_BYTES);
-  return StateRecord.encode({ section: { id: keyBytes(id), expiration, lastUpdate, size, offset, data, made } });
+  // Only the first part describes the section, so that a write leaves the records of the other parts equal for a merge.
+  const about =
+    offset === 0 ? { expiration, lastUpdate, size, made } : { expiration: 0n, lastUpdate: 0n, size: 0, made: 0 };
+  return StateRecord.encode({ section: { id: keyBytes(id), ...about, offset, data } });
 }
 
 /** Adds one record to a space, after those that came before it. Throws for what cannot be one. */

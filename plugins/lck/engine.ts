@@ -2,7 +2,8 @@ import { LATER, ReplicatedEngine, first, nodeOfOwner } from 'chorale/sdk/engine'
 import type { Activation, Branch, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
 import type { LockEffects } from './lock-space.js';
-import { mergeSpaces } from './merge.js';
+import { mergeSpaces, mergeSpacesInSteps } from './merge.js';
+import type { MergedSpace } from './merge.js';
 import { Operations, PATIENCE, SERVICE, stripped, waiter } from './operations.js';
 import { Resource } from './resource.js';
 import type { Lock } from './resource.js';
@@ -79,7 +80,15 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   }
 
   protected override merge(branches: readonly Branch<LockSpace>[]): LockSpace {
-    const { space, stripped: lost } = mergeSpaces(branches);
+    return this.keep(mergeSpaces(branches), branches);
+  }
+
+  protected override *mergeInSteps(branches: readonly Branch<LockSpace>[]): Iterator<void, LockSpace> {
+    return this.keep(yield* mergeSpacesInSteps(branches), branches);
+  }
+
+  /** Remembers what `activated` needs of a merge. */
+  private keep({ space, stripped: lost }: MergedSpace, branches: readonly Branch<LockSpace>[]): LockSpace {
     const branchOf = new Map(branches.flatMap(({ nodes }, index) => nodes.map((node) => [node, index] as const)));
     this.merged = { lost, branchOf };
     return space;

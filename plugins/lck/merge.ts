@@ -4,6 +4,9 @@ import { LockSpace } from './lock-space.js';
 import { Resource, conflict, lockKey, mayBeOrphan, openKey } from './resource.js';
 import type { Lock } from './resource.js';
 
+/** Resources and locks that are merged between two turns of the event loop. */
+const STEP_SIZE = 1000;
+
 /** One space from those of branches, and the locks that it could not keep. */
 export interface MergedSpace {
   readonly space: LockSpace;
@@ -18,6 +21,22 @@ export interface MergedSpace {
  * several branches know is one.
  */
 export function mergeSpaces(branches: readonly Branch<LockSpace>[]): MergedSpace {
+  const steps = mergeSpacesInSteps(branches);
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+/** `mergeSpaces`, with pauses. It leaves the branches as they are. */
+export function* mergeSpacesInSteps(branches: readonly Branch<LockSpace>[]): Generator<void, MergedSpace> {
+  let work = 0;
+  const isPauseDue = ({ opens, granted, queue }: Resource): boolean => {
+    work += 1 + opens.size + granted.size + queue.size;
+    if (work < STEP_SIZE) return false;
+    work = 0;
+    return true;
+  };
   const stripped: Lock[] = [];
   const merged = new Map<string, Resource>();
   /** Locks and requests that a resource has already, by the keys of both. */
@@ -25,6 +44,7 @@ export function mergeSpaces(branches: readonly Branch<LockSpace>[]): MergedSpace
   for (const branch of branches) {
     const counts = ({ owner }: { readonly owner: string }): boolean => speaksFor(branch, owner, branches);
     for (const from of branch.state.resources.values()) {
+      if (isPauseDue(from)) yield;
       const to = merged.get(from.name) ?? new Resource(from.name);
       merged.set(from.name, to);
       const keys = known.get(to) ?? new Set<string>();
@@ -35,9 +55,9 @@ export function mergeSpaces(branches: readonly Branch<LockSpace>[]): MergedSpace
       }
       // Those that stay conflict with none of each other, so that one tells for all.
       const [kept] = to.granted;
-      for (const lock of from.granted) {
+      for (let lock of from.granted) {
         const isLeft = mayBeOrphan(lock) && !mayLive(lock.owner, branches);
-        if (isLeft) lock.orphan = true;
+        if (isLeft) lock = { ...lock, orphan: true };
         if (!(isLeft || counts(lock)) || !isNew(lock)) continue;
         if (kept !== undefined && conflict(kept.mode, lock.mode)) {
           stripped.push(lock);
@@ -54,6 +74,9 @@ export function mergeSpaces(branches: readonly Branch<LockSpace>[]): MergedSpace
     }
   }
   const space = new LockSpace();
-  for (const resource of merged.values()) if (!resource.unused) space.add(resource);
+  for (const resource of merged.values()) {
+    if (isPauseDue(resource)) yield;
+    if (!resource.unused) space.add(resource);
+  }
   return { space, stripped };
 }

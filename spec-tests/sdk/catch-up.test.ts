@@ -10,6 +10,8 @@ import type { Register, RegisterEngine } from './register.js';
 const Fn = { HELLO: 3, CHUNK: 4 } as const;
 const BIG = 'x'.repeat(100_000);
 const BIG_KEYS = 10;
+const SMALL = 'y'.repeat(100);
+const SMALL_KEYS = 1000;
 
 /** A cluster whose toy service holds a megabyte, and that counts the bytes of state that are sent. */
 class LargeState {
@@ -97,6 +99,51 @@ describe('the transfer of a large replicated state', () => {
     expect(await all.cluster.settled(register.get(`big ${BIG_KEYS - 1}`))).to.equal(BIG);
     expect(all.sent.inSync).to.be.at.most(128 * 1024);
     expect(all.sent.inSync + all.sent.afterSync).to.be.closeTo(BIG_KEYS * BIG.length, 1000);
+  });
+
+  describe('at a merge', () => {
+    /** Node 3 is apart, while `change` writes to both sides. */
+    async function merged(change: (most: Register, one: Register) => Promise<unknown>[]): Promise<LargeState> {
+      const all = new LargeState([1, 2, 3]);
+      const { cluster } = all;
+      const most = await all.start(1, 2, 3);
+      await cluster.settled(Promise.all(Array.from({ length: SMALL_KEYS }, (_, at) => most.put(`small ${at}`, SMALL))));
+      cluster.partition([1, 2], [3]);
+      await all.agreed(1, 2);
+      await all.agreed(3);
+      await cluster.settled(Promise.all(change(most, await all.client(3))));
+      cluster.partition([1, 2, 3]);
+      return all;
+    }
+
+    it('sends no records if the sides are equal', async () => {
+      const all = await merged(() => []);
+      expect(await all.agreed(1, 2, 3)).to.have.length(BIG_KEYS + SMALL_KEYS);
+      expect(all.sent).to.deep.equal({ inSync: 0, afterSync: 0 });
+    });
+
+    it('sends little more than what each side has changed', async () => {
+      const all = await merged((most, one) => [most.put('small 500', 'most'), one.put('new', 'one')]);
+      expect(await all.agreed(1, 2, 3)).to.have.length(BIG_KEYS + SMALL_KEYS + 1);
+      expect(all.sent.afterSync).to.be.within(1, 100_000);
+      const [one, ...others] = [1, 2, 3].map((node) => all.engines.get(node)!.dump() as string[][]);
+      for (const other of others) expect(other).to.deep.equal(one);
+      expect(one!.filter(([, value]) => value !== BIG && value !== SMALL).map(([, value]) => value)).to.deep.equal([
+        'most',
+        'one',
+      ]);
+    });
+
+    for (const node of [1, 2]) {
+      it(`loses nothing when node ${node} is killed in the middle`, async () => {
+        const all = await merged((most, one) => [most.put('big 0', BIG.toUpperCase()), one.put('new', BIG.repeat(4))]);
+        await all.catchingUp();
+        all.cluster.crash(node);
+        expect(await all.agreed(3 - node, 3)).to.have.length(BIG_KEYS + SMALL_KEYS + 1);
+        expect(all.sent.inSync).to.equal(0);
+        expect(await all.cluster.settled((await all.client(3)).get('big 0'))).to.equal(BIG.toUpperCase());
+      });
+    }
   });
 
   it('stays within synchronization beside a node of an older release', async () => {

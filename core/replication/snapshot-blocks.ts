@@ -1,0 +1,64 @@
+// eslint-disable-next-line no-restricted-imports -- a hash is a pure function, and clients choose the data that it must tell apart
+import { createHash } from 'node:crypto';
+
+export const DIGEST_BYTES = 16;
+
+/** The average cost of a block, and the largest. */
+const BLOCK_COST = 64 * 1024;
+const MAX_BLOCK_COST = 4 * BLOCK_COST;
+/** What a record costs besides its bytes: short ones take longer to encode and load than to copy. */
+const RECORD_COST = 512;
+/** A record of this size is a block by itself, so that a change next to it does not send it again. */
+const LARGE_RECORD_BYTES = 16 * 1024;
+/** Bytes at each end of a record that decide whether a block ends with it. */
+const SAMPLE_BYTES = 96;
+
+/** Consecutive records of a snapshot. */
+export interface Block {
+  readonly digest: Uint8Array;
+  readonly records: readonly Uint8Array[];
+}
+
+/** The work of encoding, hashing or loading a record, in bytes. */
+export function costOf(record: Uint8Array): number {
+  return record.length + RECORD_COST;
+}
+
+/**
+ * Splits a snapshot into blocks. Their boundaries depend on the content and not on the position, so two snapshots that differ in
+ * a few inserted, removed or changed records have all other blocks in common.
+ */
+export function* blocksOf(snapshot: Iterable<Uint8Array>): Generator<Block, void> {
+  let records: Uint8Array[] = [];
+  let cost = 0;
+  const take = (): Block => {
+    const block = { digest: digestOf(records), records };
+    records = [];
+    cost = 0;
+    return block;
+  };
+  for (const record of snapshot) {
+    const isLarge = record.length >= LARGE_RECORD_BYTES;
+    if (isLarge && records.length > 0) yield take();
+    records.push(record);
+    cost += costOf(record);
+    if (isLarge || cost >= MAX_BLOCK_COST || sampleHash(record) % BLOCK_COST < costOf(record)) yield take();
+  }
+  if (records.length > 0) yield take();
+}
+
+function digestOf(records: readonly Uint8Array[]): Uint8Array {
+  const hash = createHash('sha256').update(`${records.map(({ length }) => length).join()};`);
+  for (const record of records) hash.update(record);
+  return hash.digest().subarray(0, DIGEST_BYTES);
+}
+
+/** FNV-1a over both ends of a record. */
+function sampleHash(record: Uint8Array): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < record.length; at++) {
+    if (at === SAMPLE_BYTES) at = Math.max(at, record.length - SAMPLE_BYTES);
+    hash = Math.imul(hash ^ record[at]!, 0x01000193);
+  }
+  return (hash ^ (hash >>> 16)) >>> 0;
+}
