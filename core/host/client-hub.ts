@@ -1,3 +1,4 @@
+import { rethrowViolation } from '../base/invariant.js';
 import { toByteParts } from '../base/bytes.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
@@ -310,6 +311,7 @@ export class ClientSession implements Client, ClientPort {
     try {
       this.service.request(id, this, request);
     } catch (error) {
+      rethrowViolation(error);
       if (error instanceof RequestPostponed) return this.keep();
       const refusal = error instanceof CsError ? error : new RequestFailure(messageOf(error));
       if (!this.service.isUnanswered(id)) this.answer(refusal.code);

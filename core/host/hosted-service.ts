@@ -1,3 +1,4 @@
+import { rethrowViolation } from '../base/invariant.js';
 import type { ServiceState } from '../protocol/node-status.js';
 import { CsError, messageOf } from '../base/errors.js';
 import type { Ballot } from '../base/leases.js';
@@ -177,6 +178,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     try {
       return this.engine.dump?.(most);
     } catch (error) {
+      rethrowViolation(error);
       return `dump failed: ${messageOf(error)}`;
     }
   }
@@ -296,6 +298,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   private bug(what: string, error: unknown): void {
+    rethrowViolation(error);
     this.bugs++;
     const trace = error instanceof Error ? (error.stack ?? error.message) : String(error);
     this.log.log('error', `bug in plugin ${this.plugin.name} ${this.plugin.version}, ${what}: ${trace}`);

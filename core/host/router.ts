@@ -1,3 +1,4 @@
+import { rethrowViolation } from '../base/invariant.js';
 import { toByteParts } from '../base/bytes.js';
 import { REQUEST_HEADER } from '../protocol/packet.js';
 import type { Clock } from '../base/clock.js';
@@ -141,6 +142,7 @@ export class Router {
     try {
       target.deliver(fn, message, sender);
     } catch (error) {
+      rethrowViolation(error);
       this.counters.malformed++;
       this.limited.write('warning', `malformed ${id} ${sender}`, () => {
         return `node ${sender} sent a malformed message ${fn} of service ${target.name}, dropped: ${(error as Error).message}`;

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { invariant, InvariantViolation } from '../../core/base/invariant.js';
 import { requestMessage, responseMessage } from '../../core/protocol/client-message.js';
 import { CsError } from '../../core/base/errors.js';
 import { ClientHub } from '../../core/host/client-hub.js';
@@ -139,6 +140,12 @@ const errorOf = (response: Uint8Array): number => new DataView(response.buffer).
 const text = (id: number, body: string): Uint8Array => requestMessage(id, Buffer.from(body));
 
 describe('client hub', () => {
+  it('does not turn a violated invariant into an error response', () => {
+    const { service, connect } = setUp();
+    service.request = () => invariant(false, 'the state is intact');
+    expect(() => connect(1).offer(text(ECHO, 'a'))).to.throw(InvariantViolation);
+  });
+
   it('lets clients in when the node has synchronized once, a service of the daemon at any time', () => {
     const { hub, service, connect } = setUp();
     hub.ready = false;

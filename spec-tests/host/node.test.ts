@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { invariant, InvariantViolation } from '../../core/base/invariant.js';
 import { CsError } from '../../core/base/errors.js';
 import { requestMessage, responseMessage } from '../../core/protocol/client-message.js';
 import { StartError } from '../../core/host/errors.js';
@@ -269,6 +270,16 @@ describe('bugs of plugins', () => {
     ['a timer', (engine) => engine.context.clock.timer(() => fail()).start(1)],
     ['a callback of the ring', (engine) => engine.context.ring.whenRoom(() => fail())],
   ];
+
+  it('are isolated, but a violated invariant is not: it stops the node', async () => {
+    const { cluster, engine } = await notingCluster(1, 2);
+    const violate = (): void => invariant(false, 'the state is intact');
+    engine(2).notes.push = violate as never;
+    engine(1).say('hello');
+    const thrown = await cluster.clock.advance(1000).catch((error: unknown) => error);
+    expect(thrown).to.be.instanceOf(InvariantViolation);
+    expect(cluster.logs.join('\n')).not.to.match(/isolated|malformed/);
+  });
 
   for (const [where, change] of places) {
     it(`in ${where} isolate the engine; the ring and the other services go on`, async () => {

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import type { RingState } from '../srp/ring-state.js';
 import { Cell, MAX_STRETCH, Peer, type LeaseTable } from './lease-table.js';
 
@@ -32,7 +33,10 @@ export class Grants {
   /** A ring with these peers enters RECOVERY. With `leaseMs` 0 it has no leases. */
   ringForming(peers: readonly number[], leaseMs: number): void {
     const { table } = this;
-    for (const node of this.tokenMembers) table.extend(table.rowOf(node)! + Peer.GRANTED_UNTIL, this.tokenUntil);
+    for (const node of this.nodes) {
+      invariant(peers.includes(node) || table.read(node, Peer.ACTIVE) === 0, 'only members are granted leases', node);
+    }
+    for (const node of this.tokenMembers) table.extend(table.memberRow(node) + Peer.GRANTED_UNTIL, this.tokenUntil);
     this.tokenMembers = leaseMs > 0 ? peers : [];
     this.tokenUntil = 0;
     for (const node of peers) this.released.delete(node);

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import type { SharedCells } from '../../base/leases.js';
 import { MAX_MEMBERS } from '../wire/header.js';
 
@@ -66,6 +67,13 @@ export class LeaseTable {
     return row;
   }
 
+  /** The row of a peer that the token passes. */
+  memberRow(node: number): number {
+    const row = this.rowOf(node);
+    invariant(row !== undefined, 'every member has a row in the lease table', node);
+    return row;
+  }
+
   /** A cell of a peer; 0 if the peer has no row. */
   read(node: number, field: number): number {
     const row = this.rowOf(node);
@@ -115,6 +123,18 @@ export class LeaseTable {
       const until = this.quorumUntil();
       if (until <= deadline || until === NEVER || this.cells.replace(Cell.DEADLINE, deadline, until)) return;
     }
+  }
+
+  /**
+   * Asserts that the node and its process helper do not rely on a lease longer than any peer has granted it. The deadline is read first,
+   * because the agent extends a lease before it moves the deadline. A full table may have reused the row that backed it.
+   */
+  checkDeadline(): void {
+    const deadline = this.cells.load(Cell.DEADLINE);
+    const { rows } = this;
+    if (deadline === NEVER || rows.length === MAX_ROWS) return;
+    const heldUntil = Math.max(0, ...rows.map((row) => this.cells.load(row + Peer.HELD_UNTIL)));
+    invariant(deadline <= heldUntil, 'the deadline is backed by a lease', deadline, heldUntil);
   }
 
   /** The last deadline that has passed, whether or not the ring has noticed it; 0 if none has. */

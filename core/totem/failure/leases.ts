@@ -144,7 +144,7 @@ export class Leases {
     else if (visitAt - this.updatedAt >= UPDATE_SHARE * tokenMs) {
       this.updatedAt = visitAt;
       const until = Math.floor(visitAt + VALID_SHARE * tokenMs);
-      for (const node of this.tokenPeers) table.extend(table.rowOf(node)! + Peer.HELD_UNTIL, until);
+      for (const node of this.tokenPeers) table.extend(table.memberRow(node) + Peer.HELD_UNTIL, until);
       table.renew(now);
     }
   }
@@ -228,6 +228,7 @@ export class Leases {
 
   private review(): void {
     const { ring } = this;
+    this.table.checkDeadline();
     this.check();
     if (ring.phase === 'operational') {
       this.recount();

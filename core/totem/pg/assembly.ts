@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import { ASSEMBLY_BYTES } from './packet.js';
 
 /** Memory in which a fragmented message is reassembled. */
@@ -19,6 +20,7 @@ export class BufferPool {
   }
 
   give(buffer: AssemblyBuffer): void {
+    invariant(!this.idle.includes(buffer), 'an assembly buffer has one owner');
     if (this.idle.length < IDLE_BUFFERS) this.idle.push(buffer);
   }
 }
@@ -44,6 +46,7 @@ export class Assembly {
 
   /** Adds a fragment. A message longer than ASSEMBLY_BYTES becomes incomplete, and nothing of it is kept. */
   append(bytes: Uint8Array, offset: number, length: number): void {
+    invariant(this.length <= (this.held?.bytes.length ?? 0), 'an assembly holds its fragments', this.length);
     if (this.incomplete) return;
     const total = this.length + length;
     if (total > ASSEMBLY_BYTES) return this.abandonMessage();

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import type { FrameMemory } from '../../net/frame-memory.js';
 import { Guarantee } from '../../base/ring.js';
 import { MCAST_HEADER_BYTES } from '../srp/port.js';
@@ -47,6 +48,7 @@ export class FillingFrame {
 
   /** Begins an empty frame whose first chunk will have `length` bytes and continue fragment `continuation` (0 for none). */
   open(frame: number, length: number, continuation: number): void {
+    invariant(frame >= 0, 'frame memory was reserved for the message');
     this.frame = frame;
     this.payload = this.frames.offsetOf(frame) + MCAST_HEADER_BYTES;
     this.entries = Math.min(this.previousChunks, (this.capacity - length) >> 1);
@@ -87,6 +89,8 @@ export class FillingFrame {
 
   /** Completes the payload and returns its length. `fragmented` is the number of its last fragment; 0 if it ends a message. */
   finish(fragmented: number): number {
+    const used = LENGTH_BYTES * this.chunks + this.filled;
+    invariant(used <= this.capacity, 'the chunks fit their frame', used, this.capacity);
     if (this.entries !== this.chunks) this.moveChunks(this.chunks);
     if (this.filled < this.maxChunkBytes) this.previousChunks = this.chunks;
     const { bytes, view } = this.frames;
@@ -95,7 +99,7 @@ export class FillingFrame {
     bytes[this.payload + CONTINUATION_AT] = this.continuation;
     view.setUint16(this.payload + COUNT_AT, this.chunks, this.littleEndian);
     this.frame = -1;
-    return PACKET_HEADER_BYTES + LENGTH_BYTES * this.chunks + this.filled;
+    return PACKET_HEADER_BYTES + used;
   }
 
   private moveChunks(entries: number): void {

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import { CsError } from '../../base/errors.js';
 import { Guarantee } from '../../base/ring.js';
 import { MCAST_HEADER_BYTES } from '../srp/port.js';
@@ -101,6 +102,7 @@ export class Sender {
         this.counters.refused++;
         return false;
       }
+      this.checkLastMessage();
       this.prefix = prefix;
       this.parts = parts;
       this.part = -1;
@@ -167,6 +169,7 @@ export class Sender {
 
   /** Enqueues the partly filled frame for this token visit, unless messages are being held. */
   tokenReceived(): void {
+    this.checkLastMessage();
     if (this.holding) return;
     // The queue is empty, so no membership change can split a message.
     if (this.filling.frame < 0 && this.port.available === this.capacity) this.resendFrames[this.queue] = 0;
@@ -267,6 +270,14 @@ export class Sender {
   /** Frames that may be enqueued, the partly filled one included. */
   private get freeSlots(): number {
     return this.holding ? this.normalSlots - this.held.count : this.port.available;
+  }
+
+  /**
+   * An exception during fragmentation leaves part of a message in the queue. The engine that sent it may catch that exception, so the
+   * next token visit checks again before it sends anything.
+   */
+  private checkLastMessage(): void {
+    invariant(this.parts === NO_PARTS, 'the last message was packed completely');
   }
 
   /** Whether there are queue slots and memory for a message that does not fit the frame being filled. */

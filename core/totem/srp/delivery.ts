@@ -1,6 +1,8 @@
+import { invariant } from '../../base/invariant.js';
 import { Guarantee } from '../../base/ring.js';
 import { byteOrderOf, senderOf } from '../wire/header.js';
 import { MCAST_HEADER_BYTES, isEncapsulated, mcastGuarantee, mcastOriginator } from '../wire/mcast.js';
+import { checkFrame } from './invariants.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, next } from './sequence.js';
@@ -12,7 +14,10 @@ import { before, next } from './sequence.js';
 export function deliverInOrder(ring: RingState, order: RingOrder): void {
   while (order.highDelivered !== order.highSeq && !ring.stopped) {
     const seq = next(order.highDelivered);
-    if (!order.queue.has(seq)) return;
+    if (!order.queue.has(seq)) {
+      invariant(before(order.aru, seq), 'every undelivered message up to aru is stored', seq, order.aru);
+      return;
+    }
     const offset = order.queue.offsetAt(seq);
     const littleEndian = byteOrderOf(ring.view, offset, MCAST_HEADER_BYTES)!;
     if (mcastGuarantee(ring.view, offset, littleEndian) === Guarantee.SAFE && before(order.safeThrough, seq)) return;
@@ -43,6 +48,7 @@ export function deliverRest(ring: RingState, order: RingOrder): void {
 }
 
 function deliver(ring: RingState, order: RingOrder, seq: number, offset: number, littleEndian: boolean): void {
+  checkFrame(ring, order, seq);
   if (isEncapsulated(ring.view, offset)) return;
   ring.statistics.messagesDelivered++;
   ring.listener.deliver(

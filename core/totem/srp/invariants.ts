@@ -1,14 +1,31 @@
-import { notAfter } from './sequence.js';
+import { invariant } from '../../base/invariant.js';
+import { sameRing } from '../../base/ring.js';
+import { byteOrderOf } from '../wire/header.js';
+import { MCAST_HEADER_BYTES, mcastSeq } from '../wire/mcast.js';
+import type { OrfToken } from '../wire/orf-token.js';
+import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
+import { notAfter } from './sequence.js';
 
-/**
- * What always holds when an operational ring's token is about to leave. Where it does not, this node has lost count: what it would
- * tell the others is wrong, so the error ends it, and its last log lines are kept.
- */
-export function checkInvariants({ order, frames, ringText }: RingState): void {
-  const { aru, highSeq, highDelivered, queue } = order;
-  const inOrder = notAfter(queue.lastReleased, highDelivered) && notAfter(highDelivered, aru) && notAfter(aru, highSeq);
-  if (inOrder && frames.isWhole) return;
-  const counts = `released ${queue.lastReleased}, delivered ${highDelivered}, received ${aru}, seen ${highSeq}`;
-  throw new Error(`Ring ${ringText}: this node has lost count of its messages: ${counts}, free frames ${frames.free}`);
+/** Runs before the token is forwarded: with wrong counters, the token would make other members release or skip messages. */
+export function checkOrder(ring: RingState, order: RingOrder, token: OrfToken): void {
+  const { aru, highSeq, highDelivered } = order;
+  const { lastReleased } = order.queue;
+  invariant(sameRing(order.ringId, ring.ringId), 'the order belongs to the ring', order.ringId.seq, ring.ringId.seq);
+  // RECOVERY releases messages without delivering them.
+  if (ring.phase === 'operational') {
+    invariant(notAfter(lastReleased, highDelivered), 'released <= delivered', lastReleased, highDelivered);
+    invariant(notAfter(highDelivered, aru), 'delivered <= aru', highDelivered, aru);
+  }
+  invariant(notAfter(aru, highSeq), 'aru <= highest received', aru, highSeq);
+  invariant(notAfter(highSeq, token.seq), 'highest received <= token seq', highSeq, token.seq);
+  invariant(ring.frames.isWhole, 'a frame is released only once');
+}
+
+/** Runs before a stored message is delivered or retransmitted. It fails if the frame was overwritten, as after a use-after-free. */
+export function checkFrame({ view }: RingState, order: RingOrder, seq: number): void {
+  const offset = order.queue.offsetAt(seq);
+  const littleEndian = byteOrderOf(view, offset, MCAST_HEADER_BYTES);
+  const isIntact = littleEndian !== undefined && mcastSeq(view, offset, littleEndian) === seq;
+  invariant(isIntact, 'a stored frame holds its own sequence number', seq);
 }

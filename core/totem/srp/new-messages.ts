@@ -33,10 +33,7 @@ export class NewMessages {
         ring.littleEndian,
         senderOf(ring.view, offset, ring.littleEndian),
       );
-      if (!order.insert(token.seq, frame, 0, bytes)) {
-        // Flow control keeps the window open and the numbers are ours to give: the order is corrupt if this happens.
-        throw new Error(`Ring ${ring.ringText}: sequence number ${token.seq} was given twice`);
-      }
+      order.insertOwn(token.seq, frame, bytes);
       if (!ring.isSilenced) ring.transport.multicast(frame, bytes, false);
     }
     return count;

@@ -11,6 +11,7 @@ import {
 } from '../wire/mcast.js';
 import type { CommitToken } from '../wire/membership.js';
 import type { OrfToken } from '../wire/orf-token.js';
+import { checkFrame } from './invariants.js';
 import type { RingState } from './ring-state.js';
 import { before, distance, earlier, later, next, notAfter } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
@@ -101,6 +102,7 @@ export class Recovery {
         this.originated = old;
         continue;
       }
+      checkFrame(ring, ring.order, old);
       const bytes = queue.bytesAt(old);
       const frame = ring.frames.allocate(bytes + MCAST_HEADER_BYTES);
       if (frame < 0) {
@@ -122,7 +124,7 @@ export class Recovery {
       setMcastGuarantee(ring.view, offset, ring.owed.has(old) ? OWED : 0, ring.littleEndian);
       const source = queue.offsetAt(old);
       ring.frames.bytes.copyWithin(offset + MCAST_HEADER_BYTES, source, source + bytes);
-      ring.forming.insert(token.seq, frame, 0, bytes + MCAST_HEADER_BYTES);
+      ring.forming.insertOwn(token.seq, frame, bytes + MCAST_HEADER_BYTES);
       ring.transport.multicast(frame, bytes + MCAST_HEADER_BYTES, false);
       this.originated = old;
       this.waitingCount--;

@@ -1,4 +1,5 @@
 import { type OrfToken, MAX_RETRANSMIT_ENTRIES } from '../wire/orf-token.js';
+import { checkFrame } from './invariants.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, next } from './sequence.js';
@@ -85,7 +86,9 @@ export class Retransmission {
     return sent;
   }
 
-  private retransmit({ queue }: RingOrder, seq: number): void {
+  private retransmit(order: RingOrder, seq: number): void {
+    const { queue } = order;
+    checkFrame(this.ring, order, seq);
     this.ring.transport.multicast(queue.frameAt(seq), queue.bytesAt(seq), false);
     queue.answered(seq, this.visits);
   }

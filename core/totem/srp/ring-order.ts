@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import type { FrameMemory } from '../../net/frame-memory.js';
 import type { RingId } from '../../base/ring.js';
 import { later, next, notAfter } from './sequence.js';
@@ -40,6 +41,12 @@ export class RingOrder {
     this.queue.add(seq, frame, start, bytes);
     this.highSeq = later(this.highSeq, seq);
     return true;
+  }
+
+  /** Inserts a message that this node has numbered. It always fits: the token's seq was validated, and flow control bounds the window. */
+  insertOwn(seq: number, frame: number, bytes: number): void {
+    const isNew = this.insert(seq, frame, 0, bytes);
+    invariant(isNew, 'a new sequence number is unused and within the window', seq, this.queue.lastReleased);
   }
 
   /** Moves aru over everything that follows it without a gap. */

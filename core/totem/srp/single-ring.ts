@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import type { Timer } from '../../base/clock.js';
 import type { FrameMemory } from '../../net/frame-memory.js';
 import type { FrameBatch, FrameReceiver } from '../../net/transport.js';
@@ -584,6 +585,7 @@ export class SingleRing implements RingPort, FrameReceiver {
 
   private enterCommit(token: CommitToken): void {
     const { ring } = this;
+    invariant(token.ringId.seq > ring.ringId.seq, 'ring sequences increase', ring.ringId.seq, token.ringId.seq);
     token.leases = this.leases?.offer(token.leases);
     fillEntry(ring, token);
     ring.formingMembers = token.members;

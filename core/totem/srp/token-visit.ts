@@ -1,7 +1,7 @@
 import type { Timer } from '../../base/clock.js';
 import { OrfToken } from '../wire/orf-token.js';
 import { deliverInOrder } from './delivery.js';
-import { checkInvariants } from './invariants.js';
+import { checkOrder } from './invariants.js';
 import { NewMessages } from './new-messages.js';
 import type { Recovery } from './recovery.js';
 import { Retransmission } from './retransmission.js';
@@ -121,7 +121,7 @@ export class TokenVisit {
       this.listener.failedToReceive(order);
       return;
     }
-    if (ring.phase === 'operational') checkInvariants(ring);
+    checkOrder(ring, order, token);
     this.myTokenSeq = token.tokenSeq;
     token.tokenSeq = next(token.tokenSeq);
     if (ring.phase === 'recovery' && this.recovery.visit(token)) this.listener.install();

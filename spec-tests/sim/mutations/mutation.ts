@@ -1,6 +1,9 @@
 import type { PlanOptions } from '../../../core/sim/generate.js';
 import type { Plan } from '../../../core/sim/plan.js';
 
+/** Reported for a run in which an assertion stopped a node. That catches any mutation, whatever property it would have broken later. */
+export const ASSERTION = 'an assertion';
+
 /** One deliberate mistake in the protocol, which the checker has to find. */
 export interface Mutation {
   /** Unique; short words with dashes. */

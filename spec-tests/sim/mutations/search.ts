@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { limitCpu } from '../../../core/sim/command/cpu-limit.js';
 import { programFile } from '../../support/program-file.js';
 import { knownSeeds } from './known-seeds.js';
+import { ASSERTION } from './mutation.js';
 import type { Mutation } from './mutation.js';
 import { patchModule } from './patch.js';
 import type { PatchedModule } from './patch.js';
@@ -145,7 +146,10 @@ async function search(mutation: Mutation, control: Control, options: SearchOptio
         throw new Error(`mutation ${mutation.id} is no program: ${result.text}`);
       }
       const found = result.properties.find(
-        (property) => property === ENDS || mutation.properties.some((start) => property.startsWith(start)),
+        (property) =>
+          property === ENDS ||
+          property === ASSERTION ||
+          mutation.properties.some((start) => property.startsWith(start)),
       );
       if (found === undefined || (await control.broken(mutation, seed)).length > 0) continue;
       const caught = { ...result, properties: [found, ...result.properties.filter((property) => property !== found)] };

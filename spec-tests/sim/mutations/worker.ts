@@ -1,5 +1,6 @@
 import { register } from 'node:module';
 import { mutations } from './table.js';
+import { ASSERTION } from './mutation.js';
 import type { Mutation } from './mutation.js';
 import type { PatchedModule } from './patch.js';
 
@@ -74,7 +75,11 @@ process.once('message', ({ patched }: WorkerStart) => {
         : await others[runs]();
     const result: WorkerResult = {
       seed,
-      properties: [...new Set(violations.map(({ property }) => property))],
+      properties: [
+        ...new Set(
+          violations.map(({ property, text }) => (text.includes('Invariant violated') ? ASSERTION : property)),
+        ),
+      ],
       text: violations[0]?.text ?? '',
     };
     process.send!(result);

@@ -49,8 +49,8 @@ export const orderingMutations: readonly Mutation[] = [
     id: 'deliver-past-gap',
     breaks: 'nothing is delivered before what it follows (evs 6.3)',
     file: DELIVERY,
-    find: 'if (!order.queue.has(seq)) return;\n',
-    replace: 'if (!order.queue.has(seq)) {\n order.highDelivered = seq;\n continue;\n }\n',
+    find: 'if (!order.queue.has(seq)) {\n      invariant(',
+    replace: 'if (!order.queue.has(seq)) {\n order.highDelivered = seq;\n continue;\n invariant(',
     properties: DELIVERED_ALIKE,
   },
   {
