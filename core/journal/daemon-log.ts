@@ -5,12 +5,12 @@ import { LogError } from './entry.js';
 import type { PlacedEntry } from './entry.js';
 import { RecordReader } from './records.js';
 
-/** How often a daemon is asked for new lines. */
+/** The interval at which a daemon is polled for new lines. */
 const FOLLOW_MS = 500;
 
 /**
- * The last lines that a running daemon keeps, debug lines included.
- * @param follow goes on with new lines until it is aborted
+ * The recent lines that a running daemon keeps, debug lines included.
+ * @param follow if given, new lines follow until it is aborted
  */
 export async function* daemonLog(
   where: ConnectOptions,

@@ -3,43 +3,43 @@ import type { RingId } from '../base/ring.js';
 
 /** A line of a node's log. */
 export interface LogEntry {
-  /** Milliseconds since 1970, of that node's clock. */
+  /** Milliseconds since 1970, by that node's wall clock. */
   readonly timeMs: number;
   readonly severity: Severity;
-  /** As TOTEM. */
+  /** For example TOTEM. */
   readonly subsystem: string;
   readonly text: string;
   /** Counts the lines of a process from 1; missing in recordings and log files. */
   readonly number?: number;
-  /** Missing in log files, and in what older versions wrote. */
+  /** Missing in log files, and in records of older versions. */
   readonly nodeId?: number;
-  /** Name of its machine; log files have it. */
+  /** The host name; only log files have it. */
   readonly host?: string;
-  /** The ring that the node was on, as 1.8; missing before its first. */
+  /** The id of the node's ring, for example 1.8; missing before its first ring. */
   readonly ring?: string;
   /** Number of the last frame that the node had delivered on that ring. */
   readonly sequence?: number;
-  /** Of that ring. */
+  /** The members of that ring. */
   readonly members?: readonly number[];
-  /** The file or socket that it is from. */
+  /** The file or socket that the line was read from. */
   readonly source: string;
 }
 
-/** Where a node was in the order that it shared with others. */
+/** A node's position in the total order. */
 export interface Place {
   readonly ring: RingId;
   readonly members: readonly number[];
   readonly sequence: number;
 }
 
-/** An entry on its way from its source. */
+/** An entry with its position in the total order. */
 export interface PlacedEntry {
   readonly entry: LogEntry;
-  /** Missing: only its clock tells. */
+  /** If missing, the entry is ordered by its timestamp only. */
   readonly place?: Place;
 }
 
-/** A log that cannot be read; the message says why and what to do. */
+/** A log cannot be read. The message gives the cause and the remedy. */
 export class LogError extends Error {
   override name = 'LogError';
 }

@@ -4,18 +4,18 @@ import type { Severity } from '../base/logger.js';
 import type { LogEntry, PlacedEntry } from './entry.js';
 import { parseRecord, RecordReader } from './records.js';
 
-/** Told what a person should know about a log that is read all the same. */
+/** Receives warnings about a log that can still be read. */
 export type Notice = (text: string) => void;
 
 const DAY_MS = 86_400_000;
 const MONTHS = 'JanFebMarAprMayJunJulAugSepOctNovDec';
 
-/** `Nov 21 07:39:19.123 [1234] n1 choraled notice  [TOTEM ] text`: Corosync's form, which its nodes write, too. */
+/** Corosync's line format, which Chorale uses too: `Nov 21 07:39:19.123 [1234] n1 choraled notice  [TOTEM ] text`. */
 const LOG_LINE = new RegExp(
   String.raw`^([A-Z][a-z]{2}) +(\d+) (\d\d):(\d\d):(\d\d)(?:\.(\d{3}))? \[\d+\] (\S+) \S+ (${SEVERITIES.join('|')}) +\[(.{3,}?) *\] (.*)$`,
 );
 
-/** What a daemon wrote when it failed, or `chorale log --json` printed: a record a line. */
+/** Reads a blackbox file, or the output of `chorale log --json`: one record per line. */
 export async function* recordFile(
   path: string,
   lines: AsyncIterable<string>,
@@ -45,7 +45,7 @@ export function isLogLine(line: string): boolean {
   return LOG_LINE.test(line);
 }
 
-/** @param writtenMs when the file was last written: its lines have no year */
+/** @param writtenMs the file's modification time, which supplies the year that its lines lack */
 export function parseLogLine(line: string, source: string, writtenMs: number): LogEntry | undefined {
   const match = LOG_LINE.exec(line);
   if (match === null) return undefined;
@@ -67,7 +67,7 @@ export function parseLogLine(line: string, source: string, writtenMs: number): L
   return { timeMs, severity: severity as Severity, subsystem: subsystem!, text: text!, host: host!, source };
 }
 
-/** What is no entry is left out, and told at the end. */
+/** Skips lines that cannot be parsed, and reports them at the end. */
 async function* entriesOf(
   path: string,
   lines: AsyncIterable<string>,

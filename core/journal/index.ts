@@ -15,31 +15,31 @@ import type { TextSource } from './text-lines.js';
 export { LogError };
 export type { LogEntry, Severity };
 
-/** Which lines of a log are wanted, and how it is read. */
+/** Filters and options for reading logs. */
 export interface ReadLogOptions {
-  /** Names, as TOTEM; missing: all. */
+  /** Subsystem names, for example TOTEM; missing: all. */
   readonly subsystems?: readonly string[];
-  /** These and more severe ones; `debug` if missing. `trace` is in recordings only. */
+  /** The lowest severity; `debug` if missing. Only recordings have `trace`. */
   readonly severity?: Severity;
   /** By the clock of the node that wrote the line. */
   readonly since?: Date;
   readonly until?: Date;
-  /** Node ids, or names of machines as log files have them. */
+  /** Node ids, or host names as they appear in log files. */
   readonly nodes?: readonly (number | string)[];
-  /** A running daemon's new lines, too, until this is aborted; for one log only. */
+  /** Follows a running daemon's new lines until this is aborted. Works with one log only. */
   readonly follow?: AbortSignal;
-  /** A recording of a node with plugins: import them, and run them with this program's rights. */
+  /** Imports the plugins that a recording names, and runs them with this program's privileges. */
   readonly plugins?: boolean;
-  /** How long a daemon may take to let this program in; 5 s if not given. */
+  /** The timeout for connecting to a daemon; 5 s if not given. */
   readonly timeoutMs?: number;
-  /** Told of what is damaged or cut off; such a log is read as far as it goes. */
+  /** Receives warnings about damaged or truncated logs, which are read as far as possible. */
   readonly notice?: (text: string) => void;
 }
 
 /**
- * The lines of one log, or of several merged in the order of the ring. A log is a running daemon's socket, or a file: a recording
- * of the flight recorder, what a daemon wrote when it failed (`blackbox`), or a log file. None given: the daemon of this host.
- * Rejects with a LogError, and with a CsError if a daemon does not answer.
+ * The lines of one log, or of several merged in the order of the ring. A log is a running daemon's socket, or a file: a recording of
+ * the flight recorder, the `blackbox` of a failed daemon, or a log file. The default is the daemon of this host. Rejects with a
+ * LogError, or with a CsError if a daemon does not answer.
  */
 export async function* readLog(logs: readonly string[] = [], options: ReadLogOptions = {}): AsyncGenerator<LogEntry> {
   const sources = logs.length > 0 ? logs : [instancePath()];
@@ -51,7 +51,7 @@ export async function* readLog(logs: readonly string[] = [], options: ReadLogOpt
     throw new LogError(`${sources[0]!} gets no new lines: only the log of a running daemon is followed`);
   }
   const wanted = filterOf(options);
-  // Lines before the first ring wait for it only where there is anything to put them in order with.
+  // Lines before the first ring are held back only if there is another log to merge them with.
   const entries =
     opened.length === 1
       ? only(opened[0]!.read(options), wanted)
@@ -59,7 +59,7 @@ export async function* readLog(logs: readonly string[] = [], options: ReadLogOpt
   for await (const { entry } of entries) yield entry;
 }
 
-/** Makes the entries of a log, once. */
+/** Reads the entries of a log. Can be called once. */
 type Reader = (options: ReadLogOptions) => AsyncIterable<PlacedEntry>;
 
 interface Log {
@@ -69,7 +69,7 @@ interface Log {
 
 const RECORDING = 'chorale flight';
 
-/** Finds out what a log is. Rejects with a LogError if it is none. */
+/** Detects the type of a log. Rejects with a LogError if the path is not a log. */
 async function openLog(path: string): Promise<Log> {
   let text: TextSource;
   try {
@@ -78,7 +78,7 @@ async function openLog(path: string): Promise<Log> {
     if (!about.isFile() && !about.isFIFO()) throw new Error('it is no file');
     text = await openText(path);
   } catch (error) {
-    // A daemon's socket that is not there is for the client to explain.
+    // The client has a better error message for a missing daemon socket.
     if (path.endsWith('.sock')) return daemonAt(path);
     throw new LogError(`${path} cannot be read: ${messageOf(error)}; name a file or socket that you may read`, {
       cause: error,
@@ -101,7 +101,7 @@ function daemonAt(path: string): Log {
   return { isDaemon: true, read };
 }
 
-/** It has the whole node in it, which no other log needs. */
+/** Imported on demand: replay loads a whole node, which no other log needs. */
 async function* recordingAt(path: string, options: ReadLogOptions): AsyncGenerator<PlacedEntry> {
   const { notice = () => undefined, severity = 'debug', plugins = false, until } = options;
   const { recordingLog } = await import('./recording-log.js');

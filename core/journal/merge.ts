@@ -1,12 +1,12 @@
 import { sameRing } from '../base/ring.js';
 import type { Place, PlacedEntry } from './entry.js';
 
-/** Lines of a node before its first ring that wait for it; more than a daemon logs until then. */
+/** The limit of lines that wait for a node's first ring; more than a daemon logs until then. */
 const MOST_AHEAD = 4096;
 
 /**
- * Gives the lines before a node's first ring a place ahead of that ring's first frame, so that they come before what the
- * others did on it, whatever the clocks say.
+ * Positions the lines before a node's first ring ahead of that ring's first frame, so that they precede the other nodes' lines on that
+ * ring regardless of clock skew.
  */
 export async function* placed(entries: AsyncIterable<PlacedEntry>): AsyncGenerator<PlacedEntry> {
   let early: PlacedEntry[] | undefined = [];
@@ -33,9 +33,9 @@ interface Head {
 }
 
 /**
- * Merges the logs of several nodes into one order that no node contradicts: each node's lines stay in its own; what a node
- * wrote before a frame comes before what another wrote after it, and a ring's lines before those of the next that both were on.
- * Where the ring says nothing the clocks decide.
+ * Merges the logs of several nodes into one consistent order. Each node's lines keep their order. A line written before a frame
+ * precedes another node's line written after it, and a ring's lines precede those of the next ring that both nodes were on. Timestamps
+ * order the rest.
  */
 export async function* merge(logs: readonly AsyncIterable<PlacedEntry>[]): AsyncGenerator<PlacedEntry> {
   let heads: Head[] = [];
@@ -59,11 +59,11 @@ export async function* merge(logs: readonly AsyncIterable<PlacedEntry>[]): Async
 
 function earliest(heads: readonly Head[]): Head {
   const byClock = heads.length === 1 ? heads : [...heads].sort((a, b) => a.next.entry.timeMs - b.next.entry.timeMs);
-  // The one with the lowest ring and frame waits for nobody.
+  // One always qualifies: no entry precedes that with the lowest ring and frame.
   return byClock.find(({ next }) => !heads.some((other) => other.next !== next && comesBefore(other.next, next)))!;
 }
 
-/** Whether the ring says that `a` was before `b`; they are of different nodes. */
+/** Whether `a` precedes `b` in the ring's order. The entries are from different nodes. */
 function comesBefore(a: PlacedEntry, b: PlacedEntry): boolean {
   if (a.place === undefined || b.place === undefined) return false;
   if (sameRing(a.place.ring, b.place.ring)) return a.place.sequence < b.place.sequence;

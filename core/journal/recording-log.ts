@@ -13,13 +13,13 @@ import type { Notice } from './file-log.js';
 export interface RecordingLogOptions {
   /** Import the service engines that the recording names, and run them. */
   readonly plugins: boolean;
-  /** The least severe lines that are wanted; `debug` for all that a daemon keeps. */
+  /** The lowest severity; `debug` gives all lines that a daemon keeps. */
   readonly severity: Severity;
-  /** Nothing later is wanted: milliseconds since 1970. */
+  /** The time at which to stop, in milliseconds since 1970. */
   readonly untilMs?: number;
 }
 
-/** The log of a node that a flight recorder recorded: the node does it again, as far as lines are asked for. */
+/** The log of a recorded node, produced by replaying the recording as far as lines are consumed. */
 export async function* recordingLog(
   path: string,
   { plugins, severity, untilMs }: RecordingLogOptions,
@@ -82,7 +82,7 @@ function open(path: string): Recording {
   }
 }
 
-/** What the node was told from then on, for want of what it logged. */
+/** The node's recorded inputs from that time on, in place of log lines that cannot be reproduced. */
 function* toldAfter(
   fromUs: number,
   untilUs: number | undefined,

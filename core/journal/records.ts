@@ -4,7 +4,7 @@ import type { RingId } from '../base/ring.js';
 import type { LogRecord } from '../protocol/overview.js';
 import type { PlacedEntry } from './entry.js';
 
-/** Makes entries of a daemon's records, which name the members of a ring once. */
+/** Converts a daemon's records to entries. Only the first record of a ring lists its members. */
 export class RecordReader {
   private ring: string | undefined;
   private ringId: RingId | undefined;
@@ -38,13 +38,13 @@ export class RecordReader {
   }
 }
 
-/** As `formatRingId` writes it. */
+/** The inverse of `formatRingId`. */
 function parseRingId(text: string): RingId | undefined {
   const match = /^(\d+)\.([0-9a-f]+)$/.exec(text);
   return match ? { representative: Number(match[1]), seq: Number.parseInt(match[2]!, 16) } : undefined;
 }
 
-/** The record in a line that a daemon wrote when it failed; undefined if there is none. */
+/** Parses one line of a blackbox file; undefined if it is not a record. */
 export function parseRecord(line: string): LogRecord | undefined {
   let value: unknown;
   try {

@@ -1,17 +1,17 @@
 import { createReadStream } from 'node:fs';
 
-/** Longer than any line of a log: what has one this long is no log from there on. */
+/** Longer than any log line. Reading stops at a line that exceeds it. */
 const LONGEST_LINE = 1024 * 1024;
-/** So many characters tell what a text is. */
+/** The number of characters used to detect the file type. */
 const LOOK_LENGTH = 4096;
 
-/** A text that comes piece by piece: a file, however long, or a pipe. */
+/** Text streamed from a file of any size, or from a pipe. */
 export interface TextSource {
-  /** Its first characters, with a whole line at least. */
+  /** The first characters, enough to detect the file type. */
   readonly begin: string;
-  /** All of it; may be read once. */
+  /** All lines; can be iterated once. */
   readonly lines: AsyncIterable<string>;
-  /** For who does not read it. */
+  /** Needed only if `lines` is not iterated. */
   close(): void;
 }
 
@@ -29,7 +29,7 @@ export async function openText(path: string): Promise<TextSource> {
   return { begin, lines: linesOf(begin, pieces), close: () => void stream.destroy() };
 }
 
-/** Lines without their ends. */
+/** Yields lines without their terminators. */
 async function* linesOf(begin: string, pieces: AsyncIterator<unknown>): AsyncGenerator<string> {
   try {
     let rest = begin;

@@ -7,21 +7,21 @@ const closeFile = promisify(close);
 const openFile = promisify(open);
 const writeFile = promisify(write);
 
-/** Pause before trying again to write where a reader is slow. */
+/** The delay before a write to a slow reader is retried. */
 const RETRY_MS = 20;
 const STDERR = 2;
-/** Without waiting for who reads a pipe. */
+/** O_NONBLOCK: opening a pipe must not wait for a reader. */
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NONBLOCK;
 const NEW_LINE = 10;
 
 /**
- * Writes through the thread pool, so that a slow disk or a reader that does not read never stops the ring:
- * `process.stderr` and its like write synchronously.
+ * Writes through the thread pool, so that a slow disk or a blocked reader never stalls the ring. `process.stderr` would write
+ * synchronously.
  */
 abstract class DescriptorSink implements Sink {
-  /** What is being done with the descriptor; the next thing waits for it. */
+  /** The current operation on the descriptor; the next one waits for it. */
   private last: Promise<void> = Promise.resolve();
-  /** A full disk took a part of a line. */
+  /** A full disk left a partial line. */
   private torn = false;
 
   constructor(protected descriptor: number) {}
@@ -46,7 +46,7 @@ abstract class DescriptorSink implements Sink {
         offset += bytesWritten;
         this.torn = bytes[offset - 1] !== NEW_LINE;
       } catch (error) {
-        // Somebody else may have made our standard error non-blocking: it is full for now, not gone.
+        // Another process may have made standard error non-blocking: it is temporarily full, not closed.
         if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error;
         await sleep(RETRY_MS);
       }
@@ -74,7 +74,7 @@ export class FileSink extends DescriptorSink {
   }
 }
 
-/** Resolves when the file has answered to being opened, well or not. */
+/** Resolves when an attempt to open the file has finished, successfully or not. */
 export async function tryFile(path: string): Promise<void> {
   const descriptor = await openFile(path, APPEND).catch(() => undefined);
   if (descriptor !== undefined) await closeFile(descriptor);

@@ -14,7 +14,7 @@ export class LineQueue {
     return this.count;
   }
 
-  /** False if there is no room; the line is not kept then. */
+  /** Returns false, and drops the line, if the queue is full. */
   push(line: LogLine): boolean {
     if (this.count === this.limit) return false;
     this.places[(this.head + this.count) % this.limit] = line;

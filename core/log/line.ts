@@ -14,7 +14,7 @@ export interface LogLine {
   readonly facility: number;
 }
 
-/** Who logs: what log files and the system log say about every line. */
+/** The process that logs, as log files and syslog name it on every line. */
 export interface LogIdentity {
   /** `choraled`, for example. */
   readonly program: string;
@@ -22,7 +22,7 @@ export interface LogIdentity {
   readonly pid: number;
 }
 
-/** How a target writes its lines. */
+/** The line format of a target. */
 export type LineStyle = 'stderr' | 'file' | 'syslog';
 export type Timestamp = 'off' | 'on' | 'hires';
 
@@ -36,9 +36,8 @@ export function rankOf(severity: Severity): number {
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'] as const;
 
 /**
- * A line as Corosync writes it, without its end:
- * `Nov 21 07:39:19.123 [1234] n1 choraled notice  [TOTEM ] text` in a file, without process on standard error, and only
- * subsystem and text in the system log, which adds the rest.
+ * Formats a line as Corosync does, without the newline. A file gets `Nov 21 07:39:19.123 [1234] n1 choraled notice  [TOTEM ] text`.
+ * Standard error gets no process identity, and syslog only subsystem and text, because it adds the rest.
  */
 export function formatLine(line: LogLine, style: LineStyle, timestamp: Timestamp, identity: LogIdentity): string {
   const body = `[${line.subsystem.padEnd(6)}] ${printable(line.text)}`;

@@ -3,7 +3,7 @@ import { formatRingId } from '../base/ring.js';
 import type { LogPage, LogRecord } from '../protocol/overview.js';
 import type { RecentLine, RecentLines } from './recent-lines.js';
 
-/** Records of one answer: with texts of the most characters still far below the longest message to a client. */
+/** Records per response. Even with the longest texts, that is far below the maximum size of a message to a client. */
 const RECORDS = 200;
 
 /** A page of the log's last lines; `recent` is missing when none are kept. */

@@ -5,16 +5,16 @@ import type { WinstonLogger } from './winston.js';
 import type { LogLine } from './line.js';
 import type { Sink } from './sink.js';
 
-/** Lines that may wait for one target; more are lost and counted. */
+/** The limit of lines queued for one target; further lines are dropped and counted. */
 const QUEUE_LIMIT = 8192;
-/** Lines handed over in one turn of the event loop, so that a burst of them does not hold up the ring. */
+/** Lines written per turn of the event loop, so that a burst does not stall the ring. */
 const LINES_A_TURN = 64;
 
 const LEVEL = Symbol.for('level');
 const MESSAGE = Symbol.for('message');
 const levels = Object.fromEntries(SEVERITIES.map((severity, rank) => [severity, rank]));
 
-/** What winston carries from a target's queue to its transport. */
+/** The record that winston carries from a target's queue to its transport. */
 interface Info {
   level: string;
   message: string;
@@ -22,7 +22,7 @@ interface Info {
   [MESSAGE]: string;
 }
 
-/** A winston transport that writes what has gathered in one call of its sink. */
+/** A winston transport that writes all buffered lines in one call of its sink. */
 class SinkTransport extends Transport {
   constructor(private readonly deliver: (lines: string[]) => Promise<void>) {
     super({ level: SEVERITIES[SEVERITIES.length - 1]! });
@@ -38,27 +38,27 @@ class SinkTransport extends Transport {
 }
 
 /**
- * One place lines go to. Whoever logs only puts a line in its queue; winston formats and writes it on later turns of the
- * event loop. Each target has a queue and a winston logger of its own, so that one that is stuck holds up no other.
+ * One log destination. A caller only queues a line; winston formats and writes it on later turns of the event loop. Each target has
+ * its own queue and winston logger, so that a stuck target blocks no other.
  */
 export class LogTarget {
   private readonly queue: LineQueue;
   private readonly winston: WinstonLogger;
   private scheduled = false;
   private blocked = false;
-  /** Lines lost since the last report of it. */
+  /** Lines lost since the last report of a loss. */
   private unreported = 0;
-  /** Lines taken and neither written nor lost yet. */
+  /** Lines accepted and not yet written or lost. */
   private pending = 0;
   private waiting: (() => void)[] = [];
-  /** Why the sink took no lines when it was last tried; undefined if it took them. */
+  /** The error of the sink's last write; undefined if that succeeded. */
   failure: string | undefined;
   /** Lines lost so far: the queue was full or the sink failed. */
   lost = 0;
 
   /**
-   * @param format makes a line's text for this target
-   * @param onFailure told once when writing begins to fail
+   * @param format formats a line for this target
+   * @param onFailure called once when writing begins to fail
    */
   constructor(
     private readonly sink: Sink,
@@ -70,7 +70,7 @@ export class LogTarget {
     this.winston = createLogger({
       levels,
       level: SEVERITIES[SEVERITIES.length - 1]!,
-      // The text is made when a line leaves the queue; what winston gets is finished.
+      // A line is formatted when it leaves the queue, so winston has nothing to format.
       format: { transform: (info) => info },
       transports: [new SinkTransport((lines) => this.deliver(lines))],
     });
@@ -87,7 +87,7 @@ export class LogTarget {
     this.unreported++;
   }
 
-  /** Settles when every line taken so far is written or lost. */
+  /** Settles when every line accepted so far is written or lost. */
   flush(): Promise<void> {
     return this.pending === 0 ? Promise.resolve() : new Promise((resolve) => this.waiting.push(resolve));
   }
@@ -118,7 +118,7 @@ export class LogTarget {
     if (this.queue.length > 0) this.schedule();
   }
 
-  /** Lost lines are reported once, where they are missing: before the first line there is room for again. */
+  /** Lost lines are reported once, at the gap: before the first line that fits the queue again. */
   private reportLost(next: LogLine): void {
     const text = `${this.unreported} lines of this log were lost, because they could not be written as fast as they came`;
     const report = { ...next, rank: SEVERITIES.indexOf('warning'), subsystem: 'MAIN', text };

@@ -11,13 +11,13 @@ import type { LineStyle, LogIdentity, LogLine } from './line.js';
 import type { RecentLines } from './recent-lines.js';
 import type { Sink } from './sink.js';
 
-/** What the log did besides writing lines. */
+/** Counters of lines that were not written. */
 export interface LogCounters {
-  /** Lines a target could not take, over all targets. */
+  /** Lines that were dropped or failed to be written, over all targets. */
   readonly lost: number;
-  /** Why a target takes no lines now; missing while all do. */
+  /** The current error of a failing target; missing while all targets work. */
   readonly failure?: string;
-  /** Lines held back because they repeated others. */
+  /** Lines suppressed as repetitions. */
   readonly suppressed: number;
 }
 
@@ -26,11 +26,11 @@ export interface Logging {
   readonly loggerOf: LoggerOf;
   readonly counters: LogCounters;
   /**
-   * Takes a new configuration at once: the next line is under it.
-   * @throws ConfigError if a log file cannot be opened; then everything stays as it was
+   * Applies a new configuration, starting with the next line.
+   * @throws ConfigError if a log file cannot be opened; the old configuration then stays in force
    */
   reconfigure(logging: LoggingConfig): void;
-  /** Opens the log files anew, after they were rotated. */
+  /** Reopens the log files after rotation. */
   reopen(): Promise<void>;
   /** Settles when every line logged so far is written or lost. */
   flush(): Promise<void>;
@@ -38,7 +38,7 @@ export interface Logging {
   close(): Promise<void>;
 }
 
-/** Makes sinks. Tests and embedding give their own. */
+/** Creates sinks. Tests and embedding programs supply their own. */
 export interface SinkFactory {
   stderr(): Sink;
   syslog(): Sink;
@@ -46,11 +46,11 @@ export interface SinkFactory {
   file(path: string): Sink;
 }
 
-/** Lines this severe and less are never held back for repeating: who turned debug on wants them all. */
+/** Lines of this severity or lower are never suppressed as repetitions: a user who enables debug wants them all. */
 const DEBUG_RANK = rankOf('debug');
 
 /**
- * Starts logging as the configuration says.
+ * Starts logging with this configuration.
  * @param recent keeps the last lines, debug lines included, unless `logging.blackbox` is off
  * @throws ConfigError with exit code 7 if a log file cannot be opened
  */
@@ -88,7 +88,7 @@ class TargetedLogging implements Logging {
   private readonly repeats = new RepeatFilter((line) => this.loggerOf(line.subsystem).write(line));
   private lostBefore = 0;
   private closed = false;
-  /** Targets a reload took away, until their last lines are written. */
+  /** Targets that a reload removed, until their last lines are written. */
   private readonly closing = new Set<Promise<void>>();
 
   constructor(
@@ -240,8 +240,8 @@ function fileOf(settings: LogTargets): string | undefined {
 }
 
 /**
- * Resolves when the log files that `next` names and `now` does not have answered to being opened. `reconfigure` opens them at
- * once: so a disk that hangs holds up a reload, and not the ring.
+ * Tries to open, asynchronously, the log files that `next` adds to `now`. `reconfigure` opens them synchronously, so calling this
+ * first makes a hanging disk delay the reload and not the ring.
  */
 export async function tryLogFiles(next: LoggingConfig, now: LoggingConfig): Promise<void> {
   const open = targetKeys(now);
@@ -264,7 +264,7 @@ function targetKeys(logging: LoggingConfig): Set<string> {
 /** The log of one subsystem. */
 class SubsystemLogger implements Logger {
   private ways: readonly Route[] = [];
-  /** The least severe rank that any target takes or that is kept; -1 if there is none. */
+  /** The least severe rank that any target or the blackbox accepts; -1 if there is none. */
   private leastSevere = -1;
   private keep: RecentLines | undefined;
 
@@ -298,7 +298,7 @@ class SubsystemLogger implements Logger {
     if (rank >= DEBUG_RANK || this.repeats.admits(line)) this.write(line);
   }
 
-  /** Puts a line on its way without asking whether it repeats another. */
+  /** Writes a line, bypassing the repeat filter. */
   write(line: LogLine): void {
     this.keep?.push(line);
     for (const { target, rank, facility } of this.ways) {

@@ -3,7 +3,7 @@ import type { LogLine } from './line.js';
 
 type Ring = Pick<Configuration, 'ringId' | 'members'>;
 
-/** A node in the order that it shares with others. */
+/** A node with its position in the total order. */
 export interface OrderedNode {
   readonly nodeId: number;
   readonly orderedRing: Ring | undefined;
@@ -21,13 +21,13 @@ export interface RecentLine extends LogLine {
   readonly sequence?: number;
 }
 
-/** Lines kept, and characters of a line: with both full it is 8 MB. */
+/** The limits of lines kept and of characters per line; together at most 8 MB. */
 const LINES = 4096;
 const LONGEST_TEXT = 1000;
 
 /**
- * The last lines of the log, debug lines included, whatever the targets take: what `chorale blackbox` prints. Keeping a
- * line is one store in a ring; nothing is formatted before somebody asks.
+ * The last lines of the log, debug lines included, regardless of the targets' levels; `chorale blackbox` prints them. Keeping a line
+ * is one store into a ring buffer, and nothing is formatted until it is requested.
  */
 export class RecentLines {
   private readonly places: LogLine[] = [];
@@ -43,7 +43,7 @@ export class RecentLines {
     return this.count;
   }
 
-  /** From now on lines are kept with where this node is in the common order. */
+  /** From now on each line is kept with this node's position in the total order. */
   follow(node: OrderedNode): void {
     this.node = node;
   }
@@ -57,7 +57,7 @@ export class RecentLines {
     this.count++;
   }
 
-  /** The kept lines with a number above `after`, oldest first, `most` of them at most. */
+  /** At most `limit` of the kept lines with a number above `after`, oldest first. */
   after(after: number, most = this.limit): RecentLine[] {
     const first = Math.max(after, this.count - this.limit, 0);
     const length = Math.max(0, Math.min(most, this.count - first));

@@ -2,10 +2,10 @@ import { renameSync, writeFileSync } from 'node:fs';
 import type { RecentLine } from './recent-lines.js';
 import { recordsOf } from './log-page.js';
 
-/** In the state directory: the last log lines of a daemon that failed. The one before it has `.1` behind its name. */
+/** The file in the state directory with the last log lines of a failed daemon. The previous one gets the suffix `.1`. */
 export const BLACKBOX_FILE = 'blackbox';
 
-/** Writes records, a JSON object a line. Throws the system's error. */
+/** Writes one JSON record per line. Throws the system's error. */
 export function writeRecords(path: string, lines: readonly RecentLine[]): void {
   try {
     renameSync(path, `${path}.1`);

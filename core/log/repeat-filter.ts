@@ -4,7 +4,7 @@ import type { LogLine } from './line.js';
 const ALLOWED = 5;
 /** Length of a period in milliseconds. */
 const PERIOD_MS = 10_000;
-/** Different lines remembered; with more the oldest is forgotten, so that input from outside cannot grow the process. */
+/** The limit of distinct lines tracked. The oldest is evicted, so that outside input cannot grow the process. */
 const REMEMBERED = 256;
 
 interface Repeated {
@@ -14,16 +14,16 @@ interface Repeated {
 }
 
 /**
- * Holds back a line that comes again and again, as it does when somebody sends bad input as fast as they can: a few are
- * written, the rest is counted, and the count is written when the period is over.
+ * Rate-limits a repeated line, such as one caused by a flood of bad input. The first few are written and the rest are counted; the
+ * count is written at the end of the period.
  */
 export class RepeatFilter {
   private readonly lines = new Map<string, Repeated>();
   private timer: NodeJS.Timeout | undefined;
-  /** Lines held back so far. */
+  /** Lines suppressed so far. */
   suppressed = 0;
 
-  /** @param write takes the line that says how many were held back */
+  /** @param write receives the line that reports the suppressed count */
   constructor(private readonly write: (line: LogLine) => void) {}
 
   /** Whether to write a line. */
@@ -43,7 +43,7 @@ export class RepeatFilter {
     return true;
   }
 
-  /** Writes every count that is open. */
+  /** Writes all pending counts. */
   report(): void {
     clearTimeout(this.timer);
     this.timer = undefined;

@@ -22,18 +22,18 @@ export const FACILITY_NUMBERS: Readonly<Record<string, number>> = {
   ...{ local0: 16, local1: 17, local2: 18, local3: 19, local4: 20, local5: 21, local6: 22, local7: 23 },
 };
 
-/** What is longer is cut: some system logs lose it whole. */
+/** Longer lines are truncated, because some syslog daemons drop them entirely. */
 const MAX_LINE = 8192;
-/** How long a system log that is behind is waited for, and how often it is tried meanwhile. */
+/** The timeout and the retry interval for a syslog daemon whose queue is full. */
 const PATIENCE_MS = 2000;
 const RETRY_MS = 20;
 
 /**
- * The system log: a datagram a line, `<30>Dec  3 14:05:09 choraled[42]: text`, the priority in front as it comes. No connection is
- * kept, so a restart of the system log costs nothing but the lines of meanwhile.
+ * The system log: one datagram per line, as in `<30>Dec  3 14:05:09 choraled[42]: text`. The priority comes with the line. No
+ * connection is kept, so a restart of the syslog daemon loses only the lines sent meanwhile.
  */
 export class SyslogSink implements Sink {
-  /** It takes lines, or has not been tried: one that is behind is worth waiting for. */
+  /** The last send succeeded, or none was tried. Only then is a full queue worth waiting for. */
   private works = true;
 
   /** @param socket the system log's socket */
@@ -57,7 +57,7 @@ export class SyslogSink implements Sink {
     return Promise.resolve();
   }
 
-  /** False if the system log is behind and may be tried again. */
+  /** Returns false if syslog's queue is full and the caller should retry. */
   private takes(message: string, again: boolean): boolean {
     try {
       loadNative().sendDatagram(this.socket, message);
@@ -80,7 +80,7 @@ export class SyslogSink implements Sink {
   }
 }
 
-/** `Dec  3 14:05:09`, in local time, as every system log takes it. */
+/** `Dec  3 14:05:09`, in local time: the format that every syslog daemon accepts. */
 function timestamp(now: Date): string {
   const [, month, day, , time] = now.toString().split(' ');
   return `${month!} ${day!.replace(/^0/, ' ')} ${time!}`;

@@ -1,4 +1,4 @@
-/** What is used of winston. The build puts its 80 files into the one that this becomes (esbuild.config.js), for a quicker start. */
+/** The parts of winston in use. The build bundles its 80 files into this module (esbuild.config.js), for a faster start. */
 export { createLogger } from 'winston';
 export type { Logger as WinstonLogger } from 'winston';
 export { default as Transport } from 'winston-transport';

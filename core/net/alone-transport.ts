@@ -2,7 +2,7 @@ import type { FrameMemory } from './frame-memory.js';
 import { SelfLoop } from './self-loop.js';
 import type { FrameReceiver, Transport } from './transport.js';
 
-/** Carries a node's frames to itself: for the ring of a node that is no member of any other. It has no socket. */
+/** A transport without sockets that loops a node's frames back to it, for a ring that never has other members. */
 export class AloneTransport implements Transport {
   readonly counters = {};
   private readonly loop: SelfLoop;
@@ -22,7 +22,7 @@ export class AloneTransport implements Transport {
   }
 
   setPeers(): void {
-    // There is nobody else.
+    // There are no peers.
   }
 
   multicast(frame: number, length: number, toSelf: boolean): void {

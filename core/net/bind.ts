@@ -1,7 +1,7 @@
 import type { NativeSocket, NativeSocketOptions, NativeUdpEndpoints } from '../platform/native.js';
 import { DEFAULT_BIND_ATTEMPTS } from './options.js';
 
-/** Binds a socket, trying again while another program has its place. Errors say what to look at. */
+/** Binds a socket, and retries while the address is in use or missing. The error includes the remedy. */
 export async function bindAgain(
   endpoints: NativeUdpEndpoints,
   options: NativeSocketOptions,
@@ -11,7 +11,7 @@ export async function bindAgain(
     try {
       return endpoints.bind(options);
     } catch (error) {
-      // Only the system's refusals can pass; a mistake in the options stays one.
+      // Only system errors can be temporary; invalid options are not.
       if ((error as NodeJS.ErrnoException).code === undefined) throw error;
       if (attempt >= attempts) throw cannotBind(options, attempt, error as NodeJS.ErrnoException);
     }

@@ -1,21 +1,21 @@
 import type { FrameBuffers } from '../platform/native.js';
 import type { Peer } from './transport.js';
 
-/** What native code of every driver has: a transmit queue and a batch of what came, in shared arrays. */
+/** The native interface common to all drivers: a transmit queue and a receive batch, in shared arrays. */
 export interface NativeEndpoints {
-  /** What a call of `onReceive(count)` is about, by place: frame number, bytes. */
+  /** The batch of an `onReceive(count)` call, by index: frame number and length. */
   readonly frames: Int32Array;
   readonly lengths: Int32Array;
-  /** The transmit queue, TRANSMIT_FIELDS numbers an entry. */
+  /** The transmit queue, with TRANSMIT_FIELDS numbers per entry. */
   readonly transmit: Int32Array;
-  /** One number: while more datagrams that matter are about to come, how many members the ring has; else 0. See `start`. */
+  /** One number: the ring's member count while more datagrams are expected soon, else 0. See `start`. */
   readonly expecting: Int32Array;
   readonly counters: Float64Array;
-  /** While `expecting`, looks for the next datagram for so many microseconds instead of sleeping; 0 always sleeps. */
+  /** While `expecting`, busy-polls for the next datagram for this many microseconds; 0 always sleeps. */
   start(pollMicroseconds?: number): void;
   /** Sends the first `count` transmit entries. */
   flush(count: number): void;
-  /** Reads and drops what waits; returns how many datagrams. */
+  /** Reads and drops all pending datagrams; returns their count. */
   discardPending(): number;
   close(): void;
 }
@@ -26,27 +26,25 @@ export interface SendingSockets {
   readonly unicast: number;
 }
 
-/** What a datagram transport sends and receives by: UDP sockets, or an RDMA device. */
+/** The medium of a datagram transport: UDP sockets or an RDMA device. */
 export interface Carrier {
   readonly endpoints: NativeEndpoints;
-  /** Names of the endpoints' counters, by place. */
+  /** Names of the endpoints' counters, by index. */
   readonly counterNames: readonly string[];
   /** Destination of a multicast. */
   readonly multicastTo: number;
-  /** Bytes that are there for what messages wait in until they are read. */
+  /** The size of the receive buffer in bytes. */
   readonly receiveBuffer: number;
   /** See Transport. */
   readonly packetMost?: number;
-  /** Rejects with an Error that says what to do. */
+  /** Rejects with an Error that includes the remedy. */
   bind(): Promise<SendingSockets>;
-  /** Who is reached, this node not among them; returns the destination of a unicast by node id. */
+  /** Sets the other nodes. Returns the unicast destination of each, by node id. */
   setPeers(peers: readonly Peer[]): ReadonlyMap<number, number>;
-  /** Looks at the local address, and sets up again what has changed with it; false: it is on no interface that is up. */
+  /** Checks the local address and repeats any setup that a change requires. Returns false if its interface is down or missing. */
   isUp(): boolean;
   close(): void;
 }
 
-/**
- * `arrived` is told of `count` datagrams in the shared arrays. `lookAgain` has `isUp` asked soon, because something has changed.
- */
+/** `arrived` is called with the number of datagrams in the shared arrays. `recheck` requests an early `isUp` call after a change. */
 export type MakeCarrier = (arena: FrameBuffers, arrived: (count: number) => void, lookAgain: () => void) => Carrier;

@@ -9,8 +9,8 @@ import { SelfLoop } from './self-loop.js';
 import type { FrameBatch, FrameReceiver, Peer, Transport } from './transport.js';
 
 /**
- * A transport by datagrams: frame memory, the native endpoints' transmit queue, the loop to this node itself, the watch on the
- * interface. One class for all carriers: code that was compiled for one is not thrown away for another.
+ * A datagram transport: frame memory, the native transmit queue, the loopback to this node, and the interface check. All carriers
+ * share this class, so that V8 does not deoptimize code compiled for one when it meets another.
  */
 export class DatagramTransport implements Transport {
   readonly frames: FrameMemory;
@@ -30,7 +30,7 @@ export class DatagramTransport implements Transport {
   private receiver: FrameReceiver | undefined;
   private queued = 0;
   private closed = false;
-  /** Frames of `received` that are not the receiver's yet. */
+  /** Frames of `received` that have not been passed to the receiver yet. */
   private unclaimed = 0;
   private selfFrames = 0;
   private selfNoFrame = 0;
@@ -170,7 +170,7 @@ export class DatagramTransport implements Transport {
   private arrived(count: number): void {
     this.unclaimed = count;
     this.options.beforeFrames?.();
-    // What this node sent itself before is older than anything the others answered to it.
+    // This node's own earlier frames must be handled before the other nodes' responses to them.
     this.selfLoop.deliver();
     this.received.count = this.unclaimed;
     this.unclaimed = 0;

@@ -1,25 +1,25 @@
 import type { FrameBuffers } from '../platform/native.js';
 
-/** Largest UDP payload and so the size of a large frame's place. */
+/** The largest UDP payload, and so the slot size of a large frame. */
 export const LARGE_FRAME_BYTES = 65536;
-/** In `FrameBuffers.held`, beside how often a frame is held: its owner has released it meanwhile. */
+/** A flag beside the hold count in `FrameBuffers.held`: the owner has released the frame while it was held. */
 const HELD_RELEASED = 0x80;
 
 /**
- * The memory that all frames of one node live in, owned by its driver. A frame is a number; its bytes are at
- * `offsetOf(frame)` of `bytes`. Received frames are written here by the driver and read in place; frames to send are
- * filled here once. A frame has one owner at a time, who gives it on or releases it exactly once.
+ * The memory for all frames of one node, owned by its driver. A frame is a number; its bytes are at `offsetOf(frame)` of `bytes`. The
+ * driver writes received frames here, where they are read in place; outgoing frames are filled here once. A frame has one owner at a
+ * time, which passes it on or releases it exactly once.
  *
- * A driver may hold a frame that it still reads: released meanwhile, it is free only when the driver drops it.
+ * A driver may hold a frame that it still reads. If the frame is released meanwhile, it becomes free when the driver drops it.
  *
- * The free stacks are plain shared memory: native code and JavaScript run in turn on one thread, so taking and
- * releasing a frame crosses no border.
+ * The free stacks are plain shared memory. Native code and JavaScript run in turn on one thread, so allocating or releasing a frame
+ * needs no native call.
  */
 export class FrameMemory {
   readonly bytes: Uint8Array;
   readonly view: DataView;
   readonly slotBytes: number;
-  /** What this memory was made of; whoever shares it allocates and releases in it too. */
+  /** The underlying buffers. Code that shares them allocates from the same free stacks. */
   readonly lent: FrameBuffers;
   private readonly slots: number;
   private readonly largeBase: number;
@@ -39,7 +39,7 @@ export class FrameMemory {
     this.held = buffers.held;
   }
 
-  /** Plain JavaScript memory with every frame free: what the simulator and the tests use. */
+  /** Plain JavaScript memory with every frame free, for the simulator and the tests. */
   static create(slotBytes: number, slots: number, largeSlots: number): FrameMemory {
     const arena = new ArrayBuffer(slots * slotBytes + largeSlots * LARGE_FRAME_BYTES);
     const freeSmall = new Int32Array(slots + 1);
@@ -52,7 +52,7 @@ export class FrameMemory {
     return new FrameMemory({ arena, freeSmall, freeLarge, slotBytes, slots, largeSlots, held });
   }
 
-  /** Takes a frame with room for `length` bytes (at most LARGE_FRAME_BYTES), or -1 when none is free. */
+  /** Allocates a frame with room for `length` bytes (at most LARGE_FRAME_BYTES); -1 if none is free. */
   allocate(length: number): number {
     const stack = length <= this.slotBytes ? this.freeSmall : this.freeLarge;
     const count = stack[0]!;
@@ -76,7 +76,7 @@ export class FrameMemory {
     stack[0] = count;
   }
 
-  /** For drivers in JavaScript; native ones do the same by themselves. */
+  /** For drivers in JavaScript; native drivers update `held` directly. */
   hold(frame: number): void {
     this.held[frame]!++;
   }
@@ -95,12 +95,12 @@ export class FrameMemory {
     return frame >= this.slots;
   }
 
-  /** False if more frames are free than there are: one was released twice. */
+  /** False if more frames are free than exist, which means that one was released twice. */
   get isWhole(): boolean {
     return this.freeSmall[0]! <= this.slots && this.freeLarge[0]! <= this.lent.largeSlots;
   }
 
-  /** Free small frames left; what back-pressure is decided on. */
+  /** The number of free small frames, on which back-pressure is based. */
   get free(): number {
     return this.freeSmall[0]!;
   }

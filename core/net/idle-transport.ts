@@ -1,7 +1,7 @@
 import type { FrameMemory } from './frame-memory.js';
 import type { Transport } from './transport.js';
 
-/** Carries nothing: for a node that is made and not started. */
+/** A transport that does nothing, for a node that is constructed but never started. */
 export class IdleTransport implements Transport {
   readonly counters = {};
 
@@ -12,11 +12,11 @@ export class IdleTransport implements Transport {
   }
 
   setPeers(): void {
-    // Nobody is sent to.
+    // There are no peers.
   }
 
   multicast(): void {
-    // It goes nowhere.
+    // The frame is dropped.
   }
 
   unicast(): boolean {

@@ -1,11 +1,11 @@
 import type { Clock, Timer } from '../base/clock.js';
 
-/** Milliseconds from the opening of a transport to the first look at its interface (Corosync's). */
+/** Milliseconds from opening a transport to the first check of its interface, as in Corosync. */
 export const FIRST_CHECK = 100;
 
 /**
- * Looks at intervals whether the local address is on an interface that is up, and tells the first answer and every
- * change. A look that fails (`check` throws) changes nothing and is counted.
+ * Periodically checks whether the local address is on an interface that is up, and reports the first result and every change. A check
+ * that throws changes nothing and is counted.
  */
 export class InterfaceWatch {
   private readonly check: () => boolean;
@@ -22,7 +22,7 @@ export class InterfaceWatch {
     this.changed = changed;
   }
 
-  /** False until the first look. */
+  /** False until the first check. */
   get up(): boolean {
     return this.state === true;
   }
@@ -31,7 +31,7 @@ export class InterfaceWatch {
     this.timer.start(firstCheck);
   }
 
-  /** Something has changed: the next look is not waited for. Not before the first. */
+  /** Checks at once after a change. Does nothing before the first check. */
   lookNow(): void {
     if (this.state !== undefined && this.timer.running) this.look();
   }

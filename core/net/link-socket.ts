@@ -2,11 +2,11 @@ import type { FrameBatch } from './transport.js';
 
 /** Packets of one link that arrived together. The arrays are reused: read them before returning. */
 export interface PacketBatch extends FrameBatch {
-  /** For each the place of its sender among the hosts of `setHosts`, by its address; -1 for others. */
+  /** For each packet, the index in `setHosts` of its source address; -1 for an unlisted host. */
   readonly sources: Int32Array;
 }
 
-/** Where a host is reached over a link. */
+/** A host's address on a link. */
 export interface LinkHost {
   /** Numeric. */
   readonly address: string;
@@ -17,7 +17,7 @@ export interface LinkHost {
 /** In place of a host: all that are `inAll`. */
 export const ALL_HOSTS = -1;
 
-/** What a link is opened with: its own address, and the port that is the same on all hosts. */
+/** The local address of a link, and its port, which is the same on all hosts. */
 export interface LinkAddress {
   readonly link: number;
   readonly localAddress: string;
@@ -25,30 +25,30 @@ export interface LinkAddress {
 }
 
 /**
- * What carries the packets of one link. Those to send are queued and leave at `flush`, or before if there are many; nothing of them may
- * be changed until then.
+ * The socket of one link. Outgoing packets are queued and sent at `flush`, or earlier if the queue is full; they must not be modified
+ * until then.
  */
 export interface LinkSocket {
-  /** What stands in front of the next packet is written here, at `headAt`, before it is queued. */
+  /** The header of the next packet is written here, at `headAt`, before the packet is queued. */
   readonly heads: DataView;
   readonly headAt: number;
-  /** Bytes that the system granted to what packets wait in until they are read. */
+  /** The receive buffer size that the kernel granted, in bytes. */
   readonly receiveBuffer: number;
   /** Datagrams, bytes and errors so far, by name. */
   readonly counters?: Readonly<Record<string, number>>;
-  /** Starts to receive. Packets are handed over from the event loop, never from inside another call. */
+  /** Starts to receive. Packets are delivered from the event loop, never from inside another call. */
   open(receive: (batch: PacketBatch) => void): void;
   setHosts(hosts: readonly LinkHost[]): void;
   /** Queues `headBytes` of the head and `length` bytes at `offset` of a frame for a host, or ALL_HOSTS. */
   queue(headBytes: number, frame: number, offset: number, length: number, host: number): void;
   flush(): void;
-  /** How often packets to this host have come back: nobody listens there, or no way leads to it. */
+  /** The number of ICMP errors for packets to this host: port or host unreachable. */
   refusals(host: number): number;
-  /** Bytes of the longest IP packet that the interface takes; 0: it has none now. */
+  /** The MTU of the interface; 0 if it is down or missing. */
   interfaceMtu(): number;
   /** See Transport.expect. */
   expect(members: number): void;
-  /** Reads and drops what waits; returns how many packets. */
+  /** Reads and drops all pending packets; returns their count. */
   discardPending(): number;
   close(): void;
 }

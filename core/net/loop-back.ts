@@ -1,14 +1,14 @@
 import type { FrameBatch } from './transport.js';
 
-/** The way of a node's frames to itself: copied, and handed over on a later turn of the event loop in their order. */
+/** The loopback of a node's frames to itself: they are copied, and delivered in order on a later turn of the event loop. */
 export interface LoopBack {
   /** Copies a frame; false if there is no memory for the copy. */
   add(frame: number, length: number): boolean;
-  /** Has what was added handed over on the next turn. */
+  /** Schedules the delivery of the added frames for the next turn. */
   schedule(): void;
-  /** Hands over what waits. To be called from the event loop only. */
+  /** Delivers the pending frames. Call it only from the event loop. */
   deliver(): void;
-  /** Throws away what waits; returns how many frames. */
+  /** Drops the pending frames; returns their count. */
   discard(): number;
 }
 

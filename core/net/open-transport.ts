@@ -8,8 +8,8 @@ import { UdpuAddressing } from './udpu.js';
 import { VerbsCarrier } from './verbs-carrier.js';
 
 /**
- * Binds the sockets of one node; resolves once all are bound. Nothing is received before `open` is called on the result.
- * Rejects with an Error that says what to do if a socket cannot be bound after all attempts (5.5 s by default).
+ * Binds the sockets of one node, and resolves once all are bound. Nothing is received before `open` is called on the result. Rejects
+ * with an Error that includes the remedy if a socket cannot be bound after all attempts (5.5 s by default).
  */
 export async function openTransport(options: TransportOptions): Promise<Transport> {
   const transport = new DatagramTransport(options, carrierOf(options));

@@ -9,10 +9,10 @@ export const SOCKET_PRIORITY = 6;
 /** IPTOS_LOWDELAY. */
 export const LOW_DELAY = 0x10;
 
-/** What `openTransport` is told: plain values, as the configuration has them. */
+/** The options of `openTransport`: plain values from the configuration. */
 export interface TransportOptions {
   readonly transport: 'udpu' | 'udp' | 'iba';
-  /** This node's id; it is among `peers`, or becomes so. */
+  /** This node's id, which is or will be among `peers`. */
   readonly nodeId: number;
   /** Numeric address of this node's interface. An IPv6 link-local one may carry `%interface`. */
   readonly localAddress: string;
@@ -20,13 +20,13 @@ export interface TransportOptions {
   readonly port: number;
   /** The members, this node among them, in the order in which copies are sent. */
   readonly peers: readonly Peer[];
-  /** `udpu` only: take datagrams from the members' addresses alone. */
+  /** `udpu` only: accept datagrams only from the members' addresses. */
   readonly blockUnlistedIps: boolean;
-  /** Bytes of the longest frame, with IP and UDP headers, that the ring sends in normal work. */
+  /** The size of the longest frame in normal operation, IP and UDP headers included. */
   readonly netmtu: number;
-  /** Milliseconds between looks at the interface. */
+  /** Milliseconds between interface checks. */
   readonly downcheck: number;
-  /** Milliseconds to the first look; 100, as Corosync's, if not given. */
+  /** Milliseconds to the first check; 100, as in Corosync, if not given. */
   readonly firstCheck?: number;
   /** `udp` only, and needed there unless `broadcast`. */
   readonly mcastAddress?: string;
@@ -34,27 +34,27 @@ export interface TransportOptions {
   readonly ttl?: number;
   /** `udp` only, IPv4: to 255.255.255.255 in place of a group. */
   readonly broadcast?: boolean;
-  /** Tries to bind a socket before giving up; 10 if not given. The wait after the n-th is 100 n milliseconds. */
+  /** Attempts to bind a socket; 10 if not given. The wait after the n-th is 100 n milliseconds. */
   readonly bindAttempts?: number;
   /**
-   * Bursts leave as one send each, segmented by the kernel or the card (GSO), and arrive in as few pieces as the kernel can
-   * (GRO); on the wire they are the same datagrams. True if not given; what cannot be sent so is sent datagram by datagram.
+   * Sends each burst with one call, segmented by the kernel or the NIC (GSO), and receives bursts coalesced (GRO). The datagrams on
+   * the wire are the same. True if not given; where it is unsupported, datagrams are sent one by one.
    */
   readonly segmentation?: boolean;
-  /** Microseconds for which the next frame is looked for, where it is expected, instead of sleeping; 0, never, if not given. */
+  /** Microseconds to busy-poll for an expected frame; 0 (never) if not given. */
   readonly busyPoll?: number;
   /** DSCP of the datagrams that are sent; 0 if not given. */
   readonly dscp?: number;
   /**
-   * Called before what has arrived is handed over: there may be a token, and what is multicast now leaves with it instead of
-   * waiting for the next one.
+   * Called before received frames are delivered. One may be the token, and a message that is multicast now is sent at this visit
+   * instead of the next.
    */
   readonly beforeFrames?: () => void;
-  /** Frames are sealed with its keys. */
+  /** Encrypts and decrypts the frames. */
   readonly sealer?: NativeSealer;
-  /** Called after each look at the interface, with the senders of suspect packets since the last one. */
+  /** Called at each interface check, with the senders of suspect packets since the previous one. */
   readonly looked?: (suspects: readonly SuspectSender[]) => void;
-  /** `iba` only: what happens to the device, and who cannot be reached over it. */
+  /** `iba` only: receives device events and reports of unreachable nodes. */
   readonly log?: Logger;
   /** Small frames in memory; 40960 if not given. */
   readonly slots?: number;
@@ -62,23 +62,23 @@ export interface TransportOptions {
   readonly largeSlots?: number;
 }
 
-/** What IPv6's header has more than IPv4's. */
+/** The bytes by which the IPv6 header exceeds the IPv4 header. */
 export const IPV6_EXTRA_BYTES = 20;
 
-/** Bytes of the IP and UDP headers in front of a frame, which `netmtu` counts in. */
+/** The bytes of the IP and UDP headers, which `netmtu` includes. */
 export function headerBytes(address: string): number {
   return isIPv4(address) ? 28 : 28 + IPV6_EXTRA_BYTES;
 }
 
 export const DEFAULT_SLOTS = 40960;
 export const DEFAULT_LARGE_SLOTS = 256;
-/** Where all frames of the ring are long; of each only what is written takes memory. */
+/** Large slots for a ring whose frames are all long. Only the written part of a slot uses physical memory. */
 export const KNET_LARGE_SLOTS = 2048;
 export const DEFAULT_BIND_ATTEMPTS = 10;
 
 /**
- * Bytes of a small slot: a whole frame of `netmtu` fits, with room for what encryption adds. Where that would be as much as
- * a large one, the longest frames go to the large ones.
+ * The size of a small slot: a frame of `netmtu` plus the encryption overhead. It stays below the size of a large slot, which then
+ * takes the longest frames.
  */
 export function slotBytesFor(netmtu: number): number {
   const wanted = Math.ceil(Math.max(2048, netmtu + 64) / 64) * 64;

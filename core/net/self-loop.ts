@@ -21,15 +21,15 @@ function grow(queue: Queue): void {
 }
 
 /**
- * The way of a node's frames to itself: copied into frames of their own, handed over on a later turn of the event loop,
- * in the order they were sent. It needs no network, so it works while the interface is down.
+ * The loopback of a node's frames to itself: each is copied to a new frame, and delivered in order on a later turn of the event loop.
+ * It needs no network, so it works while the interface is down.
  */
 export class SelfLoop implements LoopBack {
   private readonly frames: FrameMemory;
   private readonly handOver: (batch: FrameBatch) => void;
   /** Filled by `add`. */
   private waiting = emptyQueue(64);
-  /** Being handed over. */
+  /** Being delivered. */
   private leaving = emptyQueue(64);
   private turn: NodeJS.Immediate | undefined;
   private readonly onTurn = (): void => {
@@ -42,7 +42,6 @@ export class SelfLoop implements LoopBack {
     this.handOver = handOver;
   }
 
-  /** Copies a frame; false if there is no memory for the copy. */
   add(frame: number, length: number): boolean {
     const copy = this.frames.allocate(length);
     if (copy === -1) return false;
@@ -60,12 +59,10 @@ export class SelfLoop implements LoopBack {
     return this.waiting.count;
   }
 
-  /** Has what was added handed over on the next turn. */
   schedule(): void {
     if (this.waiting.count > 0) this.turn ??= setImmediate(this.onTurn);
   }
 
-  /** Hands over what waits. To be called from the event loop only. */
   deliver(): void {
     if (this.waiting.count === 0) return;
     const batch = this.waiting;
@@ -75,7 +72,6 @@ export class SelfLoop implements LoopBack {
     this.handOver(batch);
   }
 
-  /** Throws away what waits; returns how many frames. */
   discard(): number {
     const count = this.waiting.count;
     for (let i = 0; i < count; i++) this.frames.release(this.waiting.frames[i]!);

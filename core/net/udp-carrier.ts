@@ -11,23 +11,23 @@ import type { Carrier, SendingSockets } from './carrier.js';
 import { headerBytes, type TransportOptions } from './options.js';
 import type { Peer } from './transport.js';
 
-/** For messages, as far as the system grants it: room for the windows of large rings (docs/internals/flow-control.md). Used when it is needed. */
+/** Room for the windows of large rings (docs/internals/flow-control.md), if the kernel grants it. It takes memory only when used. */
 const RECEIVE_BUFFER = 8 * 1024 * 1024;
 
-/** Where `udpu` and `udp` differ: which sockets there are, and who is sent to. */
+/** The differences between `udpu` and `udp`: the sockets and the destinations. */
 export interface Addressing {
-  /** Destination of a multicast: a place in `destinationsFor`, or ALL_DESTINATIONS. */
+  /** The destination of a multicast: an index into `destinationsFor`, or ALL_DESTINATIONS. */
   readonly multicastTo: number;
-  /** Whether datagrams of others than the peers are dropped. */
+  /** Whether datagrams from unlisted hosts are dropped. */
   readonly peersOnly: boolean;
   /** Opens the sockets; each with `bind`. */
   bindSockets(
     endpoints: NativeUdpEndpoints,
     bind: (options: NativeSocketOptions) => Promise<number>,
   ): Promise<SendingSockets>;
-  /** The destinations of these peers, and by node id which of them a unicast takes. */
+  /** Returns the destinations for these peers, and fills `unicast` with the index of each by node id. */
   destinationsFor(peers: readonly Peer[], unicast: Map<number, number>): NativeDestination[];
-  /** The local address came back: what is bound to the interface, not to the address, is set up again. */
+  /** The local address is back: repeats the setup that depends on the interface and not on the address. */
   interfaceReturned(endpoints: NativeUdpEndpoints): void;
 }
 
@@ -36,7 +36,7 @@ export class UdpCarrier implements Carrier {
   readonly endpoints: NativeUdpEndpoints;
   readonly counterNames: readonly string[];
   readonly multicastTo: number;
-  /** Of the socket that messages come on. */
+  /** The receive buffer size of the data socket. */
   receiveBuffer = 0;
   private readonly native: NativeAddon = loadNative();
   /** Index of the interface that the sockets were last set up for; 0 after it was down. */

@@ -4,10 +4,10 @@ import { bindAgain } from './bind.js';
 import type { LinkAddress, LinkHost, LinkSocket, PacketBatch } from './link-socket.js';
 import { LOW_DELAY, SOCKET_PRIORITY } from './options.js';
 
-/** What Corosync asks for, for each way: a visit of the token may bring a megabyte in one burst. */
+/** The size that Corosync requests for each direction: a token visit may bring a megabyte in one burst. */
 const BUFFER = 8 * 1024 * 1024;
 const SEGMENT_MOST = 65_507;
-/** To find the interface, the kernel lists all that there are, with all their addresses. */
+/** The MTU is cached, because finding the interface makes the kernel list all interfaces and addresses. */
 const MTU_KEPT_MS = 1000;
 
 export interface LinkSocketOptions extends LinkAddress {
@@ -20,7 +20,7 @@ export interface LinkSocketOptions extends LinkAddress {
   readonly dscp?: number;
 }
 
-/** The socket of a link over UDP: one, from which all is sent and on which all comes. */
+/** The single UDP socket that sends and receives all packets of a link. */
 export class UdpLinkSocket implements LinkSocket {
   readonly heads: DataView;
   headAt = 0;
@@ -49,7 +49,7 @@ export class UdpLinkSocket implements LinkSocket {
     this.endpoints.setSealer(options.sealer);
   }
 
-  /** Rejects with an Error that says what to do if the port is taken after all attempts. */
+  /** Rejects with an Error that includes the remedy if the port is still in use after all attempts. */
   static async bind(options: LinkSocketOptions): Promise<UdpLinkSocket> {
     const { localAddress, port, segmentation } = options;
     const socket = new UdpLinkSocket(options);
@@ -96,7 +96,7 @@ export class UdpLinkSocket implements LinkSocket {
     this.flush();
     const { port, localAddress } = this.options;
     this.endpoints.setDestinations(hosts.map((host) => ({ ...host, port, scopeOf: localAddress })));
-    // Others may be listened to as well: who asks for an answer is known by what is in the packet.
+    // Unlisted addresses are accepted too: the packet's contents identify its sender.
     this.endpoints.setSources(
       hosts.map(({ address }) => address),
       false,

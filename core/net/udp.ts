@@ -4,7 +4,7 @@ import { SOCKET_PRIORITY, type TransportOptions } from './options.js';
 import type { Peer } from './transport.js';
 import type { Addressing } from './udp-carrier.js';
 
-/** What Corosync asks for on this transport. */
+/** The size that Corosync requests on this transport. */
 const SEND_BUFFER = 1048576;
 const BROADCAST_ADDRESS = '255.255.255.255';
 /** The group is the first destination; the peers follow. */
@@ -44,7 +44,7 @@ export class MulticastAddressing implements Addressing {
       sendBuffer: SEND_BUFFER,
     });
     await bind({ ...shared, address: localAddress, port, role: 'token', priority: SOCKET_PRIORITY });
-    // Broadcasts come back from the kernel, as do multicasts on the loopback interface; the loop inside has them already.
+    // The kernel loops back broadcasts, and multicasts on the loopback interface. SelfLoop has already delivered them.
     endpoints.dropOwn(localAddress, port - 1);
     if (!broadcast) this.useInterface(endpoints);
     return { multicast: this.sender, unicast: this.sender };
@@ -65,7 +65,7 @@ export class MulticastAddressing implements Addressing {
     try {
       endpoints.leaveGroup(this.groupSocket, this.group, this.options.localAddress);
     } catch {
-      // The membership went with the interface.
+      // The group membership disappeared with the interface.
     }
     this.useInterface(endpoints);
   }

@@ -5,7 +5,7 @@ import { SOCKET_PRIORITY, type TransportOptions } from './options.js';
 import type { Peer } from './transport.js';
 import type { Addressing } from './udp-carrier.js';
 
-/** What Corosync asks for on this transport. */
+/** The size that Corosync requests on this transport. */
 const SEND_BUFFER = 2179072;
 
 /**

@@ -14,14 +14,14 @@ import type { Peer } from './transport.js';
 import { UdpLinkSocket } from './udp-link-socket.js';
 import { VerbsNeighbours } from './verbs-neighbours.js';
 
-/** Milliseconds that queues last at least, so that a failure that comes back at once does not take all of the processor. */
+/** The minimum interval between queue re-creations, so that a recurring failure does not use all of the CPU. */
 const RENEWAL_MS = 100;
-/** As native code has it. */
+/** Must match the native code. */
 const RECEIVES_MOST = 4096;
 
 /**
- * Carries frames over an RDMA device: one queue pair for datagrams, and one UDP socket by which the nodes find each other's. Whatever happens to
- * device, port or queues is repaired in one place, `isUp`, which the events have called at once.
+ * Carries frames over an RDMA device: one queue pair for datagrams, and one UDP socket over which the nodes exchange their queue pair
+ * addresses. All failures of the device, the port or the queues are repaired in `isUp`, which device events trigger at once.
  */
 export class VerbsCarrier implements Carrier {
   readonly endpoints: NativeVerbsEndpoints;
@@ -34,7 +34,7 @@ export class VerbsCarrier implements Carrier {
   private socket: UdpLinkSocket | undefined;
   private neighbours: VerbsNeighbours | undefined;
   private device: NativeVerbsDevice | undefined;
-  /** The port that the queues were made for; undefined: they have to be made anew. */
+  /** The port that the queues were created for; undefined if they must be re-created. */
   private port: NativeVerbsPort | undefined;
   private renewedAt = -RENEWAL_MS;
   private renewal: NodeJS.Timeout | undefined;
@@ -74,7 +74,7 @@ export class VerbsCarrier implements Carrier {
     return numbers;
   }
 
-  /** Longer frames leave in pieces. */
+  /** Longer frames are fragmented. */
   get packetMost(): number {
     return Math.min(this.port?.mtu ?? Infinity, this.arena.slotBytes);
   }
@@ -99,7 +99,7 @@ export class VerbsCarrier implements Carrier {
     this.device = undefined;
   }
 
-  /** Throws an Error that says what is missing. */
+  /** Throws an Error that names what is missing. */
   private openDevice(): void {
     const device = new this.native.VerbsDevice(this.options.localAddress, (event) => this.happened(event));
     try {
@@ -116,7 +116,7 @@ export class VerbsCarrier implements Carrier {
   }
 
   private attach(device: NativeVerbsDevice, port: NativeVerbsPort): void {
-    // Its top bit is no part of a key.
+    // The top bit of a Q_Key is reserved.
     const qkey = randomBytes(4).readUInt32BE() >>> 1;
     const queuePair = this.endpoints.attach(device, qkey);
     this.port = port;
@@ -125,7 +125,7 @@ export class VerbsCarrier implements Carrier {
     this.neighbours!.announce({ incarnation: randomBytes(8).readBigUInt64BE() | 1n, isEthernet, place });
   }
 
-  /** False: the device has failed. New queues may be there a moment later only. */
+  /** Returns false if the device has failed. The new queues may be created only after a delay. */
   private renewQueues(port: NativeVerbsPort): boolean {
     const wait = this.renewedAt + RENEWAL_MS - performance.now();
     if (wait > 0) {
@@ -146,13 +146,13 @@ export class VerbsCarrier implements Carrier {
     }
   }
 
-  /** After it went; whether it is back. */
+  /** Tries to reopen a device that has disappeared. */
   private findDevice(): boolean {
     try {
       this.openDevice();
       return true;
     } catch {
-      // Told when it went, and looked for each time the interface is.
+      // The loss was logged already, and every interface check tries again.
       return false;
     }
   }

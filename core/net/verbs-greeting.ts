@@ -1,13 +1,13 @@
 import type { VerbsPlace } from '../platform/native-verbs.js';
 
 /**
- * What nodes tell each other of where their RDMA queues are, in a datagram; docs/operating/infiniband.md has its bytes. An incarnation is a
- * random number, new with each queue pair.
+ * The handshake datagram in which a node announces the address of its RDMA queues; docs/operating/infiniband.md has the format. An
+ * incarnation is a random number that changes with each queue pair.
  */
 export interface Greeting {
   readonly nodeId: number;
   readonly incarnation: bigint;
-  /** The last incarnation heard of who gets this; 0n: none. */
+  /** The recipient's last incarnation that the sender has received; 0n if none. */
   readonly heard: bigint;
   readonly isEthernet: boolean;
   readonly place: VerbsPlace;
@@ -33,7 +33,7 @@ export function writeGreeting({ nodeId, incarnation, heard, isEthernet, place }:
   into.setUint32(60, 0);
 }
 
-/** Undefined: it is something else. Later versions may be longer. */
+/** Undefined if the datagram is not a handshake. Later versions may be longer. */
 export function readGreeting(from: DataView): Greeting | undefined {
   if (from.byteLength < GREETING_BYTES || from.getUint32(0) !== MAGIC || from.getUint8(4) !== VERSION) return undefined;
   const [queuePair, qkey, packet, number] = [0, 1, 2, 3].map((i) => from.getUint32(PLACE_AT + GID_BYTES + 4 * i));

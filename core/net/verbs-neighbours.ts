@@ -8,11 +8,11 @@ import type { Peer } from './transport.js';
 import { GREETING_BYTES, readGreeting, writeGreeting } from './verbs-greeting.js';
 import type { Greeting } from './verbs-greeting.js';
 
-/** Milliseconds to the second greeting of who has not answered; the next take twice as long each, up to the most. */
+/** The delay before an unanswered handshake is repeated. It doubles each time, up to the maximum. */
 const FIRST_MS = 20;
 const MOST_MS = 1000;
 
-/** Where this node's queues are. The number is another one for each neighbour. */
+/** The address of this node's queues, without the peer number, which differs for each neighbour. */
 export interface OwnPlace {
   readonly incarnation: bigint;
   readonly isEthernet: boolean;
@@ -22,11 +22,11 @@ export interface OwnPlace {
 interface Neighbour {
   readonly nodeId: number;
   readonly address: string;
-  /** By which it is known here. */
+  /** The peer number by which this node knows it. */
   readonly number: number;
-  /** Its last incarnation; 0n: nothing heard. */
+  /** Its last incarnation; 0n if none was received. */
   incarnation: bigint;
-  /** It has said that it knows the own one. */
+  /** It has acknowledged this node's current incarnation. */
   knowsUs: boolean;
   wasWarned: boolean;
 }
@@ -37,13 +37,13 @@ interface Surroundings {
   readonly frames: FrameMemory;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Told of each greeting of a neighbour. */
+  /** Called for each handshake from a neighbour. */
   reach(number: number, place: VerbsPlace): void;
 }
 
 /**
- * Finds the other nodes' RDMA queues: each node greets the others on their configured addresses until they have answered, and again when its
- * own queues are new. Once all know each other nothing is sent.
+ * Discovers the other nodes' RDMA queues. Each node sends handshakes to the others' configured addresses until they answer, and again
+ * when its own queues are re-created. Once all nodes know each other, nothing is sent.
  */
 export class VerbsNeighbours {
   private readonly timer: Timer;
@@ -57,7 +57,7 @@ export class VerbsNeighbours {
     surroundings.socket.open((batch) => this.hear(batch));
   }
 
-  /** Returns the numbers by which the peers are known here, by node id. */
+  /** Returns the peer numbers by node id. */
   setPeers(peers: readonly Peer[]): ReadonlyMap<number, number> {
     const before = new Map(this.neighbours.map((one) => [`${one.nodeId} ${one.address}`, one]));
     const taken = new Set(this.neighbours.map(({ number }) => number));
@@ -73,7 +73,7 @@ export class VerbsNeighbours {
     return new Map(this.neighbours.map(({ nodeId, number }) => [nodeId, number]));
   }
 
-  /** The queues are new; undefined: there are none. */
+  /** Announces new queues; undefined if there are none. */
   announce(own: OwnPlace | undefined): void {
     this.own = own;
     for (const neighbour of this.neighbours) neighbour.knowsUs = false;
@@ -85,7 +85,7 @@ export class VerbsNeighbours {
     this.surroundings.socket.close();
   }
 
-  /** One that was given back is not given away soon: who had it may not know yet. */
+  /** A freed number is not reused soon, because its former owner may still use it. */
   private freeNumber(taken: Set<number>): number {
     do this.lastNumber = (this.lastNumber + 1) % VERBS_PEERS_MOST;
     while (taken.has(this.lastNumber));
@@ -111,7 +111,7 @@ export class VerbsNeighbours {
   private greet(neighbour: Neighbour): void {
     const { own } = this;
     const { nodeId, frames, socket } = this.surroundings;
-    // The next greeting may find a free one.
+    // If no frame is free, the retry timer repeats the handshake.
     const frame = own === undefined ? -1 : frames.allocate(GREETING_BYTES);
     if (own === undefined || frame < 0) return;
     const place = { ...own.place, number: neighbour.number };
@@ -146,7 +146,7 @@ export class VerbsNeighbours {
     neighbour.knowsUs = greeting.heard === this.own?.incarnation;
     neighbour.wasWarned = false;
     this.surroundings.reach(neighbour.number, greeting.place);
-    // It greets until it is answered.
+    // The neighbour repeats its handshake until it is answered.
     if (isNew || !neighbour.knowsUs) this.greet(neighbour);
   }
 

@@ -1,11 +1,11 @@
-/** What every event says. */
+/** The fields common to all events. */
 interface Told {
   /** Milliseconds since 1970. */
   readonly timeMs: number;
-  /** The node that saw it, and its machine's name. */
+  /** The node that observed the event, and its host name. */
   readonly localId: number;
   readonly localName: string;
-  /** The ring that it was on, as 1.8; missing where the daemon does not say. */
+  /** The id of that node's ring, for example 1.8; missing if the daemon does not report it. */
   readonly ring?: string;
   readonly members?: readonly number[];
   /** Missing where the daemon does not know. */
@@ -17,12 +17,12 @@ export interface NodeEvent extends Told {
   readonly kind: 'node';
   readonly state: 'joined' | 'left';
   readonly nodeId: number;
-  /** Of its machine, by its address; the address where it has none. */
+  /** Its host name by reverse lookup, or its address if there is none. */
   readonly name: string;
   readonly address: string;
 }
 
-/** This node may serve, or may not any more. */
+/** This node has gained or lost quorum. */
 export interface QuorumEvent extends Told {
   readonly kind: 'quorum';
   readonly state: 'quorate' | 'not quorate';
@@ -36,7 +36,7 @@ export interface LinkEvent extends Told {
   readonly link: number;
 }
 
-/** A program has connected to the daemon or gone. */
+/** A client has connected to the daemon or disconnected. */
 export interface ConnectionEvent extends Told {
   readonly kind: 'connection';
   readonly state: 'connected' | 'disconnected';
@@ -46,14 +46,14 @@ export interface ConnectionEvent extends Told {
 
 export type ClusterEvent = NodeEvent | QuorumEvent | LinkEvent | ConnectionEvent;
 
-/** Where events go. It never waits, and what it cannot send it says itself. */
+/** A destination for events. It never blocks, and reports its own send failures. */
 export interface Target {
   tell(event: ClusterEvent): void;
-  /** Sends what it still can; resolves soon. */
+  /** Flushes what it can within a short timeout. */
   close(): Promise<void>;
 }
 
-/** Says what goes wrong. */
+/** Reports a problem to the user. */
 export type Complain = (text: string) => void;
 
 /** The line that corosync-notifyd logs. */

@@ -6,22 +6,21 @@ import type { Complain, Target } from './events.js';
 import { PrintTarget, SyslogTarget } from './line-target.js';
 import { ClusterWatch } from './watch.js';
 
-/** Where events go; at least one has to be given. */
+/** The destinations of events; at least one must be given. */
 export interface NotifyOptions {
   readonly print?: boolean;
   readonly syslog?: boolean;
-  /** As net-snmp names it. */
+  /** In net-snmp's syntax. */
   readonly snmpManager?: string;
   readonly community?: string;
   readonly dbus?: boolean;
-  /** Web addresses, or `@FILE` with one. */
+  /** URLs, or `@FILE` for a file that contains one. */
   readonly webhooks?: readonly string[];
   readonly secretFile?: string;
-  /** Machines are asked for by their addresses. */
+  /** Whether host names are resolved by reverse lookup. */
   readonly names: boolean;
 }
 
-/** What a notifier needs of the program around it. */
 export interface NotifySurroundings {
   readonly daemon: ConnectOptions;
   readonly print: (line: string) => void;
@@ -29,7 +28,7 @@ export interface NotifySurroundings {
   readonly signal: AbortSignal;
 }
 
-/** Tells what happens in the cluster until it is aborted. */
+/** Forwards cluster events to the targets until it is aborted. */
 export class Notifier {
   private cluster = '';
 
@@ -39,7 +38,7 @@ export class Notifier {
     private readonly makers: readonly (() => Target)[],
   ) {}
 
-  /** Checks the options; each kind of target is loaded where it is used. Rejects with an Error that says which option is wrong. */
+  /** Validates the options and loads only the targets in use. Rejects with an Error that names the invalid option. */
   static async create(options: NotifyOptions, surroundings: NotifySurroundings): Promise<Notifier> {
     const { print, syslog, snmpManager, community = '', dbus, webhooks = [], secretFile } = options;
     const { complain } = surroundings;

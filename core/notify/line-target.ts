@@ -7,7 +7,7 @@ import type { ClusterEvent, Complain, Target } from './events.js';
 const EVENT = 3 * 8 + 5;
 const COMPLAINT = 3 * 8 + 4;
 
-/** A line an event, as corosync-notifyd prints it. */
+/** Prints one line per event, as corosync-notifyd does. */
 export class PrintTarget implements Target {
   constructor(private readonly print: (line: string) => void) {}
 
@@ -25,14 +25,14 @@ export class SyslogTarget implements Target {
   private readonly sink = new SyslogSink({ program: 'notifyd', hostname: '', pid: process.pid });
   private last: Promise<void> = Promise.resolve();
 
-  /** @param complain missing: nobody is told that the system log takes nothing */
+  /** @param warnUser if missing, syslog failures are not reported */
   constructor(private readonly complain: Complain = () => undefined) {}
 
   tell(event: ClusterEvent): void {
     this.write(EVENT, lineOf(event));
   }
 
-  /** What goes wrong, where there is no terminal. */
+  /** Logs a problem when there is no terminal. */
   warn(text: string): void {
     this.write(COMPLAINT, text);
   }

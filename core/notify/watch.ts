@@ -12,20 +12,20 @@ import { openQuorum } from '../client/quorum/index.js';
 import type { QuorumNodes } from '../client/quorum/index.js';
 import type { ClusterEvent, Complain } from './events.js';
 
-/** Waits before the daemon is looked for again: the first and the longest. */
+/** The first and the longest delay before reconnecting to the daemon. */
 const FIRST_WAIT_MS = 250;
 const LONGEST_WAIT_MS = 2000;
-/** How long a name server, and the daemon's word about a cause, are waited for. */
+/** The timeout for a reverse lookup, and for the daemon's report of a cause. */
 const DETAIL_MS = 1000;
 
 export interface WatchOptions {
   readonly daemon: ConnectOptions;
-  /** Machines are asked for by their addresses. */
+  /** Whether host names are resolved by reverse lookup. */
   readonly names: boolean;
-  /** Connections of programs are told, too. */
+  /** Whether client connections are reported too. */
   readonly connections: boolean;
   readonly tell: (event: ClusterEvent) => void;
-  /** The daemon is followed. */
+  /** Called when the connection to the daemon is established. */
   readonly connected: (cluster: string) => void;
   readonly complain: Complain;
   readonly signal: AbortSignal;
@@ -34,19 +34,19 @@ export interface WatchOptions {
 const LINK = /^stats\.knet\.node(\d+)\.link(\d+)\.connected$/;
 const PROGRAM = /^stats\.ipcs\.service\d+\.(\d+)\.([^.]+)\.procname$/;
 
-/** What a kind of event has of its own, before everybody's is added. */
+/** The fields specific to a kind of event, without the common ones. */
 type Own<E> = E extends ClusterEvent ? Omit<E, 'timeMs' | 'localId' | 'localName' | 'ring' | 'members'> : never;
 
 /**
- * Follows the daemon of this host, Chorale's or Corosync's, and tells what happens. It goes on with a daemon that was started
- * again; a node whose daemon has ended is not quorate.
+ * Watches the daemon of this host, Chorale or Corosync, and reports its events. It reconnects after a daemon restart; a node whose
+ * daemon has exited counts as not quorate.
  */
 export class ClusterWatch {
   private localId = 0;
   private readonly localName = hostname();
   private quorate = false;
   private ring: Pick<QuorumNodes, 'ringId' | 'members'> | undefined;
-  /** What is being told; the next thing waits for it. */
+  /** The event being reported; the next one waits for it. */
   private telling: Promise<void> = Promise.resolve();
 
   constructor(private readonly options: WatchOptions) {}
@@ -106,7 +106,7 @@ export class ClusterWatch {
     if (this.options.connections) {
       await stats.onChange('stats.ipcs.', (change) => this.programChanged(change), { prefix: true, changes });
     }
-    // Corosync tells changes of a value to those alone who follow its key.
+    // Corosync reports a changed value only to trackers of that exact key.
     const links = new Map<string, Promise<CmapTracker>>();
     const follow = (key: string): void => {
       if (!LINK.test(key) || links.has(key)) return;
@@ -142,7 +142,7 @@ export class ClusterWatch {
 
   private programChanged({ kind, key, newValue, oldValue }: CmapChange): void {
     const [, pid, connection] = PROGRAM.exec(key) ?? [];
-    // Its own connections are no news.
+    // The notifier's own connections are not reported.
     if (pid === undefined || Number(pid) === process.pid) return;
     const name = String((newValue ?? oldValue)?.value ?? '');
     const state = kind === 'add' ? 'connected' : 'disconnected';
@@ -155,7 +155,7 @@ export class ClusterWatch {
       ...left.map((nodeId) => ({ nodeId, state: 'left' as const })),
       ...joined.map((nodeId) => ({ nodeId, state: 'joined' as const })),
     ];
-    // This node itself is no news, as for those who were there before.
+    // This node's own join is not reported.
     const others = changes.filter(({ nodeId }) => nodeId !== this.localId);
     const details = Promise.all(
       others.map(async ({ nodeId, state }) => {
@@ -167,7 +167,7 @@ export class ClusterWatch {
     this.tell(details);
   }
 
-  /** As corosync-notifyd has it: that of the last link. */
+  /** The address of the last link, as in corosync-notifyd. */
   private async addressOf(map: CmapClient, nodeId: number): Promise<string> {
     const links = await map.get(`runtime.members.${nodeId}.ip`, 'string').catch(() => undefined);
     return /\(([^()]*)\)[^()]*$/.exec(links ?? '')?.[1] ?? '';
@@ -182,7 +182,7 @@ export class ClusterWatch {
     return within(found, address);
   }
 
-  /** Why nodes have left for this ring: Chorale's daemons know. */
+  /** The reasons why nodes left before this ring. Only Chorale's daemon reports them. */
   private causesOf(ring: string): Promise<ReadonlyMap<number, string>> {
     const causes = async (): Promise<ReadonlyMap<number, string>> => {
       const control = await ControlClient.connect(this.options.daemon);
@@ -201,7 +201,7 @@ export class ClusterWatch {
     );
   }
 
-  /** Events are told in the order in which they happened, whatever has to be found out about them. */
+  /** Reports events in the order in which they happened, however long their lookups take. */
   private tell(events: Own<ClusterEvent> | Promise<readonly Own<ClusterEvent>[]>): void {
     const { localId, localName, ring } = this;
     const told = {
@@ -217,7 +217,7 @@ export class ClusterWatch {
   }
 }
 
-/** What is found out in time, or `otherwise`. */
+/** The result of `work`, or `otherwise` if it takes too long. */
 async function within<T>(work: Promise<T>, otherwise: T): Promise<T> {
   const timer = new AbortController();
   const late = sleep(DETAIL_MS, otherwise, { signal: timer.signal }).catch(() => otherwise);

@@ -1,10 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/**
- * Paths of this machine's block devices that have data of their own: those that a volume or an array is made of show the same data once
- * more.
- */
+/** The paths of this machine's block devices, without the components of a volume or an array, which expose the same data again. */
 export function blockDevices(system = '/sys/class/block', devices = '/dev'): string[] {
   return namesIn(system)
     .filter((name) => {

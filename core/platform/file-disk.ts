@@ -5,21 +5,21 @@ import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../base/disk.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
-/** What a disk writes whole or not at all. */
+/** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
-/** There is no regular file of the name: nothing, a link, a pipe that nobody reads. */
+/** Errors that mean there is no regular file of that name: nothing, a symbolic link, or a pipe without a reader. */
 const NO_FILE: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ELOOP', 'ENXIO']);
 
 /**
- * The state directory of a running node: a file a key, readable by its owner only, in Corosync's own format and names
- * (`ringid_1`). The thread pool writes it, so that a disk that hangs does not hold up the ring.
+ * The state directory of a running node: one file per key, readable only by its owner, with Corosync's format and names (`ringid_1`).
+ * The thread pool writes it, so that a hanging disk does not stall the ring.
  *
- * A few bytes are written over the old ones of the same length, as Corosync does it: a full disk takes them. Others, and the
- * first of their name, go to a file of their own that takes the place of the old one.
+ * A short value overwrites an old one of the same length in place, as in Corosync, which also works on a full disk. Any other value is
+ * written to a new file that is renamed over the old one.
  */
 export class FileDisk implements Disk {
   private readonly directory: string;
-  /** The file system that the directory was on at first. */
+  /** The device of the directory's file system at start. */
   private readonly device: number | undefined;
 
   constructor(directory: string) {
@@ -30,7 +30,7 @@ export class FileDisk implements Disk {
   read(key: string): Uint8Array | undefined {
     let file: number;
     try {
-      // A pipe must not hold up the start.
+      // A pipe must not block the start.
       file = openSync(this.path(key), O_RDONLY | O_NONBLOCK);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
@@ -60,8 +60,8 @@ export class FileDisk implements Disk {
   }
 
   /**
-   * What is written below the place where a disk was mounted is hidden when the disk is back, and the next process would
-   * read old bytes. Another disk in its place is as good.
+   * Files written below an unmounted mount point are hidden when the disk is back, and the next process would read stale data. Another
+   * file system mounted there is acceptable.
    */
   private async checkMount(): Promise<void> {
     const { dev } = await stat(this.directory);
@@ -72,7 +72,7 @@ export class FileDisk implements Disk {
   }
 }
 
-/** False if there is no file that can be written over in one piece. */
+/** Returns false if there is no file that can be overwritten atomically. */
 async function overwrite(path: string, bytes: Uint8Array): Promise<boolean> {
   if (bytes.length > SECTOR_BYTES) return false;
   let file: FileHandle;

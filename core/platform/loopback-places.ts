@@ -3,10 +3,10 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Node i (1, 2, 3) of a cluster on this machine is at 127.0.0.i: on Linux all of 127/8 is its own. */
+/** Node i (1, 2, 3) of a cluster on this machine is at 127.0.0.i: on Linux all of 127/8 is local. */
 export const NODE_IDS: readonly number[] = [1, 2, 3];
 
-/** Room in a socket's path for what comes behind the directory for temporary files. */
+/** The longest temporary directory that leaves room in a socket path for the rest. */
 const LONGEST_BASE = 50;
 const PORT_TRIES = 20;
 
@@ -28,8 +28,8 @@ export function temporaryDirectory(prefix: string): Promise<string> {
 }
 
 /**
- * Makes directories and a configuration for each node in an empty directory, and finds a free port. `totem`: more lines of
- * that section. Rejects with what to do; the directory is removed then.
+ * Creates directories and a configuration for each node in an empty directory, and finds a free port. `totem` holds extra lines for
+ * that section. On failure it removes the directory and rejects with the remedy.
  */
 export async function makePlaces(directory: string, totem: readonly string[] = []): Promise<Places> {
   try {
@@ -51,7 +51,7 @@ export function configFile(places: Places, node: number): string {
   return join(places.directory, `node-${node}.conf`);
 }
 
-/** The name by which a daemon finds itself in the nodelist, and its socket is named. */
+/** The name by which a daemon finds itself in the nodelist, and after which its socket is named. */
 export function instanceOf(node: number): string {
   return `node-${node}`;
 }
@@ -61,8 +61,8 @@ function stateDirectory(places: Places, node: number): string {
 }
 
 /**
- * A stock corosync.conf, but for what suits a cluster on one machine: it is there at once, a failure is noticed within seconds,
- * no real-time priority is asked for, and the log goes to standard error alone.
+ * A stock corosync.conf, adapted to a cluster on one machine: it starts at once, detects a failure within seconds, requests no
+ * real-time priority, and logs only to standard error.
  */
 function configText(places: Places, node: number, totem: readonly string[]): string {
   return [

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs';
 
-/** Linux' switch for what cannot wait. */
+/** Linux's magic SysRq interface. */
 const SYSRQ = '/proc/sysrq-trigger';
 
 export const MachineSwitch = { RESTART: 'b', OFF: 'o' } as const;
 export type MachineSwitch = (typeof MachineSwitch)[keyof typeof MachineSwitch];
 
-/** At once, without ending anything in good order. Throws where that is not allowed: only root may. */
+/** Reboots or powers off at once, without a shutdown. Throws unless the process runs as root. */
 export function pullSwitch(to: MachineSwitch): void {
   writeFileSync(SYSRQ, to);
 }

@@ -1,10 +1,10 @@
-/** What an event is; the numbers of native/direct/channel.h. */
+/** The event kinds, numbered as in native/direct/channel.h. */
 export const DIRECT_EVENT = { message: 1, delivered: 2, failed: 3, joined: 4, left: 5 } as const;
 
-/** Fields of an event: its kind, the node, the message's tag, where its bytes begin in the inbox, and how many there are. */
+/** Fields of an event: kind, node, the message's tag, and its offset and length in the inbox. */
 export const DIRECT_EVENT_FIELDS = 5;
 
-/** Fields of a message to send: node, tag, where its bytes begin in the outbox, how many. Before the first stands how many messages there are. */
+/** Fields of an outgoing message: node, tag, and offset and length in the outbox. The message count precedes the first. */
 export const DIRECT_SEND_FIELDS = 4;
 export const DIRECT_SENDS_MOST = 256;
 export const DIRECT_MESSAGE_MOST = 65536;
@@ -12,7 +12,7 @@ export const DIRECT_MESSAGE_MOST = 65536;
 export interface NativeDirectOptions {
   readonly nodeId: number;
   readonly pid: number;
-  /** Numeric; the first eight count. */
+  /** Numeric addresses; only the first eight are used. */
   readonly addresses: readonly string[];
   /** 0 takes any free one. */
   readonly port: number;
@@ -24,26 +24,27 @@ export interface NativeDirectOptions {
 }
 
 /**
- * Messages between this program and those on other nodes. It keeps the process alive until it is closed. `onEvents(count)` is called with the
- * first `count` of `events`. What is put into `sends` by then, or by promises that are settled there, leaves by itself: while the last entry of
- * `sends` is not 0.
+ * Messages between this program and those on other nodes. The channel keeps the process alive until it is closed.
+ *
+ * `onEvents(count)` is called with the first `count` of `events`. Messages put into `sends` during that call, or by promises settled
+ * in it, are sent without a `flush`; the last entry of `sends` is nonzero during that time.
  */
 export interface NativeDirectChannel {
   readonly events: Int32Array;
   readonly inbox: Uint8Array;
   readonly sends: Int32Array;
   readonly outbox: Uint8Array;
-  /** What the group has to be told of this program. */
+  /** This program's announcement, to be multicast to the group. */
   announce(): Uint8Array;
-  /** Somebody has come: whether this program has to announce itself. */
+  /** A program has joined the group. Returns whether this program must announce itself. */
   joined(nodeId: number, pid: number): boolean;
   left(nodeId: number, pid: number): void;
   announced(nodeId: number, pid: number, announcement: Uint8Array): void;
-  /** Whether packets go there through an RDMA card now. */
+  /** Whether packets to that node currently use RDMA. */
   usesRdma(nodeId: number): boolean;
-  /** While it is paused no messages come, nor `joined` and `left`. */
+  /** While paused, the channel reports no messages and no `joined` or `left` events. */
   pause(isPaused: boolean): void;
-  /** Sends what is in `sends`. */
+  /** Sends the messages in `sends`. */
   flush(): void;
   close(): void;
 }

@@ -1,6 +1,6 @@
 import type { FrameBuffers, NativeSealer } from './native.js';
 
-/** What is told of a device: its port or addresses changed, something made of it has failed, it is gone. */
+/** Device events: its port or addresses changed, one of its resources failed, or it was removed. */
 export const DEVICE_EVENT = { portChanged: 0, failed: 1, gone: 2 } as const;
 
 /** The port of an RDMA device that has a node's address. */
@@ -8,11 +8,11 @@ export interface NativeVerbsPort {
   readonly isUp: boolean;
   /** RoCE, not InfiniBand. */
   readonly isEthernet: boolean;
-  /** Bytes of the longest packet. */
+  /** The size of the longest packet. */
   readonly mtu: number;
-  /** Its number in the subnet; 0 on Ethernet. */
+  /** The port's local identifier in the subnet; 0 on Ethernet. */
   readonly lid: number;
-  /** Its 16 bytes of address, and their place in its table, which may change. */
+  /** The 16-byte GID, and its index in the GID table, which may change. */
   readonly gid: Uint8Array;
   readonly gidIndex: number;
 }
@@ -20,33 +20,33 @@ export interface NativeVerbsPort {
 /** An open RDMA device, by libibverbs. */
 export interface NativeVerbsDevice {
   readonly name: string;
-  /** Reads it anew; null while the device has not the address. */
+  /** Queries the port; null while the device does not have the address. */
   port(): NativeVerbsPort | null;
-  /** What was made of it stays until that is closed too. */
+  /** Resources created on the device remain until they are closed too. */
   close(): void;
 }
 
-/** Where a node is reached, as it says itself. */
+/** The RDMA address of a node, as that node announces it. */
 export interface VerbsPlace {
   readonly gid: Uint8Array;
   readonly lid: number;
-  /** Number of its queue pair, and the key that has to come with what is sent there. */
+  /** The number of its queue pair, and the Q_Key that packets to it must carry. */
   readonly queuePair: number;
   readonly qkey: number;
-  /** Bytes of the longest packet it takes. */
+  /** The size of the longest packet that it accepts. */
   readonly packet: number;
-  /** The number by which it knows this node. */
+  /** The peer number by which it knows this node. */
   readonly number: number;
 }
 
-/** Nodes are known by numbers below this. */
+/** Peer numbers are below this limit. */
 export const VERBS_PEERS_MOST = 4096;
-/** In place of a count: the queues have failed, and have to be attached anew. */
+/** Passed in place of a count: the queues have failed and must be attached again. */
 export const QUEUES_FAILED = -1;
 
 /**
- * The frames of a node on an RDMA device. Frames and what is told of them are as in NativeUdpEndpoints; a destination is a node's number. What
- * a multicast sends is held in frame memory until the card has read it.
+ * A node's endpoints on an RDMA device. The arrays are as in NativeUdpEndpoints; a destination is a peer number. A multicast frame is
+ * held in frame memory until the card has read it.
  */
 export interface NativeVerbsEndpoints {
   readonly frames: Int32Array;
@@ -56,13 +56,13 @@ export interface NativeVerbsEndpoints {
   /** By the names of `verbsCounterNames`. */
   readonly counters: Float64Array;
   setSealer(sealer: NativeSealer): void;
-  /** Makes queues, registers the frame memory if it is not yet, and returns the queue pair's number. Throws as `VerbsDevice` does. */
+  /** Creates the queues, registers the frame memory if necessary, and returns the queue pair number. Throws like `VerbsDevice`. */
   attach(device: NativeVerbsDevice, qkey: number): number;
   /** Nothing is sent or received until the next `attach`. */
   detach(): void;
-  /** Numbers of the nodes that are heard, and get multicasts in this order. */
+  /** The peer numbers to accept packets from, and to send multicasts to in this order. */
   setPeers(numbers: readonly number[]): void;
-  /** Where one of them is. To be called whenever it says so: what has not changed costs nothing, what was not found is looked for again. */
+  /** Sets a peer's address. Call it at every handshake: an unchanged address costs nothing, and a failed resolution is retried. */
   reach(number: number, place: VerbsPlace): void;
   start(pollMicroseconds?: number): void;
   flush(count: number): void;
@@ -70,7 +70,7 @@ export interface NativeVerbsEndpoints {
   close(): void;
 }
 
-/** Codes of the errors that say why RDMA cannot be had. Each text ends in what to install or to set. */
+/** Error codes for unavailable RDMA. Each message ends with what to install or configure. */
 export type VerbsErrorCode = 'ERR_VERBS_LIBRARY' | 'ERR_VERBS_DEVICE' | 'ERR_VERBS_ADDRESS' | 'ERR_VERBS_MEMORY';
 
 export interface NativeVerbs {

@@ -7,24 +7,24 @@ import type { NativeVerbs } from './native-verbs.js';
 
 /** The buffers a driver lends to `FrameMemory`. */
 export interface FrameBuffers {
-  /** `slots` places of `slotBytes`, then `largeSlots` places of LARGE_FRAME_BYTES. */
+  /** `slots` slots of `slotBytes`, then `largeSlots` slots of LARGE_FRAME_BYTES. */
   readonly arena: ArrayBuffer;
   /** A stack of free small frames: entry 0 is how many there are, entries 1.. their numbers. */
   readonly freeSmall: Int32Array;
   /** The same for the large frames. */
   readonly freeLarge: Int32Array;
-  /** Bytes of a small place; a multiple of 64. */
+  /** The size of a small slot; a multiple of 64. */
   readonly slotBytes: number;
   readonly slots: number;
   readonly largeSlots: number;
-  /** For each frame: how often a card still reads it, and HELD_RELEASED if it was released meanwhile. */
+  /** For each frame: the number of pending reads by an RDMA card, plus HELD_RELEASED if it was released meanwhile. */
   readonly held: Uint8Array;
 }
 
-/** What a socket is read for: `data` before `token` within one wake-up; a `send` socket is not read. */
+/** Within one wake-up `data` sockets are read before `token` sockets; a `send` socket is not read. */
 export type SocketRole = 'data' | 'token' | 'send';
 
-/** How a socket is opened. Addresses are numeric; sizes are bytes. */
+/** Addresses are numeric; sizes are in bytes. */
 export interface NativeSocketOptions {
   readonly address: string;
   /** 0 takes any free port. */
@@ -38,23 +38,23 @@ export interface NativeSocketOptions {
   readonly sendBuffer?: number;
   /** A link-local `address` without a scope id gets the one of the interface that has this address. */
   readonly scopeOf?: string;
-  /** Longest datagram that may leave in a burst segmented by the kernel (GSO); 0 sends each by itself. */
+  /** The longest datagram that may be sent with GSO; 0 disables GSO. */
   readonly segmentMost?: number;
-  /** The kernel may hand over a burst of one sender in one piece (GRO); it is taken apart here. For the role `data` only. */
+  /** Enables GRO; the addon splits coalesced bursts. Only for the role `data`. */
   readonly coalesce?: boolean;
-  /** Data and tokens of a sender come from one port, so that their order is that of their arrival. */
+  /** A sender's data and tokens come from one port, so they are handled in arrival order. */
   readonly onePort?: boolean;
-  /** The address need not be there yet (IP_FREEBIND). */
+  /** The address need not exist yet (IP_FREEBIND). */
   readonly freeBind?: boolean;
-  /** Datagrams leave whole or not at all, whatever the kernel knows of the way, so that a lost one tells how long they may be. */
+  /** Datagrams are never fragmented, whatever path MTU the kernel has cached, so that a lost probe reveals the real path MTU. */
   readonly probesMtu?: boolean;
   /** IP_TOS. */
   readonly typeOfService?: number;
-  /** Counts in `refused` what comes back because nobody has the port open, or no way leads there. */
+  /** Counts ICMP errors (port or host unreachable) in `refused`. */
   readonly reportsRefusals?: boolean;
 }
 
-/** A bound socket: its number, its port, and what the system granted: buffer sizes, and whether it coalesces. */
+/** A bound socket: its number, its port, the buffer sizes that the kernel granted, and whether GRO is on. */
 export interface NativeSocket {
   readonly socket: number;
   readonly port: number;
@@ -63,7 +63,7 @@ export interface NativeSocket {
   readonly coalesces: boolean;
 }
 
-/** Where frames can be sent; its place in the list is its number. */
+/** A destination for frames; its index in the list is its number. */
 export interface NativeDestination {
   readonly address: string;
   readonly port: number;
@@ -73,11 +73,11 @@ export interface NativeDestination {
 }
 
 /**
- * Fields of one entry of `NativeUdpEndpoints.transmit`, in order: frame, length, destination, socket; where in the frame the bytes
- * begin, and how many of the entry's `heads` go in front of them. Without such there may be no bytes of a frame.
+ * Fields of one entry of `NativeUdpEndpoints.transmit`, in order: frame, length, destination, socket, offset in the frame, and the
+ * number of header bytes from the entry's `heads`. The length may be 0 only if there is a header.
  */
 export const TRANSMIT_FIELDS = 6;
-/** Room for what stands in front of each entry of the transmit queue. */
+/** Room for the header of each entry of the transmit queue. */
 export const HEAD_BYTES = 32;
 /** As a transmit entry's destination: every destination that is `inAll`. */
 export const ALL_DESTINATIONS = -1;
@@ -87,18 +87,18 @@ export const ALL_DESTINATIONS = -1;
  * single send or receive are counted instead. The arrays are shared with native code for the life of the object.
  */
 export interface NativeUdpEndpoints {
-  /** What a call of `onReceive(count)` is about, by place: frame number, bytes, place in `setSources` or -1, socket. */
+  /** The batch of an `onReceive(count)` call, by index: frame number, length, index in `setSources` or -1, and socket. */
   readonly frames: Int32Array;
   readonly lengths: Int32Array;
   readonly sources: Int32Array;
   readonly sockets: Int32Array;
-  /** The transmit queue, TRANSMIT_FIELDS numbers an entry. */
+  /** The transmit queue, with TRANSMIT_FIELDS numbers per entry. */
   readonly transmit: Int32Array;
   /** HEAD_BYTES for each entry of the transmit queue. */
   readonly heads: ArrayBuffer;
-  /** How often datagrams to each address of `setSources` were refused. */
+  /** The number of ICMP errors for each address of `setSources`. */
   readonly refused: Int32Array;
-  /** One number: while more datagrams that matter are about to come, how many members the ring has; else 0. See `start`. */
+  /** One number: the ring's member count while more datagrams are expected soon, else 0. See `start`. */
   readonly expecting: Int32Array;
   /** By the names of `NativeAddon.counterNames`. */
   readonly counters: Float64Array;
@@ -109,26 +109,26 @@ export interface NativeUdpEndpoints {
   leaveGroup(socket: number, group: string, local: string): void;
   setMulticast(socket: number, local: string, hops: number, loop: boolean): void;
   setDestinations(destinations: readonly NativeDestination[]): void;
-  /** Whose datagrams `sources` numbers; with `only` all others are dropped and counted. Ports are not compared. */
+  /** The addresses that `sources` indexes. With `only`, datagrams from all others are dropped and counted. Ports are not compared. */
   setSources(addresses: readonly string[], only: boolean): void;
   /** Drops datagrams from exactly this address and port: this node's own, coming back. */
   dropOwn(address: string, port: number): void;
-  /** From now on packets are sealed and opened with its keys; there may be one for the endpoints of several networks. */
+  /** Encrypts and decrypts all further packets with its keys. The endpoints of several networks may share one. */
   setSealer(sealer: NativeSealer): void;
-  /** Who has sent suspect packets since the last call. */
+  /** The senders of suspect packets since the last call. */
   takeSuspects(): SuspectSender[];
-  /** While `expecting`, looks for the next datagram for so many microseconds instead of sleeping; 0 always sleeps. */
+  /** While `expecting`, busy-polls for the next datagram for this many microseconds; 0 always sleeps. */
   start(pollMicroseconds?: number): void;
   /** Sends the first `count` transmit entries. */
   flush(count: number): void;
-  /** Reads and drops what waits; returns how many datagrams. */
+  /** Reads and drops all pending datagrams; returns their count. */
   discardPending(): number;
   close(): void;
 }
 
 /** A host that is not among the sources, or a source whose packets no key decrypts. */
 export interface SuspectSender {
-  /** Empty: the rest of too many unlisted hosts. */
+  /** Empty for the entry that sums up the remaining unlisted hosts when there are too many. */
   readonly address: string;
   readonly port: number;
   readonly packets: number;
@@ -136,7 +136,7 @@ export interface SuspectSender {
   readonly undecryptable?: Uint8Array;
 }
 
-/** How packets are sealed: names of totem.crypto_cipher and totem.crypto_hash; ciphers of Chorale's own have no hash. */
+/** The values of totem.crypto_cipher and totem.crypto_hash, and the key. Chorale's own ciphers have no hash. */
 export interface SealingOptions {
   readonly cipher: string;
   readonly hash: string;
@@ -145,26 +145,26 @@ export interface SealingOptions {
   readonly legacyKey?: Uint8Array;
 }
 
-/** How many keys a NativeSealer holds. */
+/** The number of key slots in a NativeSealer. */
 export const KEY_PLACES = 8;
 
 /** The keys of a node: during a key rotation packets are encrypted with one and decrypted with any. */
 export interface NativeSealer {
-  /** Throws an Error that says what to do if it cannot be. */
+  /** Throws an Error that includes the remedy if the options are unusable. */
   set(place: number, options: SealingOptions): void;
   /** Wipes a key. */
   forget(place: number): void;
-  /** Which key packets are sealed with from now on; null: they leave as they are. */
+  /** Selects the key that encrypts outgoing packets; null sends them in cleartext. */
   sendWith(place: number | null): void;
-  /** Whether what no key opens is taken as it is; so it is at first. */
+  /** Whether a packet that no key decrypts is accepted as cleartext; initially true. */
   acceptClear(accept: boolean): void;
-  /** A bit for each place whose key, while it was not the one for sending, has decrypted a packet since the last call. */
+  /** A bit for each slot whose key has decrypted a packet since the last call while it was not the sending key. */
   takeSeen(): number;
   /** Chorale's own ciphers start a new session when the wall clock has moved by more than this between two packets. */
   setMaxGap(milliseconds: number): void;
-  /** How many such sessions were started since the last call, also because a peer reported a rollback. */
+  /** The number of such sessions started since the last call, including those after a peer reported a rollback. */
   takeRenewals(): number;
-  /** What endpoints do with a packet; for tools and tests. Null: there is none for anybody. `reply` goes back to the sender. */
+  /** Encrypts or decrypts one packet as the endpoints do, for tools and tests. Null: nothing to deliver. `reply` answers the sender. */
   seal(packet: Uint8Array): Uint8Array;
   open(sealed: Uint8Array, reply?: (sealed: Uint8Array) => void): Uint8Array | null;
 }
@@ -179,17 +179,17 @@ export interface NativeInterface {
   readonly mtu: number;
 }
 
-/** A timer of the event loop that can be put off: one of Node's wakes the process at its first time all the same. */
+/** An event loop timer that can be postponed. A postponed Node.js timer still wakes the process at its original time. */
 export interface NativeAlarm {
-  /** Rings once, so many whole milliseconds after the last whole one, and not when it would have until now. */
+  /** Fires once, this many milliseconds after the last whole millisecond. Replaces the previous setting. */
   set(milliseconds: number): void;
-  /** For how many it keeps the process alive while it is set; 0: it does not. */
+  /** The alarm keeps the process alive while it is set and `users` is above 0. */
   keepAlive(users: number): void;
 }
 
 /** The native addon. It knows no protocol. */
 export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
-  /** It lasts as long as its thread. */
+  /** An alarm lives as long as its thread. */
   readonly Alarm: new (onRing: () => void) => NativeAlarm;
   readonly Arena: new (slotBytes: number, slots: number, largeSlots: number) => FrameBuffers;
   readonly UdpEndpoints: new (arena: FrameBuffers, onReceive: (count: number) => void) => NativeUdpEndpoints;
@@ -198,8 +198,8 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   openLeaseSocket(options: NativeSocketOptions): number;
   readonly counterNames: readonly string[];
   /**
-   * Compresses what is at an offset of the frame memory to another one, with a method of Kronosnet's. Returns the bytes of the result;
-   * less than 1 if there is none: it does not fit, or the method's library is not there.
+   * Compresses bytes from one offset of the frame memory to another, with one of Kronosnet's methods. Returns the compressed length,
+   * or less than 1 if the result does not fit or the method's library is missing.
    */
   compress(
     arena: FrameBuffers,
@@ -222,18 +222,18 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   /** Nice value, -20 (first) to 19, for every thread of the process. */
   setNice(value: number): void;
   /**
-   * Keeps the program, the C heap and all frame memory (also what is made later) in memory once it is touched; not the
-   * JavaScript heap, whose pages V8 must be able to give back. Throws EPERM, ENOMEM or EAGAIN where that is not allowed.
+   * Locks the program, the C heap and all frame memory (including later allocations) in RAM once touched. The JavaScript heap is not
+   * locked, because V8 must be able to free its pages. Throws EPERM, ENOMEM or EAGAIN if that is not allowed.
    */
   lockMemory(): void;
   /**
-   * Gives back what only the past needed: free memory of the C heap, and the program's own pages, which are in its files. Those that are
-   * used again come back by themselves. Of what `lockMemory` holds nothing goes.
+   * Returns free memory of the C heap and the program's file-backed pages to the system. Pages that are used again are faulted back
+   * in. Memory locked by `lockMemory` is not released.
    */
   releaseMemory(): void;
   /** Sends a message to a Unix datagram socket, without waiting: EAGAIN if its queue is full. */
   sendDatagram(path: string, text: string): void;
-  /** Tells systemd (`READY=1`); false if nobody listens (no NOTIFY_SOCKET). */
+  /** Notifies systemd (`READY=1`); false if NOTIFY_SOCKET is not set. */
   sdNotify(state: string): boolean;
   /**
    * Creates, locks and fills a pid file, for the life of the process. If another process has it, `locked` is false and
@@ -241,8 +241,8 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
    */
   lockPidFile(path: string): { locked: boolean; pid: number };
   /**
-   * Ends the process with this exit code unless it has ended by then. Node.js waits at its end for every thread of its pool,
-   * and a disk that hangs holds some for ever.
+   * Terminates the process with this exit code unless it has exited by then. At exit Node.js waits for every thread of its pool, and a
+   * hanging disk can block one forever.
    */
   endWithin(milliseconds: number, exitCode: number): void;
   /** Orphans among the descendants of this process become its children. */
@@ -255,7 +255,7 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
 
 let loaded: NativeAddon | undefined;
 
-/** Loads the addon once. Throws an Error that says what to do if it cannot. */
+/** Loads the addon once. Throws an Error that includes the remedy if it cannot. */
 export function loadNative(): NativeAddon {
   loaded ??= load();
   return loaded;
@@ -268,8 +268,8 @@ function load(): NativeAddon {
         'run it on one of those (a container or a virtual machine will do).',
     );
   }
-  // This file is core/platform/native.ts in the sources and dist/core/platform/native.js in a build. The addon that was
-  // built on this machine goes before the one that came with the package.
+  // This file is core/platform/native.ts in the sources and dist/core/platform/native.js in a build. A locally built addon takes
+  // precedence over the prebuilt one.
   const paths = ['../../native/', '../../../native/']
     .flatMap((folder) => [`${folder}build/Release/chorale.node`, `${folder}prebuilt/linux-${process.arch}.node`])
     .map((relative) => fileURLToPath(new URL(relative, import.meta.url)))

@@ -3,26 +3,26 @@ import type { Clock, Timer } from '../base/clock.js';
 import { loadNative } from './native.js';
 import type { NativeAlarm } from './native.js';
 
-/** Milliseconds behind its time at which an alarm tells that the process did not run. */
+/** An alarm that is this late indicates that the process was paused. */
 const PAUSE = 20;
-/** Milliseconds. Timers that are moved by more belong to a process that sleeps between their moves. */
+/** A timer that is moved by more than this belongs to a process that sleeps between the moves. */
 const FAR = 20;
-/** Milliseconds that the alarm is set for at most; it is set again then. */
+/** The longest alarm delay; the alarm is set again after it. */
 const LONGEST = 2 ** 31;
 
 /**
- * The Clock of a running node: monotonic, on Node's event loop. All its timers share one alarm, set for the earliest: most
- * timers of a ring are moved long before they expire, and none of those wakes an idle node. Nor do those that may expire early: who
- * starts a timer is awake, and they expire when it is done.
+ * The Clock of a running node: monotonic, on Node's event loop. All its timers share one alarm, set for the earliest. Most timers of a
+ * ring are restarted long before they expire, and none of those wakes an idle node. Nor do timers that may expire early: they fire
+ * after code that starts another timer, when the process is awake anyway.
  */
 export class NodeClock implements Clock {
   private readonly running = new Set<NodeTimer>();
-  /** Made with the first timer. */
+  /** Created with the first timer. */
   private alarm!: NativeAlarm;
   private alarmAt = Infinity;
   /** No timer may expire early before this. */
   private earliest = Infinity;
-  /** All timers are about to be looked at, and the alarm to be set anew. */
+  /** A scan of all timers is pending, which will set the alarm. */
   private isLookDue = false;
 
   constructor(private readonly makeAlarm = (ring: () => void): NativeAlarm => new (loadNative().Alarm)(ring)) {}
@@ -36,7 +36,7 @@ export class NodeClock implements Clock {
     return new NodeTimer(this, onExpiry);
   }
 
-  /** The timer runs, or has been moved from `before`, as most are at every visit of the token. */
+  /** The timer was started, or moved from `before`, as most are at every token visit. */
   started(timer: NodeTimer, now: number, before: number): void {
     if (!timer.awaited) {
       this.running.add(timer);
@@ -63,11 +63,11 @@ export class NodeClock implements Clock {
   private setAlarm(at: number): void {
     this.alarmAt = at;
     const ms = Math.ceil(at - performance.now());
-    // It counts from the last whole millisecond; if it comes too soon, it is set again.
+    // The alarm counts from the last whole millisecond; if it fires too early, it is set again.
     this.alarm.set(ms > FAR ? Math.min(ms + 1, LONGEST) : Math.max(1, ms));
   }
 
-  /** After a pause what came meanwhile is read first: a token that waits in its socket is not lost. */
+  /** After a pause, pending I/O is handled first: a token that waits in its socket must not count as lost. */
   private readonly wake = (): void => {
     if (performance.now() - this.alarmAt > PAUSE) setImmediate(this.expireAll);
     else this.expireAll();
@@ -78,18 +78,18 @@ export class NodeClock implements Clock {
     this.expire(true);
   };
 
-  /** Time-outs are left to the alarm, which knows of pauses. */
+  /** Timeouts are left to the alarm, which handles pauses. */
   private readonly expireEarly = (): void => this.expire(false);
 
   private expire(all: boolean): void {
-    // What is started by those that expire is looked at once, at the end.
+    // Timers started by the callbacks are scanned once, at the end.
     this.isLookDue = true;
     const now = performance.now();
     const due: NodeTimer[] = [];
     for (const timer of this.running) if (timer.earliest <= now && (all || timer.mayBeEarly)) due.push(timer);
     if (due.length > 1) due.sort((a, b) => a.deadline - b.deadline);
     try {
-      // One that expires may start another anew, as a time-out.
+      // A callback may restart another due timer as a timeout.
       for (const timer of due) if (all || timer.mayBeEarly) timer.expireIfDue(now);
     } finally {
       this.isLookDue = false;
@@ -111,11 +111,11 @@ export class NodeClock implements Clock {
 /** A delay of 0 expires on the next turn of the event loop. */
 class NodeTimer implements Timer {
   running = false;
-  /** It expires between these two. */
+  /** The timer expires between these two times. */
   earliest = 0;
   deadline = 0;
   mayBeEarly = false;
-  /** The clock's alarm is set for it, too. */
+  /** The timer is in the clock's set of running timers. */
   awaited = false;
   private immediate: NodeJS.Immediate | undefined;
 

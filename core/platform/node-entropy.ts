@@ -13,7 +13,7 @@ export class NodeEntropy implements Entropy {
     if (!Number.isInteger(limit) || limit < 1 || limit > TWO_32) {
       throw new RangeError(`the limit of a random number is a whole number from 1 to 2^32, not ${limit}`);
     }
-    // Numbers past the last whole multiple of the limit are thrown away, so that each result is as likely as the others.
+    // Rejection sampling: numbers past the last multiple of the limit are discarded to avoid modulo bias.
     const fair = TWO_32 - (TWO_32 % limit);
     for (;;) {
       if (this.used === POOL) {

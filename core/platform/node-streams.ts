@@ -2,7 +2,7 @@ import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import type { Stream, StreamAddress, StreamListener, Streams, StreamServer } from '../base/streams.js';
 
-/** Longest time that the last bytes of a stream may take to leave. */
+/** The time that a closed stream may take to flush its last bytes. */
 const LAST_BYTES_MS = 1000;
 
 /** Streams over TCP. */
@@ -72,7 +72,7 @@ class TcpStream implements Stream {
     if (this.closed) return;
     this.closed = true;
     const { socket } = this;
-    // Whoever does not read is not waited for long.
+    // A peer that does not read must not keep the socket open.
     if (socket.writableLength > 0) setTimeout(() => socket.destroy(), LAST_BYTES_MS).unref();
     if (socket.connecting) socket.destroy();
     else socket.destroySoon();

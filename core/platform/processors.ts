@@ -1,11 +1,11 @@
 import { openSync, readSync } from 'node:fs';
 import { cpus } from 'node:os';
 
-/** What this thread shares with the other programs of the machine. */
+/** The CPUs that this thread shares with the machine's other programs. */
 export interface Processors {
-  /** Whether at this moment more threads want one than there are. */
+  /** Whether there are more runnable threads than CPUs at this moment. */
   areAllBusy(): boolean;
-  /** Stops this thread, which may be for less than the millisecond that a timer takes. */
+  /** Blocks this thread. Unlike a timer, it can wait for less than a millisecond. */
   leaveFor(ms: number): void;
 }
 
@@ -19,7 +19,7 @@ export const processors: Processors = {
   leaveFor: (ms) => void Atomics.wait(neverNotified, 0, 0, ms),
 };
 
-/** The 3 of "0.52 0.58 0.59 3/467 1234"; 0 if the system does not tell. */
+/** The 3 of "0.52 0.58 0.59 3/467 1234"; 0 if /proc/loadavg cannot be read. */
 function runnableThreads(): number {
   try {
     loadFile ??= openSync('/proc/loadavg', 'r');

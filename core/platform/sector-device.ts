@@ -5,12 +5,11 @@ import { loadNative } from './native.js';
 
 const { O_DIRECT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC } = constants;
 const PAGE_BYTES = 4096;
-/** Of a plain file, and the unit in which the system tells how long a device is. */
+/** The sector size of a plain file, and the unit in which sysfs reports a device's size. */
 const USUAL_SECTOR_BYTES = 512;
 
 const NO_MEMORY = new Uint8Array();
 
-/** How a device is opened. */
 export interface SectorDeviceOptions {
   readonly write?: boolean;
   /** Fails if a file system, a volume or the like uses the block device. */
@@ -18,9 +17,9 @@ export interface SectorDeviceOptions {
 }
 
 /**
- * A block device or plain file that other machines may use as well: what is read comes from the disk and not from this machine's memory,
- * what is written is on the disk when the promise resolves. One read and one write at a time. The thread pool does them: a disk that hangs
- * holds a thread, not the event loop.
+ * A block device or plain file that other machines may share. Reads bypass the page cache, and a write is on the disk when its promise
+ * resolves. One read and one write may be pending at a time. They run in the thread pool, so a hanging disk blocks a thread and not
+ * the event loop.
  */
 export class SectorDevice implements AsyncDisposable {
   private readMemory: Uint8Array = NO_MEMORY;
@@ -34,7 +33,7 @@ export class SectorDevice implements AsyncDisposable {
     readonly isDirect: boolean,
   ) {}
 
-  /** Rejects with an Error that says what to do, or the system's. */
+  /** Rejects with an Error that names the cause, or with the system's error. */
   static async open(path: string, { write = false, alone = false }: SectorDeviceOptions = {}): Promise<SectorDevice> {
     const flags = (write ? O_RDWR | O_SYNC : O_RDONLY) | (alone ? O_EXCL : 0);
     let isDirect = true;
@@ -80,19 +79,19 @@ export class SectorDevice implements AsyncDisposable {
   }
 }
 
-/** Direct I/O needs memory that begins with a page, as that for frames does. */
+/** Direct I/O needs page-aligned memory, which a frame arena provides. */
 function roomFor(length: number, memory: Uint8Array): Uint8Array {
   if (memory.length >= length) return memory;
   const { Arena } = loadNative();
   return new Uint8Array(new Arena(PAGE_BYTES, Math.ceil(length / PAGE_BYTES), 0).arena);
 }
 
-/** Of a block device, by its number. */
+/** The geometry of a block device, by its device number. */
 function geometry(device: number): { readonly sectorBytes: number; readonly bytes: number } {
   const major = (device >> 8) & 0xfff;
   const minor = (device & 0xff) | ((device >> 12) & 0xf_ff00);
   const folder = `/sys/dev/block/${major}:${minor}`;
-  // The queue is that of the whole disk, a partition is a folder in it.
+  // The queue belongs to the whole disk; a partition is a subdirectory of it.
   const sectorBytes =
     numberIn(`${folder}/queue/logical_block_size`) ?? numberIn(`${folder}/../queue/logical_block_size`);
   return {

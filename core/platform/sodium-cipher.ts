@@ -64,7 +64,7 @@ function nonce(count: number): Buffer {
   return bytes;
 }
 
-/** The same memory as libsodium's types want it. */
+/** The same memory as a Buffer, which libsodium's types require. */
 function buffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
 import { packageFolder } from './package-folder.js';
 
-/** The release whose protocols and client interfaces this one speaks. */
+/** The Corosync release whose protocols and client interfaces this version implements. */
 const SPEAKS = 'Corosync 3.1.7';
 
 /** The version of the package. */
@@ -12,12 +12,12 @@ export function packageVersion(): string {
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version : 'unknown';
 }
 
-/** One line: what this build can do. */
+/** The features of this build, on one line. */
 export function builtInFeatures(): string {
   return `transports: knet udp udpu iba; services: ${CORE_SERVICE_NAMES.join(' ')}; systemd`;
 }
 
-/** What `choraled -v` prints. */
+/** The output of `choraled -v`. */
 export function versionText(): string {
   return [
     `Chorale Cluster Engine, version '${packageVersion()}'`,

@@ -3,7 +3,7 @@ import type { Witness } from '../../base/witness.js';
 import { Lifelines } from './lifelines.js';
 import type { WitnessLink, WitnessOptions } from './options.js';
 
-/** Notices that other daemons have ended, by TCP connections to them on all links. */
+/** Detects that other daemons have exited, through TCP connections to them on all links. */
 export class HostWitness implements Witness {
   private links: readonly Lifelines[] = [];
   private ended: ((nodeId: number) => void) | undefined;
@@ -18,7 +18,7 @@ export class HostWitness implements Witness {
     this.configure(this.options);
   }
 
-  /** Changes to other links and peers. */
+  /** Applies new links and peers. */
   configure(options: WitnessOptions): void {
     this.options = options;
     if (this.ended === undefined) return;
@@ -37,7 +37,7 @@ export class HostWitness implements Witness {
     });
   }
 
-  /** Whether the end of this node's process would be noticed at once. */
+  /** Whether an exit of this node's process would be detected at once. */
   hasLifeline(nodeId: number): boolean {
     return this.links.some((lifelines) => lifelines.has(nodeId));
   }
@@ -54,7 +54,7 @@ export class HostWitness implements Witness {
         'warning',
         `Cannot listen on TCP port ${link.port} of ${link.localAddress} (${why}): if this daemon is killed, the others notice it by timeouts only`,
       );
-    // 4eb924b closes the connections of a removed link without a goodbye; only the end of all of them means something.
+    // 4eb924b closes the connections of a removed link without a goodbye, so only the loss of all its connections counts.
     const ended = (nodeId: number, saysGoodbye: boolean): void => {
       if (saysGoodbye || !this.hasLifeline(nodeId)) this.ended?.(nodeId);
     };

@@ -3,16 +3,16 @@ import type { Server, Socket } from 'node:net';
 import { canonicalAddress, withScope } from './options.js';
 import type { WitnessLink } from './options.js';
 
-/** A daemon's first line on a connection that it has accepted. 4eb924b sends the first of these, and never a goodbye. */
+/** The banner that a daemon sends on an accepted connection. 4eb924b sends the old one, and never a goodbye. */
 const OLD_GREETING = 'chorale\n';
 const GREETING = 'chorale 2\n';
-/** Sent before a running daemon closes a connection, so that its peer does not take that for the end of the process. */
+/** Sent before a running daemon closes a connection, so that its peer does not mistake the close for a process exit. */
 const GOODBYE = 'bye\n';
 const MAX_RECEIVED = GREETING.length + GOODBYE.length;
-/** From one attempt to the next; twice as long after each that failed. */
+/** The delay before a reconnect. It doubles after each failure. */
 const RETRY_MS = 1000;
 const RETRY_MOST_MS = 60_000;
-/** So often the kernel sees whether the connection is still there, and firewalls that it is used. */
+/** The TCP keepalive interval, which detects dead connections and keeps firewall state alive. */
 const KEEP_ALIVE_MS = 60_000;
 
 /** This node's connection to another one. */
@@ -21,15 +21,16 @@ interface Line {
   socket: Socket | undefined;
   retry: NodeJS.Timeout | undefined;
   retryMs: number;
-  /** What the peer has sent on the present connection. */
+  /** The data received on the current connection. */
   received: string;
 }
 
 /**
- * TCP connections to the other daemons on one link. When a process ends, however it does, its kernel closes them.
+ * TCP connections to the other daemons on one link. When a process exits, for whatever reason, its kernel closes them.
  *
- * A daemon is reported as ended only if it has greeted, its connection is closed in order (FIN) without a goodbye, and a new connection
- * is then refused. A reset, a refused connection or an ICMP error alone proves nothing: firewalls produce all three for daemons that run.
+ * A daemon is reported as exited only if it has sent its banner, its connection is closed gracefully (FIN) without a goodbye, and a
+ * new connection is then refused. A reset, a refused connection or an ICMP error alone proves nothing: firewalls produce all three for
+ * running daemons.
  */
 export class Lifelines {
   private readonly server: Server;
@@ -42,14 +43,14 @@ export class Lifelines {
     readonly link: WitnessLink,
     /** `saysGoodbye`: the peer's version announces a connection that it closes on purpose. */
     private readonly ended: (nodeId: number, saysGoodbye: boolean) => void,
-    /** Why others cannot see that this process ends; told once. */
+    /** Called once if the port cannot be opened, which means that other nodes cannot detect this process's exit. */
     private readonly cannotListen: (why: string) => void,
   ) {
     this.server = createServer((socket) => this.accept(socket));
     this.server.unref();
     let isTold = false;
     this.server.on('error', (error: NodeJS.ErrnoException) => {
-      // An address that is not there yet comes with its interface.
+      // A missing address appears when its interface comes up.
       if (!isTold && error.code !== 'EADDRNOTAVAIL') this.cannotListen(error.message);
       isTold ||= error.code !== 'EADDRNOTAVAIL';
       if (!this.isClosed) this.listening = setTimeout(() => this.listen(), RETRY_MOST_MS / 10).unref();
@@ -57,7 +58,7 @@ export class Lifelines {
     this.listen();
   }
 
-  /** To whom there are connections, by node id. */
+  /** Sets the peers' addresses, by node id. */
   setPeers(addresses: ReadonlyMap<number, string>): void {
     for (const [nodeId, line] of this.lines) {
       if (addresses.get(nodeId) === line.address) continue;
@@ -72,7 +73,7 @@ export class Lifelines {
     }
   }
 
-  /** Whether the end of this node's process would be noticed. */
+  /** Whether an exit of this node's process would be detected. */
   has(nodeId: number): boolean {
     return isGreeting(this.lines.get(nodeId)?.received);
   }
@@ -94,7 +95,7 @@ export class Lifelines {
     if (!this.isClosed) this.server.listen({ host: localAddress, port, exclusive: true });
   }
 
-  /** One connection for each peer; others are no business of this port's. */
+  /** Keeps one connection per peer, and closes those from other hosts. */
   private accept(socket: Socket): void {
     const from = socket.remoteAddress ?? '';
     const peer = [...this.lines].find(([, { address }]) => canonicalAddress(address) === canonicalAddress(from));
@@ -111,10 +112,10 @@ export class Lifelines {
     socket.on('close', () => {
       if (this.accepted.get(from) === socket) this.accepted.delete(from);
     });
-    // What stayed unread at the end would turn it into an error over there.
+    // Unread data at exit would make the kernel send a reset instead of a FIN.
     socket.resume();
     socket.write(GREETING);
-    // It has just started: this node's own connection need not wait for its next attempt.
+    // The peer has just started, so this node reconnects without waiting for its retry timer.
     const [nodeId, line] = peer;
     if (line.retry === undefined) return;
     clearTimeout(line.retry);
@@ -122,7 +123,7 @@ export class Lifelines {
     this.connect(nodeId, line);
   }
 
-  /** `onRefusal`: called if this connection is refused or reset before the peer has greeted. */
+  /** `onRefusal` is called if this connection is refused or reset before the peer's banner. */
   private connect(nodeId: number, line: Line, onRefusal?: () => void): void {
     const { localAddress, port } = this.link;
     line.retry = undefined;
@@ -139,7 +140,7 @@ export class Lifelines {
     socket.on('end', () => {
       const { received } = line;
       if (line.socket !== socket || !isGreeting(received)) return;
-      // The kernel of a daemon that runs accepts the connection, however busy the daemon is.
+      // The kernel of a running daemon accepts the connection, however busy the daemon is.
       this.connect(nodeId, line, () => this.ended(nodeId, received === GREETING));
     });
     let failure: string | undefined;
@@ -166,7 +167,7 @@ function isGreeting(received: string | undefined): boolean {
   return received === GREETING || received === OLD_GREETING;
 }
 
-/** Closes with a reset: 4eb924b reads no goodbye, and takes only an orderly close for the end of a process. */
+/** Closes with a reset: 4eb924b reads no goodbye, and treats only a graceful close as a process exit. */
 function sayGoodbye(socket: Socket): void {
   socket.write(GOODBYE, () => {
     if (!socket.destroyed) socket.resetAndDestroy();

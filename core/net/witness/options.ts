@@ -1,10 +1,10 @@
-/** Where this node is on a link: it connects from there and listens there. */
+/** This node's address on a link, from which it connects and on which it listens. */
 export interface WitnessLink {
   readonly localAddress: string;
   readonly port: number;
 }
 
-/** Where another node is. */
+/** The addresses of another node. */
 export interface WitnessPeer {
   readonly nodeId: number;
   /** By link, in the order of `links`; undefined where it has none. */
@@ -17,12 +17,12 @@ export interface WitnessOptions {
   readonly peers: readonly WitnessPeer[];
 }
 
-/** The kernel writes addresses in their shortest form; people need not. */
+/** The kernel reports addresses in their shortest form; a configuration may use another. */
 export function canonicalAddress(address: string): string {
   return address.includes(':') ? new URL(`http://[${address.replace(/%.*$/, '')}]`).hostname : address;
 }
 
-/** An IPv6 address that is only valid on its interface, with the interface of this node's address if it names none. */
+/** Adds the scope of the local address to a link-local IPv6 address that has none. */
 export function withScope(address: string, localAddress: string): string {
   const scope = /%.*$/.exec(localAddress)?.[0];
   return scope !== undefined && /^fe[89ab]/i.test(address) && !address.includes('%') ? address + scope : address;

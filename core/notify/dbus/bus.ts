@@ -4,10 +4,10 @@ import { messageOf } from '../../base/errors.js';
 import { hello } from './message.js';
 
 const USUAL_BUS = 'unix:path=/run/dbus/system_bus_socket';
-/** How long the bus may take to let this program in. */
+/** The timeout for authentication with the bus. */
 const GREETING_MS = 5000;
 
-/** The sockets that an address of D-Bus names: `unix:path=/run/...;unix:abstract=...`. */
+/** The sockets in a D-Bus address: `unix:path=/run/...;unix:abstract=...`. */
 export function socketsOf(address: string): string[] {
   return address.split(';').flatMap((one) => {
     const [, kind, value] = /^unix:(?:[^,]*,)*?(path|abstract)=([^,]+)/.exec(one) ?? [];
@@ -17,7 +17,7 @@ export function socketsOf(address: string): string[] {
   });
 }
 
-/** Connects to the system bus and says who this is. Rejects with an Error that names the address. */
+/** Connects to the system bus and authenticates. Rejects with an Error that names the address. */
 export async function connectBus(environment = process.env): Promise<Socket> {
   const address = environment['DBUS_SYSTEM_BUS_ADDRESS'] || USUAL_BUS;
   const sockets = socketsOf(address);
@@ -56,7 +56,7 @@ function greet(path: string): Promise<Socket> {
       resolve(socket);
     };
     socket.on('error', fail).on('close', closed).on('data', read);
-    // A zero byte comes first; the kernel tells the bus whose it is.
+    // A zero byte comes first; the kernel passes the sender's credentials with it.
     const uid = Buffer.from(`${process.getuid!()}`).toString('hex');
     socket.write(`\0AUTH EXTERNAL ${uid}\r\n`);
   });

@@ -1,4 +1,4 @@
-/** What an argument of a signal may be: a text, or an unsigned number of 32 bits. */
+/** An argument of a signal: a string or a u32. */
 export type Argument = string | number;
 
 const LITTLE_ENDIAN = 0x6c;
@@ -38,7 +38,7 @@ class Writer {
     return this.align(4).u8(value & 0xff, (value >>> 8) & 0xff, (value >>> 16) & 0xff, value >>> 24);
   }
 
-  /** A text or a path. D-Bus has no zero in it. */
+  /** A string or an object path. D-Bus allows no NUL in them. */
   text(value: string): this {
     const bytes = Buffer.from(value.replaceAll('\0', ' '));
     return this.u32(bytes.length).u8(...bytes, 0);
@@ -48,7 +48,7 @@ class Writer {
     return this.u8(value.length, ...Buffer.from(value), 0);
   }
 
-  /** The length of an array of structures, of which `fill` writes the contents. */
+  /** An array of structures, with its length; `fill` writes the contents. */
   array(fill: () => void): this {
     this.u32(0);
     const at = this.bytes.length - 4;
@@ -81,7 +81,7 @@ function message(
   return Buffer.concat([writer.align(8).take(), body]);
 }
 
-/** The first call on a connection: without it the bus carries nothing. */
+/** The first call on a connection; the bus accepts no other message before it. */
 export function hello(): Buffer {
   const bus = 'org.freedesktop.DBus';
   const fields = [
@@ -93,7 +93,7 @@ export function hello(): Buffer {
   return message(METHOD_CALL, 1, fields, new Uint8Array(0));
 }
 
-/** A signal to whoever listens. */
+/** A broadcast signal. */
 export function signal(
   serial: number,
   { path, member, name }: { readonly path: string; readonly name: string; readonly member: string },

@@ -7,14 +7,14 @@ import type { Argument } from './message.js';
 
 const NAME = 'org.corosync';
 const PATH = '/org/corosync';
-/** Signals that wait for the bus; the oldest are lost. */
+/** The limit of signals queued for the bus; beyond it the oldest are dropped. */
 const MOST_WAITING = 1000;
-/** Bytes that the bus has not read before signals wait. */
+/** Unsent bytes on the socket above which signals are queued. */
 const MOST_UNREAD = 1024 * 1024;
 const RETRY_MS = 1000;
 const END_MS = 1000;
 
-/** The signal that corosync-notifyd sends for an event, whose links have the name of quorum's signal. */
+/** The signal that corosync-notifyd sends for an event. It sends link events under the name of the quorum signal. */
 export function signalOf(event: ClusterEvent): readonly [member: string, values: readonly Argument[]] {
   const { localName, localId, state } = event;
   switch (event.kind) {
@@ -29,7 +29,7 @@ export function signalOf(event: ClusterEvent): readonly [member: string, values:
   }
 }
 
-/** Sends signals on the system bus, and connects again to one that was restarted. */
+/** Sends signals on the system bus, and reconnects after the bus restarts. */
 export class DbusTarget implements Target {
   private bus: Socket | undefined;
   private connecting: Promise<void> | undefined;
@@ -83,7 +83,7 @@ export class DbusTarget implements Target {
 
   private connected(bus: Socket): void {
     this.bus = bus;
-    // What the bus says is of no interest, but it has to be read.
+    // Incoming messages are ignored, but must be read.
     bus.resume();
     bus.on('drain', () => this.send());
     bus.on('error', () => undefined);

@@ -19,7 +19,7 @@ export function text(value: string): Buffer {
   return element(Tag.OCTET_STRING, Buffer.from(value));
 }
 
-/** Signed or unsigned: in as few bytes as keep the first bit for the sign. */
+/** A signed or unsigned integer, in the fewest bytes that leave the top bit for the sign. */
 export function integer(value: number, tag: number = Tag.INTEGER): Buffer {
   const bytes: number[] = [];
   let rest = value;
@@ -36,7 +36,7 @@ export function oid(name: string): Buffer {
   return element(Tag.OID, Buffer.from([first * 40 + second, ...rest.flatMap(sevenBits)]));
 }
 
-/** Seven bits a byte, high ones first, the top bit set where more follow. */
+/** Base 128, most significant group first, with the top bit set on all bytes but the last. */
 function sevenBits(value: number): number[] {
   const bytes = [value & 0x7f];
   for (let rest = value >>> 7; rest > 0; rest >>>= 7) bytes.unshift((rest & 0x7f) | 0x80);

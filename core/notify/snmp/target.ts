@@ -6,12 +6,12 @@ import type { ClusterEvent, Complain, Target } from '../events.js';
 import { trapOf } from './trap.js';
 
 const PORT = 162;
-/** Traps that wait for a name server; more are lost. */
+/** The limit of traps that wait for name resolution; further traps are dropped. */
 const MOST_WAITING = 1000;
-/** How long the end waits for them. */
+/** The time that `close` waits for them. */
 const END_MS = 2000;
 
-/** Where traps go. */
+/** The destination of traps. */
 export interface Manager {
   readonly host: string;
   readonly port: number;
@@ -19,7 +19,7 @@ export interface Manager {
   readonly family?: 4 | 6;
 }
 
-/** As net-snmp names it: `host`, `host:port`, `udp:...`, `udp6:...`, `[address]:port`. Throws an Error that says what is wrong. */
+/** Parses net-snmp's syntax: `host`, `host:port`, `udp:...`, `udp6:...`, `[address]:port`. Throws an Error if it is invalid. */
 export function parseManager(text: string): Manager {
   const [, transport = 'udp', address = ''] = /^(?:(udp6?|tcp6?|unix|dtls\w*):)?(.*)$/i.exec(text) ?? [];
   const wrong = new Error(`${text} is no SNMP manager: give a host, or host:port; traps go by UDP`);
@@ -31,7 +31,7 @@ export function parseManager(text: string): Manager {
   return { host, port, ...(transport.endsWith('6') || isIPv6(host) ? { family: 6 } : {}) };
 }
 
-/** Sends traps. UDP tells nobody whether they arrive. */
+/** Sends traps over UDP, without confirmation of delivery. */
 export class SnmpTarget implements Target {
   private requestId = Math.floor(Math.random() * 0x7fffffff);
   private waiting = 0;

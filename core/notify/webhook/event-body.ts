@@ -1,17 +1,17 @@
 import { createHash } from 'node:crypto';
 import type { ClusterEvent } from '../events.js';
 
-/** What a webhook gets; docs/operating/notifications.md describes it. Fields are added, not renamed or removed. */
+/** The payload of a webhook; docs/operating/notifications.md describes it. Fields are added, never renamed or removed. */
 export interface EventBody {
   readonly version: 1;
-  /** The same from every node that tells of the same thing, and at every try. */
+  /** The same from every node that reports the same event, and on every retry. */
   readonly id: string;
   readonly kind: Exclude<ClusterEvent['kind'], 'connection'>;
   readonly state: string;
   /** ISO 8601, UTC. */
   readonly time: string;
   readonly cluster: string;
-  /** Who tells. */
+  /** The reporting node. */
   readonly reporter: { readonly nodeId: number; readonly name: string };
   readonly ring?: string;
   readonly members?: readonly number[];
@@ -21,7 +21,7 @@ export interface EventBody {
   readonly address?: string;
   readonly link?: number;
   readonly cause?: string;
-  /** Events before this one that were thrown away, because the receiver did not take them in time. */
+  /** The number of earlier events that were dropped because the receiver did not accept them in time. */
   readonly lost?: number;
 }
 
@@ -47,7 +47,7 @@ export function bodyOf(event: ClusterEvent, cluster: string, lost: number): Even
   };
 }
 
-/** All members tell of a node's coming and going, on the same ring; of its quorum and its links only a node itself. */
+/** All members report a join or a departure, on the same ring. Only a node itself reports its quorum and its links. */
 function idOf(event: ClusterEvent, cluster: string): string {
   const shared = event.kind === 'node' && event.ring !== undefined;
   const about = event.kind === 'node' || event.kind === 'link' ? event.nodeId : 0;

@@ -2,17 +2,17 @@ import { createHmac } from 'node:crypto';
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 
-/** How long a receiver may take for a whole answer. */
+/** The timeout for a receiver's response. */
 const ANSWER_MS = 10_000;
 
-/** How a receiver answered. */
+/** A receiver's response. */
 export interface Answer {
   readonly status: number;
-  /** Seconds that it asks to wait. */
+  /** The Retry-After header, in seconds. */
   readonly retryAfter?: number;
 }
 
-/** A web address that may be posted to. Throws an Error that says what is wrong; it shows no more than the host, as paths may be secret. */
+/** Validates a webhook URL. Its errors show at most the host, because the path may be secret. */
 export function parseWebhook(text: string): URL {
   let url: URL;
   try {
@@ -51,7 +51,7 @@ export function parseSecret(text: string): Uint8Array {
   return secret;
 }
 
-/** Posts JSON, straight to the host: no proxy, and a redirection is an answer. Rejects if none comes in time. */
+/** Posts JSON directly to the host, without a proxy and without following redirects. Rejects on timeout. */
 export function post(
   url: URL,
   body: string,
@@ -79,7 +79,7 @@ export function post(
     request.on('response', (response) => {
       const retryAfter = Number(response.headers['retry-after']);
       resolve({ status: response.statusCode!, ...(retryAfter > 0 && { retryAfter }) });
-      // What it says is of no interest, and may be endless.
+      // The body is not needed, and may be endless.
       response.destroy();
     });
     request.end(bytes);

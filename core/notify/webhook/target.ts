@@ -5,14 +5,14 @@ import { bodyOf } from './event-body.js';
 import type { EventBody } from './event-body.js';
 import { post, signedHeaders } from './request.js';
 
-/** Events that wait for the receiver; the oldest make room for new ones. */
+/** The limit of queued events; beyond it the oldest are dropped. */
 const MOST_WAITING = 1000;
-/** Waits between tries: the first, and the longest, of which a part is left to chance. */
+/** The first and the longest retry delay, before jitter. */
 const FIRST_WAIT_MS = 1000;
 const LONGEST_WAIT_MS = 60_000;
-/** So often an event is sent that is refused: a receiver that is being changed may know it a moment later. */
+/** Attempts for an event that the receiver rejects: a receiver that is being updated may accept it a moment later. */
 const MOST_REFUSALS = 5;
-/** How long the end waits for events that are on their way. */
+/** The time that `close` waits for queued events. */
 const END_MS = 3000;
 
 export interface WebhookOptions {
@@ -20,12 +20,12 @@ export interface WebhookOptions {
   readonly cluster: () => string;
   readonly secret?: Uint8Array;
   readonly complain: Complain;
-  /** Missing: the usual. */
+  /** Overrides of the defaults. */
   readonly firstWaitMs?: number;
   readonly mostWaiting?: number;
 }
 
-/** Posts events to a web address, one after the other, each until it is taken. */
+/** Posts events to a URL in order, and retries each until it is accepted. */
 export class WebhookTarget implements Target {
   private readonly waiting: EventBody[] = [];
   private lost = 0;
@@ -50,7 +50,7 @@ export class WebhookTarget implements Target {
     if (left > 0) this.options.complain(`${left} events were not taken by ${this.options.url.host} before the end`);
   }
 
-  /** The next event says how many there were. */
+  /** The next event carries the number of dropped ones. */
   private loseOldest(): void {
     const gone = this.waiting.shift()!;
     const next = this.waiting[0];
@@ -68,7 +68,7 @@ export class WebhookTarget implements Target {
       const problem = await this.tryOnce(event);
       if (problem?.isRefusal) refusals++;
       if (problem === undefined || refusals >= MOST_REFUSALS) {
-        // It may have made room meanwhile.
+        // The event may have been dropped from the queue meanwhile.
         if (waiting[0]?.id === event.id) waiting.shift();
         if (problem !== undefined)
           options.complain(`${options.url.host} refuses an event, which is lost: ${problem.text}`);
@@ -84,7 +84,7 @@ export class WebhookTarget implements Target {
     }
   }
 
-  /** Undefined: it was taken. `isRefusal`: the receiver works, and does not want it. */
+  /** Undefined on success. `isRefusal` means that the receiver works and has rejected the event. */
   private async tryOnce(
     event: EventBody,
   ): Promise<{ readonly text: string; readonly isRefusal: boolean; readonly retryAfterMs: number } | undefined> {
