@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { eventually } from '../support/wait.js';
 import { Lines } from './lines.js';
 import { CHORALE, TestCluster, start } from './processes.js';
 
@@ -24,13 +25,11 @@ describe('cli: chorale amf', function () {
     rmSync(directory, { recursive: true });
   });
 
-  const shown = async (pattern: RegExp): Promise<string> => {
-    for (;;) {
+  const shown = (pattern: RegExp): Promise<string> =>
+    eventually(`${pattern} in the output of chorale amf`, async () => {
       const { stdout } = await amf();
-      if (pattern.test(stdout)) return stdout;
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
-  };
+      return pattern.test(stdout) && stdout;
+    });
 
   it('says what to do where nothing is configured', async () => {
     expect((await amf()).stdout).to.match(/keeps nothing up: write amf\.conf .*chorale amf load FILE/);
@@ -50,14 +49,19 @@ describe('cli: chorale amf', function () {
     const watch = start(CHORALE, ['-i', 'n2', 'amf', 'watch', '--json', '-n', '1'], cluster.env);
     const heard = new Lines(watch.stdout);
     const closed = new Promise((resolve) => watch.once('close', resolve));
-    // It follows from the moment on that it has looked.
-    await new Promise((resolve) => setTimeout(resolve, 1500));
     const { stdout, code } = await amf('lock', 'shop/n1');
     expect(code).to.equal(0);
     expect(stdout).to.match(/lets go of safSi=shop,safApp=shop/);
     expect(stdout.trim().split('\n').at(-1)).to.equal('safSu=n1,safSg=shop,safApp=shop is locked');
+    // The watch reports only changes after its own start, which may be later than this one.
+    await eventually('a change in the watch', async () => {
+      if (heard.all.length > 0) return true;
+      for (const operation of ['unlock', 'lock']) await amf(operation, 'shop/n1');
+      return false;
+    });
     await closed;
-    expect(JSON.parse(heard.all[0]!)).to.include({ severity: 'notice' }).and.to.have.keys('timeMs', 'severity', 'text');
+    expect(JSON.parse(heard.all[0]!)).to.have.keys('timeMs', 'severity', 'text');
+    expect(heard.all[0]).to.match(/"severity": ?"(notice|info)"/);
     expect(JSON.parse((await amf('unlock', 'shop/n1', '--json')).stdout)).to.include({ done: true });
     await shown(/shop\/n1 +n1 +in service +standby shop/);
   });

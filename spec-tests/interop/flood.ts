@@ -7,7 +7,7 @@ export async function clientsOf(daemons: readonly Daemon[], group: string): Prom
   return clients;
 }
 
-/** All multicast for so many seconds, while `meanwhile` does something to them; returns how many messages, once all have them. */
+/** All clients multicast for so many seconds, and again until `meanwhile` has ended. Resolves when all have every message. */
 export async function flood(
   clients: readonly Client[],
   seconds: number,
@@ -16,9 +16,17 @@ export async function flood(
   for (const client of clients) client.say('quiet');
   clients[0]!.say('mark');
   await reached(clients, 1);
-  for (const client of clients) client.say(`flood 1000 ${seconds}`);
-  await meanwhile();
-  const sent = await Promise.all(clients.map((client) => client.next<number>('flooded', 90_000)));
+  let isDone = false;
+  const send = async (client: Client): Promise<number> => {
+    let count = 0;
+    do {
+      client.say(`flood 1000 ${seconds}`);
+      count += await client.next<number>('flooded', 90_000);
+    } while (!isDone);
+    return count;
+  };
+  const sending = Promise.all(clients.map(send));
+  const [sent] = await Promise.all([sending, meanwhile().finally(() => (isDone = true))]);
   const total = sent.reduce((sum, count) => sum + count, 0);
   return { total, reports: await reached(clients, 1 + total) };
 }

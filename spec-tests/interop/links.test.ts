@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { times } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
 import { clientsOf, flood } from './flood.js';
 import { Lab, needsLab } from './lab.js';
@@ -8,9 +7,8 @@ import type { Daemon, Kind } from './lab.js';
 import type { ClusterSettings } from './lab-configuration.js';
 
 const SETTINGS = { nodes: 2, transport: 'knet', networks: 2, encryption: ['aes256', 'sha256'], token: 3000 } as const;
-const FLOOD_SECONDS = Math.max(8, times(32));
 
-describe('two links between Chorale and Corosync 3.1.7 (knet.md 3)', function () {
+describe('two links between Chorale and Corosync 3.1.7', function () {
   this.timeout(300_000);
   needsLab(this);
 
@@ -30,23 +28,27 @@ describe('two links between Chorale and Corosync 3.1.7 (knet.md 3)', function ()
   ] as const) {
     it(`${kinds.join(' and ')}: one is cut in a flood from both sides, then the other; nobody notices`, async () => {
       const daemons = await cluster(kinds);
-      // Corosync is slow to give up a link that has just come up.
+      // libknet multiplies the timeout of a new link by 10 and lowers that factor by one each second. It reports this nowhere.
       if (daemons.some(({ kind }) => kind === 'corosync')) await sleep(10_000);
-      await harmless(daemons, FLOOD_SECONDS, async () => {
-        await sleep(1000);
+      await harmless(daemons, async () => {
         lab.cut(1, 0);
-        await sleep(FLOOD_SECONDS * 300);
+        await linksAre(daemons, [1]);
         lab.mend(1, 0);
-        await sleep(2500);
+        await linksAre(daemons, [0, 1]);
         lab.cut(2, 1);
+        await linksAre(daemons, [0]);
       });
     });
   }
 
-  /** What the daemons' clients lose, repeat or see in another order while `meanwhile` is done. */
-  async function harmless(daemons: readonly Daemon[], seconds: number, meanwhile: () => Promise<void>): Promise<void> {
+  /** No client loses, repeats or reorders a message while `meanwhile` runs in the middle of a flood, and the ring stays. */
+  async function harmless(daemons: readonly Daemon[], meanwhile: () => Promise<void>): Promise<void> {
     const ring = await lab.oneRing();
-    const { reports } = await flood(await clientsOf(daemons, 'flood'), seconds, meanwhile);
+    const { reports } = await flood(await clientsOf(daemons, 'flood'), 1, async () => {
+      await traffic(daemons);
+      await meanwhile();
+      await traffic(daemons);
+    });
     expect(reports[1]!.digest).to.equal(reports[0]!.digest);
     for (const { errors } of reports) expect(errors).to.equal(0);
     expect(await lab.oneRing()).to.equal(ring);
@@ -56,20 +58,22 @@ describe('two links between Chorale and Corosync 3.1.7 (knet.md 3)', function ()
     ['chorale', 'corosync'],
     ['corosync', 'chorale'],
   ] as const) {
-    it(`${kinds.join(' and ')}: key and cipher change in a flood, then a link goes and comes back (knet.md 4.5, 3.7)`, async () => {
+    it(`${kinds.join(' and ')}: key and cipher change in a flood, then a link goes and comes back`, async () => {
       // A node that gets no processor for seconds is to stay on the ring: what is lost with a membership is no fault of the keys.
       const settings = { ...SETTINGS, token: 10_000 } as const;
       const daemons = await cluster(kinds, settings);
       const reload = (): string => daemons.find(({ kind }) => kind === 'corosync')!.exec('corosync-cfgtool', '-R');
-      await harmless(daemons, 5, async () => {
-        await sleep(1000);
+      await harmless(daemons, async () => {
         lab.makeKey();
         lab.configure({ ...settings, encryption: ['aes128', 'sha512'] });
         reload();
-        await sleep(1500);
+        await eventually('the new key on both nodes', () =>
+          daemons.every(({ output }) => /crypto reconfigured|complete, now aes128/.test(output.text)),
+        );
+        await traffic(daemons);
         lab.configure({ ...settings, encryption: ['aes128', 'sha512'], networks: 1 });
         reload();
-        await sleep(1000);
+        await linksAre(daemons, [0]);
         lab.configure({ ...settings, encryption: ['aes128', 'sha512'] });
         reload();
       });
@@ -112,19 +116,18 @@ describe('two links between Chorale and Corosync 3.1.7 (knet.md 3)', function ()
       lab = new Lab(settings);
       const daemons = lab.start('chorale', 'chorale');
       await lab.oneRing();
-      await harmless(daemons, 4, async () => {
-        await sleep(1000);
+      await harmless(daemons, async () => {
         lab.makeKey();
         lab.configure({ ...settings, encryption: ['chacha20-poly1305', 'none'] });
         daemons[0]!.exec('corosync-cfgtool', '-R');
+        await eventually('the new cipher in both logs', () =>
+          daemons.every(({ output }) => output.text.includes('complete, now chacha20-poly1305')),
+        );
       });
-      await eventually('the new cipher in both logs', () =>
-        daemons.every(({ output }) => output.text.includes('complete, now chacha20-poly1305')),
-      );
     });
   }
 
-  it('messages compressed by every method of libknet go both ways (knet.md 5)', async () => {
+  it('messages compressed by every method of libknet go both ways', async () => {
     const settings = { nodes: 2, transport: 'knet', token: 3000 } as const;
     lab = new Lab(settings);
     const daemons = lab.start('chorale', 'corosync');
@@ -138,7 +141,6 @@ describe('two links between Chorale and Corosync 3.1.7 (knet.md 3)', function ()
       const before = compressed();
       await eventually(`messages compressed with ${model} both ways`, async () => {
         for (const client of clients) client.send(50_000);
-        await new Promise((resolve) => setTimeout(resolve, 100));
         return compressed() > before + 1000 && compressed() % 1000 > before % 1000;
       });
       await clients[0]!.delivered(turn + 1);
@@ -146,6 +148,26 @@ describe('two links between Chorale and Corosync 3.1.7 (knet.md 3)', function ()
     for (const client of clients) expect((await client.report()).errors).to.equal(0);
   });
 });
+
+/** Resolves when every daemon has received another hundred frames. */
+async function traffic(daemons: readonly Daemon[]): Promise<void> {
+  for (const daemon of daemons) {
+    const received = (): number =>
+      Number(/= (\d+)/.exec(daemon.exec('corosync-cmapctl', '-m', 'stats', '-g', 'stats.srp.mcast_rx'))?.[1]);
+    const before = received();
+    await eventually(`traffic at ${daemon.name}`, () => received() > before + 100);
+  }
+}
+
+/** Resolves when exactly these links are connected on every daemon, and messages flow. */
+async function linksAre(daemons: readonly Daemon[], links: readonly number[]): Promise<void> {
+  for (const daemon of daemons) {
+    const connected = (): string =>
+      [...daemon.exec('corosync-cfgtool', '-n').matchAll(/LINK: (\d) .* connected/g)].map(([, link]) => link).join();
+    await eventually(`links ${links.join()} at ${daemon.name}`, () => connected() === links.join());
+  }
+  await traffic(daemons);
+}
 
 function statistic(daemon: Daemon, name: string): number {
   const line = daemon.exec('corosync-cmapctl', '-m', 'stats', '-g', `stats.knet.handle.${name}`);
