@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { basename } from 'node:path';
 import { CommanderError } from 'commander';
+import type { CommandIo } from './commands/command-io.js';
 import { CommandError } from './commands/context.js';
 import { CommandExit } from './commands/exit-codes.js';
 import { loadFamilies } from './commands/families.js';
@@ -11,20 +12,16 @@ import { messageOf } from '../base/errors.js';
 const { stdout, stderr, stdin, argv } = process;
 /** Where it takes the place of Corosync's program, as a link of that name. */
 const args = [...(basename(argv[1]!) === 'corosync-notifyd' ? ['notify'] : []), ...argv.slice(2)];
-const program = choraleProgram(
-  {
-    out: (text) => void stdout.write(`${text}\n`),
-    err: (text) => void stderr.write(`${text}\n`),
-    write: (text) => void stdout.write(text),
-    style: styleFor(stdout),
-    stdin,
-    ...(stdout.isTTY ? { terminal: stdout } : {}),
-    untilInterrupted,
-    demo: async (options) => (await import('./demo/demo.js')).runDemo(options),
-  },
-  (exitCode) => (process.exitCode = exitCode),
-  await loadFamilies(args),
-);
+const io: CommandIo = {
+  out: (text) => void stdout.write(`${text}\n`),
+  err: (text) => void stderr.write(`${text}\n`),
+  write: (text) => void stdout.write(text),
+  style: styleFor(stdout),
+  stdin,
+  ...(stdout.isTTY ? { terminal: stdout } : {}),
+  untilInterrupted,
+  demo: async (options) => (await import('./demo/demo.js')).runDemo(options),
+};
 // A reader that has had enough (chorale ... | head) is no error.
 stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(CommandExit.OK);
@@ -32,6 +29,7 @@ stdout.on('error', (error: NodeJS.ErrnoException) => {
 });
 
 try {
+  const program = choraleProgram(io, (exitCode) => (process.exitCode = exitCode), await loadFamilies(args));
   await program.parseAsync(args, { from: 'user' });
 } catch (error) {
   process.exitCode = endWith(error);

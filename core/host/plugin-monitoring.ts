@@ -39,7 +39,7 @@ export interface OperationRequest {
   readonly [member: string]: unknown;
 }
 
-/** An operation acts as a client of its node, with the daemon's user id, so that flow control and the flight recorder apply. */
+/** An operation acts as a client of its node, with the daemon's user id. */
 export interface OperationContext {
   /** The connection is closed when the operation has settled. */
   readonly connect: (service: string) => Promise<ServiceConnection>;

@@ -1274,8 +1274,8 @@ export interface OverviewReply {
   /** Missing from older daemons, as the next. */
   keys?: KeysView;
   rejected?: RejectedView;
-  /** Missing without AMF. */
-  amf?: ApplicationsView;
+  /** The plugins that have a status section or commands. */
+  plugins: PluginView[];
 }
 
 export const OverviewReply = codec('OverviewReply', writeOverviewReply, readOverviewReply, false);
@@ -1307,7 +1307,7 @@ function writeOverviewReply(writer: protobuf.Writer, message: OverviewReply): vo
   if (message.satellites !== undefined) nested(writer.uint32(194), message.satellites, writeSatellitesView);
   if (message.keys !== undefined) nested(writer.uint32(242), message.keys, writeKeysView);
   if (message.rejected !== undefined) nested(writer.uint32(250), message.rejected, writeRejectedView);
-  if (message.amf !== undefined) nested(writer.uint32(322), message.amf, writeApplicationsView);
+  for (const one of message.plugins) nested(writer.uint32(330), one, writePluginView);
 }
 
 function readOverviewReply(reader: protobuf.Reader, length: number): OverviewReply {
@@ -1326,6 +1326,7 @@ function readOverviewReply(reader: protobuf.Reader, length: number): OverviewRep
     continuousGather: 0,
     messagesWaiting: 0,
     logLinesLost: 0,
+    plugins: [],
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -1408,8 +1409,8 @@ function readOverviewReply(reader: protobuf.Reader, length: number): OverviewRep
       case 250:
         message.rejected = readRejectedView(reader, reader.uint32());
         break;
-      case 322:
-        message.amf = readApplicationsView(reader, reader.uint32());
+      case 330:
+        message.plugins.push(readPluginView(reader, reader.uint32()));
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -1593,26 +1594,45 @@ function readLogRequest(reader: protobuf.Reader, length: number): LogRequest {
   return message;
 }
 
-export interface ApplicationsView {
-  applications: ApplicationView[];
+export interface PluginView {
+  service: string;
+  fields: NamedText[];
+  warnings: string[];
+  /** Each with the URL of its module. */
+  commands: NamedText[];
 }
 
-export const ApplicationsView = codec('ApplicationsView', writeApplicationsView, readApplicationsView, false);
+export const PluginView = codec('PluginView', writePluginView, readPluginView, false);
 
-function writeApplicationsView(writer: protobuf.Writer, message: ApplicationsView): void {
-  for (const one of message.applications) nested(writer.uint32(10), one, writeApplicationView);
+function writePluginView(writer: protobuf.Writer, message: PluginView): void {
+  if (message.service !== '') writer.uint32(10).string(message.service);
+  for (const one of message.fields) nested(writer.uint32(18), one, writeNamedText);
+  for (const one of message.warnings) writer.uint32(26).string(one);
+  for (const one of message.commands) nested(writer.uint32(34), one, writeNamedText);
 }
 
-function readApplicationsView(reader: protobuf.Reader, length: number): ApplicationsView {
+function readPluginView(reader: protobuf.Reader, length: number): PluginView {
   const end = reader.pos + length;
-  const message: ApplicationsView = {
-    applications: [],
+  const message: PluginView = {
+    service: '',
+    fields: [],
+    warnings: [],
+    commands: [],
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
     switch (tag) {
       case 10:
-        message.applications.push(readApplicationView(reader, reader.uint32()));
+        message.service = reader.string();
+        break;
+      case 18:
+        message.fields.push(readNamedText(reader, reader.uint32()));
+        break;
+      case 26:
+        message.warnings.push(reader.string());
+        break;
+      case 34:
+        message.commands.push(readNamedText(reader, reader.uint32()));
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -1622,39 +1642,23 @@ function readApplicationsView(reader: protobuf.Reader, length: number): Applicat
   return message;
 }
 
-/** An application of AMF. */
-export interface ApplicationView {
+export interface NamedText {
   name: string;
-  instances: number;
-  /** Those that have an active unit. */
-  assignedInstances: number;
-  /** Errors of its components on any node, since this daemon started. */
-  failures: number;
-  /** Components, by name. */
-  crashLooping: string[];
-  failed: string[];
+  value: string;
 }
 
-export const ApplicationView = codec('ApplicationView', writeApplicationView, readApplicationView, false);
+export const NamedText = codec('NamedText', writeNamedText, readNamedText, false);
 
-function writeApplicationView(writer: protobuf.Writer, message: ApplicationView): void {
+function writeNamedText(writer: protobuf.Writer, message: NamedText): void {
   if (message.name !== '') writer.uint32(10).string(message.name);
-  if (message.instances !== 0) writer.uint32(16).uint32(message.instances);
-  if (message.assignedInstances !== 0) writer.uint32(24).uint32(message.assignedInstances);
-  if (message.failures !== 0) writer.uint32(32).uint64(whole(message.failures));
-  for (const one of message.crashLooping) writer.uint32(42).string(one);
-  for (const one of message.failed) writer.uint32(50).string(one);
+  if (message.value !== '') writer.uint32(18).string(message.value);
 }
 
-function readApplicationView(reader: protobuf.Reader, length: number): ApplicationView {
+function readNamedText(reader: protobuf.Reader, length: number): NamedText {
   const end = reader.pos + length;
-  const message: ApplicationView = {
+  const message: NamedText = {
     name: '',
-    instances: 0,
-    assignedInstances: 0,
-    failures: 0,
-    crashLooping: [],
-    failed: [],
+    value: '',
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -1662,20 +1666,8 @@ function readApplicationView(reader: protobuf.Reader, length: number): Applicati
       case 10:
         message.name = reader.string();
         break;
-      case 16:
-        message.instances = reader.uint32();
-        break;
-      case 24:
-        message.assignedInstances = reader.uint32();
-        break;
-      case 32:
-        message.failures = whole(reader.uint64());
-        break;
-      case 42:
-        message.crashLooping.push(reader.string());
-        break;
-      case 50:
-        message.failed.push(reader.string());
+      case 18:
+        message.value = reader.string();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

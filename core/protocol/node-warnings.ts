@@ -1,6 +1,6 @@
 import { duration } from '../base/duration.js';
-import { applicationWarnings } from './application-warnings.js';
 import { DEAF_AFTER } from './node-status.js';
+import { quorumPluginOf } from './overview.js';
 import type { Overview } from './overview.js';
 
 /** A rotation may take so much of the token's time-out before it is worth a word. */
@@ -19,7 +19,7 @@ export function warningsOf(overview: Overview): string[] {
     ...networkWarnings(overview),
     ...leaseWarnings(overview),
     ...serviceWarnings(overview),
-    ...applicationWarnings(overview),
+    ...overview.plugins.flatMap(({ warnings }) => warnings),
     ...clientWarnings(overview),
   ];
 }
@@ -49,7 +49,8 @@ function parentWarnings({ parent }: Overview): string[] {
 function quorumWarnings({ quorum }: Overview): string[] {
   if (quorum.provider === 'none') return [];
   const { qdevice } = quorum;
-  if (quorum.provider === 'quorum_cman') return quorum.quorate ? [] : ['not quorate: see chorale cman status'];
+  const plugin = quorumPluginOf(quorum);
+  if (plugin !== undefined) return quorum.quorate ? [] : [`not quorate: see chorale ${plugin} status`];
   return [
     ...(quorum.quorate
       ? []

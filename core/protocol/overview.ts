@@ -20,6 +20,11 @@ export interface Overview extends Omit<OverviewReply, 'status' | 'quorum' | 'tot
   readonly totals: TotalsView;
 }
 
+/** The service that decides quorum in place of votequorum, if any: the provider `quorum_NAME` is the plugin NAME. */
+export function quorumPluginOf({ provider }: QuorumView): string | undefined {
+  return /^quorum_(.+)/.exec(provider)?.[1];
+}
+
 /** Some of the log's last records. */
 export interface LogPage {
   readonly records: LogRecord[];

@@ -1,6 +1,7 @@
 import { definePlugin } from 'chorale/sdk/engine';
 import { problemsOfInitial } from './configuration/initial.js';
 import { AmfEngine } from './engine.js';
+import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
 
 export * from './client.js';
@@ -20,4 +21,5 @@ export default definePlugin({
   check: ({ files, settings }) => problemsOfInitial(files, settings),
   create: (context) => new AmfEngine(context),
   commands: { amf: new URL('./cli/index.js', import.meta.url) },
+  monitoring,
 });

@@ -49,6 +49,7 @@ export function overview(changes: Partial<Overview> = {}): Overview {
     },
     links: [{ link: 0, transport: 'udpu', address: '10.0.0.2', port: 5405, reached: 2, others: 2, hosts: [] }],
     clients: [client(7, 'g', 100, 400), client(8, 'h', 5, 6)],
+    plugins: [],
     groups: [
       { name: 'g', processes: 2, nodes: [1, 2] },
       { name: 'h', processes: 1, nodes: [2] },

@@ -1,5 +1,6 @@
 import type { FailoverView } from '../../core/protocol/control.proto.js';
 import type { Overview } from '../../core/protocol/overview.js';
+import { monitoring as amfMonitoring } from '../../plugins/amf/monitoring.js';
 import { client, overview } from './overviews.js';
 
 export const withStatus = (changes: Partial<Overview['status']>): Overview =>
@@ -23,8 +24,10 @@ export const withRoundTrip = (roundTripMs: number): Overview => {
   return withFailover({ hostTimeoutMs: 300, leaseMs: 300, members });
 };
 const healthy = { name: 'shop', instances: 1, assignedInstances: 1, failures: 0, crashLooping: [], failed: [] };
-const withApplication = (changes: object): Overview =>
-  overview({ amf: { applications: [{ ...healthy, ...changes }] } });
+const withApplication = (changes: object): Overview => {
+  const { warnings = [] } = amfMonitoring.status!({ health: () => [{ ...healthy, ...changes }] } as never);
+  return overview({ plugins: [{ service: 'amf', fields: [], warnings: [...warnings], commands: [] }] });
+};
 
 const missing = overview().nodes.map((node) => (node.nodeId === 3 ? { ...node, member: false } : node));
 const stranger = [...overview().nodes, { nodeId: 9, addresses: [], local: false, member: true }];

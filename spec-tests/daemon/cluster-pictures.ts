@@ -79,7 +79,8 @@ export function clusterPicture(changes: Partial<ClusterPicture['overview']> = {}
     plainMembers: [4],
     locks: { entries: { printer: { open: 2, granted: ['1.1.4#7 EX'], waiting: ['2.1.9#8 EX'] } }, more: false },
     checkpoints: { entries: { tickets: { open: 3, sections: 12, bytes: 48_000 } }, more: false },
-    amf: amfTree(),
+    sections: ['amf'],
+    ...{ amf: amfTree() },
     costMs: 1,
   };
 }

@@ -131,7 +131,9 @@ describe('daemon: HTTP', () => {
     expect((await post({}, 'x'.repeat(100_000)).catch(() => ({ status: 413 }))).status).to.equal(413);
     expect(daemon.count('operate')).to.equal(0);
     expect((await post({ origin: `http://127.0.0.1:${port}` })).status).to.equal(202);
-    expect(daemon.asked).to.deep.equal([['operate', { operation: 'LOCK', name: 'safSu=a', from: '127.0.0.1' }]]);
+    expect(daemon.asked.filter(([what]) => what === 'operate')).to.deep.equal([
+      ['operate', { service: 'amf', request: { operation: 'LOCK', name: 'safSu=a' }, from: '127.0.0.1' }],
+    ]);
   });
 
   it('does no operation where there is no admin token', async () => {

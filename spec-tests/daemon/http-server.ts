@@ -4,8 +4,9 @@ import type { Daemon } from '../../core/monitoring/http/thread/daemon-port.js';
 import { HttpFront } from '../../core/monitoring/http/thread/http-front.js';
 import type { HttpTimes } from '../../core/monitoring/http/thread/http-front.js';
 import type { ThreadNews } from '../../core/monitoring/http/http-service.js';
-import type { ClusterPicture, QuestionName } from '../../core/monitoring/http/questions.js';
+import type { ClusterPicture, PluginRoutes, QuestionName } from '../../core/monitoring/http/questions.js';
 import { freePort } from '../../core/platform/loopback-places.js';
+import { monitoring } from '../../plugins/amf/monitoring.js';
 import { Lines } from '../cli/lines.js';
 import { overview } from '../cli/overviews.js';
 import { clusterPicture } from './cluster-pictures.js';
@@ -17,6 +18,7 @@ export class FakeDaemon implements Daemon {
   /** Why it answers nothing. */
   failure: string | undefined;
   picture: ClusterPicture = clusterPicture();
+  plugins: PluginRoutes[] = [{ service: 'amf', page: monitoring.page!.href, hasOperations: true }];
 
   async ask(name: QuestionName, question: unknown): Promise<never> {
     this.asked.push([name, question]);
@@ -25,8 +27,9 @@ export class FakeDaemon implements Daemon {
     const answers: Record<QuestionName, unknown> = {
       alive: null,
       ready: this.notReady,
-      node: { overview: overview(), durations, linkFailures: [], costMs: 0 },
+      node: { overview: overview(), durations, linkFailures: [], pluginMetrics: [], costMs: 0 },
       cluster: this.picture,
+      plugins: this.plugins,
       operate: null,
     };
     return answers[name] as never;

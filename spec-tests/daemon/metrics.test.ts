@@ -13,7 +13,7 @@ const textOf = (file: string): string => readFileSync(new URL(file, ROOT), 'utf8
 function picture(changes: Partial<Overview> = {}): NodePicture {
   const durations = { classes: [{ seconds: 0.5, count: 2 }], count: 3, seconds: 4.5 };
   const linkFailures = [{ link: 1, nodeId: 3, count: 2 }];
-  return { overview: overview(changes), durations, linkFailures, costMs: 1 };
+  return { overview: overview(changes), durations, linkFailures, pluginMetrics: [], costMs: 1 };
 }
 
 /** Lines of one name. */

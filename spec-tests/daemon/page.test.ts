@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import type { HttpConfig } from '../../core/config/model.js';
@@ -108,6 +109,25 @@ describe('daemon: the page (needs chromium)', () => {
     await page.getByText('seen from berlin-2').waitFor();
   });
 
+  it("draws each plugin's section, whatever the scripts of the others do", async () => {
+    const scripts = {
+      broken: 'export default (',
+      throwing: 'export default () => { throw new Error("no state") }',
+      plain: 'export default (text, { el }) => el("p", {}, text)',
+    };
+    served = await serve();
+    for (const [service, script] of Object.entries(scripts)) {
+      writeFileSync(join(directory, service), script);
+      served.daemon.plugins.push({ service, page: pathToFileURL(join(directory, service)).href, hasOperations: false });
+    }
+    served.daemon.picture = { ...clusterPicture(), sections: [...Object.keys(scripts), 'amf'], ...{ plain: EVIL } };
+    await page.goto(`http://127.0.0.1:${served.port}/`);
+    await page.getByText('The section of broken cannot be shown: SyntaxError').waitFor();
+    await page.getByText('The section of throwing cannot be shown: Error: no state').waitFor();
+    await page.getByRole('heading', { name: 'Applications' }).waitFor();
+    expect(await page.getByRole('region', { name: 'plain' }).innerText()).to.equal(EVIL);
+  });
+
   it('fits a phone, in the dark too', async () => {
     await page.setViewportSize({ width: 320, height: 640 });
     await page.emulateMedia({ colorScheme: 'dark' });
@@ -144,6 +164,8 @@ describe('daemon: the page (needs chromium)', () => {
     const name = 'safSu=a,safSg=web,safApp=shop';
     expect(questions).to.deep.equal([`lock ${name}?`]);
     const asked = served.daemon.asked.filter(([what]) => what === 'operate');
-    expect(asked).to.deep.equal([['operate', { operation: 'LOCK', name, from: '127.0.0.1' }]]);
+    expect(asked).to.deep.equal([
+      ['operate', { service: 'amf', request: { operation: 'LOCK', name }, from: '127.0.0.1' }],
+    ]);
   });
 });

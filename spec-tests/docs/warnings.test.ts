@@ -11,7 +11,7 @@ const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => headi
 /** Where the texts of warnings are; the last has what a ring says of its own trouble. */
 const SOURCES = [
   'core/protocol/node-warnings.ts',
-  'core/protocol/application-warnings.ts',
+  'plugins/amf/warnings.ts',
   'core/totem/srp/receive-stall.ts',
 ];
 

@@ -65,6 +65,7 @@ const overview: Overview = {
   clients: [
     { id: 7, service: 'cpg', pid: 12, program: 'node', group: 'g', requests: 1, events: 2, delayed: 3, queued: 4 },
   ],
+  plugins: [],
   groups: [{ name: 'g', processes: 1, nodes: [3] }],
   lastChange: {
     timeMs: 1_790_000_000_000,

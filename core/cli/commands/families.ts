@@ -55,9 +55,18 @@ const WITH_VALUE = ['-i', '--instance', '-s', '--socket', '--timeout'];
 export async function loadFamilies(args: readonly string[] = []): Promise<LoadedFamily[]> {
   const name = commandOf(args);
   const own = FAMILIES.filter(({ commands }) => name !== undefined && commands.includes(name));
+  if (own.length === 0) {
+    const family = await thirdPartyFamily(name === 'help' ? commandOf(args.slice(args.indexOf(name) + 1)) : name, args);
+    if (family !== undefined) return [{ heading: SERVICES, family }];
+  }
   const needsAll = own.length === 0 || name === 'completion' || name === 'complete';
   const wanted = /^(-v|--version)$/.test(args.join(' ')) ? [] : needsAll ? FAMILIES : own;
   return Promise.all(wanted.map(async ({ heading, load }) => ({ heading, family: await load() })));
+}
+
+async function thirdPartyFamily(name: string | undefined, args: readonly string[]): Promise<CommandFamily | undefined> {
+  if (name === undefined || FAMILIES.some(({ commands }) => commands.includes(name))) return undefined;
+  return (await import('./plugin-commands.js')).findPluginCommand(name, args);
 }
 
 async function bundledFamily(specifier: string, command: string): Promise<CommandFamily> {

@@ -48,7 +48,7 @@ function choiceOf(command: Command): DaemonChoice {
 }
 
 /** Which daemon is meant. */
-function daemonOptions(): Option[] {
+export function daemonOptions(): Option[] {
   return [
     new Option('-i, --instance <name>', 'the daemon of this name, where several run on one host'),
     new Option('-s, --socket <path>', 'the daemon that listens here'),

@@ -4,8 +4,8 @@ import { warningsOf } from '../../protocol/node-warnings.js';
 import type { NodeOverview } from '../overview/node-overview.js';
 import { quorumView } from '../overview/quorum-view.js';
 import type { QuorumConfig } from '../../config/model.js';
-import { operate } from './amf-operations.js';
 import type { HttpAnswers } from './http-service.js';
+import { operate, pageStates, pluginMetrics, pluginRoutes } from './plugin-answers.js';
 import type { ClusterPicture, Part } from './questions.js';
 
 /** Things of a kind that the page shows: a person reads no more, and the ring does not wait for them. */
@@ -31,8 +31,10 @@ export function httpAnswers({ node, overview, log, quorumConfig }: AnswerSources
         overview: overview.look(0),
         durations: overview.history.durations,
         linkFailures: overview.linkHistory.failures,
+        pluginMetrics: pluginMetrics(node.host.services),
       })),
     cluster: () => timed(() => clusterPicture(node, overview)),
+    plugins: () => pluginRoutes(node.host.services),
     operate: (command) => operate(node, command, log),
   };
 }
@@ -51,8 +53,7 @@ function clusterPicture(node: ChoraleNode, overview: NodeOverview): Omit<Cluster
   const now = overview.look(NAMES);
   const locks = partOf(node, 'lck');
   const checkpoints = partOf(node, 'ckpt');
-  const amf = node.host.service('amf')?.dump();
-  return {
+  const picture = {
     overview: { ...now, clients: now.clients.slice(0, SHOWN), groups: now.groups.slice(0, SHOWN) },
     counts: { clients: now.clients.length, groups: now.groups.length },
     history: overview.history.changes,
@@ -61,8 +62,12 @@ function clusterPicture(node: ChoraleNode, overview: NodeOverview): Omit<Cluster
     plainMembers: plainMembers(node),
     ...(locks !== undefined && { locks }),
     ...(checkpoints !== undefined && { checkpoints }),
-    ...(amf !== undefined && { amf }),
+    sections: [],
   };
+  const states = pageStates(node.host.services, SHOWN).filter(
+    ([service, state]) => state !== undefined && !Object.hasOwn(picture, service),
+  );
+  return { ...picture, ...Object.fromEntries(states), sections: states.map(([service]) => service) };
 }
 
 function plainMembers(node: ChoraleNode): readonly number[] {

@@ -1,6 +1,8 @@
+import type { OperationRequest } from '../../host/plugin-monitoring.js';
 import type { Overview } from '../../protocol/overview.js';
 import type { LinkFailures, TimedLinkChange } from '../overview/link-history.js';
 import type { ChangeDurations, RingChange } from '../overview/ring-history.js';
+import type { Metric, Sample } from './metrics/exposition.js';
 
 /** What the thread that serves HTTP asks the daemon, and what it is answered. */
 export interface Questions {
@@ -10,7 +12,8 @@ export interface Questions {
   readonly ready: { readonly question: null; readonly answer: string | undefined };
   readonly node: { readonly question: null; readonly answer: NodePicture };
   readonly cluster: { readonly question: null; readonly answer: ClusterPicture };
-  readonly operate: { readonly question: AmfCommand; readonly answer: null };
+  readonly plugins: { readonly question: null; readonly answer: readonly PluginRoutes[] };
+  readonly operate: { readonly question: Operation; readonly answer: null };
 }
 
 export type QuestionName = keyof Questions;
@@ -20,6 +23,7 @@ export interface NodePicture {
   readonly overview: Overview;
   readonly durations: ChangeDurations;
   readonly linkFailures: readonly LinkFailures[];
+  readonly pluginMetrics: readonly SampledMetric[];
   /** Milliseconds of the daemon's loop that the picture cost. */
   readonly costMs: number;
 }
@@ -38,8 +42,8 @@ export interface ClusterPicture {
   /** By resource; missing without the service, as the others. */
   readonly locks?: Part;
   readonly checkpoints?: Part;
-  /** AMF's tree: `AmfTree` of `chorale/amf`. */
-  readonly amf?: unknown;
+  /** The services that have a section on the page. The state of each is a further member, under the service's name. */
+  readonly sections: readonly string[];
   readonly costMs: number;
 }
 
@@ -49,10 +53,20 @@ export interface Part {
   readonly more: boolean;
 }
 
-/** An operation of AMF, by its name on the command line, and what it is done to. */
-export interface AmfCommand {
-  readonly operation: string;
-  readonly name: string;
+export interface SampledMetric extends Omit<Metric<unknown>, 'samples'> {
+  readonly samples: readonly Sample[];
+}
+
+export interface PluginRoutes {
+  readonly service: string;
+  /** The URL of its script's file. */
+  readonly page: string | undefined;
+  readonly hasOperations: boolean;
+}
+
+export interface Operation {
+  readonly service: string;
+  readonly request: OperationRequest;
   /** The address of who wants it. */
   readonly from: string;
 }

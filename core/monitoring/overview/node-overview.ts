@@ -16,9 +16,9 @@ import type {
 } from '../../protocol/control.proto.js';
 import type { Overview } from '../../protocol/overview.js';
 import { packageVersion } from '../../platform/version.js';
-import { applicationViews } from './application-views.js';
 import { LinkHistory } from './link-history.js';
 import { linkViews } from './link-views.js';
+import { pluginViews } from './plugin-views.js';
 import { quorumView, votesOf } from './quorum-view.js';
 import { withSatellites } from './satellite-view.js';
 import { RingHistory } from './ring-history.js';
@@ -111,7 +111,7 @@ export class NodeOverview {
       groups: groupsOf(cpg),
       ...(last === undefined ? {} : { lastChange: changeView(last, count) }),
       totals: this.totals(),
-      ...applicationViews(node),
+      plugins: pluginViews(node.host.services),
       ...(ring.lastTokenAt > 0 ? { tokenAgeMs: Math.max(0, this.surroundings.now() - ring.lastTokenAt) } : {}),
       tokenTimeoutMs: config.totem.tokenMs,
       continuousGather: ring.continuousGather,

@@ -1,5 +1,6 @@
-import type { ParentView } from '../../../protocol/control.proto.js';
+import type { ParentView, PluginView } from '../../../protocol/control.proto.js';
 import type { NodeState } from '../../../protocol/node-status.js';
+import { quorumPluginOf } from '../../../protocol/overview.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
 import { duration, printable, short } from '../printable.js';
@@ -45,12 +46,19 @@ export function statusText(overview: Overview, style: Style, { all }: StatusOpti
     linkTable(overview, style),
     clientTable(overview, style, limit),
     groupTable(overview, style, limit),
+    ...overview.plugins.map((plugin) => pluginSection(plugin, style)),
     warnings.map((text) => `${style.yellow('!')} ${text}`),
   ];
   return blocks
     .filter((block) => block.length > 0)
     .map((block) => block.join('\n'))
     .join('\n\n');
+}
+
+function pluginSection({ service, fields }: PluginView, style: Style): string[] {
+  if (fields.length === 0) return [];
+  const pairs = fields.map(({ name, value }) => [name, value] as const);
+  return [style.bold(service), ...fieldLines(pairs, style).map((line) => `  ${line}`)];
 }
 
 function fieldsOf(overview: Overview, style: Style): [string, string][] {
@@ -125,7 +133,8 @@ function satellitesField({ satellites }: Overview): [string, string][] {
 export function quorumText({ quorum }: Overview, style: Style): string {
   if (quorum.provider === 'none') return `${style.green('quorate')} (no quorum provider is configured)`;
   const state = quorum.quorate ? style.green('quorate') : style.red('not quorate');
-  if (quorum.provider === 'quorum_cman') return `${state}, as cman counts (chorale cman status)`;
+  const plugin = quorumPluginOf(quorum);
+  if (plugin !== undefined) return `${state}, as ${plugin} counts (chorale ${plugin} status)`;
   const flags = quorum.flags.filter((flag) => flag !== 'Quorate');
   const votes = `${quorum.totalVotes} of ${quorum.expectedVotes} votes, ${quorum.needed} needed`;
   return `${state}: ${votes}${flags.length > 0 ? ` (${flags.join(' ')})` : ''}`;

@@ -18,7 +18,11 @@ export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 /** The metrics in Prometheus' text format. */
 export function exposition<Picture>(metrics: readonly Metric<Picture>[], picture: Picture): string {
   const lines: string[] = [];
+  const names = new Set<string>();
   for (const { name, type, help, samples } of metrics) {
+    // A plugin's metric may have the name of another: the first one wins.
+    if (names.has(name)) continue;
+    names.add(name);
     const all = samples(picture);
     if (all.length === 0) continue;
     lines.push(`# HELP ${name} ${escaped(help)}`, `# TYPE ${name} ${type}`);
@@ -32,9 +36,12 @@ export function exposition<Picture>(metrics: readonly Metric<Picture>[], picture
 
 /** The label `part` of a histogram's sample is the end of its name. */
 function seriesLine(name: string, type: string, [labels, value]: readonly [Labels, number]): string {
-  const { part = '', ...rest } = type === 'histogram' ? labels : { ...labels, part: '' };
-  const texts = Object.entries(rest).map(([label, text]) => `${label}="${quoted(String(text))}"`);
-  return `${name}${part}${texts.length === 0 ? '' : `{${texts.join(',')}}`} ${numberText(value)}`;
+  const { part = '', ...rest } = labels;
+  const isHistogram = type === 'histogram';
+  const texts = Object.entries(isHistogram ? rest : labels).map(
+    ([label, text]) => `${label}="${quoted(String(text))}"`,
+  );
+  return `${name}${isHistogram ? part : ''}${texts.length === 0 ? '' : `{${texts.join(',')}}`} ${numberText(value)}`;
 }
 
 function escaped(text: string): string {

@@ -1,7 +1,6 @@
 import type { NodeState } from '../../../protocol/node-status.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { NodePicture } from '../questions.js';
-import { APPLICATION_METRICS } from './application-metrics.js';
 import type { Metric, Sample } from './exposition.js';
 
 const STATES: readonly NodeState[] = [
@@ -167,4 +166,4 @@ function votes({ provider }: Overview['quorum'], count: number): number | undefi
   return provider === 'none' ? undefined : count;
 }
 
-export const NODE_METRICS: readonly Metric<NodePicture>[] = [...RING, ...TRAFFIC, ...SERVICES, ...APPLICATION_METRICS];
+export const NODE_METRICS: readonly Metric<NodePicture>[] = [...RING, ...TRAFFIC, ...SERVICES];

@@ -1,6 +1,6 @@
-import { amfPart } from './amf.js';
 import { show } from './elements.js';
 import { detailParts, freshnessText, nodesPart, ringPart, summary, warningsPart } from './parts.js';
+import { loadSections, pluginParts } from './plugins.js';
 import { historyPart } from './timeline.js';
 import { plain } from './words.js';
 
@@ -36,6 +36,7 @@ async function look() {
     return PAUSE_AFTER_FAILURE_MS;
   }
   try {
+    await loadSections(picture);
     draw();
   } catch (error) {
     // A mistake in one part: the others, and the next picture, may be all right.
@@ -58,7 +59,7 @@ function draw() {
   show(at('ring'), ...ringPart(picture));
   show(at('history'), ...historyPart(picture));
   show(at('details'), ...detailParts(picture));
-  show(at('amf'), ...amfPart(picture, token !== ''));
+  show(at('plugins'), ...pluginParts(picture, token !== ''));
 }
 
 /** Asks for the token. */
@@ -89,11 +90,12 @@ at('entrance').addEventListener('submit', (event) => {
   void run();
 });
 
-at('amf').addEventListener('click', async ({ target }) => {
+at('plugins').addEventListener('click', async ({ target }) => {
   const { operation, name } = target.dataset;
   if (operation === undefined || !confirm(`${plain(operation)} ${name}?`)) return;
   try {
-    const answer = await ask('amf', { method: 'POST', body: JSON.stringify({ operation, name }) });
+    const { service } = target.closest('[data-service]').dataset;
+    const answer = await ask(service, { method: 'POST', body: JSON.stringify({ ...target.dataset }) });
     show(at('outcome'), await answer.text());
   } catch (error) {
     show(at('outcome'), `${plain(operation)} ${name}: ${error.message}`);

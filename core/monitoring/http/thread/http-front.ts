@@ -11,7 +11,7 @@ import { Admission } from './admission.js';
 import { followCertificates } from './certificates.js';
 import type { Daemon } from './daemon-port.js';
 import { routesTo, textReply } from './replies.js';
-import type { Reply, Route } from './replies.js';
+import type { Reply, RouteOf } from './replies.js';
 
 /** Longer than usual between two scrapes, so that their connection is kept. */
 const KEPT_MS = 65_000;
@@ -52,7 +52,7 @@ export class HttpFront {
   readonly connections = new Set<Socket>();
   private readonly access: Access;
   private readonly admission = new Admission();
-  private readonly routes: ReadonlyMap<string, Route>;
+  private readonly routeOf: RouteOf;
   private readonly times: typeof TIMES;
   private server: Server | undefined;
 
@@ -64,7 +64,7 @@ export class HttpFront {
   ) {
     this.times = { ...TIMES, ...times };
     this.access = new Access(config);
-    this.routes = routesTo(daemon);
+    this.routeOf = routesTo(daemon);
   }
 
   /** Resolves when the address is served: while another program has it, or a file is no good, it is tried again. */
@@ -143,7 +143,7 @@ export class HttpFront {
 
   private async replyTo(request: IncomingMessage): Promise<Reply> {
     const path = request.url!.replace(/\?.*/s, '');
-    const route = this.routes.get(path);
+    const route = await this.routeOf(path);
     if (route === undefined) return textReply(404, 'there are /, /metrics, /healthz and /readyz');
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     if (method !== route.method) {

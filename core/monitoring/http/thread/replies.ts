@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { plainJson } from '../../../base/plain-json.js';
+import type { OperationRequest } from '../../../host/plugin-monitoring.js';
 import { exposition, EXPOSITION_TYPE } from '../metrics/exposition.js';
 import { EXPORTER_METRICS } from '../metrics/exporter-metrics.js';
 import { NODE_METRICS } from '../metrics/node-metrics.js';
 import { PROCESS_METRICS } from '../metrics/process-metrics.js';
-import type { AmfCommand } from '../questions.js';
 import type { Daemon } from './daemon-port.js';
 import { SharedAnswer } from './shared-answer.js';
 
@@ -38,19 +39,25 @@ const FILES = [
   ['/page.css', 'page.css', 'text/css; charset=utf-8'],
   ['/icon.svg', 'icon.svg', 'image/svg+xml'],
   ['/page.js', 'page.js', SCRIPT],
-  ['/amf.js', 'amf.js', SCRIPT],
   ['/elements.js', 'elements.js', SCRIPT],
   ['/link-faults.js', 'link-faults.js', SCRIPT],
   ['/parts.js', 'parts.js', SCRIPT],
+  ['/plugins.js', 'plugins.js', SCRIPT],
   ['/timeline.js', 'timeline.js', SCRIPT],
   ['/words.js', 'words.js', SCRIPT],
 ] as const;
 
-/** What is served, by path. */
-export function routesTo(daemon: Daemon): ReadonlyMap<string, Route> {
+/** The paths that a plugin can have: `/SERVICE` and `/SERVICE.js`. */
+const PLUGIN_PATH = /^\/[a-z][\w-]*(\.js)?$/;
+
+export type RouteOf = (path: string) => Promise<Route | undefined>;
+
+/** Finds the route of a path. The daemon's own paths take precedence over those of plugins. */
+export function routesTo(daemon: Daemon): RouteOf {
   const metrics = new SharedAnswer(METRICS_MS, async () => {
     const picture = await daemon.ask('node', null);
-    const text = exposition([...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS], picture);
+    const ofPlugins = picture.pluginMetrics.map((metric) => ({ ...metric, samples: () => metric.samples }));
+    const text = exposition([...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS, ...ofPlugins], picture);
     return { answer: reply(200, EXPOSITION_TYPE, text), costMs: picture.costMs };
   });
   const cluster = new SharedAnswer(CLUSTER_MS, async () => {
@@ -67,18 +74,45 @@ export function routesTo(daemon: Daemon): ReadonlyMap<string, Route> {
       answer: reason === undefined ? textReply(200, 'ready: on a ring, synchronized, quorate') : textReply(503, reason),
     };
   });
-  const get = (isOpen: boolean, answer: () => Promise<Reply>): Route => ({ method: 'GET', isOpen, reply: answer });
-  return new Map<string, Route>([
+  const plugins = new SharedAnswer(METRICS_MS, async () => ({ answer: await pluginRoutes(daemon) }));
+  const own = new Map<string, Route>([
     ['/metrics', get(false, () => metrics.get())],
     ['/cluster.json', get(false, () => cluster.get())],
     ['/healthz', get(true, () => alive.get())],
     ['/readyz', get(true, () => ready.get())],
-    ['/amf', { method: 'POST', isOpen: false, reply: (body, from) => operate(daemon, body, from) }],
     ...FILES.map(([path, file, type]): [string, Route] => {
       const page: Reply = { status: 200, type, body: readFileSync(new URL(file, PAGE)) };
       return [path, get(true, () => Promise.resolve(page))];
     }),
   ]);
+  return async (path) => own.get(path) ?? (PLUGIN_PATH.test(path) ? (await plugins.get()).get(path) : undefined);
+}
+
+async function pluginRoutes(daemon: Daemon): Promise<ReadonlyMap<string, Route>> {
+  const routes = new Map<string, Route>();
+  for (const { service, page, hasOperations } of await daemon.ask('plugins', null)) {
+    if (hasOperations) {
+      routes.set(`/${service}`, {
+        method: 'POST',
+        isOpen: false,
+        reply: (body, from) => operate(daemon, service, body, from),
+      });
+    }
+    if (page === undefined) continue;
+    const script = await readFile(new URL(page)).then(
+      (body): Reply => ({ status: 200, type: SCRIPT, body }),
+      () => textReply(500, `the script of ${service} cannot be read`),
+    );
+    routes.set(
+      `/${service}.js`,
+      get(true, () => Promise.resolve(script)),
+    );
+  }
+  return routes;
+}
+
+function get(isOpen: boolean, answer: () => Promise<Reply>): Route {
+  return { method: 'GET', isOpen, reply: answer };
 }
 
 export function textReply(status: number, text: string, headers: Reply['headers'] = {}): Reply {
@@ -89,21 +123,21 @@ function reply(status: number, type: string, text: string): Reply {
   return { status, type, body: Buffer.from(text) };
 }
 
-async function operate(daemon: Daemon, body: string, from: string): Promise<Reply> {
-  const command = commandOf(body);
-  if (command === undefined) return textReply(400, 'give {"operation": "LOCK", "name": "safSu=..."}');
+async function operate(daemon: Daemon, service: string, body: string, from: string): Promise<Reply> {
+  const request = requestOf(body);
+  if (request === undefined) return textReply(400, 'give {"operation": "...", "name": "..."}');
   try {
-    await daemon.ask('operate', { ...command, from });
-    return textReply(202, `${command.operation} of ${command.name} has begun`);
+    await daemon.ask('operate', { service, request, from });
+    return textReply(202, `${request.operation} of ${request.name} has begun`);
   } catch (error) {
     return textReply(409, (error as Error).message);
   }
 }
 
-function commandOf(body: string): Omit<AmfCommand, 'from'> | undefined {
+function requestOf(body: string): OperationRequest | undefined {
   try {
-    const { operation, name } = JSON.parse(body) as Partial<AmfCommand>;
-    return typeof operation === 'string' && typeof name === 'string' ? { operation, name } : undefined;
+    const request = JSON.parse(body) as OperationRequest;
+    return typeof request.operation === 'string' && typeof request.name === 'string' ? request : undefined;
   } catch {
     return undefined;
   }

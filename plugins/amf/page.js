@@ -1,6 +1,3 @@
-import { el, state } from './elements.js';
-import { plain } from './words.js';
-
 const SERVING = ['UNLOCK', 'LOCK', 'SHUTDOWN'];
 const INSTANTIATION = ['LOCK_INSTANTIATION', 'UNLOCK_INSTANTIATION'];
 /** By how the name of a thing begins: what can be done to it. */
@@ -14,10 +11,13 @@ const OPERATIONS = {
 };
 const WORDS = { SI_SWAP: 'swap', SG_ADJUST: 'adjust' };
 
-/** AMF's tree; `mayOperate`: with what can be done to each thing in it. */
-export function amfPart({ amf }, mayOperate) {
-  if (amf === undefined) return [];
-  const title = el('h2', { id: 'amf-title' }, 'Applications');
+/** The page's helpers, which come with each call. */
+let el, state, plain, mayOperate;
+
+/** Draws AMF's section of the web page. It runs in the browser. */
+export default function draw(amf, page) {
+  ({ el, state, plain, mayOperate } = page);
+  const title = el('h2', {}, 'Applications');
   const { applications = [], nodes = [] } = amf;
   if (applications.length === 0) return [title, el('p', {}, 'AMF is loaded and keeps nothing up yet.')];
   const item = (thing, how, ...inside) =>

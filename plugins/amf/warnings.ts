@@ -1,11 +1,11 @@
-import type { Overview } from './overview.js';
+import type { ApplicationHealth } from './health.js';
 
 const MAX_NAMES = 3;
 
-/** Components of AMF that keep failing, or that it has given up. */
-export function applicationWarnings({ amf }: Overview): string[] {
-  const failed = amf?.applications.flatMap((one) => one.failed) ?? [];
-  const looping = amf?.applications.flatMap((one) => one.crashLooping) ?? [];
+/** Warnings about components that keep failing, or that AMF has given up. */
+export function warningsOf(applications: readonly ApplicationHealth[]): string[] {
+  const failed = applications.flatMap((one) => one.failed);
+  const looping = applications.flatMap((one) => one.crashLooping);
   const warnings: string[] = [];
   if (failed.length > 0) {
     warnings.push(`AMF cannot start or stop ${listOf(failed)}: see the log of that node, then chorale amf repaired`);

@@ -1,0 +1,61 @@
+import { messageOf } from '../../base/errors.js';
+import { printable } from '../../base/printable.js';
+import type { HostedService } from '../../host/hosted-service.js';
+import type { PluginView } from '../../protocol/control.proto.js';
+
+/** Limits of one plugin's section, so that the overview fits into a response whatever a hook returns. */
+const MAX_LINES = 50;
+const MAX_LINE_LENGTH = 1000;
+
+/** By service and hook: the error of its last call. */
+const failures = new WeakMap<HostedService, Map<string, string>>();
+
+/** Runs a monitoring hook. If it throws, the result is undefined, and the status has a warning until the hook succeeds. */
+export function guarded<T>(service: HostedService, hook: string, call: () => T): T | undefined {
+  try {
+    const result = call();
+    failures.get(service)?.delete(hook);
+    return result;
+  } catch (error) {
+    failures.set(service, (failures.get(service) ?? new Map<string, string>()).set(hook, messageOf(error)));
+    return undefined;
+  }
+}
+
+/** Refuses the result of an async hook, whose rejection would otherwise end the daemon. */
+export function synchronous<T>(result: T): T {
+  if (!(result instanceof Promise)) return result;
+  result.catch(() => undefined);
+  throw new Error('it returned a promise');
+}
+
+/** The status sections and commands of the plugins that have any. */
+export function pluginViews(services: readonly HostedService[]): PluginView[] {
+  return services.map(viewOf).filter((view) => view.fields.length + view.warnings.length + view.commands.length > 0);
+}
+
+function viewOf(service: HostedService): PluginView {
+  const { monitoring, commands = {} } = service.plugin;
+  const section = guarded(service, 'status', () => {
+    const { fields = {}, warnings = [] } = (service.running && synchronous(monitoring?.status?.(service.engine))) || {};
+    const all = Object.entries(fields);
+    if (all.length > MAX_LINES) all.splice(MAX_LINES, Infinity, ['...', `${all.length - MAX_LINES} more`]);
+    return {
+      fields: all.map(([name, value]) => ({ name: line(name), value: line(value) })),
+      warnings: warnings.slice(0, MAX_LINES).map(line),
+    };
+  });
+  const failed = [...(failures.get(service) ?? [])].map(([hook, error]) =>
+    line(`a monitoring hook of service ${service.name} failed (${hook}): ${error}; report this to the plugin's author`),
+  );
+  return {
+    service: service.name,
+    fields: section?.fields ?? [],
+    warnings: [...(section?.warnings ?? []), ...failed],
+    commands: Object.entries(commands).map(([name, url]) => ({ name, value: String(url) })),
+  };
+}
+
+function line(text: unknown): string {
+  return printable(String(text).slice(0, MAX_LINE_LENGTH));
+}
