@@ -1,6 +1,7 @@
 import { definePlugin } from 'chorale/sdk';
 import { CounterClient } from './client.js';
 import { CounterEngine, SERVICE } from './engine.js';
+import { monitoring } from './monitoring.js';
 
 export { CounterClient } from './client.js';
 
@@ -12,4 +13,6 @@ export default definePlugin({
   service: SERVICE,
   create: ({ ring, entropy }) => new CounterEngine(ring, entropy),
   client: (connection) => new CounterClient(connection),
+  commands: { counter: new URL('./commands.js', import.meta.url) },
+  monitoring,
 });
