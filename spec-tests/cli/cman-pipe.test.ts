@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { programFile } from '../support/program-file.js';
 import { CHORALED, TestCluster } from './processes.js';
 
-describe('cli: choraled started by cman_tool join (cman.md 9)', () => {
+describe('cli: choraled started by cman_tool join', () => {
   let cluster: TestCluster;
   before(async () => (cluster = await TestCluster.make()));
   after(() => cluster.close());

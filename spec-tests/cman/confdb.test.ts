@@ -8,7 +8,7 @@ import { execFileSync, spawnSync } from '../support/commands.js';
 const LIBRARY = fileURLToPath(new URL('../../native/confdb', import.meta.url));
 const PROGRAM = fileURLToPath(new URL('confdb-program.c', import.meta.url));
 
-describe('libconfdb.so.4 for cman_tool (cman.md 9)', function () {
+describe('libconfdb.so.4 for cman_tool', function () {
   const directory = mkdtempSync(join(tmpdir(), 'chorale-confdb-'));
   after(() => rmSync(directory, { recursive: true }));
 

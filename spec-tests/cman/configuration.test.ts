@@ -17,7 +17,7 @@ const DOCUMENT = (attributes: object, cman: object, nodes: readonly object[]): s
   ]);
 const NODES = [1, 2, 3].map((id) => ({ name: `n${id}`, nodeid: `${id}` }));
 
-describe('cman: its configuration (cman.md 5, 12)', () => {
+describe('cman: its configuration', () => {
   it('comes from cluster.conf where there is one', async () => {
     const nodes = [{ ...NODES[0], votes: '3' }, NODES[1], NODES[2]] as object[];
     const document = DOCUMENT({ config_version: '7' }, { cluster_id: '5', expected_votes: '6' }, nodes);
@@ -171,7 +171,7 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
   });
 });
 
-describe('cman: partitions whose programs have a state of their own (cman.md 6)', () => {
+describe('cman: partitions whose programs have a state of their own', () => {
   it('do not become one: the quorate side ends the others', async () => {
     const document = DOCUMENT({ config_version: '1' }, { disallowed: '1' }, NODES);
     const cluster = await CmanCluster.formed([1, 2, 3], { 'cluster.document': document });

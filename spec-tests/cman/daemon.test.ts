@@ -89,7 +89,7 @@ describe('programs with libcman on three daemons', function () {
     expect([modeOf('cman_client'), modeOf('cman_admin')]).to.deep.equal([0o660, 0o600]);
   });
 
-  it('are answered whatever they ask (libcman.md 10)', async () => {
+  it('are answered whatever they ask', async () => {
     const [program, admin] = [open(1, 'cman_client'), open(1, 'cman_admin')];
     // Whoever has an answer is counted.
     expect(await admin.status(Command.IS_ACTIVE)).to.equal(1);

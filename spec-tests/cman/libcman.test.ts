@@ -24,7 +24,7 @@ function status(program: OldProgram, command: number, body?: Uint8Array): number
   return answer && new Fields(4, answer.body).i32(0);
 }
 
-describe('libcman’s protocol (libcman.md)', () => {
+describe('libcman’s protocol', () => {
   it('answers as the original did (11: captured bytes)', async () => {
     const cluster = await CmanCluster.formed([1, 2]);
     const { connection } = cluster.program(1);

@@ -6,7 +6,7 @@ import { Command } from '../../plugins/cman/libcman/protocol.js';
 import { count } from '../../plugins/cman/model/quorum.js';
 import { CmanCluster } from './cluster.js';
 
-describe('cman: votes and quorum (cman.md 3)', () => {
+describe('cman: votes and quorum', () => {
   it('counts as the formula does', () => {
     const members = (...votes: number[]): { votes: number; expectedVotes: number }[] =>
       votes.map((one) => ({ votes: one, expectedVotes: 5 }));
@@ -19,7 +19,7 @@ describe('cman: votes and quorum (cman.md 3)', () => {
     expect(count(members(1, 1, 1), { ...rules, twoNode: true }).quorum).to.equal(3);
   });
 
-  it('numbers a cluster by its name (cman.md 11)', () => {
+  it('numbers a cluster by its name', () => {
     expect(clusterIdOf('alpha')).to.equal(3169);
     // FNV-1a of "a" is e40c292c.
     expect(clusterIdOf('a', true)).to.equal(0xe40c ^ 0x292c);
@@ -147,7 +147,7 @@ describe('cman: votes and quorum (cman.md 3)', () => {
     expect(await isQuorateWhen(() => program.connection.close())).to.equal(false);
   });
 
-  it('a node of another cluster is on the ring, and no member (cman.md 4)', async () => {
+  it('a node of another cluster is on the ring, and no member', async () => {
     const cluster = new CmanCluster([1, 2, 3]);
     const stranger = cluster.machines.get(3)!;
     stranger.keys = { ...stranger.keys, 'totem.cluster_name': 'beta' };

@@ -26,7 +26,7 @@ import { fakeHost } from './host.js';
 const entry = async (text: string, path: string, host = {}): Promise<unknown> =>
   (await loadCluster(text, host)).config.entries.find((one) => one.path === path)?.value;
 
-describe('cluster.conf: the ring (cman.md 11)', () => {
+describe('cluster.conf: the ring', () => {
   it('has the nodes, votes and times of cman', async () => {
     const nodes = '<clusternode name="10.0.0.1" nodeid="4" votes="2"/><clusternode name="n2" nodeid="9"/>';
     const host = { names: { n2: ['10.0.0.2'] } };
@@ -153,7 +153,7 @@ describe('cluster.conf: the node', () => {
     expect(services.map(({ name }) => name)).to.deep.equal(['chorale/cman', 'openais_lck']);
   });
 
-  it('has for programs what cman adds to it: its number, and what upgrading means to others (config.md 1, cman.md 11)', async () => {
+  it('has for programs what cman adds to it: its number, and what upgrading means to others', async () => {
     const added = async (cman: string): Promise<unknown> => {
       const [, , elements] = JSON.parse((await entry(clusterConf(cman), DOCUMENT_KEY)) as string) as DocumentNode;
       return Object.fromEntries(elements.map(([name, attributes]) => [name, attributes]));
@@ -224,7 +224,7 @@ describe('cluster.conf: the node', () => {
   });
 });
 
-describe('cluster.conf: what the start of a node says (cman.md 9)', () => {
+describe('cluster.conf: what the start of a node says', () => {
   it('goes before the file', async () => {
     const variables = {
       CMAN_CLUSTER_NAME: 'beta',

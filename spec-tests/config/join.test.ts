@@ -28,7 +28,7 @@ const refusal = (host: FakeHost): Promise<string> =>
 
 const host: FakeHost = { hostname: 'n1', names: { n1: ['10.0.0.1'] } };
 
-describe('a cluster without a configuration (cman.md 11)', () => {
+describe('a cluster without a configuration', () => {
   it('has the numbers of cman', async () => {
     const { config, warnings } = await join(host);
     expect(warnings).to.deep.equal([]);

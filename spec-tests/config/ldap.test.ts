@@ -31,7 +31,7 @@ describe('distinguished names', () => {
   });
 });
 
-describe('a directory as the source of a configuration (config.md 1)', () => {
+describe('a directory as the source of a configuration', () => {
   let directory: TestDirectory;
   before(async function () {
     if (!hasSlapd) this.skip();

@@ -5,7 +5,7 @@ import type { CpgMembershipEvent } from '../../core/client/cpg/client.js';
 import { TestCluster } from './cluster.js';
 
 describe('a node that leaves with clients connected', () => {
-  it('takes their processes with it: the others see reason "node down", as with Corosync (services-ipc.md 1.5)', async () => {
+  it('takes their processes with it: the others see reason "node down", as with Corosync', async () => {
     const cluster = new TestCluster([1, 2], () => [{ plugin: cpgPlugin() }]);
     cluster.startAll();
     await cluster.formed(1, 2);

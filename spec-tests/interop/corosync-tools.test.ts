@@ -32,7 +32,7 @@ describe("Corosync's tools and a Chorale node", function () {
     }
   }
 
-  it('count votes alike: corosync-quorumtool -e and -v (totem.md 9.4, 10.3)', async () => {
+  it('count votes alike: corosync-quorumtool -e and -v', async () => {
     await untilQuorum(2);
     corosync.exec('corosync-quorumtool', '-e', '5');
     await untilQuorum(3);
@@ -53,7 +53,7 @@ describe("Corosync's tools and a Chorale node", function () {
     await chorale.output.find(/within the primary component and will provide service/, mark, chorale.name);
   });
 
-  it('reload on every node: corosync-cfgtool -R (totem.md 9.2, RELOAD)', async () => {
+  it('reload on every node: corosync-cfgtool -R', async () => {
     const mark = chorale.output.count;
     expect(corosync.exec('corosync-cfgtool', '-R')).to.match(/Done/);
     await chorale.output.find(/Config reload requested by node 2/, mark, chorale.name);
@@ -61,14 +61,14 @@ describe("Corosync's tools and a Chorale node", function () {
     await lab.oneRing();
   });
 
-  it('kill a node: corosync-cfgtool -k ends it with status 255 (totem.md 9.2, KILL NODE)', async () => {
+  it('kill a node: corosync-cfgtool -k ends it with status 255', async () => {
     corosync.exec('corosync-cfgtool', '-k', '1');
     expect(await chorale.ended()).to.equal(255);
     await corosync.on([2, 3]);
     expect(chorale.output.text).to.match(/Killed by node 2/);
   });
 
-  it('say who shut down: corosync-cfgtool -H (totem.md 9.2, SHUTDOWN)', async () => {
+  it('say who shut down: corosync-cfgtool -H', async () => {
     const mark = chorale.output.count;
     corosync.exec('corosync-cfgtool', '-H');
     await chorale.output.find(/Node 2 was shut down by sysadmin/, mark, chorale.name);

@@ -20,7 +20,7 @@ describe('A libcpg program on the nodes of a mixed ring', function () {
   after(() => rmSync(directory, { recursive: true, force: true }));
   afterEach(() => lab?.close());
 
-  it('is answered and told the same by Corosync and by Chorale (services-ipc.md 1.3 to 1.7)', async () => {
+  it('is answered and told the same by Corosync and by Chorale', async () => {
     lab = new Lab({ nodes: 2, transport: 'udpu' });
     const daemons = lab.start('corosync', 'chorale');
     for (const daemon of daemons) {

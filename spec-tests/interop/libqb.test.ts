@@ -122,7 +122,7 @@ describe("Corosync's client libraries and choraled", function () {
     await nobodyLeft();
   });
 
-  it('are refused for a user that is not allowed, and let in by uidgid in cmap (ipc.md 11)', async () => {
+  it('are refused for a user that is not allowed, and let in by uidgid in cmap', async () => {
     await start();
     const asNobody = `setpriv --reuid 65534 --regid 65534 --clear-groups ${programs}/cpg-bench ping 64 5`;
     expect(run(asNobody)).to.match(/cpg_initialize: 11/);

@@ -31,7 +31,7 @@ function receiver() {
 const cut = (message: Uint8Array, piece: number): Uint8Array[] =>
   Array.from({ length: Math.ceil(message.length / piece) }, (_, i) => message.subarray(i * piece, (i + 1) * piece));
 
-describe('knet: messages in pieces (knet.md 1.6)', () => {
+describe('knet: messages in pieces', () => {
   it('are whole again in any order, with copies of pieces, and leave no frame behind', () => {
     fc.assert(
       fc.property(

@@ -4,7 +4,7 @@ import { DuplicateWindow } from '../../core/knet/duplicates.js';
 
 const after = (seq: number): number => (seq === 65_535 ? 1 : seq + 1);
 
-describe('knet: copies of messages (knet.md 1.5)', () => {
+describe('knet: copies of messages', () => {
   it('each message is new once, with copies that are late on another link, at every border of the numbers', () => {
     fc.assert(
       fc.property(

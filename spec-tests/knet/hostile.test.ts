@@ -17,7 +17,7 @@ const packet = fc
     return { bytes, source };
   });
 
-describe('knet: packets that no correct host sends (knet.md 7)', () => {
+describe('knet: packets that no correct host sends', () => {
   it('cost a bounded amount of memory, give nothing, and leave the node hearing others', () => {
     const { node, frames, clock, take } = listener();
     for (let host = 2; host <= HOSTS + 1; host++) bringUp(take, host);

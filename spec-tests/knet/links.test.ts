@@ -20,7 +20,7 @@ function changes(link: LinkHealth, from: number, answers: boolean): number {
   return Infinity;
 }
 
-describe('knet: the state of a link (knet.md 3.2)', () => {
+describe('knet: the state of a link', () => {
   it('is up with the third answer, as soon as that can be there', () => {
     expect(changes(new LinkHealth(TIMING), 0, true)).to.equal(2 * TICK_MS);
   });
@@ -96,7 +96,7 @@ describe('knet: who follows the links', () => {
   });
 });
 
-describe('knet: which links a message takes (knet.md 3.3)', () => {
+describe('knet: which links a message takes', () => {
   const links = [
     { link: 0, priority: 1, isUp: true, isDoubtful: false },
     { link: 1, priority: 5, isUp: true, isDoubtful: false },

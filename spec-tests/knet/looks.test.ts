@@ -4,7 +4,7 @@ import { bringUp, HOSTS, listener, TIMING } from './listener.js';
 
 const OTHERS = Array.from({ length: HOSTS }, (_, i) => i + 2);
 
-describe('knet: when the ring begins (knet.md 2)', () => {
+describe('knet: when the ring begins', () => {
   it('as soon as all hosts are reached', () => {
     const { clock, take, ring } = listener();
     for (const host of OTHERS) bringUp(take, host);
@@ -22,7 +22,7 @@ describe('knet: when the ring begins (knet.md 2)', () => {
   });
 });
 
-describe('knet: looks at links that are well (knet.md 3.2)', () => {
+describe('knet: looks at links that are well', () => {
   /** A minute in which `hosts` answer all at once: the times between two looks in its second half, and who is reached at its end. */
   function minute(timing: typeof TIMING, hosts = OTHERS) {
     const { node, clock, take } = listener(timing, 1500);

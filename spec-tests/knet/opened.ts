@@ -18,7 +18,7 @@ const SEALINGS: Readonly<Record<string, readonly Sealing[]>> = {
 
 export const KNET_CAPTURES = ['knet-plain.pcap', 'knet-zlib.pcap', ...Object.keys(SEALINGS)];
 
-/** The packets of a capture, opened with the key that fits (knet.md 4.1). */
+/** The packets of a capture, opened with the key that fits. */
 export function openedCapture(name: string): CapturedDatagram[] {
   const sealings = SEALINGS[name];
   return readCapture(name).map((datagram) => {

@@ -13,7 +13,7 @@ import { KNET_CAPTURES, openedCapture } from './opened.js';
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
-describe('knet: packets (knet.md 1)', () => {
+describe('knet: packets', () => {
   for (const name of KNET_CAPTURES) {
     it(`${name}: every packet is read, and written again its header has the same bytes`, () => {
       const types = new Set<number>();
@@ -63,7 +63,7 @@ describe('knet: packets (knet.md 1)', () => {
     expect(sentAtOf(view, 5)).to.equal(1234.5);
   });
 
-  it('what no correct host sends is refused: links, channels and pieces that cannot be (knet.md 7)', () => {
+  it('what no correct host sends is refused: links, channels and pieces that cannot be', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 0, maxLength: 40 }),

@@ -17,7 +17,7 @@ function search(mtu: PathMtu, interfaceMtu: number, most: () => number, ms: numb
   return { size: mtu.size, asked };
 }
 
-describe('knet: the longest packet that comes through (knet.md 3.4)', () => {
+describe('knet: the longest packet that comes through', () => {
   it("is the interface's after one question where all of the way carries it", () => {
     const mtu = new PathMtu(LEAST);
     expect(mtu.due(0, 1500, 50, 30_000)).to.deep.equal([1500]);

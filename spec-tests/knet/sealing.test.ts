@@ -17,7 +17,7 @@ function sealerOf(cipher: string, hash: string, key: Uint8Array): NativeSealer {
   return sealer;
 }
 
-describe('knet: sealing in the addon (knet.md 4)', () => {
+describe('knet: sealing in the addon', () => {
   it('opens the example of the format', () => {
     const sealer = sealerOf(
       'aes256',

@@ -12,7 +12,7 @@ const ROWS = [
   [true, 64, 1365, 1333, 8853],
 ] as const;
 
-describe('knet: how much of a message a packet carries (knet.md 4.4)', () => {
+describe('knet: how much of a message a packet carries', () => {
   for (const [isEncrypted, digestBytes, over4, over6, jumbo] of ROWS) {
     it(`${isEncrypted ? 'encrypted' : 'clear'}, with a digest of ${digestBytes} bytes, is Corosync's`, () => {
       const sealing = { isEncrypted, digestBytes };

@@ -175,7 +175,7 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
 
   if (SLICE) return;
 
-  it('take no more memory than a ring node (scale.md 1.19), and little of a processor at rest', async () => {
+  it('take no more memory than a ring node, and little of a processor at rest', async () => {
     const mean = (of: keyof Usage): number =>
       programs.reduce((sum, { satellite }) => sum + usageOf(satellite.pid)[of], 0) / COUNT;
     const before = mean('cpuSeconds');

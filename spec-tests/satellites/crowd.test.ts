@@ -47,7 +47,7 @@ describe('satellites: many', function () {
     }
   });
 
-  it('in the same groups get what is sealed once, and others theirs, on the links that they have (scale.md 1.14)', async () => {
+  it('in the same groups get what is sealed once, and others theirs, on the links that they have', async () => {
     const around = new SatelliteCluster();
     const { cluster } = around;
     await around.formed();

@@ -135,7 +135,7 @@ describe('the server of satellites', () => {
     expect(third.satellite.whereabouts.state).to.equal('live');
   });
 
-  it("has the others give up the feed's key at once when one is refused, also without news (scale.md 1.14)", () => {
+  it("has the others give up the feed's key at once when one is refused, also without news", () => {
     const world = new World();
     const { server } = world.parent(1);
     world.satellite(1001, [1]);

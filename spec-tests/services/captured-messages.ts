@@ -50,7 +50,7 @@ export interface MessageField {
   readonly number: boolean;
 }
 
-/** What has a meaning in a captured message (totem.md 9); everything else is padding. */
+/** What has a meaning in a captured message; everything else is padding. */
 export function fieldsOf({ id, bytes }: CapturedMessage): MessageField[] {
   const message = MessageView.over(bytes);
   const number = (size: number, ...offsets: number[]): MessageField[] =>

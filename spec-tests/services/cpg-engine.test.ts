@@ -72,7 +72,7 @@ function message(group: string, pid: number, data: Uint8Array): Uint8Array {
   return Buffer.concat([head, data]);
 }
 
-/** Brings the client's session into a state of services-ipc.md 1.3. */
+/** Brings the client's session into one of the states of Corosync's cpg_pd. */
 const reach: Record<string, (bench: Bench) => void> = {
   unjoined: () => undefined,
   'join started': ({ client }) => void client.ask(joinRequest('g', PID)),
@@ -87,7 +87,7 @@ const reach: Record<string, (bench: Bench) => void> = {
   },
 };
 
-/** The table of services-ipc.md 1.3: the answers to a join of another group, a leave, a fragment; whether mcast sends. */
+/** What Corosync's exec/cpg.c does in each state: the answers to a join of another group, a leave, a fragment; whether mcast sends. */
 const table: [state: string, join: number, leave: number, fragment: number, mcast: boolean][] = [
   ['unjoined', OK, ERR_NOT_EXIST, ERR_NOT_EXIST, false],
   ['join started', ERR_EXIST, ERR_BUSY, OK, true],
@@ -143,7 +143,7 @@ describe('CPG engine: requests', () => {
     expect(bench().client.ask(joinRequest('n'.repeat(128), PID))).to.equal(OK);
   });
 
-  it('lets no connection join again after it has left, until it is closed (the quirk in services-ipc.md 1.3)', () => {
+  it('lets no connection join again after it has left, until it is closed (as Corosync does)', () => {
     const { client, ring, engine } = bench();
     const [again, later] = [new FakeClient(engine, 2, PID), new FakeClient(engine, 3, PID)];
     reach['join completed']!({ client, ring, engine, log: [] });

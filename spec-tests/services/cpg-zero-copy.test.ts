@@ -65,7 +65,7 @@ function bench() {
   return { ring, engine, client, memory, lines, buffer };
 }
 
-describe('cpg: zero-copy buffers (services-ipc.md 1.8)', () => {
+describe('cpg: zero-copy buffers', () => {
   it('multicast what lies in them, like any other message', () => {
     const { ring, client, memory, buffer } = bench();
     const address = buffer('one', 'hello');

@@ -288,7 +288,7 @@ describe('cmap: the statistics map', () => {
     expect(told.splice(0)).to.deep.equal(['1 stats.ipcs.one']);
   });
 
-  it('follows a prefix with ADD and DELETE only, and a key whatever the bits (services-ipc.md 5)', () => {
+  it('follows a prefix with ADD and DELETE only, and a key whatever the bits', () => {
     const clock = new FakeClock();
     const map = new StatisticsMap(clock, () => undefined);
     let value = 0;

@@ -132,7 +132,7 @@ describe('key rotation on a simulated cluster', function () {
   });
 });
 
-describe('key rotation beside a member that sends no reports (knet.md 4.5)', () => {
+describe('key rotation beside a member that sends no reports', () => {
   let clock: FakeClock;
   let keys: KeyIds;
   let rotation: KeyRotation;

@@ -3,7 +3,7 @@ import { FakeCluster, seededRandom } from '../support/ring-fake.js';
 import { ServiceNode } from './service-node.js';
 
 describe('votequorum of a cluster of one node', () => {
-  it('is quorate from the beginning and tells it at the first synchronization (totem.md 10.2, 10.4)', () => {
+  it('is quorate from the beginning and tells it at the first synchronization', () => {
     const cluster = new FakeCluster({ nodes: [1], random: seededRandom(1) });
     const keys = { 'quorum.provider': 'corosync_votequorum' };
     const service = new ServiceNode(cluster.node(1), { nodelist: [1], keys });

@@ -25,7 +25,7 @@ const MCAST = 1;
 const ENCAPSULATED = 1;
 const HEADER_BYTES = 45;
 
-/** The MCAST messages of a capture of little-endian nodes (totem.md 3.2), ring by ring. */
+/** The MCAST messages of a capture of little-endian nodes, ring by ring. */
 export function capturedRings(file: string): CapturedRings {
   const rings = new Map<string, { representative: number; seq: number; frames: Map<number, CapturedFrame> }>();
   const recovered: CapturedFrame[] = [];

@@ -19,7 +19,7 @@ interface Record {
 const BUFFER_BYTES = 1024 * 1024 + 64 * 1024;
 
 /**
- * How a Corosync 3.1.7 node takes packets (totem.md 7.4), with its faults: this is what the sender must satisfy. It throws
+ * How a Corosync 3.1.7 node takes packets, with its faults: this is what the sender must satisfy. It throws
  * where a real node would abort.
  */
 export class CorosyncModel implements RingPortListener {

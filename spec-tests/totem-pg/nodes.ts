@@ -101,7 +101,7 @@ export function modelMessages(node: TestNode): Received[] {
 }
 
 /**
- * Failure atomicity (evs.md 4), also among nodes that met in the middle of a message: who was in a ring and goes to the
+ * Failure atomicity, also among nodes that met in the middle of a message: who was in a ring and goes to the
  * same next one, or to none, delivered the same messages there in one order. And each of them would have delivered the
  * same as a Corosync node.
  */

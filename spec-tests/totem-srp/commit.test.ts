@@ -35,7 +35,7 @@ function incoming(bench: RingBench, changes: Partial<CommitToken> = {}): CommitT
   };
 }
 
-describe('totem srp: creating the commit token (totem.md 3.5, 5.7)', () => {
+describe('totem srp: creating the commit token', () => {
   it('the lowest node creates it: ring 4 above the highest sequence known, members ascending, its own entry filled', () => {
     const bench = operational({ nodeId: 1 });
     bench.ring.interfaceChanged(true);
@@ -68,7 +68,7 @@ describe('totem srp: creating the commit token (totem.md 3.5, 5.7)', () => {
   });
 });
 
-describe('totem srp: a commit token in GATHER (totem.md 5.7)', () => {
+describe('totem srp: a commit token in GATHER', () => {
   it('of the agreed members is filled in and sent to the next', () => {
     const bench = agreed({}, 7, 9);
     const old = bench.ringId;
@@ -147,7 +147,7 @@ describe('totem srp: a commit token in GATHER (totem.md 5.7)', () => {
   });
 });
 
-describe('totem srp: COMMIT (totem.md 5.2, 5.7)', () => {
+describe('totem srp: COMMIT', () => {
   const committed = (options: BenchOptions = {}): RingBench => {
     const bench = agreed(options);
     bench.commit();
@@ -218,7 +218,7 @@ describe('totem srp: COMMIT (totem.md 5.2, 5.7)', () => {
   });
 });
 
-describe('totem srp: the first token of a ring (totem.md 5.7, 5.9)', () => {
+describe('totem srp: the first token of a ring', () => {
   it('the representative sends it when the confirmed commit token is back, once', () => {
     const bench = agreed({ nodeId: 1 });
     bench.recover();
@@ -257,7 +257,7 @@ describe('totem srp: the first token of a ring (totem.md 5.7, 5.9)', () => {
   });
 });
 
-describe('totem srp: an attempt that fails (totem.md 5.7)', () => {
+describe('totem srp: an attempt that fails', () => {
   it('the next one names the last operational ring again, what is known of it, and a higher ring sequence', () => {
     const bench = agreed({}, 7, 9);
     const old = bench.state.order.ringId;
@@ -286,7 +286,7 @@ describe('totem srp: an attempt that fails (totem.md 5.7)', () => {
   });
 });
 
-describe('totem srp: members of the other byte order (totem.md 2)', () => {
+describe('totem srp: members of the other byte order', () => {
   for (const nodeId of [1, 2]) {
     for (const littleEndian of [true, false]) {
       const order = littleEndian ? 'little-endian' : 'big-endian';

@@ -8,7 +8,7 @@ import { frameOf } from '../support/totem-frames.js';
 
 const parameters = DEFAULT_RING_PARAMETERS;
 
-/** totem.md 6.1 in exact integers, every operation cut to 32 bits. */
+/** Corosync's flow control (fcc_calculate in exec/totemsrp.c) in exact integers, every operation cut to 32 bits. */
 class Model {
   private trc = 0n;
   private pbl = 0n;
@@ -44,7 +44,7 @@ class Model {
   }
 }
 
-describe('totem srp: flow control (totem.md 6.1)', () => {
+describe('totem srp: flow control', () => {
   it('computes as the formulas do, in unsigned 32-bit arithmetic, over any row of visits', () => {
     const u32 = fc.oneof(fc.nat(100), fc.nat(3000), fc.integer({ min: 0, max: 2 ** 32 - 1 }));
     const visit = fc.record({ fcc: u32, backlog: u32, waiting: fc.nat(3000), sent: fc.nat(17) });

@@ -7,7 +7,7 @@ function operational(options: BenchOptions = {}): RingBench {
   return new RingBench({ nodes: [1, 2, 3, 4, 5], ...options }).operational([1, 2, 3]);
 }
 
-describe('totem srp: foreign frames (totem.md 5.6)', () => {
+describe('totem srp: foreign frames', () => {
   const foreignRing = { representative: 4, seq: 77 };
 
   for (const [what, frame] of [

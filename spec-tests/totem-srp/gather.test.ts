@@ -33,7 +33,7 @@ function lists(bench: RingBench): { procs: number[]; failed: number[] } | undefi
   return join && { procs: ascending(join.procList), failed: ascending(join.failedList) };
 }
 
-describe('totem srp: entering GATHER (totem.md 5.2, 5.3)', () => {
+describe('totem srp: entering GATHER', () => {
   it('a JOIN with the lists and the current ring sequence is multicast at once, to itself too', () => {
     const bench = operational();
     bench.ring.interfaceChanged(true);
@@ -112,7 +112,7 @@ describe('totem srp: entering GATHER (totem.md 5.2, 5.3)', () => {
   });
 });
 
-describe('totem srp: consensus (totem.md 5.4)', () => {
+describe('totem srp: consensus', () => {
   it('at the consensus timeout the silent are declared failed and GATHER starts anew', () => {
     const bench = gathering();
     bench.receive(frameOf.join(3, [1, 2, 3], [], bench.ringId.seq));
@@ -145,7 +145,7 @@ describe('totem srp: consensus (totem.md 5.4)', () => {
   });
 });
 
-describe('totem srp: JOIN received in OPERATIONAL (totem.md 5.5)', () => {
+describe('totem srp: JOIN received in OPERATIONAL', () => {
   it('is ignored when it declares this node failed', () => {
     const bench = operational();
     const { unexpected } = bench.ring.statistics;
@@ -197,7 +197,7 @@ describe('totem srp: JOIN received in OPERATIONAL (totem.md 5.5)', () => {
   });
 });
 
-describe('totem srp: JOIN received in GATHER (totem.md 5.5, steps 1-5)', () => {
+describe('totem srp: JOIN received in GATHER', () => {
   it('2: equal lists, in any order, give the sender consensus; the lowest then creates the commit token', () => {
     const bench = gathering({ nodeId: 1 });
     const { seq } = bench.ringId;
@@ -352,7 +352,7 @@ describe('totem srp: JOIN received in GATHER (totem.md 5.5, steps 1-5)', () => {
   });
 });
 
-describe('totem srp: JOIN received in COMMIT and RECOVERY (totem.md 5.5)', () => {
+describe('totem srp: JOIN received in COMMIT and RECOVERY', () => {
   for (const phase of ['commit', 'recovery'] as const) {
     const forming = (): RingBench => {
       const bench = operational();

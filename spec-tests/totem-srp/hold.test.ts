@@ -28,7 +28,7 @@ function visitsUntilHeld(bench: RingBench): number {
   return 100;
 }
 
-describe('totem srp: token hold (totem.md 6, 6.6)', () => {
+describe('totem srp: token hold', () => {
   it('the representative keeps the token when seq was unchanged for more than 30 visits', () => {
     const bench = operational(1);
     // The visit that sends carries the old seq; the first one with the new seq starts the count at 0.
@@ -146,7 +146,7 @@ describe('totem srp: token hold (totem.md 6, 6.6)', () => {
   });
 });
 
-describe('totem srp: MERGE detect (totem.md 3.3, 6.7)', () => {
+describe('totem srp: MERGE detect', () => {
   it('the representative of an idle ring multicasts it 200 ms after a token with the same seq, once for each such token', () => {
     const bench = operational(1);
     bench.visit();

@@ -56,7 +56,7 @@ function bring(bench: RingBench, phase: RingPhase): void {
   throw new Error(`the node does not get to ${phase}: ${bench.ring.phase}, ${JSON.stringify(bench.lastJoin)}`);
 }
 
-describe('totem srp: hostile frames (field-lessons.md 1)', function () {
+describe('totem srp: hostile frames', function () {
   this.timeout(180_000);
   let corpus: Uint8Array[];
   before(() => {

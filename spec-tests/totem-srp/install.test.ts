@@ -13,7 +13,7 @@ function message(bench: RingBench, seq: number, from = 3, options = {}): Uint8Ar
   return frameOf.mcast(from, bench.ringId, seq, `m${seq}`, options);
 }
 
-describe('totem srp: entering OPERATIONAL, as the layer above sees it (totem.md 5.10, evs.md)', () => {
+describe('totem srp: entering OPERATIONAL, as the layer above sees it', () => {
   it('certain old messages, transitional configuration, the rest of the old ones, regular configuration: in this order', () => {
     const bench = operational();
     // 4 is nowhere. Of what follows it, messages of the members that go on are delivered; node 1's may depend on it.
@@ -79,7 +79,7 @@ describe('totem srp: entering OPERATIONAL, as the layer above sees it (totem.md 
     expect(bench.takeEvents()).to.deep.equal(['queue normal']);
   });
 
-  it('what was queued before waits until synchronization is done; what is queued during it goes first (7.5)', () => {
+  it('what was queued before waits until synchronization is done; what is queued during it goes first', () => {
     const bench = operational();
     bench.gather([1, 2, 3]);
     bench.send('application');
@@ -167,7 +167,7 @@ describe('totem srp: entering OPERATIONAL, as the layer above sees it (totem.md 
   });
 });
 
-describe('totem srp: safe messages (evs.md 7.1, 7.2)', () => {
+describe('totem srp: safe messages', () => {
   /** One rotation after which the token says that everybody has everything. */
   const covered = (bench: RingBench): void => void bench.visit({ aru: bench.nextToken.seq, aruAddr: 0 });
 

@@ -32,7 +32,7 @@ function mcasts(bench: RingBench): Mcast[] {
   return bench.takeOf('mcast').map(({ mcast }) => mcast);
 }
 
-describe('totem srp: originating old messages (totem.md 5.8)', () => {
+describe('totem srp: originating old messages', () => {
   it('nothing is originated when every companion has everything', () => {
     const { bench } = recovering({ has: upTo(5) });
     bench.firstVisit();
@@ -111,7 +111,7 @@ describe('totem srp: originating old messages (totem.md 5.8)', () => {
   });
 });
 
-describe('totem srp: the token in RECOVERY (totem.md 5.9)', () => {
+describe('totem srp: the token in RECOVERY', () => {
   const lacking = { 3: { aru: 0, receivedFlag: 0 } };
 
   it('without old messages the ring is operational at the fourth token with flag 0, before that token is passed on', () => {
@@ -170,7 +170,7 @@ describe('totem srp: the token in RECOVERY (totem.md 5.9)', () => {
     expect(bench.ring.phase).to.equal('operational');
   });
 
-  it('a missing recovery message is requested like any other (6.2)', () => {
+  it('a missing recovery message is requested like any other', () => {
     const { bench, old } = recovering({ members: [1, 2, 3], entries: { 3: { receivedFlag: 0 } } });
     const inner = [1, 2].map((seq) => frameOf.mcast(3, old, seq, `m${seq}`));
     bench.receive(frameOf.encapsulated(3, bench.ringId, 2, inner[1]!));
@@ -193,7 +193,7 @@ describe('totem srp: the token in RECOVERY (totem.md 5.9)', () => {
   });
 });
 
-describe('totem srp: what recovery brings (totem.md 5.8, 5.10)', () => {
+describe('totem srp: what recovery brings', () => {
   const lacking: Entries = { 1: { aru: 5, receivedFlag: 1 } };
 
   it('old messages sent by several members, and known ones, are delivered once', () => {
@@ -240,7 +240,7 @@ describe('totem srp: what recovery brings (totem.md 5.8, 5.10)', () => {
   });
 });
 
-describe('totem srp: recovery that fails (totem.md 5.2, 5.5, 5.7)', () => {
+describe('totem srp: recovery that fails', () => {
   it('the token lost: GATHER, and ORF tokens of the attempt are ignored', () => {
     const { bench } = recovering({ members: [1, 2, 3] });
     bench.firstVisit();

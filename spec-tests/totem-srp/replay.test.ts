@@ -76,7 +76,7 @@ row('shut down itself', 'udpu-shutdown', 2, all, true);
 row('start of a message of 2500000 bytes: flow control under load', 'udpu-partial', 1, all, true);
 for (const node of [2, 3]) row('somebody else’s large message', 'udpu-partial', node, all);
 
-describe('totem srp: in the place of a real Corosync node of a capture (totem.md 5, 6)', () => {
+describe('totem srp: in the place of a real Corosync node of a capture', () => {
   for (const { what, capture, node, beginning, cut } of rows) {
     it(`${capture}, node ${node} (${what}): sends the same tokens, commit tokens, messages and JOINs`, () => {
       const { real, ours } = replay(capture, node, beginning);

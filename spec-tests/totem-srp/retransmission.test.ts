@@ -14,7 +14,7 @@ function ring(seq: number, missing: readonly number[] = [], options: BenchOption
   return bench;
 }
 
-describe('totem srp: retransmission (totem.md 6.2)', () => {
+describe('totem srp: retransmission', () => {
   it('what is asked for and held is sent again, byte for byte, and taken off the list', () => {
     const bench = ring(5);
     const originals = [2, 4].map((seq) => frameOf.mcast(3, bench.ringId, seq, `m${seq}`));

@@ -45,7 +45,7 @@ function expectRareTries(rings: Rings, members: readonly number[]): void {
   expect(withoutMs).to.be.below(3000);
 }
 
-describe('totem srp: several nodes (totem.md 5, 6)', () => {
+describe('totem srp: several nodes', () => {
   before(() => console.log(`      seed ${seed} (CHORALE_RINGS_SEED)`));
 
   it('three nodes that start together form one ring and deliver everything in one order', () => {

@@ -145,7 +145,7 @@ export class Rings {
     return carried;
   }
 
-  /** What the deliveries of all nodes violate of extended virtual synchrony (evs.md); empty if nothing. */
+  /** What the deliveries of all nodes violate of extended virtual synchrony; empty if nothing. */
   violations(): string[] {
     const spans = [...this.events].flatMap(([id, events]) => spansOf(id, events));
     return [

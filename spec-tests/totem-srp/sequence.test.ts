@@ -12,13 +12,13 @@ const u32 = fc.oneof(
   fc.constantFrom(0, 1, 2 ** 31 - 1, 2 ** 31, 2 ** 31 + 1, 2 ** 32 - 2, 2 ** 32 - 1),
 );
 
-/** Corosync's compare, in its own words of totem.md 4. */
+/** The comparison of Corosync's sq_lt_compare. */
 function corosyncLess(a: number, b: number): boolean {
   if (a > 0x80000000 || b > 0x80000000) return (a - 0x10000) >>> 0 < (b - 0x10000) >>> 0;
   return a < b;
 }
 
-describe('totem srp: sequence arithmetic (totem.md 4)', () => {
+describe('totem srp: sequence arithmetic', () => {
   it('orders numbers less than 2^31 apart by their distance, around the wrap', () => {
     fc.assert(
       fc.property(u32, fc.integer({ min: 1, max: 2 ** 31 - 1 }), (a, steps) => {
@@ -48,7 +48,7 @@ describe('totem srp: sequence arithmetic (totem.md 4)', () => {
   });
 });
 
-describe('totem srp: sort queue (totem.md 4)', () => {
+describe('totem srp: sort queue', () => {
   it('behaves like a map of the numbers after the released one, at most a window ahead', () => {
     const command = fc.oneof(
       fc.record({ kind: fc.constant('add' as const), ahead: fc.integer({ min: -3, max: WINDOW + 3 }) }),
@@ -111,7 +111,7 @@ describe('totem srp: sort queue (totem.md 4)', () => {
   });
 });
 
-describe('totem srp: send queue (totem.md 7.5)', () => {
+describe('totem srp: send queue', () => {
   it('is a queue of frames, of bounded room, that takes another one’s frames behind its own and single ones before', () => {
     const step = fc.oneof(
       fc.constant('push' as const),
@@ -158,7 +158,7 @@ describe('totem srp: send queue (totem.md 7.5)', () => {
   });
 });
 
-describe('totem srp: wrap-around of message and token numbers (totem.md 4)', () => {
+describe('totem srp: wrap-around of message and token numbers', () => {
   for (const firstSeq of [0x7ffffff0, 0xfffffff0, 0xffffffff, 0x0000fff0, 0xffff_c000]) {
     for (const firstTokenSeq of [0, 0x7ffffffa, 0xfffffffa, 0xffffffff]) {
       const name = `first message 0x${firstSeq.toString(16)}, first token 0x${firstTokenSeq.toString(16)}`;

@@ -16,7 +16,7 @@ function storedSeq(bench: RingBench): bigint {
   return new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(0, true);
 }
 
-describe('totem srp: ring id file (totem.md 4)', () => {
+describe('totem srp: ring id file', () => {
   it('without a file the first ring id has sequence 1, and the file is created with 0', () => {
     const bench = new RingBench().start();
     expect(bench.lastJoin.ringSeq).to.equal(1);
@@ -130,7 +130,7 @@ describe('totem srp: ring ids that cannot be stored', () => {
   });
 });
 
-describe('totem srp: start-up (totem.md 5.3, 5.7)', () => {
+describe('totem srp: start-up', () => {
   it('nothing is sent before the interface is up', () => {
     const bench = new RingBench().start(false);
     bench.clock.advance(10_000);

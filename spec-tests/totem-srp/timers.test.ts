@@ -7,7 +7,7 @@ function operational(options: BenchOptions = {}): RingBench {
   return new RingBench({ nodes: [1, 2, 3, 4], ...options }).operational([1, 2, 3]);
 }
 
-describe('totem srp: timers in OPERATIONAL (totem.md 5.2)', () => {
+describe('totem srp: timers in OPERATIONAL', () => {
   it('token: 3650 ms without an accepted token, and the node gathers', () => {
     const bench = operational();
     bench.visit();
@@ -61,7 +61,7 @@ describe('totem srp: timers in OPERATIONAL (totem.md 5.2)', () => {
   });
 });
 
-describe('totem srp: heartbeat (totem.md 5.2)', () => {
+describe('totem srp: heartbeat', () => {
   const parameters = { heartbeatFailuresAllowed: 2, maxNetworkDelayMs: 50 };
 
   it('failures x retransmit + network delay after a passed token it counts as lost', () => {
@@ -96,7 +96,7 @@ describe('totem srp: heartbeat (totem.md 5.2)', () => {
   });
 });
 
-describe('totem srp: pauses of this process (totem.md 5.2, 5.5)', () => {
+describe('totem srp: pauses of this process', () => {
   /** Time passes without any timer: the process did not run. */
   const paused = (milliseconds: number, options: BenchOptions = {}): RingBench => {
     const bench = operational(options);
@@ -122,7 +122,7 @@ describe('totem srp: pauses of this process (totem.md 5.2, 5.5)', () => {
   });
 });
 
-describe('totem srp: the network interface (totem.md 1.1, 5.3)', () => {
+describe('totem srp: the network interface', () => {
   it('going down and coming up each start GATHER, and the ring id stays', () => {
     const bench = operational();
     const ring = bench.ringId;
@@ -139,7 +139,7 @@ describe('totem srp: the network interface (totem.md 1.1, 5.3)', () => {
   });
 });
 
-describe('totem srp: leaving (totem.md 3.4)', () => {
+describe('totem srp: leaving', () => {
   it('the leave message: header sender 0, the proc list without this node, this node last in the failed list', () => {
     const bench = operational();
     bench.ring.leave();

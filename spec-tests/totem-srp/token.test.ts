@@ -13,7 +13,7 @@ function message(bench: RingBench, seq: number, from = 3): Uint8Array {
   return frameOf.mcast(from, bench.ringId, seq, `m${seq}`);
 }
 
-describe('totem srp: the token (totem.md 3.1, 6)', () => {
+describe('totem srp: the token', () => {
   it('goes to the next member, in this node’s name, one hop older; nothing else changes on an idle ring', () => {
     for (const [nodeId, next] of [
       [1, 2],
@@ -129,7 +129,7 @@ describe('totem srp: a node whose memory is full', () => {
   });
 });
 
-describe('totem srp: receiving messages (totem.md 3.2, 6)', () => {
+describe('totem srp: receiving messages', () => {
   it('are delivered at once and in order, without waiting for the token', () => {
     const bench = operational();
     bench.receive(message(bench, 2));
@@ -206,7 +206,7 @@ describe('totem srp: receiving messages (totem.md 3.2, 6)', () => {
   });
 });
 
-describe('totem srp: new messages (totem.md 3.2, 6.3)', () => {
+describe('totem srp: new messages', () => {
   it('get the numbers after the token’s seq and a counter of this process, in the order they were queued', () => {
     const bench = operational();
     bench.receive(...[1, 2, 3].map((seq) => message(bench, seq)));
@@ -276,7 +276,7 @@ describe('totem srp: new messages (totem.md 3.2, 6.3)', () => {
   });
 });
 
-describe('totem srp: aru (totem.md 6.4)', () => {
+describe('totem srp: aru', () => {
   /** What becomes of a token with seq 4 when this node has messages 1 to `aru` of it. */
   const visit = (aru: number, arriving: { aru: number; aruAddr: number }): { aru: number; aruAddr: number } => {
     const bench = operational();
@@ -306,7 +306,7 @@ describe('totem srp: aru (totem.md 6.4)', () => {
   });
 });
 
-describe('totem srp: failed to receive (totem.md 6.5, 5.5 2a)', () => {
+describe('totem srp: failed to receive', () => {
   /** The own aru stands still for `visits` tokens after it was signed. */
   const stuck = (visits: number): RingBench => {
     const bench = operational({ parameters: { failRecvConst: 20 } });

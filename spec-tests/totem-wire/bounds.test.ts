@@ -71,10 +71,10 @@ function tokenWith(requests: number): Uint8Array {
   });
 }
 
-/** Corosync's own check multiplies counts in 32 bits; these are where that wraps (field-lessons.md 1). */
+/** Corosync's own check multiplies counts in 32 bits; these are where that wraps. */
 const ABSURD = [2 ** 30, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1, Math.ceil(2 ** 32 / 28), 2 ** 28];
 
-describe('totem wire: frames that are too short or say too much (totem.md 2, field-lessons.md 1)', () => {
+describe('totem wire: frames that are too short or say too much', () => {
   const longest = longestOfEachType();
 
   for (const type of ['token', 'commit', 'join', 'merge', 'cancel'] as const) {
@@ -131,11 +131,11 @@ describe('totem wire: frames that are too short or say too much (totem.md 2, fie
   });
 });
 
-describe('totem wire: counts at their bounds (totem.md 3)', () => {
+describe('totem wire: counts at their bounds', () => {
   for (const littleEndian of [true, false]) {
     const order = littleEndian ? 'little-endian' : 'big-endian';
 
-    it(`ORF token, ${order}: 0 to 30 retransmit requests, no more (3.1)`, () => {
+    it(`ORF token, ${order}: 0 to 30 retransmit requests, no more`, () => {
       for (const requests of [0, 1, 29, 30]) {
         const bytes = encodeFrame({ ...decodeFrame(tokenWith(requests))!, littleEndian });
         expect(bytes.length).to.equal(57 + 16 * requests);
@@ -148,7 +148,7 @@ describe('totem wire: counts at their bounds (totem.md 3)', () => {
       }
     });
 
-    it(`JOIN, ${order}: lists of 0 to 384 nodes, no more (3.4)`, () => {
+    it(`JOIN, ${order}: lists of 0 to 384 nodes, no more`, () => {
       for (const [procs, failed] of [
         [0, 0],
         [1, 0],
@@ -174,7 +174,7 @@ describe('totem wire: counts at their bounds (totem.md 3)', () => {
       expect(decodeFrame(wrapping)).to.equal(undefined);
     });
 
-    it(`COMMIT token, ${order}: 1 to 384 members, no more, and no more filled than members (3.5)`, () => {
+    it(`COMMIT token, ${order}: 1 to 384 members, no more, and no more filled than members`, () => {
       for (const count of [1, 2, 30, 31, 384]) {
         const bytes = encodeFrame({ ...decodeFrame(commitOf(count, count))!, littleEndian });
         expect(bytes.length).to.equal(41 + 28 * count);

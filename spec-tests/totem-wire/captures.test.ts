@@ -8,7 +8,7 @@ function valuesOf(frame: Frame): object {
   return { ...frame, littleEndian: undefined };
 }
 
-describe("totem wire: Corosync's captured frames (totem.md 2, 3)", () => {
+describe("totem wire: Corosync's captured frames", () => {
   const seen: Record<string, number> = {};
 
   for (const name of ringCaptures()) {
@@ -39,7 +39,7 @@ describe("totem wire: Corosync's captured frames (totem.md 2, 3)", () => {
     expect(Object.keys(seen).sort()).to.deep.equal(['cancel', 'commit', 'join', 'mcast', 'merge', 'token']);
   });
 
-  it('an encapsulated MCAST carries a whole MCAST of the old ring (5.8)', () => {
+  it('an encapsulated MCAST carries a whole MCAST of the old ring', () => {
     let encapsulated = 0;
     for (const name of ['udpu-recovery.pcap', 'udp-recovery.pcap']) {
       for (const { payload, src } of datagramsOf(name)) {

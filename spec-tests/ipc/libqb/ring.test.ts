@@ -17,7 +17,7 @@ function post(ring: RingMemory, times = 1): void {
   Atomics.add(new Int32Array(ring.header), HeaderWord.SEMAPHORE, times);
 }
 
-describe('libqb ring (ipc.md 3.2, 3.3; captures/shm-rings.txt)', () => {
+describe('libqb ring (captures/shm-rings.txt)', () => {
   it('has 1052672 bytes for the libraries that ask for 1048576, and whole pages where they are longer', () => {
     expect(ringBytes(1048576, 4096)).to.equal(1052672);
     expect(ringBytes(1048576, 65536)).to.equal(1114112);

@@ -11,7 +11,7 @@ import { RawClient } from './raw-client.js';
 import { programFile } from '../../support/program-file.js';
 import { spawnSync } from '../../support/commands.js';
 
-describe("libqb's server (ipc.md)", function () {
+describe("libqb's server", function () {
   let fixture: Fixture;
   const clients: RawClient[] = [];
   beforeEach(() => (fixture = new Fixture()));
@@ -78,7 +78,7 @@ describe("libqb's server (ipc.md)", function () {
     expect((await connect('cpg', 0xffffffff)).answer!.maxMessage).to.equal(1048576);
   });
 
-  it('answers requests in order, and events come in order with a byte each (3.4, 4)', async () => {
+  it('answers requests in order, and events come in order with a byte each', async () => {
     const client = await connect();
     for (let i = 0; i < 200; i++) client.send(Request.ECHO, u32s(i));
     for (let i = 0; i < 200; i++) expect(u32(await client.response(), 24)).to.equal(i);

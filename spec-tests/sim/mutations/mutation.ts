@@ -8,7 +8,7 @@ export const ASSERTION = 'an assertion';
 export interface Mutation {
   /** Unique; short words with dashes. */
   readonly id: string;
-  /** The rule that it breaks, and where that is written: a section of totem.md, or a property of evs.md. */
+  /** The rule of the protocol that it breaks. */
   readonly breaks: string;
   /** The file that it changes, from the root of the checkout. */
   readonly file: string;

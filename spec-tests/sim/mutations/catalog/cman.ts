@@ -1,6 +1,6 @@
 import type { Mutation } from '../mutation.js';
 
-/** Mistakes in cman's count of votes (cman.md 3). */
+/** Mistakes in cman's count of votes. */
 export const cmanMutations: readonly Mutation[] = [
   {
     id: 'cman-wins-before-all-votes-are-known',

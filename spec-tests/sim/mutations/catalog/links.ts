@@ -17,7 +17,7 @@ export const linkMutations: readonly Mutation[] = [
   },
   {
     id: 'link-never-down',
-    breaks: 'a link is down when no answer has come for its time-out (knet.md 3.2)',
+    breaks: 'a link is down when no answer has come for its time-out',
     file: 'core/knet/link-health.ts',
     find: 'const isSilent = now - this.lastPongAt > this.limitMs;',
     replace: 'const isSilent = false;\n    this.askedAt = Infinity;',
@@ -26,7 +26,7 @@ export const linkMutations: readonly Mutation[] = [
   },
   {
     id: 'link-never-up-again',
-    breaks: 'a link that works again is used again (knet.md 3.2)',
+    breaks: 'a link that works again is used again',
     file: 'core/knet/link-health.ts',
     find: 'if (this.pongs++ < timing.pongCount) return false;',
     replace: 'if (this.pongs++ < timing.pongCount || this.latency.samples > 40) return false;',
@@ -44,7 +44,7 @@ export const linkMutations: readonly Mutation[] = [
   },
   {
     id: 'packet-size-of-one-host-for-all',
-    breaks: 'pieces are as long as the narrowest way that is in use lets through (knet.md 3.5)',
+    breaks: 'pieces are as long as the narrowest way that is in use lets through',
     file: 'core/knet/links.ts',
     find: 'payload = Math.min(payload, payloadBytes(mtu === 0 ? path.size : mtu, family, sealing));',
     replace: 'payload = payloadBytes(mtu === 0 ? path.size : mtu, family, sealing);',
@@ -53,7 +53,7 @@ export const linkMutations: readonly Mutation[] = [
   },
   {
     id: 'numbers-go-on-after-the-last',
-    breaks: 'after the last number comes 1; 0 says that nothing was sent (knet.md 1.5)',
+    breaks: 'after the last number comes 1; 0 says that nothing was sent',
     file: 'core/knet/transport.ts',
     find: 'this.seq = this.seq === SEQ_LAST ? 1 : this.seq + 1;',
     replace: 'this.seq = Math.min(SEQ_LAST, this.seq + 1);',
@@ -62,7 +62,7 @@ export const linkMutations: readonly Mutation[] = [
   },
   {
     id: 'piece-put-in-the-wrong-place',
-    breaks: 'the number of a piece says where it belongs, in whatever order they come (knet.md 1.6)',
+    breaks: 'the number of a piece says where it belongs, in whatever order they come',
     file: 'core/knet/assembly.ts',
     find: '(fragment - 1) * half.pieceBytes;',
     replace: '(fragments - 1 - half.missing) * half.pieceBytes;',

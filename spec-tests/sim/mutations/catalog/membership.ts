@@ -13,7 +13,7 @@ const DELIVERED_ALIKE = ['1.', '3 ', '4 ', '5 ', '6.', '7.', 'service state', 's
 export const membershipMutations: readonly Mutation[] = [
   {
     id: 'ring-id-not-stored',
-    breaks: 'a ring id is on stable storage before it is used (totem.md, ring id)',
+    breaks: 'a ring id is on stable storage before it is used',
     file: RING_SEQ,
     find: 'store.save(key, encodeRingSeq(seq));',
     replace: 'encodeRingSeq(seq);',
@@ -49,7 +49,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'ring-id-not-above-joins',
-    breaks: 'a new ring is above every ring sequence heard of (totem.md, commit token)',
+    breaks: 'a new ring is above every ring sequence heard of',
     file: RING_SEQ,
     find: 'const counted = ring.highestRingSeq + RING_SEQ_STEP;',
     replace: 'const counted = ring.ringId.seq + RING_SEQ_STEP;',
@@ -65,7 +65,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'commit-confirmed-too-early',
-    breaks: 'a commit token is confirmed when it is back, filled by all and by this node (totem.md, COMMIT)',
+    breaks: 'a commit token is confirmed when it is back, filled by all and by this node',
     file: COMMIT,
     find: '    token.filled === token.members.length &&\n    token.members.length === formingMembers.length &&\n    token.members.every((node, i) => node === formingMembers[i]) &&\n    sameRing(token.entries[formingMembers.indexOf(nodeId)]!.ringId, order.ringId)',
     replace: '    token.members.length === formingMembers.length && nodeId > 0 && sameRing(order.ringId, order.ringId)',
@@ -74,7 +74,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'commit-claims-too-much',
-    breaks: 'the commit token tells up to where a member has everything (totem.md, commit token entries)',
+    breaks: 'the commit token tells up to where a member has everything',
     file: COMMIT,
     find: '    aru: order.aru,\n    highDelivered',
     replace: '    aru: order.highSeq,\n    highDelivered',
@@ -82,7 +82,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'commit-delivered-wrong',
-    breaks: 'the commit token tells up to where a member has delivered (totem.md, commit token entries)',
+    breaks: 'the commit token tells up to where a member has delivered',
     file: COMMIT,
     find: 'highDelivered: order.highDelivered,',
     replace: 'highDelivered: order.aru,',
@@ -92,7 +92,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'commit-names-wrong-ring',
-    breaks: 'a member names the ring whose order it has, not the attempt after it (totem.md, commit token entries)',
+    breaks: 'a member names the ring whose order it has, not the attempt after it',
     file: COMMIT,
     find: '    ringId: order.ringId,\n    aru',
     replace: '    ringId: ring.ringId,\n    aru',
@@ -108,7 +108,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'members-out-of-order',
-    breaks: 'members are in ascending order: the ring has one direction (totem.md, COMMIT)',
+    breaks: 'members are in ascending order: the ring has one direction',
     file: MEMBERSHIP,
     find: '.sort((a, b) => a - b)',
     replace: '.sort((a, b) => (`${a}` < `${b}` ? -1 : 1))',
@@ -116,7 +116,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'join-ignored-while-operational',
-    breaks: 'a JOIN of another ring begins a merge (totem.md, JOIN in OPERATIONAL)',
+    breaks: 'a JOIN of another ring begins a merge',
     file: MEMBERSHIP,
     find: 'if (join.failedList.includes(ring.nodeId)) {\n          ring.statistics',
     replace: 'if (join.ringSeq >= 0) {\n          ring.statistics',
@@ -124,7 +124,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'consensus-not-reset',
-    breaks: 'consensus begins anew when the lists change (totem.md, GATHER)',
+    breaks: 'consensus begins anew when the lists change',
     file: MEMBERSHIP,
     find: '    ring.consensus.clear();\n    ring.consensus.add(ring.nodeId);\n    ring.phase',
     replace: '    ring.consensus.add(ring.nodeId);\n    ring.phase',
@@ -132,7 +132,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'proc-list-not-merged',
-    breaks: 'the proc lists are united (totem.md, JOIN)',
+    breaks: 'the proc lists are united',
     file: MEMBERSHIP,
     find: 'for (const node of join.procList) ring.procList.add(node);',
     replace: 'if (ring.members.includes(join.from)) for (const node of join.procList) ring.procList.add(node);',
@@ -140,8 +140,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'failed-for-ever',
-    breaks:
-      'who was failed may come back: the failed list ends with the ring being formed (totem.md, RECOVERY to OPERATIONAL)',
+    breaks: 'who was failed may come back: the failed list ends with the ring being formed',
     file: 'core/totem/srp/install.ts',
     find: '  ring.failedList.clear();\n',
     replace: '',
@@ -149,7 +148,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'failed-list-holds-oneself',
-    breaks: 'who is failed by another fails that one, never itself (totem.md, JOIN)',
+    breaks: 'who is failed by another fails that one, never itself',
     file: MEMBERSHIP,
     find: 'if (join.failedList.includes(ring.nodeId)) {\n      // A JOIN sent',
     replace: 'if (join.failedList.includes(ring.nodeId) && join.failedList.length < 0) {\n      // A JOIN sent',
@@ -157,7 +156,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'silent-not-failed',
-    breaks: 'who is silent until consensus times out is failed (totem.md, GATHER)',
+    breaks: 'who is silent until consensus times out is failed',
     file: MEMBERSHIP,
     find: "this.fail(node, 'it did not answer in time');",
     replace: '',
@@ -175,7 +174,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'foreign-message-ignored',
-    breaks: 'a ring that hears of another merges with it (totem.md, foreign message and MERGE)',
+    breaks: 'a ring that hears of another merges with it',
     file: MEMBERSHIP,
     find: "if (ring.phase === 'operational') {\n      ring.procList.add(from);",
     replace: "if (ring.phase === 'operational' && from < 0) {\n      ring.procList.add(from);",

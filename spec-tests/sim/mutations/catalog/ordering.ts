@@ -24,7 +24,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'no-retransmit-request',
-    breaks: 'a message that stays missing is asked for (totem.md, requests on the token)',
+    breaks: 'a message that stays missing is asked for',
     file: RETRANSMISSION,
     find: 'token.addRequest(ring.ringId.representative, ring.ringId.seq, seq);',
     replace: '',
@@ -35,7 +35,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'retransmit-wrong-frame',
-    breaks: 'what is sent again is what was asked for (totem.md, retransmission)',
+    breaks: 'what is sent again is what was asked for',
     file: RETRANSMISSION,
     find: 'this.ring.transport.multicast(queue.frameAt(seq), queue.bytesAt(seq), false);',
     replace:
@@ -75,7 +75,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'accept-token-of-old-ring',
-    breaks: 'a token of another ring is stale (totem.md, token)',
+    breaks: 'a token of another ring is stale',
     file: VISIT,
     find: 'if (token.representative !== ring.ringId.representative || token.ringSeq !== ring.ringId.seq) {',
     replace: 'if (token.representative !== ring.ringId.representative) {',
@@ -94,7 +94,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'accept-duplicate-token',
-    breaks: 'a token that was seen is not handled again (totem.md, token_seq)',
+    breaks: 'a token that was seen is not handled again',
     file: VISIT,
     find: 'if (notAfter(token.tokenSeq, this.myTokenSeq)) {',
     replace: 'if (before(token.tokenSeq, this.myTokenSeq)) {',
@@ -102,7 +102,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'plain-compare',
-    breaks: 'sequence numbers are compared across their wrap-around (totem.md, sequence numbers)',
+    breaks: 'sequence numbers are compared across their wrap-around',
     file: SEQUENCE,
     find: 'return ((a - b) | 0) < 0;',
     replace: 'return a < b;',
@@ -110,7 +110,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'plain-compare-or-equal',
-    breaks: 'token and message numbers are compared across their wrap-around (totem.md, sequence numbers)',
+    breaks: 'token and message numbers are compared across their wrap-around',
     file: SEQUENCE,
     find: 'return ((a - b) | 0) <= 0;',
     replace: 'return a <= b;',
@@ -118,7 +118,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'aru-never-lowered',
-    breaks: 'who lacks a message lowers the aru of the token (totem.md, aru)',
+    breaks: 'who lacks a message lowers the aru of the token',
     file: VISIT,
     find: 'if (before(order.aru, token.aru) || token.aruAddr === ring.nodeId || token.aruAddr === 0) {',
     replace: 'if (token.aruAddr === ring.nodeId || (token.aruAddr === 0 && !before(order.aru, token.aru))) {',
@@ -126,7 +126,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'aru-raised-by-others',
-    breaks: 'only who lowered the aru raises it again (totem.md, aru_addr)',
+    breaks: 'only who lowered the aru raises it again',
     file: VISIT,
     find: 'if (before(order.aru, token.aru) || token.aruAddr === ring.nodeId || token.aruAddr === 0) {',
     replace: 'if (order.aru !== token.aru || token.aruAddr === ring.nodeId || token.aruAddr === 0) {',
@@ -136,7 +136,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'release-too-early',
-    breaks: 'a frame is kept until every member has it (totem.md, release of messages)',
+    breaks: 'a frame is kept until every member has it',
     file: VISIT,
     find: 'const releasable = earlier(everywhere, order.highDelivered);',
     replace: 'const releasable = order.highDelivered;',
@@ -145,7 +145,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'release-before-delivery',
-    breaks: 'a frame is kept until it is delivered (totem.md, release of messages)',
+    breaks: 'a frame is kept until it is delivered',
     file: VISIT,
     find: 'const releasable = earlier(everywhere, order.highDelivered);',
     replace: 'const releasable = everywhere;',
@@ -193,7 +193,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'byte-order-of-token-ignored',
-    breaks: "every number is read in its sender's byte order (totem.md, headers)",
+    breaks: "every number is read in its sender's byte order",
     file: 'core/totem/wire/orf-token.ts',
     find: 'this.aru = view.getUint32(offset + 21, littleEndian);',
     replace: 'this.aru = view.getUint32(offset + 21, true);',
@@ -202,7 +202,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'byte-order-of-packing-ignored',
-    breaks: "every number is read in its sender's byte order (totem.md 7.1)",
+    breaks: "every number is read in its sender's byte order",
     file: 'core/totem/pg/receiver.ts',
     find: 'const count = view.getUint16(offset + COUNT_AT, littleEndian);',
     replace: 'const count = view.getUint16(offset + COUNT_AT, true);',
@@ -211,7 +211,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'byte-order-of-recovered-ignored',
-    breaks: 'a recovered message keeps the byte order of its first sender (totem.md, RECOVERY)',
+    breaks: 'a recovered message keeps the byte order of its first sender',
     file: 'core/totem/srp/recovery.ts',
     find: 'const oldSeq = mcastSeq(ring.view, inner, byteOrderOf(ring.view, inner, bytes)!);',
     replace: 'const oldSeq = mcastSeq(ring.view, inner, true);',

@@ -14,7 +14,7 @@ const CHANGES = { nodes: 4, faults: ['crash', 'partition', 'leave', 'lossBurst']
 export const packingMutations: readonly Mutation[] = [
   {
     id: 'fragment-lost-at-change',
-    breaks: 'a message that a change interrupts goes on where it was (totem.md 7.4)',
+    breaks: 'a message that a change interrupts goes on where it was',
     file: RECEIVER,
     find: 'this.assemblies = transitional ? this.transitional : this.normal;',
     replace:
@@ -23,7 +23,7 @@ export const packingMutations: readonly Mutation[] = [
   },
   {
     id: 'one-assembly-set',
-    breaks: 'during synchronization the second assembly set is used (totem.md 7.4)',
+    breaks: 'during synchronization the second assembly set is used',
     file: PACKING,
     find: 'this.receiver.useTransitional(true);',
     replace: 'this.receiver.useTransitional(false);',
@@ -31,7 +31,7 @@ export const packingMutations: readonly Mutation[] = [
   },
   {
     id: 'assembly-set-not-changed-back',
-    breaks: 'after synchronization the first assembly set is used again (totem.md 7.4)',
+    breaks: 'after synchronization the first assembly set is used again',
     file: PACKING,
     find: 'if (!transitional) this.receiver.useTransitional(false);',
     replace: '',
@@ -39,7 +39,7 @@ export const packingMutations: readonly Mutation[] = [
   },
   {
     id: 'fragments-of-departed-kept',
-    breaks: 'the unfinished message of a node that left is forgotten (totem.md 7.4)',
+    breaks: 'the unfinished message of a node that left is forgotten',
     file: PACKING,
     find: 'for (const node of this.left) this.receiver.forget(node);',
     replace: '',
@@ -49,7 +49,7 @@ export const packingMutations: readonly Mutation[] = [
   },
   {
     id: 'cut-message-not-sent-again',
-    breaks: 'who joins in the middle of a message gets all of it: its beginning is sent again (totem.md 7.4, evs 4)',
+    breaks: 'who joins in the middle of a message gets all of it: its beginning is sent again',
     file: 'core/totem/pg/stream-repair.ts',
     find: 'if (joined.length > 0) this.newcomers = { normal: true, transitional: true };',
     replace: '',
@@ -57,7 +57,7 @@ export const packingMutations: readonly Mutation[] = [
   },
   {
     id: 'cut-message-of-synchronization-not-sent-again',
-    breaks: 'what a change cuts while services are synchronized is sent again too (totem.md 7.4, evs 4)',
+    breaks: 'what a change cuts while services are synchronized is sent again too',
     file: 'core/totem/pg/stream-repair.ts',
     find: 'this.newcomers = { normal: true, transitional: true };',
     replace: 'this.newcomers = { normal: true, transitional: false };',
@@ -67,7 +67,7 @@ export const packingMutations: readonly Mutation[] = [
   },
   {
     id: 'fragments-of-departed-kept-in-second-set',
-    breaks: 'both assembly sets forget the unfinished message of a node that left (totem.md 7.4)',
+    breaks: 'both assembly sets forget the unfinished message of a node that left',
     file: RECEIVER,
     find: 'for (const set of [this.normal, this.transitional]) {\n      set.get(nodeId)?.endMessage();',
     replace: 'for (const set of [this.normal]) {\n      set.get(nodeId)?.endMessage();',
@@ -77,7 +77,7 @@ export const packingMutations: readonly Mutation[] = [
   },
   {
     id: 'cut-message-not-taken-back',
-    breaks: 'before the beginning is sent again, those who have it drop it (totem.md 7.4)',
+    breaks: 'before the beginning is sent again, those who have it drop it',
     file: 'core/totem/pg/sender.ts',
     find: 'this.prepend(RESET, nextFragment(lastFragment), 0);',
     replace: '',
@@ -85,7 +85,7 @@ export const packingMutations: readonly Mutation[] = [
   },
   {
     id: 'continuation-not-compared',
-    breaks: 'a fragment continues the one before it (totem.md 7.4)',
+    breaks: 'a fragment continues the one before it',
     file: PACKET,
     find: 'return number === LAST_FRAGMENT ? 1 : number + 1;',
     replace: 'return (number + 1) & 255;',
@@ -93,7 +93,7 @@ export const packingMutations: readonly Mutation[] = [
   },
   {
     id: 'one-send-queue',
-    breaks: 'what services send in synchronization goes before what waits (totem.md 7.3)',
+    breaks: 'what services send in synchronization goes before what waits',
     file: 'core/totem/srp/ring-state.ts',
     find: 'return this.waitingTransitionalAck ? this.transitionalQueue : this.normalQueue;',
     replace: 'return this.normalQueue;',

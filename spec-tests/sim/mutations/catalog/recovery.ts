@@ -66,7 +66,7 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'originate-nothing',
-    breaks: 'members give each other what some of them lack (totem.md, RECOVERY)',
+    breaks: 'members give each other what some of them lack',
     file: RECOVERY,
     find: 'if (order.queue.has(seq)) this.waitingCount++;',
     replace: '',
@@ -74,7 +74,7 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'originate-only-own',
-    breaks: 'a member gives others also what departed ones had sent (totem.md, RECOVERY)',
+    breaks: 'a member gives others also what departed ones had sent',
     file: RECOVERY,
     find: 'if (!queue.has(old) || this.restored.has(old)) {\n',
     replace:
@@ -86,7 +86,7 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'originate-from-own-aru',
-    breaks: 'members give what follows the lowest aru of them all (totem.md, RECOVERY)',
+    breaks: 'members give what follows the lowest aru of them all',
     file: RECOVERY,
     find: 'peers.map(({ entry }) => entry.aru),\n',
     replace: '[order.aru],\n',
@@ -123,7 +123,7 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'received-flag-always',
-    breaks: 'a member with a gap says that it has not received everything (totem.md, commit token entries)',
+    breaks: 'a member with a gap says that it has not received everything',
     file: COMMIT,
     find: 'order.aru === order.highSeq ? 1 : 0',
     replace: '1',
@@ -132,7 +132,7 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'received-flag-not-compared',
-    breaks: 'a member with less than another of its ring has not received everything (totem.md, commit token entries)',
+    breaks: 'a member with less than another of its ring has not received everything',
     file: COMMIT,
     find: 'for (const entry of peers) if (before(entry.aru, highest)) entry.receivedFlag = 0;',
     replace: 'void highest;',
@@ -141,7 +141,7 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'recovered-released-unsaved',
-    breaks: 'what was recovered gets its place in the old order before its frame is free (totem.md, RECOVERY)',
+    breaks: 'what was recovered gets its place in the old order before its frame is free',
     file: RECOVERY,
     find: '    this.restoreOldMessages(through);\n',
     replace: '',
@@ -150,7 +150,7 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'recovery-ends-at-once',
-    breaks: 'recovery ends when the aru has covered its messages for two rotations (totem.md, RECOVERY)',
+    breaks: 'recovery ends when the aru has covered its messages for two rotations',
     file: RECOVERY,
     find: 'return this.rotations === ROTATIONS_TO_FINISH;',
     replace: 'return token.tokenSeq !== this.ring.firstTokenSeq && this.waitingCount === 0;',
@@ -158,7 +158,7 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'recovery-ignores-aru',
-    breaks: 'recovery does not end before every member has its messages (totem.md, RECOVERY)',
+    breaks: 'recovery does not end before every member has its messages',
     file: RECOVERY,
     find: '&& notAfter(this.installSeq, token.aru);\n    this.rotations',
     replace: ';\n    this.rotations',
@@ -167,7 +167,7 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'retrans-flag-ignored',
-    breaks: 'recovery does not end while somebody has old messages to send (totem.md, retrans_flg)',
+    breaks: 'recovery does not end while somebody has old messages to send',
     file: RECOVERY,
     find: 'this.quietVisits = token.retransFlag === 0 ? this.quietVisits + 1 : 0;',
     replace: 'this.quietVisits++;',

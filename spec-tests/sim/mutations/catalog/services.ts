@@ -17,7 +17,7 @@ const SERVICES = ['cpg', 'synchronization', '3.1'];
 export const serviceMutations: readonly Mutation[] = [
   {
     id: 'barrier-counted-twice',
-    breaks: 'a phase ends with the barriers of all members (totem.md 8)',
+    breaks: 'a phase ends with the barriers of all members',
     file: SYNC,
     find: "if (!this.awaited.delete(sender)) return this.violation(sender, 'it sent its barrier before');\n    if (this.awaited.size > 0) return;",
     replace:
@@ -26,7 +26,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'barrier-skipped',
-    breaks: 'a service is activated after everybody has sent its state (totem.md 8)',
+    breaks: 'a service is activated after everybody has sent its state',
     file: SYNC,
     find: "if (!this.awaited.delete(sender)) return this.violation(sender, 'it sent its barrier before');\n    if (this.awaited.size > 0) return;",
     replace: 'if (sender !== this.options.totem.nodeId) return;',
@@ -34,7 +34,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'barrier-of-another-ring',
-    breaks: 'what is left over of an interrupted synchronization does not count in the next one (totem.md 8)',
+    breaks: 'what is left over of an interrupted synchronization does not count in the next one',
     file: SYNC,
     find: 'if (this.ringId === undefined || !isForRing(message, this.ringId)) {',
     replace: 'if (this.ringId === undefined) {',
@@ -44,7 +44,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'synchronization-not-aborted',
-    breaks: 'a service is told that its synchronization was interrupted (totem.md 8)',
+    breaks: 'a service is told that its synchronization was interrupted',
     file: SYNC,
     find: 'for (const phase of unfinished) phase.participant?.syncAbort();',
     replace: 'void unfinished;',
@@ -53,7 +53,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'service-lists-not-united',
-    breaks: 'all go through the phases of the services that any of them has (totem.md 8)',
+    breaks: 'all go through the phases of the services that any of them has',
     file: SYNC,
     find: 'if (!this.phases.some((phase) => phase.id === id)) this.phases.push({ id, participant: undefined });',
     replace: 'void id;',
@@ -62,7 +62,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'cpg-join-list-not-applied',
-    breaks: "a newcomer's processes join their groups (services-ipc.md, CPG synchronization)",
+    breaks: "a newcomer's processes join their groups",
     file: CPG,
     find: 'membership.addAll([...this.told.values()].reverse(), Reason.NODE_UP);',
     replace: '',
@@ -71,7 +71,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'cpg-own-processes-not-told',
-    breaks: 'every node tells of all its processes (services-ipc.md, CPG synchronization)',
+    breaks: 'every node tells of all its processes',
     file: CPG,
     find: 'const own = table.all.filter((process) => process.nodeId === nodeId);',
     replace: 'const own = table.all.filter((process) => process.nodeId === nodeId).slice(0, 1);',
@@ -80,7 +80,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'cpg-down-list-wrong',
-    breaks: 'processes of nodes that left are down with their nodes (services-ipc.md, CPG down list)',
+    breaks: 'processes of nodes that left are down with their nodes',
     file: CPG,
     find: '    const down = new Set(membership.completed.members.filter((node) => !this.survivors.has(node)));',
     replace:
@@ -90,7 +90,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'cpg-down-list-too-long',
-    breaks: 'nobody is taken for down who came along (services-ipc.md, CPG down list)',
+    breaks: 'nobody is taken for down who came along',
     file: CPG,
     find: '    const down = new Set(membership.completed.members.filter((node) => !this.survivors.has(node)));',
     replace: '    const down = new Set(membership.completed.members);',
@@ -99,7 +99,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'cpg-members-out-of-order',
-    breaks: "a group's members are in the order of node and process ids everywhere (services-ipc.md, CPG)",
+    breaks: "a group's members are in the order of node and process ids everywhere",
     file: PROCESSES,
     find: 'if (greater) high = middle;',
     replace: 'if (!greater) high = middle;',
@@ -108,7 +108,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'cpg-leave-not-told',
-    breaks: 'a process that ends leaves its group everywhere (services-ipc.md, CPG leave)',
+    breaks: 'a process that ends leaves its group everywhere',
     file: 'core/services/cpg/engine.ts',
     find: "if (group && state !== 'leave started') {",
     replace: "if (group && state === 'leave started') {",
