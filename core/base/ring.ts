@@ -67,25 +67,13 @@ export interface TuningLimits {
 /** Receives a group's messages. The view is valid until the call returns. */
 export type MessageReceiver = (message: MessageView, sender: number) => void;
 
-/** A named group of the packing layer: Corosync has `a` (services) and `sync`. */
-export interface Group {
+/** A named stream of messages within the ring's one order: Corosync has `a` (services) and `sync`. */
+export interface RingGroup {
   /**
    * Queues one message, the concatenation of `parts`, for the agreed order. The parts are copied before it returns.
    * False: the queue is full and nothing was taken; try again after the next token.
    */
   multicast(parts: readonly Uint8Array[], guarantee: Guarantee): boolean;
-  /**
-   * The same in the name of a node that is not on the ring. Whoever does so sees to it that only one member at a time speaks for a
-   * node. False also from the end of this node's part in synchronization until all are synchronized.
-   */
-  multicastAs?(name: number, parts: readonly Uint8Array[], guarantee: Guarantee): boolean;
-  /** The number of the message that this node multicast last, in whatever group. */
-  readonly lastMessage?: number;
-  /**
-   * Puts `parts` at the end of a message of this group that is still the last and has not left, and adds their length to the i32 at `sizeAt` of
-   * it. False, and nothing is changed: it is too late, or its frame has no room for them.
-   */
-  lengthen?(message: number, parts: readonly Uint8Array[], sizeAt: number): boolean;
 }
 
 /** How far the one order of a ring is known here: frames' numbers, which are the same on all members, and wrap around. */
@@ -96,18 +84,18 @@ export interface Position {
   readonly safeThrough: number;
 }
 
-/** Ordered messages and configurations: what Totem gives to everything above it. */
-export interface Totem {
+/** Ordered messages and configurations, with back-pressure: all that service synchronization needs. */
+export interface OrderedMulticast {
   readonly nodeId: number;
-  /** Joins the group before `start`; one receiver a group. */
-  join(name: string, receive: MessageReceiver): Group;
+  /** Joins a group before the ring starts. A group has one receiver on each node. */
+  join(name: string, receive: MessageReceiver): RingGroup;
   /** Whether a message of `length` bytes would be taken now. */
   canMulticast(length: number): boolean;
   /** Called at every configuration event, in order with the messages. */
   onConfiguration(listener: (configuration: Configuration) => void): void;
   /**
-   * Called each time this node has passed the token on (Corosync's "token sent" callback), while `listener` returns true;
-   * a false ends it. Registering releases a held token.
+   * Called each time this node has had its turn to send (Corosync's "token sent" callback), while `listener` returns true.
+   * Registering releases a held token.
    */
   afterToken(listener: () => boolean): void;
   /**
@@ -115,17 +103,66 @@ export interface Totem {
    * `synchronized`: sent at once it could arrive when the members have changed to their normal assembly sets, and break
    * a message that was interrupted there.
    */
-  synchronizationSent?(): void;
+  synchronizationSent(): void;
   /** The services agree again on the ring of the last regular configuration: its queued ordinary messages may go. */
   synchronized(): void;
-  /** Of the last regular configuration's ring. Missing: nothing can be said of it. */
-  readonly position?: Position;
+}
+
+/** The ring contract: what `ServiceHost` runs on. spec-tests/host/ring-contract.ts checks an implementation. */
+export interface Ring extends OrderedMulticast {
+  /** Whether a further message in the send queue would only wait longer: bulk senders are held back. */
+  readonly hasEnoughQueued: boolean;
+  /** How long this node may be unresponsive before the other members declare it failed. */
+  readonly failureTimeoutMs: number;
+  /** Installs a new configuration with the same members, so that all services synchronize again. */
+  reform(): void;
+  readonly extensions: Partial<RingExtensions>;
+}
+
+/** What a ring may offer beyond the required part. A plugin names those that it needs in `ringExtensions`. */
+export interface RingExtensions {
+  /** The ring honours `Guarantee.SAFE`. */
+  readonly safeDelivery: true;
+  /** The ring reports lost members before the next configuration: see `ServiceEngine.ringLeft`. */
+  readonly membershipHints: {
+    onRingLeft(listener: (survivors: readonly number[]) => void): void;
+    onMembersHeard(listener: (heard: readonly number[]) => void): void;
+    /** Leaves the ring now if this node's lease has expired, so that no client is answered from stale state. */
+    checkLease(): void;
+  };
+  /** A member can multicast for a node that is not on the ring. */
+  readonly proxySend: {
+    group(name: string): GroupProxy;
+    /** Discards the messages that are queued for other nodes. Call it during synchronization, when none can leave. */
+    withdraw(): void;
+  };
+  /** The position in the order of the last regular configuration's ring. */
+  readonly orderPosition: { readonly position: Position };
+  /** A queued message can be extended. */
+  readonly appendInPlace: { group(name: string): GroupAppender };
+}
+
+export interface GroupProxy {
   /**
-   * What this node was still to send in other names than its own is forgotten. Call it while the services are being
-   * synchronized, when nothing of it can leave.
+   * `RingGroup.multicast` with `nodeId` as the sender. The caller ensures that only one member at a time sends for a node.
+   * Also false from the end of this node's part in synchronization until all members are synchronized.
    */
-  withdraw?(): void;
-  start(): void;
-  /** Sends the leave message, so that the others form a ring without this node at once, and stops. */
-  leave(): void;
+  multicastAs(nodeId: number, parts: readonly Uint8Array[], guarantee: Guarantee): boolean;
+}
+
+export interface GroupAppender {
+  /** The number of the message that this node multicast last, in any group. */
+  readonly lastMessage: number;
+  /**
+   * Appends `parts` to a message of this group that is still the last and has not left, and adds their length to its i32 at
+   * `sizeAt`. False, and nothing is changed: it is too late, or the message is not within one frame that has space left.
+   */
+  lengthen(message: number, parts: readonly Uint8Array[], sizeAt: number): boolean;
+}
+
+/** The released type of the packing layer's groups. New code uses `GroupProxy` and `GroupAppender`. */
+export interface Group extends RingGroup {
+  multicastAs?(name: number, parts: readonly Uint8Array[], guarantee: Guarantee): boolean;
+  readonly lastMessage?: number;
+  lengthen?(message: number, parts: readonly Uint8Array[], sizeAt: number): boolean;
 }

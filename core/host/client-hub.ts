@@ -3,6 +3,7 @@ import { toByteParts } from '../base/bytes.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
+import type { Ring } from '../base/ring.js';
 import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestRoom } from './service-engine.js';
 
@@ -120,7 +121,7 @@ export class ClientHub implements ClientGate {
   /** `queue`: whether more in the queue to the ring would only wait longer. Missing: never. */
   constructor(
     readonly room: RequestRoom,
-    readonly queue: { readonly isSated: boolean; checkLease?(): void } = { isSated: false },
+    readonly queue: Pick<Ring, 'hasEnoughQueued' | 'extensions'> = { hasEnoughQueued: false, extensions: {} },
   ) {}
 
   register(service: ClientService): void {
@@ -300,7 +301,7 @@ export class ClientSession implements Client, ClientPort {
     }
     if (request.i32(8) !== length) return this.malformed();
     // After a pause the answer must not come from a membership that is over. A multicast is only queued, and needs no check.
-    if (!this.service.isUnanswered(id)) this.hub.queue.checkLease?.();
+    if (!this.service.isUnanswered(id)) this.hub.queue.extensions.membershipHints?.checkLease();
     if (this.service.isFlowControlled(id) && !this.ringTakes(id, length)) {
       this.delayed++;
       if (this.service.isKept(id)) return this.keep();
@@ -359,7 +360,7 @@ export class ClientSession implements Client, ClientPort {
   private ringTakes(id: number, length: number): boolean {
     const { queue } = this.hub;
     const room = this.service.requestRoom ?? this.hub.room;
-    if (room.synchronizing || (queue.isSated && this.service.isBulk?.(id) === true)) return false;
+    if (room.synchronizing || (queue.hasEnoughQueued && this.service.isBulk?.(id) === true)) return false;
     return room.canMulticast(length + ROOM_TO_SPARE_BYTES);
   }
 

@@ -55,6 +55,17 @@ export function loadOrder<T extends { readonly plugin: Plugin }>(
   return ordered;
 }
 
+/** Throws a PluginError if the plugin needs a ring extension that is not `available`. */
+export function checkRingExtensions({ name, ringExtensions = [] }: Plugin, available: readonly string[]): void {
+  const missing = ringExtensions.find((extension) => !available.includes(extension));
+  if (missing === undefined) return;
+  throw new PluginError(
+    'PLUGIN_UNKNOWN_REQUIREMENT',
+    `plugin ${name} requires the ring extension "${missing}", but this node's ring has: ${available.join(', ') || 'none'}. ` +
+      'Load the plugin on another kind of node, or correct the name in ringExtensions.',
+  );
+}
+
 function checkConflicts(plugins: readonly Plugin[]): void {
   const ids = new Map<number, Plugin>();
   const names = new Map<string, Plugin>();

@@ -8,7 +8,7 @@ import type { ClientHub } from './client-hub.js';
 import { PluginError } from './errors.js';
 import type { HostedService } from './hosted-service.js';
 import type { PluginStatus } from '../protocol/node-status.js';
-import { loadOrder, provided } from './load-order.js';
+import { checkRingExtensions, loadOrder, provided } from './load-order.js';
 import { checkManifest } from './plugin.js';
 import type { Plugin } from './plugin.js';
 import { hostTokens } from './tokens.js';
@@ -244,7 +244,10 @@ export class PluginHost {
     names: readonly string[],
     added: readonly LoadRequest[],
   ): { readonly gone: readonly PluginInstance[]; readonly order: readonly LoadRequest[] } {
-    for (const { plugin } of added) checkManifest(plugin, 'a plugin');
+    for (const { plugin } of added) {
+      checkManifest(plugin, 'a plugin');
+      checkRingExtensions(plugin, Object.keys(this.router.ring.extensions));
+    }
     const gone = this.withDependents(names, added);
     const again = gone.filter(({ service }) => !names.includes(service.name)).map(({ request }) => request);
     const staying = [...this.loaded.values()].filter((instance) => !gone.includes(instance));

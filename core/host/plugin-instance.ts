@@ -55,7 +55,7 @@ export function createInstance(
   const store = node.get(hostTokens.Store);
   const watch = new WorkWatch({
     stopwatch: node.get(hostTokens.Stopwatch),
-    tokenMs: node.get(hostTokens.FailureTimeoutMs),
+    tokenMs: () => router.ring.failureTimeoutMs,
     log: node.get(hostTokens.LoggerOf)('MAIN'),
   });
   const belongings = new Belongings();

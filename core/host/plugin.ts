@@ -10,7 +10,7 @@ import { PluginError } from './errors.js';
 import type { PluginMachine } from './plugin-machine.js';
 import type { PluginMonitoring } from './plugin-monitoring.js';
 import { SERVICE_ID_LIMIT } from './service-engine.js';
-import type { ServiceEngine, ServiceRing } from './service-engine.js';
+import type { RingExtensionName, ServiceEngine, ServiceRing } from './service-engine.js';
 
 /** The contract of plugins that this host offers: the major number changes when a plugin would have to. */
 export const SDK_VERSION = { major: 1, minor: 0 } as const;
@@ -72,6 +72,8 @@ export interface PluginManifest<Client = unknown> {
   readonly requires?: readonly string[];
   /** Capabilities its module binds (`capability(name)`), besides its own service's name, which is its engine. */
   readonly provides?: readonly string[];
+  /** Extensions of the ring that the engine needs. On a ring without one of them the plugin does not load. */
+  readonly ringExtensions?: readonly RingExtensionName[];
   /** Binds `tokens.ServiceEngine`. Either this or `create`. */
   readonly module?: ContainerModule;
   /** Makes the engine. Either this or `module`. */
@@ -108,6 +110,7 @@ const FIELDS = [
   'service',
   'requires',
   'provides',
+  'ringExtensions',
   'module',
   'create',
   'check',
@@ -149,6 +152,7 @@ export function checkManifest(value: unknown, where: string): asserts value is P
   checkService(manifest.service, where, bad);
   checkCapabilities('requires', manifest.requires, bad);
   checkCapabilities('provides', manifest.provides, bad);
+  checkCapabilities('ringExtensions', manifest.ringExtensions, bad);
   if ((manifest.module === undefined) === (manifest.create === undefined)) {
     throw new PluginError(
       'PLUGIN_BAD_MANIFEST',

@@ -5,15 +5,15 @@ import type { Clock } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
 import { Guarantee } from '../base/ring.js';
-import type { Group, Position, Totem } from '../base/ring.js';
+import type { GroupAppender, GroupProxy, Position, Ring, RingGroup } from '../base/ring.js';
 import { RateLimitedLog } from './rate-limit.js';
-import { SERVICE_ID_LIMIT } from './service-engine.js';
-import type { ServiceRing } from './service-engine.js';
+import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
+import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
 
 /** Where a message's header has its size. */
 const SIZE_AT = 8;
 
-/** The group of Totem that carries the services' messages. */
+/** The ring's group that carries the services' messages. */
 export const SERVICE_GROUP = 'a';
 
 /** What the router calls for one service. */
@@ -62,23 +62,23 @@ export interface RingGate {
 export class Router {
   readonly counters: RouterCounters = { unknownService: 0, unknownFunction: 0, badHeader: 0, malformed: 0 };
   private readonly routes = new Array<MessageTarget | undefined>(SERVICE_ID_LIMIT).fill(undefined);
-  /** The services are being synchronized; the node sets it. */
+  /** The services are being synchronized; the host sets it. */
   synchronizing = false;
-  /** Which services the members have; the node sets it. */
+  /** Which services the members have; the host sets it. */
   servicesOf: NonNullable<ServiceRing['servicesOf']> = () => undefined;
   private readonly limited: RateLimitedLog;
-  private readonly group: Group;
+  private readonly group: RingGroup;
   private waiting: (() => void)[] = [];
 
   constructor(
-    private readonly totem: Totem,
+    readonly ring: Ring,
     clock: Clock,
     log: Logger,
     /** This node's byte order, in which it writes; true if not given. */
     private readonly littleEndian = true,
   ) {
     this.limited = new RateLimitedLog(log, clock);
-    this.group = totem.join(SERVICE_GROUP, (message, sender) => this.receive(message, sender));
+    this.group = ring.join(SERVICE_GROUP, (message, sender) => this.receive(message, sender));
   }
 
   /** From now on the target gets its messages. */
@@ -93,18 +93,18 @@ export class Router {
 
   /** What service `id` sends with. */
   ringOf(id: number, gate: RingGate): ServiceRing {
-    return new RoutedRing(this, this.totem, this.group, id, gate, this.littleEndian);
+    return new RoutedRing(this, this.group, id, gate, this.littleEndian);
   }
 
   /** Whether a service's message of `length` bytes, without its header, would be taken now. */
   canMulticast(length: number): boolean {
-    return this.totem.canMulticast(REQUEST_HEADER + length);
+    return this.ring.canMulticast(REQUEST_HEADER + length);
   }
 
   /** Calls `listener` once, after the next token has passed. */
   whenRoom(listener: () => void): void {
     if (this.waiting.push(listener) > 1) return;
-    this.totem.afterToken(() => {
+    this.ring.afterToken(() => {
       const waiting = this.waiting;
       this.waiting = [];
       for (const waiter of waiting) waiter();
@@ -160,6 +160,9 @@ const nothing = new Uint8Array(0);
 
 /** One service's sending side. The header and the list of parts are made once and reused for every message. */
 class RoutedRing implements ServiceRing {
+  readonly extensions: Partial<ServiceRingExtensions>;
+  private readonly proxy: GroupProxy | undefined;
+  private readonly appender: GroupAppender | undefined;
   private readonly header = new Uint8Array(REQUEST_HEADER);
   private readonly view = new DataView(this.header.buffer);
   /** A reused list by its number of parts: its first entry is the header. */
@@ -167,15 +170,25 @@ class RoutedRing implements ServiceRing {
 
   constructor(
     private readonly router: Router,
-    private readonly totem: Totem,
-    private readonly group: Group,
+    private readonly group: RingGroup,
     private readonly service: number,
     private readonly gate: RingGate,
     private readonly littleEndian: boolean,
-  ) {}
+  ) {
+    const { safeDelivery, membershipHints, proxySend, orderPosition, appendInPlace } = router.ring.extensions;
+    this.proxy = proxySend?.group(SERVICE_GROUP);
+    this.appender = appendInPlace?.group(SERVICE_GROUP);
+    this.extensions = {
+      ...(safeDelivery && { safeDelivery }),
+      ...(membershipHints && { membershipHints: true }),
+      ...(proxySend && { proxySend: this }),
+      ...(orderPosition && { orderPosition: this }),
+      ...(appendInPlace && { appendInPlace: this }),
+    };
+  }
 
   get nodeId(): number {
-    return this.totem.nodeId;
+    return this.router.ring.nodeId;
   }
 
   get synchronizing(): boolean {
@@ -191,7 +204,7 @@ class RoutedRing implements ServiceRing {
   }
 
   get position(): Position {
-    return this.totem.position!;
+    return (this.router.ring.extensions.orderPosition ?? ringExtension(this, 'orderPosition')).position;
   }
 
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {
@@ -199,7 +212,7 @@ class RoutedRing implements ServiceRing {
   }
 
   withdraw(): void {
-    this.totem.withdraw?.();
+    this.router.ring.extensions.proxySend?.withdraw();
   }
 
   multicastAs(name: number, fn: number, parts: readonly Uint8Array[], guarantee?: Guarantee): boolean {
@@ -207,11 +220,11 @@ class RoutedRing implements ServiceRing {
   }
 
   get lastMessage(): number {
-    return this.group.lastMessage ?? 0;
+    return this.appender?.lastMessage ?? 0;
   }
 
   lengthen(message: number, parts: readonly Uint8Array[]): boolean {
-    return this.gate.open && this.group.lengthen?.(message, toByteParts(parts, 'a message'), SIZE_AT) === true;
+    return this.gate.open && this.appender?.lengthen(message, toByteParts(parts, 'a message'), SIZE_AT) === true;
   }
 
   /** `name`: of the node whose message it is, if not this one's. */
@@ -221,6 +234,8 @@ class RoutedRing implements ServiceRing {
     if (!(fn >= 0 && fn < tx.length)) {
       throw new RangeError(`service ${this.service} has no message function ${fn}: it has ${tx.length} handlers`);
     }
+    if (guarantee === Guarantee.SAFE) ringExtension(this, 'safeDelivery');
+    if (name !== undefined) ringExtension(this, 'proxySend');
     parts = toByteParts(parts, 'a message');
     const list = (this.lists[parts.length] ??= new Array<Uint8Array>(parts.length + 1).fill(nothing));
     let size = REQUEST_HEADER;
@@ -233,7 +248,9 @@ class RoutedRing implements ServiceRing {
     this.view.setInt32(SIZE_AT, size, this.littleEndian);
     list[0] = this.header;
     const taken =
-      name === undefined ? this.group.multicast(list, guarantee) : this.group.multicastAs!(name, list, guarantee);
+      name === undefined
+        ? this.group.multicast(list, guarantee)
+        : this.proxy?.multicastAs(name, list, guarantee) === true;
     for (let i = 1; i < list.length; i++) list[i] = nothing;
     if (taken) tx[fn]!++;
     return taken;

@@ -140,19 +140,40 @@ export interface ServiceRing {
   readonly synchronizing: boolean;
   /** Calls `listener` once, after the next token has passed and so made room: what to wait for when `multicast` says false. */
   whenRoom(listener: () => void): void;
-  /** Multicasts in the name of a node that is not on the ring: see `Group.multicastAs`. */
+  /** The extensions that the ring has. For one that the manifest requires, use `ringExtension`. */
+  readonly extensions?: Partial<ServiceRingExtensions>;
+  /** @deprecated Use the extension `proxySend`. */
   multicastAs?(name: number, fn: number, parts: readonly Uint8Array[], guarantee?: 0 | 1): boolean;
-  /** The number of the message that this node multicast last, in whatever service's name. */
-  readonly lastMessage?: number;
-  /**
-   * Puts `parts` at the end of a message of this service that is still the last and has not left this node. False, and nothing is changed: it is
-   * too late, or there is no room for them in its frame.
-   */
-  lengthen?(message: number, parts: readonly Uint8Array[]): boolean;
-  /** See `Totem.withdraw`. */
+  /** @deprecated Use the extension `proxySend`. */
   withdraw?(): void;
-  /** How far the order of the last configuration's ring is known. */
+  /** @deprecated Use the extension `appendInPlace`. */
+  readonly lastMessage?: number;
+  /** @deprecated Use the extension `appendInPlace`. */
+  lengthen?(message: number, parts: readonly Uint8Array[]): boolean;
+  /** @deprecated Use the extension `orderPosition`. */
   readonly position?: Position;
   /** Services that a member of the ring synchronizes, by their ids; undefined: it is no member, or has not said so yet. */
   servicesOf?(nodeId: number): ReadonlySet<number> | undefined;
+}
+
+/** The ring's extensions as one service uses them: see `RingExtensions`. */
+export interface ServiceRingExtensions {
+  readonly safeDelivery: true;
+  readonly orderPosition: { readonly position: Position };
+  /** The engine's `ringLeft` is called. */
+  readonly membershipHints: true;
+  readonly proxySend: Required<Pick<ServiceRing, 'multicastAs' | 'withdraw'>>;
+  readonly appendInPlace: Required<Pick<ServiceRing, 'lastMessage' | 'lengthen'>>;
+}
+
+export type RingExtensionName = keyof ServiceRingExtensions;
+
+/** An extension that the plugin's manifest names in `ringExtensions`. Throws if the ring does not have it. */
+export function ringExtension<Name extends RingExtensionName>(
+  ring: ServiceRing,
+  name: Name,
+): ServiceRingExtensions[Name] {
+  const extension = ring.extensions?.[name];
+  if (extension !== undefined) return extension;
+  throw new Error(`this node's ring has no extension "${name}": name it in the manifest's ringExtensions`);
 }

@@ -25,8 +25,6 @@ export const hostTokens = {
   Capabilities: token<Capabilities>('Capabilities'),
   /** Undefined: slow services are not reported. */
   Stopwatch: token<Stopwatch | undefined>('Stopwatch'),
-  /** How long this node may be unresponsive before the other members declare it failed. */
-  FailureTimeoutMs: token<() => number>('FailureTimeoutMs'),
 } as const;
 
 /**

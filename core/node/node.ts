@@ -1,26 +1,23 @@
-import { Container } from '../host/container.js';
-import type { Clock, Timer } from '../base/clock.js';
+import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import type { LeaseBinding } from '../base/leases.js';
-import type { Logger, LoggerOf } from '../base/logger.js';
+import type { LoggerOf } from '../base/logger.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { Stopwatch } from '../base/stopwatch.js';
 import type { Store } from '../base/store.js';
 import type { Witness } from '../base/witness.js';
 import type { Peer, Transport } from '../net/transport.js';
-import { SyncEngine } from '../sync/sync-engine.js';
 import { formatRingId } from '../base/ring.js';
 import type { Configuration, RingId, RingTuning, TuningLimits } from '../base/ring.js';
 import type { LeaseStatus } from '../totem/failure/leases.js';
-import { Packing } from '../totem/pg/packing.js';
+import type { Packing } from '../totem/pg/packing.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import { SingleRing } from '../totem/srp/single-ring.js';
 import type { RingStatistics } from '../totem/srp/statistics.js';
 import type { Answers } from '../base/answers.js';
 import type { Capabilities } from '../host/capabilities.js';
-import { ClientHub } from '../host/client-hub.js';
-import type { ClientGate, Credentials } from '../host/client-hub.js';
+import type { ClientGate, ClientHub, Credentials } from '../host/client-hub.js';
 import { ClockScope } from '../host/clock-scope.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
@@ -28,12 +25,11 @@ import { connectLocally } from '../host/local-connection.js';
 import { DEFAULT_NETMTU } from './node-options.js';
 import type { NodeOptions } from './node-options.js';
 import type { NodeRates, NodeState, NodeStatus } from '../protocol/node-status.js';
-import { PluginHost } from '../host/plugin-host.js';
-import type { PluginHostListener } from '../host/plugin-host.js';
+import type { PluginHost } from '../host/plugin-host.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { RateMeter } from './rate-meter.js';
-import { Router } from '../host/router.js';
-import { hostTokens } from '../host/tokens.js';
+import { ServiceHost } from '../host/service-host.js';
+import { Totem } from '../totem/totem.js';
 
 /** Longest wait, when leaving, for what services send at their end. */
 const FAREWELL_MS = 500;
@@ -75,10 +71,8 @@ export interface RingCounters {
 }
 
 /**
- * One node of a cluster: ring, packing, synchronization, routing and services, put together from bindings. The daemon
- * gives it sockets, files and the event loop; the simulator gives it a virtual network, a virtual clock and a seed.
- *
- * Services see a membership change in this order: the transitional configuration, the regular one, synchronization.
+ * One node of a cluster: a `ServiceHost` on Totem, built from bindings. The daemon gives it sockets, files and the event loop;
+ * the simulator gives it a virtual network, a virtual clock and a seed.
  */
 export class ChoraleNode {
   readonly nodeId: number;
@@ -88,26 +82,19 @@ export class ChoraleNode {
   readonly hub: ClientHub;
   private readonly bindings: NodeBindings;
   private readonly clock: ClockScope;
-  private readonly log: Logger;
   private readonly ring: SingleRing;
-  private readonly packing: Packing;
-  private readonly router: Router;
-  private readonly sync: SyncEngine;
+  private readonly packing: Totem;
+  private readonly services: ServiceHost;
   private readonly rates: RateMeter;
-  private readonly configurationListeners: ((configuration: Configuration) => void)[] = [];
-  private readonly synchronizedListeners: (() => void)[] = [];
   private life: 'new' | 'running' | 'leaving' | 'left' | 'crashed' = 'new';
   private configuration: Configuration | undefined;
   /** Frames delivered before that configuration. */
   private deliveredBefore = 0;
-  private reformAsked = false;
-  private readonly reformTimer: Timer;
 
   /** Throws a StartError if a plugin cannot be loaded; the transport is closed then. */
   constructor(bindings: NodeBindings) {
     this.bindings = bindings;
     this.nodeId = bindings.options.nodeId;
-    this.log = bindings.loggerOf('MAIN');
     this.clock = new ClockScope(bindings.clock);
 
     const { options, loggerOf } = bindings;
@@ -130,36 +117,18 @@ export class ChoraleNode {
       ...(options.firstSeq === undefined ? {} : { firstSeq: options.firstSeq }),
       ...(options.firstTokenSeq === undefined ? {} : { firstTokenSeq: options.firstTokenSeq }),
     });
-    this.packing = new Packing(this.ring, { logger: loggerOf('TOTEM'), littleEndian });
-
-    const container = new Container();
-    const address = options.peers.find((peer) => peer.nodeId === options.nodeId)?.address;
-    container.bind(hostTokens.Identity).toConstantValue({ nodeId: options.nodeId, name: options.name, address });
-    container.bind(hostTokens.Clock).toConstantValue(this.clock);
-    container.bind(hostTokens.Entropy).toConstantValue(bindings.entropy);
-    container.bind(hostTokens.Store).toConstantValue(bindings.store);
-    container.bind(hostTokens.LoggerOf).toConstantValue(loggerOf);
-    container.bind(hostTokens.Capabilities).toConstantValue(bindings.capabilities ?? {});
-    container.bind(hostTokens.Stopwatch).toConstantValue(bindings.stopwatch);
-    container.bind(hostTokens.FailureTimeoutMs).toConstantValue(() => this.ring.parameters.tokenMs);
-    this.router = new Router(this.packing, this.clock, loggerOf('SERV'), littleEndian);
-    this.hub = new ClientHub(this.router, this.ring);
-    this.host = new PluginHost(container, this.router, this.hub, loggerOf('SERV'), this.hostListener);
-
-    // Before the synchronization engine, which begins its work at the same event.
-    this.packing.onConfiguration((configuration) => this.configurationChanged(configuration));
-    this.packing.onRingLeft((companions) => this.host.ringLeft(companions));
-    this.packing.onMembersHeard((heard) => this.host.membersHeard(heard));
-    this.sync = new SyncEngine({
-      totem: this.packing,
-      participants: [],
-      logger: bindings.loggerOf('SYNC'),
-      clock: this.clock,
-      littleEndian: bindings.options.littleEndian ?? true,
-      onComplete: () => this.synchronizationComplete(),
+    this.packing = new Totem(this.ring, { logger: loggerOf('TOTEM'), littleEndian });
+    // Before the host's listener, so that services find the node in its new configuration.
+    this.packing.onConfiguration((configuration) => {
+      if (configuration.kind !== 'regular') return;
+      this.configuration = configuration;
+      this.deliveredBefore = this.ring.statistics.messagesDelivered;
     });
-    this.router.servicesOf = (nodeId) => this.sync.servicesOf(nodeId);
-    this.reformTimer = this.clock.timer(() => this.ring.reform());
+    const { nodeId, name, peers } = options;
+    const identity = { nodeId, name, address: peers.find((peer) => peer.nodeId === nodeId)?.address };
+    this.services = new ServiceHost({ ...bindings, ring: this.packing, identity, clock: this.clock, littleEndian });
+    this.host = this.services.plugins;
+    this.hub = this.services.hub;
     this.rates = new RateMeter(this.clock, () => ({
       sent: this.packing.counters.sent,
       delivered: this.packing.counters.delivered,
@@ -177,7 +146,7 @@ export class ChoraleNode {
     if (this.life !== 'new') throw new Error('a node is started once; make a new one');
     this.life = 'running';
     this.packing.start();
-    this.whileStarting(() => this.host.start());
+    this.whileStarting(() => this.services.start());
     this.rates.start();
   }
 
@@ -190,7 +159,7 @@ export class ChoraleNode {
     if (this.life !== 'running') return;
     this.life = 'leaving';
     const sentBefore = this.packing.counters.sent;
-    this.host.stop();
+    this.services.stop();
     if (this.packing.counters.sent > sentBefore) await this.nextToken();
     if (this.life === 'leaving') this.farewell();
   }
@@ -233,12 +202,12 @@ export class ChoraleNode {
 
   /** Both events of every membership change, after the services have seen them. */
   onConfiguration(listener: (configuration: Configuration) => void): void {
-    this.configurationListeners.push(listener);
+    this.services.onConfiguration(listener);
   }
 
   /** Called each time that all services are synchronized. */
   onSynchronized(listener: () => void): void {
-    this.synchronizedListeners.push(listener);
+    this.services.onSynchronized(listener);
   }
 
   get state(): NodeState {
@@ -246,7 +215,7 @@ export class ChoraleNode {
     if (this.life !== 'running') return 'left';
     if (this.ring.phase !== 'operational') return this.ring.phase;
     if (this.configuration === undefined) return 'waiting';
-    return this.sync.running ? 'synchronizing' : 'operational';
+    return this.services.sync.running ? 'synchronizing' : 'operational';
   }
 
   /** The last regular configuration. */
@@ -352,51 +321,18 @@ export class ChoraleNode {
       ring: { ...this.ring.statistics },
       packing: { ...this.packing.counters },
       transport: { ...this.bindings.transport.counters },
-      router: { ...this.router.counters },
-      sync: this.sync.dump(),
+      router: { ...this.services.router.counters },
+      sync: this.services.sync.dump(),
       clients: this.hub.clientCount(),
       services: Object.fromEntries(this.host.services.map((service) => [service.name, service.dump()])),
     };
-  }
-
-  private readonly hostListener: PluginHostListener = {
-    participantAdded: (participant) => this.sync.add(participant),
-    participantRemoved: (participant) => this.sync.remove(participant.id),
-    reformNeeded: () => this.reformWhenSettled(),
-  };
-
-  private configurationChanged(configuration: Configuration): void {
-    this.router.synchronizing = true;
-    if (configuration.kind === 'regular') {
-      this.configuration = configuration;
-      this.deliveredBefore = this.ring.statistics.messagesDelivered;
-    }
-    this.host.configurationChanged(configuration);
-    for (const listener of this.configurationListeners) listener(configuration);
-  }
-
-  private synchronizationComplete(): void {
-    this.router.synchronizing = false;
-    this.hub.ready = true;
-    this.log.log('notice', 'Completed service synchronization, ready to provide service.');
-    for (const listener of this.synchronizedListeners) listener();
-    if (this.reformAsked) this.reformWhenSettled();
-  }
-
-  /** A ring that is being formed, or services that are being synchronized, come first. */
-  private reformWhenSettled(): void {
-    this.reformAsked = this.host.needsReform;
-    if (!this.reformAsked || this.router.synchronizing || this.life !== 'running') return;
-    this.reformAsked = false;
-    // On a turn of its own: the ring may be in the middle of delivering.
-    this.reformTimer.start(0);
   }
 
   private nextToken(): Promise<void> {
     return new Promise((resolve) => {
       const deadline = this.clock.timer(resolve);
       deadline.start(FAREWELL_MS);
-      this.router.whenRoom(() => {
+      this.services.router.whenRoom(() => {
         deadline.stop();
         resolve();
       });
@@ -414,7 +350,7 @@ export class ChoraleNode {
 
   private shutDown(life: 'left' | 'crashed'): void {
     this.life = life;
-    this.host.release();
+    this.services.release();
     this.clock.close();
     this.bindings.transport.close();
     this.bindings.witness?.close();

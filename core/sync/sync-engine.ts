@@ -3,7 +3,7 @@ import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
 import { worthALine } from '../base/sparse-log.js';
 import { Guarantee, formatRingId } from '../base/ring.js';
-import type { Configuration, Group, RingId, Totem } from '../base/ring.js';
+import type { Configuration, OrderedMulticast, RingGroup, RingId } from '../base/ring.js';
 import {
   BARRIER_BYTES,
   SERVICE_IDS,
@@ -16,7 +16,7 @@ import {
 import type { SyncParticipant } from './participant.js';
 
 export interface SyncOptions {
-  readonly totem: Totem;
+  readonly totem: OrderedMulticast;
   /** The services of this node that have shared state. */
   readonly participants: readonly SyncParticipant[];
   /** The SYNC subsystem's log. */
@@ -68,7 +68,7 @@ type State = 'idle' | 'build' | 'process' | 'barrier';
 export class SyncEngine {
   readonly counters: SyncCounters = { otherRing: 0, malformed: 0, violations: 0 };
   private readonly participants = new Map<number, SyncParticipant>();
-  private readonly group: Group;
+  private readonly group: RingGroup;
   private readonly watchdog: Timer | undefined;
   private readonly slowPhaseMs: number;
   private readonly littleEndian: boolean;
@@ -220,7 +220,7 @@ export class SyncEngine {
   private sendBarrier(): void {
     const last = this.current === this.phases.length - 1;
     this.send(encodeBarrier(this.ringId!, this.littleEndian), () => {
-      if (last) this.options.totem.synchronizationSent?.();
+      if (last) this.options.totem.synchronizationSent();
     });
   }
 

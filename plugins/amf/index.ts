@@ -19,6 +19,7 @@ export default definePlugin({
   service: SERVICE,
   requires: ['files', 'machine', 'power', 'processes', 'workers'],
   check: ({ files, settings }) => problemsOfInitial(files, settings),
+  ringExtensions: ['membershipHints'],
   create: (context) => new AmfEngine(context),
   commands: { amf: new URL('./cli/index.js', import.meta.url) },
   monitoring,

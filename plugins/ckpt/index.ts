@@ -10,5 +10,6 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
+  ringExtensions: ['safeDelivery'],
   create: (context) => new CkptEngine(context),
 });

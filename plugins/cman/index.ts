@@ -11,6 +11,7 @@ export default definePlugin({
   sdk: 1,
   service: SERVICE,
   requires: ['cfg', 'configuration', 'machine', 'quorum', 'sockets'],
+  ringExtensions: ['membershipHints'],
   create: (context) => new CmanEngine(context),
   client: (connection) => new CmanClient(connection),
   commands: {

@@ -1,17 +1,22 @@
 import type { MessageView } from '../../core/base/message-view.js';
 import { MessageView as View } from '../../core/base/message-view.js';
-import type { Group, MessageReceiver, Totem } from '../../core/base/ring.js';
+import type { MessageReceiver, Ring, RingExtensions, RingGroup } from '../../core/base/ring.js';
 
 /** A ring of one node that keeps what is multicast, and has as much room as it is told. */
-export class FakeTotem implements Totem {
+export class FakeTotem implements Ring {
   readonly nodeId = 7;
+  readonly hasEnoughQueued = false;
+  readonly failureTimeoutMs = 1000;
+  readonly extensions: Partial<RingExtensions> = {
+    appendInPlace: { group: () => ({ lastMessage: 3, lengthen: (...asked) => this.lengthened.push(asked) > 0 }) },
+  };
   room = Infinity;
   readonly sent: Uint8Array[] = [];
   readonly lengthened: unknown[] = [];
   private receiver: MessageReceiver | undefined;
   private listeners: (() => boolean)[] = [];
 
-  join(_name: string, receive: MessageReceiver): Group {
+  join(_name: string, receive: MessageReceiver): RingGroup {
     this.receiver = receive;
     return {
       multicast: (parts) => {
@@ -19,11 +24,6 @@ export class FakeTotem implements Totem {
         if (message.length > this.room) return false;
         this.room -= message.length;
         this.sent.push(message);
-        return true;
-      },
-      lastMessage: 3,
-      lengthen: (...asked) => {
-        this.lengthened.push(asked);
         return true;
       },
     };
@@ -62,11 +62,11 @@ export class FakeTotem implements Totem {
     // Nothing is synchronized here.
   }
 
-  start(): void {
-    // It is always there.
+  synchronizationSent(): void {
+    // Nothing is synchronized here.
   }
 
-  leave(): void {
-    // It is always there.
+  reform(): void {
+    // It has one configuration.
   }
 }

@@ -1,5 +1,5 @@
 import { MessageView } from '../../core/base/message-view.js';
-import type { ServiceEngine, ServiceRing } from '../../core/host/service-engine.js';
+import type { ServiceEngine, ServiceRing, ServiceRingExtensions } from '../../core/host/service-engine.js';
 
 /** A message an engine multicast, without its header. */
 export interface Multicast {
@@ -11,6 +11,7 @@ export interface Multicast {
 /** A ring that keeps what is multicast; what comes back is up to the test. */
 export class StubRing implements ServiceRing {
   readonly sent: Multicast[] = [];
+  readonly extensions: Partial<ServiceRingExtensions> = { appendInPlace: this };
   full = false;
   lastMessage = 0;
   synchronizing = false;

@@ -73,10 +73,14 @@ export class FakeNode {
         return synchronizing();
       },
       whenRoom: (listener) => this.waiters.push(listener),
-      get lastMessage() {
-        return sent();
+      extensions: {
+        appendInPlace: {
+          get lastMessage() {
+            return sent();
+          },
+          lengthen: (message, parts) => this.lengthen(message, parts),
+        },
       },
-      lengthen: (message, parts) => this.lengthen(message, parts),
     };
   }
 

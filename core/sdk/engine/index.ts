@@ -16,8 +16,15 @@ export type {
   QuorumView,
 } from '../../host/plugin.js';
 export { capability, tokens } from '../../host/tokens.js';
-export { FIRST_OWN_SERVICE_ID, SERVICE_ID_LIMIT } from '../../host/service-engine.js';
-export type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
+export { FIRST_OWN_SERVICE_ID, SERVICE_ID_LIMIT, ringExtension } from '../../host/service-engine.js';
+export type {
+  Client,
+  RequestHandler,
+  RingExtensionName,
+  ServiceEngine,
+  ServiceRing,
+  ServiceRingExtensions,
+} from '../../host/service-engine.js';
 export { PluginError } from '../../host/errors.js';
 export type { PluginErrorCode } from '../../host/errors.js';
 export type { SyncParticipant } from '../../sync/participant.js';

@@ -19,6 +19,7 @@ export function clusterMapPlugin(options: ClusterMapOptions): Plugin {
     sdk: 1,
     service: { id: CLUSTER_MAP_SERVICE_ID, name: 'clustermap' },
     requires: ['cmap', 'quorum'],
+    ringExtensions: ['safeDelivery'],
     create: ({ ring, clock, store, log, entropy, capability }) => {
       const cmap = capability<CmapEngine>('cmap');
       const quorum = capability<QuorumEngine>('quorum');

@@ -13,6 +13,7 @@ export function cpgPlugin(zeroCopy?: ZeroCopyMemory): Plugin {
     version: '1.0.0',
     sdk: 1,
     service: { id: 2, name: 'cpg' },
+    ringExtensions: ['safeDelivery'],
     create: ({ ring, log }) => new CpgEngine({ ring, logger: log, ...(zeroCopy && { zeroCopy }) }),
   });
 }

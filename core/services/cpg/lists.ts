@@ -112,10 +112,11 @@ export class Lists {
   /** Sends entries of `length` bytes: at the end of the last list if that is one of the same kind and has not left. */
   private send(session: Session, parts: Uint8Array[], length: number, guarantee: Guarantee): boolean {
     const { ring } = this;
+    const appender = ring.extensions?.appendInPlace;
     if (session === this.last && guarantee === this.lastGuarantee) {
       const start = aligned(this.lastLength);
       parts[0] = FILLINGS[start - this.lastLength]!;
-      if (ring.lengthen?.(this.lastMessage, parts) === true) {
+      if (appender?.lengthen(this.lastMessage, parts) === true) {
         this.lastLength = start + length;
         return true;
       }
@@ -124,7 +125,7 @@ export class Lists {
     if (!ring.multicast(RingFn.MULTICASTS, parts, guarantee)) return false;
     this.last = session;
     this.lastGuarantee = guarantee;
-    this.lastMessage = ring.lastMessage ?? 0;
+    this.lastMessage = appender?.lastMessage ?? 0;
     this.lastLength = Size.MCAST + length;
     session.listsUnderWay++;
     this.senders.set(session.client.id, session);

@@ -1,6 +1,7 @@
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
+import { ringExtension } from '../../host/service-engine.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { RingId } from '../../base/ring.js';
@@ -88,7 +89,7 @@ export class CpgSynchronization implements SyncParticipant {
     let sent = 0;
     while (sent < othersLists.length) {
       const { nodeId: name, body } = othersLists[sent]!;
-      if (!this.ring.multicastAs!(name, RingFn.JOINLIST, [body])) break;
+      if (!ringExtension(this.ring, 'proxySend').multicastAs(name, RingFn.JOINLIST, [body])) break;
       sent++;
     }
     othersLists.splice(0, sent);

@@ -12,6 +12,7 @@ export function evsPlugin(): Plugin {
     version: '1.0.0',
     sdk: 1,
     service: { id: EVS_SERVICE_ID, name: 'evs' },
+    ringExtensions: ['safeDelivery'],
     create: ({ ring, log }) => new EvsEngine({ ring, logger: log }),
   });
 }

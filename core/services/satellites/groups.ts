@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
 import { worthALine } from '../../base/sparse-log.js';
+import { ringExtension } from '../../host/service-engine.js';
 import { Reason, RingFn, processBody } from '../../protocol/cpg.js';
 import type { Address } from '../../protocol/cpg.js';
 import { SATELLITES_SERVICE } from '../../protocol/satellites.js';
@@ -78,7 +79,7 @@ export class SatelliteGroups implements OutsideNodes {
     });
     this.tap = new OrderTap({
       clock: options.clock,
-      position: () => ring.position!,
+      position: () => ringExtension(ring, 'orderPosition').position,
       afterToken: (listener) => ring.whenRoom(listener),
       tell: options.tell,
     });
@@ -93,7 +94,7 @@ export class SatelliteGroups implements OutsideNodes {
     const { ring } = this.outside;
     const { isChorale } = this.options;
     return this.members.filter(
-      (member) => isChorale(member) && ring.servicesOf!(member)?.has(SATELLITES_SERVICE.id) === false,
+      (member) => isChorale(member) && ring.servicesOf?.(member)?.has(SATELLITES_SERVICE.id) === false,
     );
   }
 
@@ -150,7 +151,7 @@ export class SatelliteGroups implements OutsideNodes {
   close(): void {
     this.openings.clear();
     this.voice.stop();
-    this.outside.ring.withdraw!();
+    ringExtension(this.outside.ring, 'proxySend').withdraw();
     const { nodeId } = this.outside.ring;
     const speeches = this.options.speeches();
     this.buried = this.buried.filter((process) => isThere(process) && speeches.get(process.nodeId)?.speaker === nodeId);

@@ -42,6 +42,7 @@ export function satellitesPlugin({ counted, times, isChorale, clients, address }
     sdk: 1,
     service: SATELLITES_SERVICE,
     requires: ['cmap', 'quorum', 'cpg', ...(counted ? ['votequorum'] : []), SATELLITE_LINKS],
+    ringExtensions: ['safeDelivery', 'membershipHints', 'proxySend', 'orderPosition'],
     create: (context) => {
       const votequorum = counted ? context.capability<VotequorumEngine>('votequorum') : undefined;
       return new SatellitesEngine(context, {

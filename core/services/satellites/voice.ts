@@ -1,5 +1,6 @@
 import { MessageView } from '../../base/message-view.js';
 import { Guarantee } from '../../base/ring.js';
+import { ringExtension } from '../../host/service-engine.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { FRAGMENT_LIMIT, NAME_LIMIT, RingFn, Size } from '../../protocol/cpg.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';
@@ -35,12 +36,13 @@ export class Voice {
 
   private flush(): void {
     const { ring, queue } = this;
+    const proxy = ringExtension(ring, 'proxySend');
     let said = 0;
     let bytes = 0;
     while (said < queue.length && bytes < BYTES_AT_ONCE && !ring.synchronizing) {
       const { nodeId, fn, body, isSafe, isWanted } = queue[said]!;
       if (isWanted()) {
-        if (!ring.multicastAs!(nodeId, fn, [body], isSafe ? Guarantee.SAFE : Guarantee.AGREED)) break;
+        if (!proxy.multicastAs(nodeId, fn, [body], isSafe ? Guarantee.SAFE : Guarantee.AGREED)) break;
         bytes += body.length;
       }
       said++;

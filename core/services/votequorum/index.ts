@@ -28,6 +28,7 @@ export function votequorumPlugin(): Plugin {
     sdk: 1,
     service: { id: 5, name: 'votequorum' },
     requires: ['cmap', 'quorum'],
+    ringExtensions: ['membershipHints'],
     create: (context) => {
       const { ring, log, clock, store } = context;
       const { map } = context.capability<CmapEngine>('cmap');

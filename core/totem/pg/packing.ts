@@ -1,5 +1,5 @@
 import type { Logger } from '../../base/logger.js';
-import type { Configuration, Group, Guarantee, MessageReceiver, Position, Totem } from '../../base/ring.js';
+import type { Configuration, Group, Guarantee, MessageReceiver, OrderedMulticast, Position } from '../../base/ring.js';
 import type { RingPort, RingPortListener } from '../srp/port.js';
 import { newPackingCounters } from './counters.js';
 import type { PackingCounters } from './counters.js';
@@ -17,11 +17,17 @@ export interface PackingOptions {
   readonly reserveFrames?: number;
 }
 
+/** Keeps the released type of `Packing`, in which these methods were optional too. */
+interface Released {
+  synchronizationSent?(): void;
+  withdraw?(): void;
+}
+
 /**
  * The packing layer (Corosync's totempg): messages of any length up to 1 MiB and a little more, in the frames of the ring
  * protocol below. Many small messages share a frame, a big one takes several.
  */
-export class Packing implements Totem, RingPortListener {
+export class Packing implements OrderedMulticast, Released, RingPortListener {
   readonly counters: Readonly<PackingCounters>;
   private readonly sender: Sender;
   private readonly receiver: Receiver;
@@ -30,6 +36,7 @@ export class Packing implements Totem, RingPortListener {
   private readonly configurationListeners: ((configuration: Configuration) => void)[] = [];
   private readonly hearingListeners: ((heard: readonly number[]) => void)[] = [];
   private readonly leavingListeners: ((companions: readonly number[]) => void)[] = [];
+  private readonly joined = new Map<string, Required<Group>>();
   private started = false;
   /** The nodes that left with the last transitional configuration. */
   private left: readonly number[] = [];
@@ -63,7 +70,7 @@ export class Packing implements Totem, RingPortListener {
     if (this.started) throw new Error(`group "${name}" is joined too late: join before start`);
     const prefix = this.groups.join(name, receive);
     const { counters, sender } = this;
-    return {
+    this.joined.set(name, {
       get lastMessage() {
         return counters.sent;
       },
@@ -72,7 +79,14 @@ export class Packing implements Totem, RingPortListener {
       multicast: (parts: readonly Uint8Array[], guarantee: Guarantee) => sender.multicast(prefix, parts, guarantee),
       multicastAs: (name: number, parts: readonly Uint8Array[], guarantee: Guarantee) =>
         this.introduce(name) && sender.multicastAs(name, prefix, parts, guarantee),
-    };
+    });
+    return this.group(name);
+  }
+
+  group(name: string): Required<Group> {
+    const group = this.joined.get(name);
+    if (group === undefined) throw new Error(`group "${name}" is not joined`);
+    return group;
   }
 
   get position(): Position {

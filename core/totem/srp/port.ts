@@ -11,7 +11,7 @@ export interface RingPort {
   readonly payloadBytes: number;
   /** Free slots in the active send queue. */
   readonly available: number;
-  /** See `Totem.order`. */
+  /** See `RingExtensions.orderPosition`. */
   readonly position: Position;
   /**
    * Passes a filled frame to the ring, with `length` payload bytes at offset MCAST_HEADER_BYTES. The ring takes ownership, writes the

@@ -1,0 +1,122 @@
+import type { Clock, Timer } from '../base/clock.js';
+import type { Entropy } from '../base/entropy.js';
+import type { LoggerOf } from '../base/logger.js';
+import type { Configuration, Ring } from '../base/ring.js';
+import type { Stopwatch } from '../base/stopwatch.js';
+import type { Store } from '../base/store.js';
+import { SyncEngine } from '../sync/sync-engine.js';
+import type { Capabilities } from './capabilities.js';
+import { ClientHub } from './client-hub.js';
+import { Container } from './container.js';
+import { PluginHost } from './plugin-host.js';
+import type { NodeIdentity } from './plugin-machine.js';
+import { Router } from './router.js';
+import { hostTokens } from './tokens.js';
+
+export interface ServiceHostDependencies {
+  /** Not started yet. Its owner starts it, and then the host. */
+  readonly ring: Ring;
+  readonly identity: NodeIdentity;
+  readonly clock: Clock;
+  readonly entropy: Entropy;
+  readonly store: Store;
+  readonly loggerOf: LoggerOf;
+  /** The byte order in which this node writes. */
+  readonly littleEndian: boolean;
+  readonly capabilities?: Capabilities | undefined;
+  readonly stopwatch?: Stopwatch | undefined;
+}
+
+/**
+ * Runs services on any implementation of the ring contract: routing, plugins, clients and synchronization.
+ *
+ * Services see a membership change in this order: the transitional configuration, the regular one, synchronization.
+ */
+export class ServiceHost {
+  readonly plugins: PluginHost;
+  readonly hub: ClientHub;
+  readonly router: Router;
+  readonly sync: SyncEngine;
+  private readonly configurationListeners: ((configuration: Configuration) => void)[] = [];
+  private readonly synchronizedListeners: (() => void)[] = [];
+  private readonly reformTimer: Timer;
+  private running = false;
+  private reformWanted = false;
+
+  constructor(dependencies: ServiceHostDependencies) {
+    const { ring, clock, loggerOf, littleEndian } = dependencies;
+    const container = new Container();
+    container.bind(hostTokens.Identity).toConstantValue(dependencies.identity);
+    container.bind(hostTokens.Clock).toConstantValue(clock);
+    container.bind(hostTokens.Entropy).toConstantValue(dependencies.entropy);
+    container.bind(hostTokens.Store).toConstantValue(dependencies.store);
+    container.bind(hostTokens.LoggerOf).toConstantValue(loggerOf);
+    container.bind(hostTokens.Capabilities).toConstantValue(dependencies.capabilities ?? {});
+    container.bind(hostTokens.Stopwatch).toConstantValue(dependencies.stopwatch);
+    this.router = new Router(ring, clock, loggerOf('SERV'), littleEndian);
+    this.hub = new ClientHub(this.router, ring);
+    this.plugins = new PluginHost(container, this.router, this.hub, loggerOf('SERV'), {
+      participantAdded: (participant) => this.sync.add(participant),
+      participantRemoved: (participant) => this.sync.remove(participant.id),
+      reformNeeded: () => this.reformWhenSettled(),
+    });
+
+    // Before the synchronization engine, which begins its work at the same event.
+    ring.onConfiguration((configuration) => {
+      this.router.synchronizing = true;
+      this.plugins.configurationChanged(configuration);
+      for (const listener of this.configurationListeners) listener(configuration);
+    });
+    ring.extensions.membershipHints?.onRingLeft((survivors) => this.plugins.ringLeft(survivors));
+    ring.extensions.membershipHints?.onMembersHeard((heard) => this.plugins.membersHeard(heard));
+    const log = loggerOf('MAIN');
+    const onComplete = (): void => {
+      this.router.synchronizing = false;
+      this.hub.ready = true;
+      log.log('notice', 'Completed service synchronization, ready to provide service.');
+      for (const listener of this.synchronizedListeners) listener();
+      if (this.reformWanted) this.reformWhenSettled();
+    };
+    const logger = loggerOf('SYNC');
+    this.sync = new SyncEngine({ totem: ring, participants: [], logger, clock, littleEndian, onComplete });
+    this.router.servicesOf = (nodeId) => this.sync.servicesOf(nodeId);
+    this.reformTimer = clock.timer(() => ring.reform());
+  }
+
+  /** Starts the loaded services. Throws a PluginError if one cannot start. */
+  start(): void {
+    this.running = true;
+    this.plugins.start();
+  }
+
+  /** Stops the services gracefully: they may still multicast. */
+  stop(): void {
+    this.running = false;
+    this.plugins.stop();
+  }
+
+  /** Frees what the services hold without calling them, as after a crash. */
+  release(): void {
+    this.running = false;
+    this.plugins.release();
+  }
+
+  /** Both events of every membership change, after the services have seen them. */
+  onConfiguration(listener: (configuration: Configuration) => void): void {
+    this.configurationListeners.push(listener);
+  }
+
+  /** Called each time that all services are synchronized. */
+  onSynchronized(listener: () => void): void {
+    this.synchronizedListeners.push(listener);
+  }
+
+  /** A running membership change or synchronization finishes first. */
+  private reformWhenSettled(): void {
+    this.reformWanted = this.plugins.needsReform;
+    if (!this.reformWanted || this.router.synchronizing || !this.running) return;
+    this.reformWanted = false;
+    // In a turn of its own: the ring may be in the middle of delivering.
+    this.reformTimer.start(0);
+  }
+}

@@ -1,0 +1,38 @@
+import type { Ring, RingExtensions } from '../base/ring.js';
+import { Packing } from './pg/packing.js';
+import type { PackingOptions } from './pg/packing.js';
+import type { SingleRing } from './srp/single-ring.js';
+
+/** The ring contract with all its extensions, implemented by packing over the single ring protocol. */
+export class Totem extends Packing implements Ring {
+  readonly extensions: RingExtensions = {
+    safeDelivery: true,
+    membershipHints: this,
+    proxySend: this,
+    orderPosition: this,
+    appendInPlace: this,
+  };
+
+  constructor(
+    private readonly srp: SingleRing,
+    options: PackingOptions,
+  ) {
+    super(srp, options);
+  }
+
+  get hasEnoughQueued(): boolean {
+    return this.srp.isSated;
+  }
+
+  get failureTimeoutMs(): number {
+    return this.srp.parameters.tokenMs;
+  }
+
+  reform(): void {
+    this.srp.reform();
+  }
+
+  checkLease(): void {
+    this.srp.checkLease();
+  }
+}
