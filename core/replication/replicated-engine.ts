@@ -412,7 +412,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       );
     }
     this.participants = participants;
-    this.ownersGone((owner) => participants.get(nodeOfOwner(owner))?.run !== runOfOwner(owner), true);
+    this.ownersGone(
+      cached((owner) => participants.get(nodeOfOwner(owner))?.run !== runOfOwner(owner)),
+      true,
+    );
     this.activated?.({ ringId, participants, merged: branches.length > 1, replaced });
   }
 
@@ -582,6 +585,16 @@ interface Refusal {
 
 function withSynchronizing(ring: ServiceRing, get: () => boolean): ServiceRing {
   return Object.create(ring, { synchronizing: { get } }) as ServiceRing;
+}
+
+/** A service asks once for everything that an owner holds. */
+function cached(isGone: (owner: OwnerId) => boolean): (owner: OwnerId) => boolean {
+  const answers = new Map<OwnerId, boolean>();
+  return (owner) => {
+    let answer = answers.get(owner);
+    if (answer === undefined) answers.set(owner, (answer = isGone(owner)));
+    return answer;
+  };
 }
 
 function sameRecords(one: Iterable<Uint8Array>, other: Iterable<Uint8Array>): boolean {

@@ -5,7 +5,7 @@ import { closesCycle } from './deadlock.js';
 import type { LockRequest, OpenRequest } from './messages.proto.js';
 import { LockFlags, LockMode, LockStatus } from './operations.js';
 import { Resource, conflict, lockKey, mayBeOrphan, openKey } from './resource.js';
-import type { Lock, Open, Place } from './resource.js';
+import type { Lock, Place } from './resource.js';
 
 /** Locks and requests of one resource; more are refused with NO_MORE. */
 export const MAX_LOCKS = 4096;
@@ -58,7 +58,8 @@ export class LockSpace {
   /** Gives up what was locked through the handle. Throws ERR_BAD_HANDLE. */
   close(owner: OwnerId, handle: number): void {
     const resource = this.resourceOf(owner, handle);
-    this.closeHandles(resource, [{ owner, resource: handle }]);
+    this.removeOpen(resource, openKey(owner, handle));
+    this.release(resource, (lock) => !lock.orphan && lock.owner === owner && lock.resource === handle);
     this.settle(resource);
   }
 
@@ -120,11 +121,12 @@ export class LockSpace {
 
   /** Closes all that these owners have open. */
   ownersGone(isGone: (owner: OwnerId) => boolean): void {
+    const isOfGone = (lock: Lock): boolean => !lock.orphan && isGone(lock.owner);
     for (const resource of this.resources.values()) {
-      const gone: Open[] = [];
-      for (const open of resource.opens.values()) if (isGone(open.owner)) gone.push(open);
-      if (gone.length === 0) continue;
-      this.closeHandles(resource, gone);
+      const before = resource.opens.size;
+      for (const [key, { owner }] of resource.opens) if (isGone(owner)) this.removeOpen(resource, key);
+      if (resource.opens.size === before) continue;
+      this.release(resource, isOfGone);
       this.settle(resource);
     }
   }
@@ -132,7 +134,7 @@ export class LockSpace {
   /** Adds a whole resource, as one that came in synchronization. Nobody is told. */
   add(resource: Resource): void {
     this.resources.set(resource.name, resource);
-    for (const { owner, resource: handle } of resource.opens.values()) this.opens.set(openKey(owner, handle), resource);
+    for (const key of resource.opens.keys()) this.opens.set(key, resource);
     for (const lock of resource.granted) this.enter({ resource, lock });
     for (const lock of resource.queue) this.enter({ resource, lock });
   }
@@ -170,18 +172,18 @@ export class LockSpace {
   }
 
   private addOpen(resource: Resource, owner: OwnerId, handle: number, process: string): void {
-    resource.opens.set(openKey(owner, handle), { owner, resource: handle, process });
-    this.opens.set(openKey(owner, handle), resource);
+    const key = openKey(owner, handle);
+    resource.opens.set(key, { owner, resource: handle, process });
+    this.opens.set(key, resource);
   }
 
-  /** Takes back the requests of handles, gives up their locks or makes them orphans. `settle` has to follow. */
-  private closeHandles(resource: Resource, handles: readonly Pick<Open, 'owner' | 'resource'>[]): void {
-    const keys = new Set(handles.map((open) => openKey(open.owner, open.resource)));
-    const isOf = (lock: Lock): boolean => !lock.orphan && keys.has(openKey(lock.owner, lock.resource));
-    for (const key of keys) {
-      resource.opens.delete(key);
-      this.opens.delete(key);
-    }
+  private removeOpen(resource: Resource, key: string): void {
+    resource.opens.delete(key);
+    this.opens.delete(key);
+  }
+
+  /** Takes back the requests of closed handles, gives up their locks or makes them orphans. `settle` has to follow. */
+  private release(resource: Resource, isOf: (lock: Lock) => boolean): void {
     for (const request of resource.queue) {
       if (!isOf(request)) continue;
       this.drop(resource, request);
