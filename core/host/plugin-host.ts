@@ -74,6 +74,7 @@ export class PluginHost {
       state: service.state,
       bugs: service.bugs,
       ...(service.failure === undefined ? {} : { failure: service.failure }),
+      ...(service.running && service.engine.isTransferring === true && { transferring: true }),
       clients: this.hub.clientCount(service),
       rx: [...service.counters.rx],
       tx: [...service.counters.tx],
@@ -231,6 +232,8 @@ export class PluginHost {
       ),
     );
     if (!service.synchronizes || !this.started) return;
+    // Otherwise the other members would expect its hello, and send their whole state at every membership change.
+    this.listener.participantRemoved(service);
     this.hasNews = true;
     this.listener.reformNeeded();
   };

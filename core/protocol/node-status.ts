@@ -57,6 +57,8 @@ export interface PluginStatus {
   readonly bugs: number;
   /** Why it is isolated; only if it is. */
   readonly failure?: string;
+  /** It is exchanging its state with other nodes, and its requests wait; only if it is. */
+  readonly transferring?: boolean;
   readonly clients: number;
   /** Messages received and sent, by function number. */
   readonly rx: readonly number[];

@@ -89,14 +89,28 @@ describe('the transfer of a large replicated state', () => {
     expect(all.sent).to.deep.equal({ inSync: 0, afterSync: 0 });
   });
 
+  it('sends one batch within synchronization after a death in the middle', async () => {
+    const all = new LargeState([1, 2, 3, 4]);
+    await all.start(1, 2, 3);
+    all.cluster.start(4);
+    await all.catchingUp();
+    all.sent.inSync = 0;
+    all.cluster.crash(2);
+    expect(await all.agreed(1, 3, 4)).to.have.length(BIG_KEYS);
+    expect(all.sent.inSync).to.be.within(1, 128 * 1024);
+  });
+
   it('goes on after synchronization, and keeps the clients of a newcomer waiting', async () => {
     const all = new LargeState([1, 2, 3]);
     await all.start(1, 2);
     all.cluster.start(3);
     await all.catchingUp();
     const register = await all.client(3);
-    expect(all.engines.get(3)!.isTransferring).to.equal(true);
+    const transferring = (): string[] =>
+      all.cluster.node(3).status.services.flatMap(({ service, transferring }) => (transferring ? [service] : []));
+    expect(transferring()).to.deep.equal(['register']);
     expect(await all.cluster.settled(register.get(`big ${BIG_KEYS - 1}`))).to.equal(BIG);
+    expect(transferring()).to.deep.equal([]);
     expect(all.sent.inSync).to.be.at.most(128 * 1024);
     expect(all.sent.inSync + all.sent.afterSync).to.be.closeTo(BIG_KEYS * BIG.length, 1000);
   });

@@ -6,6 +6,8 @@ import { RegisterLibrary, registerPlugin } from './register.js';
 import type { Register, RegisterEngine } from './register.js';
 
 const NODES = [1, 2, 3];
+/** The function on the ring that carries state. */
+const CHUNK = 4;
 
 /** An engine with replicated state that has a bug on one node alone. */
 describe('an engine that is isolated on one node', () => {
@@ -41,6 +43,8 @@ describe('an engine that is isolated on one node', () => {
     const pending = failure(broken.wait('lock'));
     await cluster.clock.advance(100);
     const before = cluster.node(1).status;
+    const chunks = (): number => cluster.node(1).status.services[0]!.rx[CHUNK]!;
+    const chunksBefore = chunks();
     cluster
       .node(2)
       .host.service('register')!
@@ -51,6 +55,7 @@ describe('an engine that is isolated on one node', () => {
     await settled(free);
     await cluster.formed(...NODES);
     expect(keys(1, 3)).to.deep.equal([['kept'], ['kept']]);
+    expect(chunks() - chunksBefore, 'one empty chunk instead of the state').to.equal(1);
     expect(cluster.node(1).status.members, 'the node stays').to.deep.equal(before.members);
     expect(await failure(initialize(2))).to.match(/^SA_AIS_ERR_LIBRARY: service register has failed on this node/);
     expect(cluster.node(2).status.services[0]).to.deep.include({

@@ -199,13 +199,10 @@ function tuningField({ status: { tuning } }: Overview): [string, string][] {
 
 function servicesText({ status }: Overview, style: Style): string {
   return status.services
-    .map(({ service, state }) =>
-      state === 'running'
-        ? service
-        : state === 'failed'
-          ? style.red(`${service} (${state})`)
-          : style.yellow(`${service} (${state})`),
-    )
+    .map(({ service, state, transferring }) => {
+      if (state === 'running') return transferring ? style.yellow(`${service} (transferring state)`) : service;
+      return state === 'failed' ? style.red(`${service} (${state})`) : style.yellow(`${service} (${state})`);
+    })
     .join(' ');
 }
 
