@@ -35,6 +35,7 @@ const SCALARS: Readonly<Record<string, Scalar>> = {
  * Makes the TypeScript codec of a .proto file: an interface and a constant with `encode`, `decode` and `view` for each message.
  * `decode` gives bytes that are the caller's to keep; `view` leaves them where they are, in the memory that was read. A message
  * whose last field is bytes has `parts`, what `encode` makes in pieces: these bytes are not copied.
+ * Bytes may be given as any binary buffer or view, or as a string, which is encoded as UTF-8; anything else throws a TypeError.
  * It runs on protobufjs' reader and writer alone, without reflection and without `eval`. Bytes that are no such message
  * throw an error named MalformedMessage, which the host counts as the sender's.
  *
@@ -134,15 +135,15 @@ function codecOf(type: protobuf.Type, fields: readonly FieldCode[]): string[] {
   const made = `codec('${name}', write${name}, read${name}, ${holdsBytes(type)})`;
   const tail = tailOf(fields);
   if (tail === undefined) return [`export const ${name} = ${made};`];
-  const value = `message.${tail.name}`;
   return [
     `export const ${name} = {`,
     `  ...${made},`,
     `  parts(message: ${name}): Uint8Array[] {`,
     '    const writer = protobuf.Writer.create();',
     `    write${name}Head(writer, message);`,
-    `    if (${value}.length > 0) writer.uint32(${tail.bytesTag!}).uint32(${value}.length);`,
-    `    return [writer.finish(), ${value}];`,
+    `    const tail = toBytes(message.${tail.name}, '${name}.${tail.name}');`,
+    `    if (tail.length > 0) writer.uint32(${tail.bytesTag!}).uint32(tail.length);`,
+    '    return [writer.finish(), tail];',
     '  },',
     '};',
   ];
@@ -246,20 +247,29 @@ function describeField(field: protobuf.Field, fileName: string): FieldCode {
     };
   }
   const optional = field.partOf !== null || kind.missing === undefined;
-  const present = presenceOf(field.type, kind, value);
+  const present = optional ? `${value} !== undefined` : presenceOf(field.type, kind, value);
+  const bytesTag = kind.type === 'Uint8Array' && !optional ? ((field.id << 3) | kind.wire) >>> 0 : undefined;
   return {
     ...common,
     declaration: optional ? `${name}?: ${kind.type}` : `${name}: ${kind.type}`,
     initial: optional ? undefined : kind.missing,
-    write: [`  if (${optional ? `${value} !== undefined` : present}) ${kind.writeTagged(value)};`],
+    write: [
+      bytesTag === undefined
+        ? `  if (${present}) ${kind.writeTagged(value)};`
+        : `  unlessEmpty(writer, ${bytesTag}, ${checkedBytes(field, value)});`,
+    ],
     read: reading(`${value} = ${kind.read}`, kind.wire),
-    bytesTag: kind.type === 'Uint8Array' && !optional ? (field.id << 3) | kind.wire : undefined,
+    bytesTag,
   };
+}
+
+/** protobufjs would read a string as base64, and a typed array element by element. */
+function checkedBytes(field: protobuf.Field, value: string): string {
+  return `toBytes(${value}, '${field.parent!.name}.${field.name}')`;
 }
 
 /** When a field without presence of its own is written: when it is not its default; -0 is not. */
 function presenceOf(type: string, kind: Kind, value: string): string {
-  if (kind.type === 'Uint8Array') return `${value}.length > 0`;
   if (type === 'double' || type === 'float') return `!Object.is(${value}, 0)`;
   return `${value} !== ${kind.missing ?? ''}`;
 }
@@ -294,7 +304,8 @@ function kindOf(field: protobuf.Field, where: string): Kind {
   if (scalar.big !== undefined) return wideKind(scalar.big, tag(scalar.wire));
   const plain = `reader.${method}()`;
   const read = scalar.long ? `whole(${plain})` : method === 'bytes' ? 'bytesOf(reader)' : plain;
-  const given = (value: string): string => (scalar.long ? `whole(${value})` : value);
+  const given = (value: string): string =>
+    scalar.long ? `whole(${value})` : method === 'bytes' ? checkedBytes(field, value) : value;
   return {
     wire: scalar.wire,
     type: resolved instanceof protobuf.Enum ? resolved.name : scalar.type,

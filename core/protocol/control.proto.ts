@@ -17,6 +17,8 @@ export interface PluginState {
   /** Messages received and sent by function number. */
   rx: number[];
   tx: number[];
+  /** It is exchanging its state with other nodes, and its requests wait. */
+  transferring?: boolean;
 }
 
 export const PluginState = codec('PluginState', writePluginState, readPluginState, false);
@@ -40,6 +42,7 @@ function writePluginState(writer: protobuf.Writer, message: PluginState): void {
     for (const one of message.tx) writer.uint64(whole(one));
     writer.ldelim();
   }
+  if (message.transferring !== undefined) writer.uint32(88).bool(message.transferring);
 }
 
 function readPluginState(reader: protobuf.Reader, length: number): PluginState {
@@ -93,6 +96,9 @@ function readPluginState(reader: protobuf.Reader, length: number): PluginState {
         break;
       case 82:
         for (const last = packedEnd(reader); reader.pos < last;) message.tx.push(whole(reader.uint64()));
+        break;
+      case 88:
+        message.transferring = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -1828,6 +1834,16 @@ function whole(value: number | { low: number; high: number; unsigned: boolean })
   return number;
 }
 
+/** Binary data is not copied, and a string is encoded as UTF-8. */
+function toBytes(value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  if (type.endsWith('ArrayBuffer')) return new Uint8Array(value as ArrayBuffer);
+  throw new TypeError(`${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${type}`);
+}
+
 interface Codec<T> {
   encode(message: T): Uint8Array;
   /** Its bytes are the caller's to keep. */
@@ -1849,12 +1865,13 @@ function codec<T>(
       return writer.finish();
     },
     // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
-    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(bytes) : bytes, read),
+    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
 }
 
-function decoded<T>(name: string, bytes: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+  const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose `slice` is no copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -111,7 +111,7 @@ function writeHello(writer: protobuf.Writer, message: Hello): void {
   if (message.run !== 0) writer.uint32(24).uint32(message.run);
   if (message.lineage !== '') writer.uint32(34).string(message.lineage);
   if (message.sequence !== 0) writer.uint32(40).uint64(whole(message.sequence));
-  if (message.announcement.length > 0) writer.uint32(50).bytes(message.announcement);
+  unlessEmpty(writer, 50, toBytes(message.announcement, 'Hello.announcement'));
   if (message.quorate !== false) writer.uint32(56).bool(message.quorate);
   if (message.generation !== 0) writer.uint32(64).uint32(message.generation);
   if (message.since !== undefined) writer.uint32(72).uint64(whole(message.since));
@@ -223,7 +223,7 @@ export const Chunk = codec('Chunk', writeChunk, readChunk, true);
 function writeChunk(writer: protobuf.Writer, message: Chunk): void {
   if (message.representative !== 0) writer.uint32(8).uint32(message.representative);
   if (message.seq !== 0) writer.uint32(16).uint64(whole(message.seq));
-  for (const one of message.records) writer.uint32(26).bytes(one);
+  for (const one of message.records) writer.uint32(26).bytes(toBytes(one, 'Chunk.records'));
   if (message.cut !== false) writer.uint32(32).bool(message.cut);
   if (message.last !== false) writer.uint32(40).bool(message.last);
   if (message.deadlines !== false) writer.uint32(48).bool(message.deadlines);
@@ -292,7 +292,7 @@ export interface BlockList {
 export const BlockList = codec('BlockList', writeBlockList, readBlockList, true);
 
 function writeBlockList(writer: protobuf.Writer, message: BlockList): void {
-  if (message.digests.length > 0) writer.uint32(10).bytes(message.digests);
+  unlessEmpty(writer, 10, toBytes(message.digests, 'BlockList.digests'));
   if (message.counts.length > 0) {
     writer.uint32(18).fork();
     for (const one of message.counts) writer.uint32(one);
@@ -343,14 +343,15 @@ export const BlockRequest = {
   parts(message: BlockRequest): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeBlockRequestHead(writer, message);
-    if (message.missing.length > 0) writer.uint32(18).uint32(message.missing.length);
-    return [writer.finish(), message.missing];
+    const tail = toBytes(message.missing, 'BlockRequest.missing');
+    if (tail.length > 0) writer.uint32(18).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeBlockRequest(writer: protobuf.Writer, message: BlockRequest): void {
   writeBlockRequestHead(writer, message);
-  if (message.missing.length > 0) writer.uint32(18).bytes(message.missing);
+  unlessEmpty(writer, 18, toBytes(message.missing, 'BlockRequest.missing'));
 }
 
 function writeBlockRequestHead(writer: protobuf.Writer, message: BlockRequest): void {
@@ -449,6 +450,20 @@ function bytesOf(reader: protobuf.Reader): Uint8Array {
   return bytes.length === 0 ? noBytes : bytes;
 }
 
+function unlessEmpty(writer: protobuf.Writer, tag: number, bytes: Uint8Array): void {
+  if (bytes.length > 0) writer.uint32(tag).bytes(bytes);
+}
+
+/** Binary data is not copied, and a string is encoded as UTF-8. */
+function toBytes(value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  if (type.endsWith('ArrayBuffer')) return new Uint8Array(value as ArrayBuffer);
+  throw new TypeError(`${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${type}`);
+}
+
 const noBytes = new Uint8Array(0);
 
 interface Codec<T> {
@@ -472,12 +487,13 @@ function codec<T>(
       return writer.finish();
     },
     // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
-    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(bytes) : bytes, read),
+    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
 }
 
-function decoded<T>(name: string, bytes: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+  const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose `slice` is no copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);

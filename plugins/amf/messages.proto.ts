@@ -464,7 +464,7 @@ export const HealthCheck = codec('HealthCheck', writeHealthCheck, readHealthChec
 
 function writeHealthCheck(writer: protobuf.Writer, message: HealthCheck): void {
   if (message.component !== '') writer.uint32(10).string(message.component);
-  if (message.key.length > 0) writer.uint32(18).bytes(message.key);
+  unlessEmpty(writer, 18, toBytes(message.key, 'HealthCheck.key'));
   if (message.invocation !== 0) writer.uint32(24).uint32(message.invocation);
   if (message.recovery !== 0) writer.uint32(32).uint32(message.recovery);
   if (message.ok !== false) writer.uint32(40).bool(message.ok);
@@ -838,7 +838,7 @@ function writeCallback(writer: protobuf.Writer, message: Callback): void {
   if (message.kind !== 0) writer.uint32(8).uint32(message.kind);
   if (message.invocation !== 0) writer.uint32(16).uint64(whole(message.invocation));
   if (message.component !== '') writer.uint32(26).string(message.component);
-  if (message.key.length > 0) writer.uint32(34).bytes(message.key);
+  unlessEmpty(writer, 34, toBytes(message.key, 'Callback.key'));
   if (message.ha !== 0) writer.uint32(40).uint32(message.ha);
   if (message.flags !== 0) writer.uint32(48).uint32(message.flags);
   if (message.work !== '') writer.uint32(58).string(message.work);
@@ -964,6 +964,20 @@ function bytesOf(reader: protobuf.Reader): Uint8Array {
   return bytes.length === 0 ? noBytes : bytes;
 }
 
+function unlessEmpty(writer: protobuf.Writer, tag: number, bytes: Uint8Array): void {
+  if (bytes.length > 0) writer.uint32(tag).bytes(bytes);
+}
+
+/** Binary data is not copied, and a string is encoded as UTF-8. */
+function toBytes(value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  if (type.endsWith('ArrayBuffer')) return new Uint8Array(value as ArrayBuffer);
+  throw new TypeError(`${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${type}`);
+}
+
 const noBytes = new Uint8Array(0);
 
 interface Codec<T> {
@@ -987,12 +1001,13 @@ function codec<T>(
       return writer.finish();
     },
     // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
-    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(bytes) : bytes, read),
+    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
 }
 
-function decoded<T>(name: string, bytes: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+  const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose `slice` is no copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -81,7 +81,7 @@ export const OpenRequest = codec('OpenRequest', writeOpenRequest, readOpenReques
 
 function writeOpenRequest(writer: protobuf.Writer, message: OpenRequest): void {
   if (message.handle !== 0) writer.uint32(8).uint32(message.handle);
-  if (message.name.length > 0) writer.uint32(18).bytes(message.name);
+  unlessEmpty(writer, 18, toBytes(message.name, 'OpenRequest.name'));
   if (message.flags !== 0) writer.uint32(24).uint32(message.flags);
   if (message.attributes !== undefined) nested(writer.uint32(34), message.attributes, writeAttributes);
 }
@@ -183,7 +183,7 @@ export interface NameRequest {
 export const NameRequest = codec('NameRequest', writeNameRequest, readNameRequest, true);
 
 function writeNameRequest(writer: protobuf.Writer, message: NameRequest): void {
-  if (message.name.length > 0) writer.uint32(10).bytes(message.name);
+  unlessEmpty(writer, 10, toBytes(message.name, 'NameRequest.name'));
 }
 
 function readNameRequest(reader: protobuf.Reader, length: number): NameRequest {
@@ -293,19 +293,20 @@ export const SectionCreateRequest = {
   parts(message: SectionCreateRequest): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeSectionCreateRequestHead(writer, message);
-    if (message.data.length > 0) writer.uint32(34).uint32(message.data.length);
-    return [writer.finish(), message.data];
+    const tail = toBytes(message.data, 'SectionCreateRequest.data');
+    if (tail.length > 0) writer.uint32(34).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeSectionCreateRequest(writer: protobuf.Writer, message: SectionCreateRequest): void {
   writeSectionCreateRequestHead(writer, message);
-  if (message.data.length > 0) writer.uint32(34).bytes(message.data);
+  unlessEmpty(writer, 34, toBytes(message.data, 'SectionCreateRequest.data'));
 }
 
 function writeSectionCreateRequestHead(writer: protobuf.Writer, message: SectionCreateRequest): void {
   if (message.handle !== 0) writer.uint32(8).uint32(message.handle);
-  if (message.id.length > 0) writer.uint32(18).bytes(message.id);
+  unlessEmpty(writer, 18, toBytes(message.id, 'SectionCreateRequest.id'));
   if (message.expiration !== 0n) writeWide(writer.uint32(25), message.expiration);
 }
 
@@ -350,14 +351,15 @@ export const SectionRequest = {
   parts(message: SectionRequest): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeSectionRequestHead(writer, message);
-    if (message.id.length > 0) writer.uint32(18).uint32(message.id.length);
-    return [writer.finish(), message.id];
+    const tail = toBytes(message.id, 'SectionRequest.id');
+    if (tail.length > 0) writer.uint32(18).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeSectionRequest(writer: protobuf.Writer, message: SectionRequest): void {
   writeSectionRequestHead(writer, message);
-  if (message.id.length > 0) writer.uint32(18).bytes(message.id);
+  unlessEmpty(writer, 18, toBytes(message.id, 'SectionRequest.id'));
 }
 
 function writeSectionRequestHead(writer: protobuf.Writer, message: SectionRequest): void {
@@ -394,7 +396,7 @@ export interface SectionId {
 export const SectionId = codec('SectionId', writeSectionId, readSectionId, true);
 
 function writeSectionId(writer: protobuf.Writer, message: SectionId): void {
-  if (message.id.length > 0) writer.uint32(10).bytes(message.id);
+  unlessEmpty(writer, 10, toBytes(message.id, 'SectionId.id'));
 }
 
 function readSectionId(reader: protobuf.Reader, length: number): SectionId {
@@ -426,7 +428,7 @@ export const ExpirationRequest = codec('ExpirationRequest', writeExpirationReque
 
 function writeExpirationRequest(writer: protobuf.Writer, message: ExpirationRequest): void {
   if (message.handle !== 0) writer.uint32(8).uint32(message.handle);
-  if (message.id.length > 0) writer.uint32(18).bytes(message.id);
+  unlessEmpty(writer, 18, toBytes(message.id, 'ExpirationRequest.id'));
   if (message.expiration !== 0n) writeWide(writer.uint32(25), message.expiration);
 }
 
@@ -468,19 +470,20 @@ export const OverwriteRequest = {
   parts(message: OverwriteRequest): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeOverwriteRequestHead(writer, message);
-    if (message.data.length > 0) writer.uint32(26).uint32(message.data.length);
-    return [writer.finish(), message.data];
+    const tail = toBytes(message.data, 'OverwriteRequest.data');
+    if (tail.length > 0) writer.uint32(26).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeOverwriteRequest(writer: protobuf.Writer, message: OverwriteRequest): void {
   writeOverwriteRequestHead(writer, message);
-  if (message.data.length > 0) writer.uint32(26).bytes(message.data);
+  unlessEmpty(writer, 26, toBytes(message.data, 'OverwriteRequest.data'));
 }
 
 function writeOverwriteRequestHead(writer: protobuf.Writer, message: OverwriteRequest): void {
   if (message.handle !== 0) writer.uint32(8).uint32(message.handle);
-  if (message.id.length > 0) writer.uint32(18).bytes(message.id);
+  unlessEmpty(writer, 18, toBytes(message.id, 'OverwriteRequest.id'));
 }
 
 function readOverwriteRequest(reader: protobuf.Reader, length: number): OverwriteRequest {
@@ -556,18 +559,19 @@ export const WriteElement = {
   parts(message: WriteElement): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeWriteElementHead(writer, message);
-    if (message.data.length > 0) writer.uint32(26).uint32(message.data.length);
-    return [writer.finish(), message.data];
+    const tail = toBytes(message.data, 'WriteElement.data');
+    if (tail.length > 0) writer.uint32(26).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeWriteElement(writer: protobuf.Writer, message: WriteElement): void {
   writeWriteElementHead(writer, message);
-  if (message.data.length > 0) writer.uint32(26).bytes(message.data);
+  unlessEmpty(writer, 26, toBytes(message.data, 'WriteElement.data'));
 }
 
 function writeWriteElementHead(writer: protobuf.Writer, message: WriteElement): void {
-  if (message.id.length > 0) writer.uint32(10).bytes(message.id);
+  unlessEmpty(writer, 10, toBytes(message.id, 'WriteElement.id'));
   if (message.offset !== 0) writer.uint32(16).uint64(whole(message.offset));
 }
 
@@ -685,7 +689,7 @@ export interface ReadElement {
 export const ReadElement = codec('ReadElement', writeReadElement, readReadElement, true);
 
 function writeReadElement(writer: protobuf.Writer, message: ReadElement): void {
-  if (message.id.length > 0) writer.uint32(10).bytes(message.id);
+  unlessEmpty(writer, 10, toBytes(message.id, 'ReadElement.id'));
   if (message.offset !== 0) writer.uint32(16).uint64(whole(message.offset));
   if (message.size !== undefined) writer.uint32(24).uint64(whole(message.size));
 }
@@ -737,7 +741,7 @@ function writeReadReply(writer: protobuf.Writer, message: ReadReply): void {
     for (const one of message.sizes) writer.uint64(whole(one));
     writer.ldelim();
   }
-  if (message.data.length > 0) writer.uint32(34).bytes(message.data);
+  unlessEmpty(writer, 34, toBytes(message.data, 'ReadReply.data'));
   if (message.rest !== 0) writer.uint32(40).uint32(message.rest);
   if (message.cause !== undefined) writer.uint32(50).string(message.cause);
 }
@@ -825,7 +829,7 @@ export interface Piece {
 export const Piece = codec('Piece', writePiece, readPiece, true);
 
 function writePiece(writer: protobuf.Writer, message: Piece): void {
-  if (message.data.length > 0) writer.uint32(10).bytes(message.data);
+  unlessEmpty(writer, 10, toBytes(message.data, 'Piece.data'));
 }
 
 function readPiece(reader: protobuf.Reader, length: number): Piece {
@@ -963,7 +967,7 @@ export interface Descriptor {
 export const Descriptor = codec('Descriptor', writeDescriptor, readDescriptor, true);
 
 function writeDescriptor(writer: protobuf.Writer, message: Descriptor): void {
-  if (message.id.length > 0) writer.uint32(10).bytes(message.id);
+  unlessEmpty(writer, 10, toBytes(message.id, 'Descriptor.id'));
   if (message.expiration !== 0n) writeWide(writer.uint32(17), message.expiration);
   if (message.size !== 0) writer.uint32(24).uint64(whole(message.size));
   if (message.lastUpdate !== 0n) writeWide(writer.uint32(33), message.lastUpdate);
@@ -1011,14 +1015,15 @@ export const PartRequest = {
   parts(message: PartRequest): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writePartRequestHead(writer, message);
-    if (message.data.length > 0) writer.uint32(18).uint32(message.data.length);
-    return [writer.finish(), message.data];
+    const tail = toBytes(message.data, 'PartRequest.data');
+    if (tail.length > 0) writer.uint32(18).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writePartRequest(writer: protobuf.Writer, message: PartRequest): void {
   writePartRequestHead(writer, message);
-  if (message.data.length > 0) writer.uint32(18).bytes(message.data);
+  unlessEmpty(writer, 18, toBytes(message.data, 'PartRequest.data'));
 }
 
 function writePartRequestHead(writer: protobuf.Writer, message: PartRequest): void {
@@ -1092,7 +1097,7 @@ export interface WholeReply {
 export const WholeReply = codec('WholeReply', writeWholeReply, readWholeReply, true);
 
 function writeWholeReply(writer: protobuf.Writer, message: WholeReply): void {
-  if (message.reply.length > 0) writer.uint32(10).bytes(message.reply);
+  unlessEmpty(writer, 10, toBytes(message.reply, 'WholeReply.reply'));
 }
 
 function readWholeReply(reader: protobuf.Reader, length: number): WholeReply {
@@ -1203,7 +1208,7 @@ export const CheckpointRecord = codec('CheckpointRecord', writeCheckpointRecord,
 
 function writeCheckpointRecord(writer: protobuf.Writer, message: CheckpointRecord): void {
   if (message.id !== '') writer.uint32(10).string(message.id);
-  if (message.name.length > 0) writer.uint32(18).bytes(message.name);
+  unlessEmpty(writer, 18, toBytes(message.name, 'CheckpointRecord.name'));
   if (message.attributes !== undefined) nested(writer.uint32(26), message.attributes, writeAttributes);
   if (message.unlinked !== false) writer.uint32(32).bool(message.unlinked);
   for (const one of message.history) nested(writer.uint32(42), one, writeChangeRecord);
@@ -1355,12 +1360,12 @@ export interface SectionRecord {
 export const SectionRecord = codec('SectionRecord', writeSectionRecord, readSectionRecord, true);
 
 function writeSectionRecord(writer: protobuf.Writer, message: SectionRecord): void {
-  if (message.id.length > 0) writer.uint32(10).bytes(message.id);
+  unlessEmpty(writer, 10, toBytes(message.id, 'SectionRecord.id'));
   if (message.expiration !== 0n) writeWide(writer.uint32(17), message.expiration);
   if (message.lastUpdate !== 0n) writeWide(writer.uint32(25), message.lastUpdate);
   if (message.size !== 0) writer.uint32(32).uint64(whole(message.size));
   if (message.offset !== 0) writer.uint32(40).uint64(whole(message.offset));
-  if (message.data.length > 0) writer.uint32(50).bytes(message.data);
+  unlessEmpty(writer, 50, toBytes(message.data, 'SectionRecord.data'));
   if (message.made !== 0) writer.uint32(56).uint64(whole(message.made));
 }
 
@@ -1418,14 +1423,15 @@ export const PartRecord = {
   parts(message: PartRecord): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writePartRecordHead(writer, message);
-    if (message.data.length > 0) writer.uint32(26).uint32(message.data.length);
-    return [writer.finish(), message.data];
+    const tail = toBytes(message.data, 'PartRecord.data');
+    if (tail.length > 0) writer.uint32(26).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writePartRecord(writer: protobuf.Writer, message: PartRecord): void {
   writePartRecordHead(writer, message);
-  if (message.data.length > 0) writer.uint32(26).bytes(message.data);
+  unlessEmpty(writer, 26, toBytes(message.data, 'PartRecord.data'));
 }
 
 function writePartRecordHead(writer: protobuf.Writer, message: PartRecord): void {
@@ -1516,6 +1522,20 @@ function bytesOf(reader: protobuf.Reader): Uint8Array {
   return bytes.length === 0 ? noBytes : bytes;
 }
 
+function unlessEmpty(writer: protobuf.Writer, tag: number, bytes: Uint8Array): void {
+  if (bytes.length > 0) writer.uint32(tag).bytes(bytes);
+}
+
+/** Binary data is not copied, and a string is encoded as UTF-8. */
+function toBytes(value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  if (type.endsWith('ArrayBuffer')) return new Uint8Array(value as ArrayBuffer);
+  throw new TypeError(`${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${type}`);
+}
+
 const noBytes = new Uint8Array(0);
 
 const halves = new DataView(new ArrayBuffer(8));
@@ -1553,12 +1573,13 @@ function codec<T>(
       return writer.finish();
     },
     // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
-    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(bytes) : bytes, read),
+    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
 }
 
-function decoded<T>(name: string, bytes: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+  const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose `slice` is no copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -13,7 +13,7 @@ export const OpenRequest = codec('OpenRequest', writeOpenRequest, readOpenReques
 
 function writeOpenRequest(writer: protobuf.Writer, message: OpenRequest): void {
   if (message.channel !== 0) writer.uint32(8).uint32(message.channel);
-  if (message.name.length > 0) writer.uint32(18).bytes(message.name);
+  unlessEmpty(writer, 18, toBytes(message.name, 'OpenRequest.name'));
   if (message.flags !== 0) writer.uint32(24).uint32(message.flags);
 }
 
@@ -80,7 +80,7 @@ export interface UnlinkRequest {
 export const UnlinkRequest = codec('UnlinkRequest', writeUnlinkRequest, readUnlinkRequest, true);
 
 function writeUnlinkRequest(writer: protobuf.Writer, message: UnlinkRequest): void {
-  if (message.name.length > 0) writer.uint32(10).bytes(message.name);
+  unlessEmpty(writer, 10, toBytes(message.name, 'UnlinkRequest.name'));
 }
 
 function readUnlinkRequest(reader: protobuf.Reader, length: number): UnlinkRequest {
@@ -117,22 +117,23 @@ export const PublishRequest = {
   parts(message: PublishRequest): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writePublishRequestHead(writer, message);
-    if (message.data.length > 0) writer.uint32(50).uint32(message.data.length);
-    return [writer.finish(), message.data];
+    const tail = toBytes(message.data, 'PublishRequest.data');
+    if (tail.length > 0) writer.uint32(50).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writePublishRequest(writer: protobuf.Writer, message: PublishRequest): void {
   writePublishRequestHead(writer, message);
-  if (message.data.length > 0) writer.uint32(50).bytes(message.data);
+  unlessEmpty(writer, 50, toBytes(message.data, 'PublishRequest.data'));
 }
 
 function writePublishRequestHead(writer: protobuf.Writer, message: PublishRequest): void {
   if (message.channel !== 0) writer.uint32(8).uint32(message.channel);
-  for (const one of message.patterns) writer.uint32(18).bytes(one);
+  for (const one of message.patterns) writer.uint32(18).bytes(toBytes(one, 'PublishRequest.patterns'));
   if (message.priority !== 0) writer.uint32(24).uint32(message.priority);
   if (message.retention !== 0n) writeWide(writer.uint32(33), message.retention);
-  if (message.publisher.length > 0) writer.uint32(42).bytes(message.publisher);
+  unlessEmpty(writer, 42, toBytes(message.publisher, 'PublishRequest.publisher'));
 }
 
 function readPublishRequest(reader: protobuf.Reader, length: number): PublishRequest {
@@ -270,14 +271,15 @@ export const Filter = {
   parts(message: Filter): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeFilterHead(writer, message);
-    if (message.pattern.length > 0) writer.uint32(18).uint32(message.pattern.length);
-    return [writer.finish(), message.pattern];
+    const tail = toBytes(message.pattern, 'Filter.pattern');
+    if (tail.length > 0) writer.uint32(18).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeFilter(writer: protobuf.Writer, message: Filter): void {
   writeFilterHead(writer, message);
-  if (message.pattern.length > 0) writer.uint32(18).bytes(message.pattern);
+  unlessEmpty(writer, 18, toBytes(message.pattern, 'Filter.pattern'));
 }
 
 function writeFilterHead(writer: protobuf.Writer, message: Filter): void {
@@ -511,14 +513,15 @@ export const Delivery = {
   parts(message: Delivery): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeDeliveryHead(writer, message);
-    if (message.event.length > 0) writer.uint32(18).uint32(message.event.length);
-    return [writer.finish(), message.event];
+    const tail = toBytes(message.event, 'Delivery.event');
+    if (tail.length > 0) writer.uint32(18).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeDelivery(writer: protobuf.Writer, message: Delivery): void {
   writeDeliveryHead(writer, message);
-  if (message.event.length > 0) writer.uint32(18).bytes(message.event);
+  unlessEmpty(writer, 18, toBytes(message.event, 'Delivery.event'));
 }
 
 function writeDeliveryHead(writer: protobuf.Writer, message: Delivery): void {
@@ -600,23 +603,24 @@ export const PublishedEvent = {
   parts(message: PublishedEvent): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writePublishedEventHead(writer, message);
-    if (message.data.length > 0) writer.uint32(58).uint32(message.data.length);
-    return [writer.finish(), message.data];
+    const tail = toBytes(message.data, 'PublishedEvent.data');
+    if (tail.length > 0) writer.uint32(58).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writePublishedEvent(writer: protobuf.Writer, message: PublishedEvent): void {
   writePublishedEventHead(writer, message);
-  if (message.data.length > 0) writer.uint32(58).bytes(message.data);
+  unlessEmpty(writer, 58, toBytes(message.data, 'PublishedEvent.data'));
 }
 
 function writePublishedEventHead(writer: protobuf.Writer, message: PublishedEvent): void {
   if (message.id !== 0n) writeWide(writer.uint32(9), message.id);
   if (message.time !== 0n) writeWide(writer.uint32(17), message.time);
-  for (const one of message.patterns) writer.uint32(26).bytes(one);
+  for (const one of message.patterns) writer.uint32(26).bytes(toBytes(one, 'PublishedEvent.patterns'));
   if (message.priority !== 0) writer.uint32(32).uint32(message.priority);
   if (message.retention !== 0n) writeWide(writer.uint32(41), message.retention);
-  if (message.publisher.length > 0) writer.uint32(50).bytes(message.publisher);
+  unlessEmpty(writer, 50, toBytes(message.publisher, 'PublishedEvent.publisher'));
 }
 
 function readPublishedEvent(reader: protobuf.Reader, length: number): PublishedEvent {
@@ -758,7 +762,7 @@ function writeChannelRecord(writer: protobuf.Writer, message: ChannelRecord): vo
     for (const one of message.ids) writeWide(writer, one);
     writer.ldelim();
   }
-  if (message.name.length > 0) writer.uint32(18).bytes(message.name);
+  unlessEmpty(writer, 18, toBytes(message.name, 'ChannelRecord.name'));
   if (message.unlinked !== false) writer.uint32(24).bool(message.unlinked);
   for (const one of message.opens) nested(writer.uint32(34), one, writeOpenRecord);
 }
@@ -851,14 +855,15 @@ export const RetainedRecord = {
   parts(message: RetainedRecord): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeRetainedRecordHead(writer, message);
-    if (message.event.length > 0) writer.uint32(18).uint32(message.event.length);
-    return [writer.finish(), message.event];
+    const tail = toBytes(message.event, 'RetainedRecord.event');
+    if (tail.length > 0) writer.uint32(18).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeRetainedRecord(writer: protobuf.Writer, message: RetainedRecord): void {
   writeRetainedRecordHead(writer, message);
-  if (message.event.length > 0) writer.uint32(18).bytes(message.event);
+  unlessEmpty(writer, 18, toBytes(message.event, 'RetainedRecord.event'));
 }
 
 function writeRetainedRecordHead(writer: protobuf.Writer, message: RetainedRecord): void {
@@ -904,6 +909,20 @@ function bytesOf(reader: protobuf.Reader): Uint8Array {
   return bytes.length === 0 ? noBytes : bytes;
 }
 
+function unlessEmpty(writer: protobuf.Writer, tag: number, bytes: Uint8Array): void {
+  if (bytes.length > 0) writer.uint32(tag).bytes(bytes);
+}
+
+/** Binary data is not copied, and a string is encoded as UTF-8. */
+function toBytes(value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  if (type.endsWith('ArrayBuffer')) return new Uint8Array(value as ArrayBuffer);
+  throw new TypeError(`${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${type}`);
+}
+
 const noBytes = new Uint8Array(0);
 
 const halves = new DataView(new ArrayBuffer(8));
@@ -947,12 +966,13 @@ function codec<T>(
       return writer.finish();
     },
     // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
-    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(bytes) : bytes, read),
+    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
 }
 
-function decoded<T>(name: string, bytes: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+  const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose `slice` is no copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -14,7 +14,7 @@ export const OpenRequest = codec('OpenRequest', writeOpenRequest, readOpenReques
 
 function writeOpenRequest(writer: protobuf.Writer, message: OpenRequest): void {
   if (message.resource !== 0) writer.uint32(8).uint32(message.resource);
-  if (message.name.length > 0) writer.uint32(18).bytes(message.name);
+  unlessEmpty(writer, 18, toBytes(message.name, 'OpenRequest.name'));
   if (message.create !== false) writer.uint32(24).bool(message.create);
   if (message.process !== '') writer.uint32(34).string(message.process);
 }
@@ -294,7 +294,7 @@ export interface ResourceRecord {
 export const ResourceRecord = codec('ResourceRecord', writeResourceRecord, readResourceRecord, true);
 
 function writeResourceRecord(writer: protobuf.Writer, message: ResourceRecord): void {
-  if (message.name.length > 0) writer.uint32(10).bytes(message.name);
+  unlessEmpty(writer, 10, toBytes(message.name, 'ResourceRecord.name'));
   for (const one of message.opens) nested(writer.uint32(18), one, writeOpenRecord);
   for (const one of message.granted) nested(writer.uint32(26), one, writeLockRecord);
   for (const one of message.queue) nested(writer.uint32(34), one, writeLockRecord);
@@ -468,6 +468,20 @@ function bytesOf(reader: protobuf.Reader): Uint8Array {
   return bytes.length === 0 ? noBytes : bytes;
 }
 
+function unlessEmpty(writer: protobuf.Writer, tag: number, bytes: Uint8Array): void {
+  if (bytes.length > 0) writer.uint32(tag).bytes(bytes);
+}
+
+/** Binary data is not copied, and a string is encoded as UTF-8. */
+function toBytes(value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  if (type.endsWith('ArrayBuffer')) return new Uint8Array(value as ArrayBuffer);
+  throw new TypeError(`${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${type}`);
+}
+
 const noBytes = new Uint8Array(0);
 
 const halves = new DataView(new ArrayBuffer(8));
@@ -505,12 +519,13 @@ function codec<T>(
       return writer.finish();
     },
     // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
-    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(bytes) : bytes, read),
+    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
 }
 
-function decoded<T>(name: string, bytes: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+  const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose `slice` is no copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);

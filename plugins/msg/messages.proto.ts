@@ -15,21 +15,22 @@ export const Content = {
   parts(message: Content): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeContentHead(writer, message);
-    if (message.data.length > 0) writer.uint32(42).uint32(message.data.length);
-    return [writer.finish(), message.data];
+    const tail = toBytes(message.data, 'Content.data');
+    if (tail.length > 0) writer.uint32(42).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeContent(writer: protobuf.Writer, message: Content): void {
   writeContentHead(writer, message);
-  if (message.data.length > 0) writer.uint32(42).bytes(message.data);
+  unlessEmpty(writer, 42, toBytes(message.data, 'Content.data'));
 }
 
 function writeContentHead(writer: protobuf.Writer, message: Content): void {
   if (message.type !== 0) writer.uint32(8).uint32(message.type);
   if (message.version !== 0) writer.uint32(16).uint32(message.version);
   if (message.priority !== 0) writer.uint32(24).uint32(message.priority);
-  if (message.senderName.length > 0) writer.uint32(34).bytes(message.senderName);
+  unlessEmpty(writer, 34, toBytes(message.senderName, 'Content.senderName'));
 }
 
 function readContent(reader: protobuf.Reader, length: number): Content {
@@ -202,7 +203,7 @@ export const OpenRequest = codec('OpenRequest', writeOpenRequest, readOpenReques
 
 function writeOpenRequest(writer: protobuf.Writer, message: OpenRequest): void {
   if (message.queue !== 0) writer.uint32(8).uint32(message.queue);
-  if (message.name.length > 0) writer.uint32(18).bytes(message.name);
+  unlessEmpty(writer, 18, toBytes(message.name, 'OpenRequest.name'));
   if (message.create !== undefined) nested(writer.uint32(26), message.create, writeAttributes);
   if (message.flags !== 0) writer.uint32(32).uint32(message.flags);
 }
@@ -308,7 +309,7 @@ export interface NameRequest {
 export const NameRequest = codec('NameRequest', writeNameRequest, readNameRequest, true);
 
 function writeNameRequest(writer: protobuf.Writer, message: NameRequest): void {
-  if (message.name.length > 0) writer.uint32(10).bytes(message.name);
+  unlessEmpty(writer, 10, toBytes(message.name, 'NameRequest.name'));
 }
 
 function readNameRequest(reader: protobuf.Reader, length: number): NameRequest {
@@ -338,7 +339,7 @@ export interface SendRequest {
 export const SendRequest = codec('SendRequest', writeSendRequest, readSendRequest, true);
 
 function writeSendRequest(writer: protobuf.Writer, message: SendRequest): void {
-  if (message.destination.length > 0) writer.uint32(10).bytes(message.destination);
+  unlessEmpty(writer, 10, toBytes(message.destination, 'SendRequest.destination'));
   if (message.content !== undefined) nested(writer.uint32(18), message.content, writeContent);
 }
 
@@ -542,7 +543,7 @@ export interface SendReceiveRequest {
 export const SendReceiveRequest = codec('SendReceiveRequest', writeSendReceiveRequest, readSendReceiveRequest, true);
 
 function writeSendReceiveRequest(writer: protobuf.Writer, message: SendReceiveRequest): void {
-  if (message.destination.length > 0) writer.uint32(10).bytes(message.destination);
+  unlessEmpty(writer, 10, toBytes(message.destination, 'SendReceiveRequest.destination'));
   if (message.content !== undefined) nested(writer.uint32(18), message.content, writeContent);
   if (message.request !== 0) writer.uint32(24).uint32(message.request);
   if (message.capacity !== undefined) writer.uint32(32).uint32(message.capacity);
@@ -689,7 +690,7 @@ export interface GroupRequest {
 export const GroupRequest = codec('GroupRequest', writeGroupRequest, readGroupRequest, true);
 
 function writeGroupRequest(writer: protobuf.Writer, message: GroupRequest): void {
-  if (message.name.length > 0) writer.uint32(10).bytes(message.name);
+  unlessEmpty(writer, 10, toBytes(message.name, 'GroupRequest.name'));
   if (message.policy !== 0) writer.uint32(16).uint32(message.policy);
 }
 
@@ -726,18 +727,19 @@ export const MemberRequest = {
   parts(message: MemberRequest): Uint8Array[] {
     const writer = protobuf.Writer.create();
     writeMemberRequestHead(writer, message);
-    if (message.queue.length > 0) writer.uint32(18).uint32(message.queue.length);
-    return [writer.finish(), message.queue];
+    const tail = toBytes(message.queue, 'MemberRequest.queue');
+    if (tail.length > 0) writer.uint32(18).uint32(tail.length);
+    return [writer.finish(), tail];
   },
 };
 
 function writeMemberRequest(writer: protobuf.Writer, message: MemberRequest): void {
   writeMemberRequestHead(writer, message);
-  if (message.queue.length > 0) writer.uint32(18).bytes(message.queue);
+  unlessEmpty(writer, 18, toBytes(message.queue, 'MemberRequest.queue'));
 }
 
 function writeMemberRequestHead(writer: protobuf.Writer, message: MemberRequest): void {
-  if (message.name.length > 0) writer.uint32(10).bytes(message.name);
+  unlessEmpty(writer, 10, toBytes(message.name, 'MemberRequest.name'));
 }
 
 function readMemberRequest(reader: protobuf.Reader, length: number): MemberRequest {
@@ -1014,7 +1016,7 @@ export interface TrackRequest {
 export const TrackRequest = codec('TrackRequest', writeTrackRequest, readTrackRequest, true);
 
 function writeTrackRequest(writer: protobuf.Writer, message: TrackRequest): void {
-  if (message.name.length > 0) writer.uint32(10).bytes(message.name);
+  unlessEmpty(writer, 10, toBytes(message.name, 'TrackRequest.name'));
   if (message.changes !== false) writer.uint32(16).bool(message.changes);
 }
 
@@ -1050,7 +1052,7 @@ export const GroupView = codec('GroupView', writeGroupView, readGroupView, true)
 
 function writeGroupView(writer: protobuf.Writer, message: GroupView): void {
   if (message.policy !== 0) writer.uint32(8).uint32(message.policy);
-  for (const one of message.members) writer.uint32(18).bytes(one);
+  for (const one of message.members) writer.uint32(18).bytes(toBytes(one, 'GroupView.members'));
 }
 
 function readGroupView(reader: protobuf.Reader, length: number): GroupView {
@@ -1118,7 +1120,7 @@ export interface GroupChanged {
 export const GroupChanged = codec('GroupChanged', writeGroupChanged, readGroupChanged, true);
 
 function writeGroupChanged(writer: protobuf.Writer, message: GroupChanged): void {
-  if (message.name.length > 0) writer.uint32(10).bytes(message.name);
+  unlessEmpty(writer, 10, toBytes(message.name, 'GroupChanged.name'));
   if (message.policy !== 0) writer.uint32(16).uint32(message.policy);
   for (const one of message.changes) nested(writer.uint32(26), one, writeChange);
   if (message.deleted !== false) writer.uint32(32).bool(message.deleted);
@@ -1164,7 +1166,7 @@ export interface Change {
 export const Change = codec('Change', writeChange, readChange, true);
 
 function writeChange(writer: protobuf.Writer, message: Change): void {
-  if (message.queue.length > 0) writer.uint32(10).bytes(message.queue);
+  unlessEmpty(writer, 10, toBytes(message.queue, 'Change.queue'));
   if (message.change !== 0) writer.uint32(16).uint32(message.change);
 }
 
@@ -1339,7 +1341,7 @@ export const QueueRecord = codec('QueueRecord', writeQueueRecord, readQueueRecor
 
 function writeQueueRecord(writer: protobuf.Writer, message: QueueRecord): void {
   if (message.id !== '') writer.uint32(10).string(message.id);
-  if (message.name.length > 0) writer.uint32(18).bytes(message.name);
+  unlessEmpty(writer, 18, toBytes(message.name, 'QueueRecord.name'));
   if (message.attributes !== undefined) nested(writer.uint32(26), message.attributes, writeAttributes);
   if (message.unlinked !== false) writer.uint32(32).bool(message.unlinked);
   if (message.owner !== '') writer.uint32(42).string(message.owner);
@@ -1504,9 +1506,9 @@ export interface GroupRecord {
 export const GroupRecord = codec('GroupRecord', writeGroupRecord, readGroupRecord, true);
 
 function writeGroupRecord(writer: protobuf.Writer, message: GroupRecord): void {
-  if (message.name.length > 0) writer.uint32(10).bytes(message.name);
+  unlessEmpty(writer, 10, toBytes(message.name, 'GroupRecord.name'));
   if (message.policy !== 0) writer.uint32(16).uint32(message.policy);
-  for (const one of message.members) writer.uint32(26).bytes(one);
+  for (const one of message.members) writer.uint32(26).bytes(toBytes(one, 'GroupRecord.members'));
   if (message.cursor !== 0) writer.uint32(32).uint32(message.cursor);
 }
 
@@ -1620,6 +1622,20 @@ function bytesOf(reader: protobuf.Reader): Uint8Array {
   return bytes.length === 0 ? noBytes : bytes;
 }
 
+function unlessEmpty(writer: protobuf.Writer, tag: number, bytes: Uint8Array): void {
+  if (bytes.length > 0) writer.uint32(tag).bytes(bytes);
+}
+
+/** Binary data is not copied, and a string is encoded as UTF-8. */
+function toBytes(value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  if (type.endsWith('ArrayBuffer')) return new Uint8Array(value as ArrayBuffer);
+  throw new TypeError(`${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${type}`);
+}
+
 const noBytes = new Uint8Array(0);
 
 const halves = new DataView(new ArrayBuffer(8));
@@ -1663,12 +1679,13 @@ function codec<T>(
       return writer.finish();
     },
     // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
-    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(bytes) : bytes, read),
+    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
 }
 
-function decoded<T>(name: string, bytes: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+  const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose `slice` is no copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -6,6 +6,7 @@ import prettier from 'prettier';
 import protobuf from 'protobufjs';
 import { generateCodec } from '../../core/cli/proto.js';
 import { ProtoError } from '../../core/cli/proto-source.js';
+import { Chunk } from '../../core/replication/messages.proto.js';
 import { Everything, Load } from './fixtures/everything.proto.js';
 import { anything, bytes, uint32 } from './fixtures/arbitrary.js';
 
@@ -15,7 +16,11 @@ const ROOT = resolve(import.meta.dirname, '../..');
 describe('codecs from .proto files', () => {
   for (const file of [
     'core/protocol/control.proto',
+    'core/protocol/satellites.proto',
+    'core/replication/messages.proto',
+    'core/services/clustermap/messages.proto',
     'examples/counter/messages.proto',
+    ...['amf', 'ckpt', 'clm', 'evt', 'lck', 'msg'].map((plugin) => `plugins/${plugin}/messages.proto`),
     'spec-tests/ipc/fixtures/everything.proto',
   ]) {
     it(`${file} and its codec say the same`, async () => {
@@ -26,6 +31,47 @@ describe('codecs from .proto files', () => {
       expect(readFileSync(`${path}.ts`, 'utf8'), `run: npx chorale proto ${file}`).to.equal(formatted);
     });
   }
+
+  describe('what they take as bytes', () => {
+    const text = new TextEncoder().encode('hi 42é!');
+    const padded = Uint8Array.of(9, 9, ...text, 9, 9).buffer;
+    /** A plain field, the last field of `parts`, and a repeated field. */
+    const encoders = {
+      'Load.data': (data: Uint8Array) => Load.decode(Load.encode({ kind: 1, data })).data,
+      'Load.data in parts': (data: Uint8Array) => Load.decode(Buffer.concat(Load.parts({ kind: 1, data }))).data,
+      'Chunk.records': (data: Uint8Array) =>
+        Chunk.decode(Chunk.encode({ ...Chunk.decode(new Uint8Array(0)), records: [data] })).records[0],
+    };
+
+    for (const [field, roundTrip] of Object.entries(encoders)) {
+      it(`${field}: a string as UTF-8, and any binary view`, () => {
+        for (const value of [
+          'hi 42é!',
+          text.slice().buffer,
+          new DataView(padded, 2, 8),
+          new Uint16Array(padded, 2, 4),
+        ]) {
+          expect(roundTrip(value as never)).to.deep.equal(text);
+        }
+      });
+
+      it(`${field}: nothing else`, () => {
+        for (const value of [42, [1, 2], { length: 1 }, null, undefined]) {
+          expect(() => roundTrip(value as never)).to.throw(TypeError, `${field.split(' ')[0]} must be a string`);
+        }
+      });
+    }
+
+    it('the same for a message to decode', () => {
+      const encoded = Uint8Array.of(9, 9, ...Load.encode({ kind: 1, data: text }), 9, 9).buffer;
+      for (const read of [Load.decode, Load.view]) {
+        for (const value of [encoded.slice(2, -2), new DataView(encoded, 2, 12), new Uint16Array(encoded, 2, 6)]) {
+          expect(read(value as never)).to.deep.equal({ kind: 1, data: text });
+        }
+        expect(() => read(12 as never)).to.throw(TypeError, 'Load must be a string');
+      }
+    });
+  });
 
   describe('against protobufjs itself', () => {
     const reference = protobuf.parse(readFileSync(FIXTURE, 'utf8')).root.lookupType('Everything');

@@ -165,6 +165,16 @@ function whole(value: number | { low: number; high: number; unsigned: boolean })
   return number;
 }
 
+/** Binary data is not copied, and a string is encoded as UTF-8. */
+function toBytes(value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  if (type.endsWith('ArrayBuffer')) return new Uint8Array(value as ArrayBuffer);
+  throw new TypeError(`${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${type}`);
+}
+
 interface Codec<T> {
   encode(message: T): Uint8Array;
   /** Its bytes are the caller's to keep. */
@@ -186,12 +196,13 @@ function codec<T>(
       return writer.finish();
     },
     // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
-    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(bytes) : bytes, read),
+    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
 }
 
-function decoded<T>(name: string, bytes: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+  const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose `slice` is no copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -88,7 +88,7 @@ function writeOrder(writer: protobuf.Writer, message: Order): void {
   if (message.change !== 0) writer.uint32(40).int32(message.change);
   if (message.key !== '') writer.uint32(50).string(message.key);
   if (message.type !== 0) writer.uint32(56).uint32(message.type);
-  if (message.value.length > 0) writer.uint32(66).bytes(message.value);
+  unlessEmpty(writer, 66, toBytes(message.value, 'Order.value'));
   if (message.step !== 0) writer.uint32(72).sint32(message.step);
 }
 
@@ -204,7 +204,7 @@ export const Chunk = codec('Chunk', writeChunk, readChunk, true);
 function writeChunk(writer: protobuf.Writer, message: Chunk): void {
   if (message.representative !== 0) writer.uint32(8).uint32(message.representative);
   if (message.seq !== 0) writer.uint32(16).uint64(whole(message.seq));
-  for (const one of message.entries) writer.uint32(26).bytes(one);
+  for (const one of message.entries) writer.uint32(26).bytes(toBytes(one, 'Chunk.entries'));
   if (message.last !== false) writer.uint32(32).bool(message.last);
 }
 
@@ -253,7 +253,7 @@ export const Entry = codec('Entry', writeEntry, readEntry, true);
 function writeEntry(writer: protobuf.Writer, message: Entry): void {
   if (message.key !== '') writer.uint32(10).string(message.key);
   if (message.type !== 0) writer.uint32(16).uint32(message.type);
-  if (message.value.length > 0) writer.uint32(26).bytes(message.value);
+  unlessEmpty(writer, 26, toBytes(message.value, 'Entry.value'));
   if (message.ring !== 0) writer.uint32(32).uint64(whole(message.ring));
 }
 
@@ -300,7 +300,7 @@ export const Stored = codec('Stored', writeStored, readStored, true);
 
 function writeStored(writer: protobuf.Writer, message: Stored): void {
   if (message.version !== undefined) nested(writer.uint32(10), message.version, writeVersion);
-  for (const one of message.entries) writer.uint32(18).bytes(one);
+  for (const one of message.entries) writer.uint32(18).bytes(toBytes(one, 'Stored.entries'));
   if (message.whole !== false) writer.uint32(24).bool(message.whole);
 }
 
@@ -351,6 +351,20 @@ function bytesOf(reader: protobuf.Reader): Uint8Array {
   return bytes.length === 0 ? noBytes : bytes;
 }
 
+function unlessEmpty(writer: protobuf.Writer, tag: number, bytes: Uint8Array): void {
+  if (bytes.length > 0) writer.uint32(tag).bytes(bytes);
+}
+
+/** Binary data is not copied, and a string is encoded as UTF-8. */
+function toBytes(value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  if (type.endsWith('ArrayBuffer')) return new Uint8Array(value as ArrayBuffer);
+  throw new TypeError(`${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${type}`);
+}
+
 const noBytes = new Uint8Array(0);
 
 interface Codec<T> {
@@ -374,12 +388,13 @@ function codec<T>(
       return writer.finish();
     },
     // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
-    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(bytes) : bytes, read),
+    decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
 }
 
-function decoded<T>(name: string, bytes: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+  const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose `slice` is no copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
