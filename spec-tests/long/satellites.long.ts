@@ -54,6 +54,7 @@ class Program {
 
   async join(): Promise<void> {
     const { socket: path } = this.satellite;
+    this.lost = undefined;
     this.client = await eventually(
       `satellite ${this.nodeId}`,
       () => openCpg({ path }).catch(() => undefined),
@@ -185,5 +186,39 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
     console.log(`      a satellite has ${(resident / 1e6).toFixed(0)} MB, and ${percent.toFixed(2)} % of a processor`);
     expect(resident).to.be.below(usageOf(nodes[0]!.pid).residentBytes);
     expect(percent).to.be.below(2);
+  });
+
+  it('lose no message silently when one parent is killed right after the other has restarted', async () => {
+    const [one, two] = nodes as [Daemon, Daemon];
+    await one.kill();
+    await talk();
+    // These cannot hear of the ring with node 1, so that no parent will know their position. For the others it is a race.
+    const host = RING_NODES + 1;
+    lab.split([2], [host]);
+    one.start();
+    await formed();
+    await two.kill();
+    lab.heal();
+    const uninformed = programs.filter(({ satellite }) => satellite.host === host);
+    await eventually('their disconnection', () => uninformed.every(({ lost }) => lost !== undefined), PATIENCE_MS);
+    const isSettled = ({ lost, ring }: Program): boolean => lost !== undefined || ring.join() === '1,3';
+    await eventually('all others to go on', () => programs.every(isSettled), PATIENCE_MS);
+    const disconnected = programs.filter(({ lost }) => lost !== undefined);
+    console.log(`      ${disconnected.length} of ${COUNT} programs were disconnected`);
+    for (const program of disconnected) {
+      expect(program.lost).to.match(/CS_ERR_LIBRARY/);
+      await witnesses.get(program.group)!.change(({ left }) => left.some(({ node }) => node === program.nodeId));
+      await eventually(
+        `program ${program.nodeId} to join again`,
+        () =>
+          program.join().then(
+            () => true,
+            () => false,
+          ),
+        PATIENCE_MS,
+      );
+    }
+    // Nobody has sent anything meanwhile, so every program must have every message.
+    await talk();
   });
 });

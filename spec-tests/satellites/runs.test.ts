@@ -23,10 +23,16 @@ describe('satellites: whole clusters under faults', function () {
   });
 
   it(`in ${GROUP_SEEDS} clusters programs in groups go through one order, whatever becomes of parents`, async () => {
+    const checks = { strict: 0, relaxed: 0, partitioned: 0 };
     for (let seed = 1; seed <= GROUP_SEEDS; seed++) {
-      const { violations } = await runGroups(seed);
+      const { violations, orderCheck } = await runGroups(seed);
       expect(violations.slice(0, 3), `seed ${seed}`).to.deep.equal([]);
+      checks[orderCheck]++;
     }
+    // Otherwise a bug that breaks rings up would switch the check off.
+    expect(checks.strict, `runs with the strict order check: ${JSON.stringify(checks)}`).to.be.above(
+      3 * checks.relaxed,
+    );
   });
 
   it(`in ${SLOW_SEEDS} clusters nobody hears anything later because a satellite does not read, and little waits for that`, async () => {

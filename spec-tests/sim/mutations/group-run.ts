@@ -12,12 +12,21 @@ const FIRST = 1001;
 /** Most messages of a run. */
 const MESSAGES = 1500;
 
+/** `strict`: one order for all programs. `relaxed`: the run had no partitions, but its ring broke up by itself. */
+type OrderCheck = 'strict' | 'relaxed' | 'partitioned';
+
+export interface GroupRunResult extends ServiceRunResult {
+  readonly orderCheck: OrderCheck;
+}
+
 /**
  * Programs on satellites and ring nodes, in groups: they talk, come and go while ring nodes crash and lose each other, and links break.
  * Whatever becomes of parents, each goes through the ring's one order.
  */
-export function runGroups(seed: number): Promise<ServiceRunResult> {
-  return new GroupRun(seed).play('groups come to rest');
+export async function runGroups(seed: number): Promise<GroupRunResult> {
+  const run = new GroupRun(seed);
+  const { violations } = await run.play('groups come to rest');
+  return { violations, orderCheck: run.orderCheck };
 }
 
 function isSatellite(nodeId: number): boolean {
@@ -204,9 +213,14 @@ class GroupRun extends SatelliteRun {
     }
   }
 
-  private check(): void {
+  get orderCheck(): OrderCheck {
+    if (!this.isCalm) return 'partitioned';
     // Nodes that start while a ring is being formed can break it up, so that no part has the order.
-    const isCalm = this.isCalm && [...this.cores.values()].every((count) => 2 * count > this.nodeIds.length);
+    return [...this.cores.values()].every((count) => 2 * count > this.nodeIds.length) ? 'strict' : 'relaxed';
+  }
+
+  private check(): void {
+    const isCalm = this.orderCheck === 'strict';
     for (const group of this.groups) {
       const programs = this.programs.filter((program) => program.group === group);
       const violate = (property: string, text: string): void => this.violate(property, `${group}: ${text}`);
