@@ -1,6 +1,6 @@
 /**
- * The number of 16 bits that Corosync and cman make of a cluster's name: for its multicast address, and for nodes to know each other by.
- * `isHashed` is cman's other way, for names that would have the same.
+ * The 16-bit id that Corosync derives from a cluster's name, for its multicast address and to recognize its nodes.
+ * `isHashed` selects the alternative of cluster.conf (hash_cluster_id), for names whose ids would collide.
  */
 export function clusterIdOf(name: string | Uint8Array, isHashed = false): number {
   const bytes = typeof name === 'string' ? new TextEncoder().encode(name) : name;

@@ -84,7 +84,7 @@ export function multicastAddressFor(clusterName: string | Uint8Array, linkNumber
   return multicastAddressOf((clusterIdOf(clusterName) + linkNumber) & 0xffff, family);
 }
 
-/** The same of a cluster's number. The modulus is Corosync's, and cman's. */
+/** The same from a cluster's id. The modulus is Corosync's. */
 export function multicastAddressOf(id: number, family: 4 | 6): string {
   return family === 4 ? `239.192.${id >> 8}.${id % 0xff}` : canonicalAddress(`ff15::${id.toString(16)}`);
 }

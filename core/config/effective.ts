@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { DOCUMENT_KEY } from './cluster-conf/document.js';
+import { DOCUMENT_KEY, SETTINGS_ELEMENTS } from './cluster-conf/document.js';
 import type { DocumentNode } from './cluster-conf/document.js';
 import { directiveOfKey } from './cmap-keys.js';
 import { fieldSettings } from './directives/fields.js';
@@ -158,7 +158,7 @@ function quorumSettings({ quorum, entries }: ClusterConfig): Record<string, Sett
   const { provider } = quorum;
   if (provider === 'none') return { provider };
   const flag = (value: boolean): number => (value ? 1 : 0);
-  if (provider === 'quorum_cman') {
+  if (provider !== 'corosync_votequorum') {
     return { provider, expected_votes: quorum.expectedVotes, two_node: flag(quorum.twoNode) };
   }
   const inFile = (key: string): SettingValue | undefined => entries.find(({ path }) => path === `quorum.${key}`)?.value;
@@ -193,13 +193,10 @@ function targetSettings(targets: LogTargets): Record<string, SettingValue | unde
   };
 }
 
-/** Elements of a cluster.conf that are shown as the settings they come to. */
-const SHOWN_ELEMENTS = ['cman', 'totem', 'logging', 'uidgid', 'service', 'system'];
-
 /** What a cluster.conf says to other programs has passwords in it: only whether it is the same can be seen. */
 function documentSettings(text: string): Record<string, string> {
   const [, , children] = JSON.parse(text) as DocumentNode;
-  const names = new Set(children.map(([name]) => name).filter((name) => !SHOWN_ELEMENTS.includes(name)));
+  const names = new Set(children.map(([name]) => name).filter((name) => !SETTINGS_ELEMENTS.includes(name)));
   const textOf = (name: string): string => JSON.stringify(children.filter((child) => child[0] === name));
   return Object.fromEntries([...names].map((name) => [name, fingerprint(textOf(name))]));
 }

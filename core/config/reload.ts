@@ -121,7 +121,7 @@ function linksAfter(
   });
 }
 
-/** By its version a cluster of cman knows which nodes have read a cluster.conf. */
+/** The nodes compare versions of cluster.conf to know which of them have read it. */
 function refuseOldVersion(current: ClusterConfig, next: ClusterConfig): void {
   const { configVersion } = next.totem;
   const running = current.totem.configVersion;

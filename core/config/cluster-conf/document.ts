@@ -8,6 +8,9 @@ import type { ClusterElement } from './element.js';
 /** Where cmap keeps the document. */
 export const DOCUMENT_KEY = 'cluster.document';
 
+/** The elements of cluster.conf that are translated into the daemon's own settings. */
+export const SETTINGS_ELEMENTS = ['cman', 'totem', 'logging', 'uidgid', 'service', 'system'];
+
 /** An element as programs get it: its name, its attributes and its children, in the order they are written. */
 export type DocumentNode = [name: string, attributes: Record<string, string>, children: DocumentNode[]];
 

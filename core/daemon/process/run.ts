@@ -43,7 +43,7 @@ const END_DEADLINE_MS = 10_000;
 /** Runs the daemon in this process until it ends; resolves to its exit code. */
 export async function runDaemon(options: RunOptions): Promise<number> {
   releaseStandardError(process.env);
-  const report = startReport(options.background, process.env['CMAN_PIPE']);
+  const report = startReport(options.background, process.env);
   const program = new DaemonProcess(options);
   try {
     const life = await program.start();

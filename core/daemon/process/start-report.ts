@@ -13,8 +13,9 @@ export interface StartReport {
 }
 
 /** To whoever has started this process: itself in the foreground, cman_tool, or a person. */
-export function startReport(inBackground: boolean, cmanPipe: string | undefined): StartReport {
+export function startReport(inBackground: boolean, variables: NodeJS.ProcessEnv): StartReport {
   if (inBackground) return reportToParent;
+  const cmanPipe = variables['CMAN_PIPE'];
   return cmanPipe !== undefined && /^\d+$/.test(cmanPipe) ? reportToCmanTool(Number(cmanPipe)) : reportToStderr;
 }
 
