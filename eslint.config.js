@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import tseslint from 'typescript-eslint';
 
 /** The layers of core/. A layer may import itself and the layers listed for it. */
@@ -73,6 +74,10 @@ const pure = {
 };
 
 const noNode = { regex: '^(node:|winston|inversify)', message: 'This code is pure: no I/O, no framework.' };
+const noBundledPlugin = {
+  regex: `^chorale/(${readdirSync(new URL('plugins', import.meta.url)).join('|')})(/|$)`,
+  message: 'core/ must not import a plugin.',
+};
 const noCore = { group: ['**/core/**'], message: 'A plugin imports only chorale/sdk and its parts.' };
 
 /** The files of a plugin that run in an application or a command, not in its engine. */
@@ -83,6 +88,36 @@ const pluginClientsAndCommands = [
   'plugins/cman/qdisk/{program,layout-block}.ts',
 ];
 
+/** The files of core/ that may name AMF, cman or the quorum disk, by reason. */
+const mayNamePlugins = [
+  // The one list of bundled plugins and service ids.
+  'core/base/service-table.ts',
+  // The simulator runs the bundled plugins.
+  'core/sim/**',
+  // cluster.conf has a <cman> element, and the daemon reads it before any plugin is loaded.
+  'core/config/{cluster-conf,convert}/**',
+  // `quorum.provider: quorum_cman` is Corosync's directive. It selects that plugin, and is a released JSON value.
+  'core/config/{directives/other,model,quorum}.ts',
+  'core/cli/commands/quorum/picture.ts',
+  // cman_tool starts the daemon, and passes its settings and a status pipe in CMAN_* environment variables.
+  'core/config/{resolve,sources/join,sources/usual}.ts',
+  'core/daemon/process/{options,start-report}.ts',
+];
+
+/** Checks the whole text: an import, a string, an identifier and a comment each tie core to a plugin. */
+const noPluginNames = {
+  create: (context) => ({
+    Program() {
+      for (const found of context.sourceCode.text.matchAll(/(?<![a-zA-Z])amf|Amf|AMF|[cC]man|CMAN|[qQ]disk/g)) {
+        context.report({
+          loc: context.sourceCode.getLocFromIndex(found.index),
+          message: `core/ must not name a plugin ("${found[0]}"): use the commands and monitoring of its manifest.`,
+        });
+      }
+    },
+  }),
+};
+
 /** The rules of one layer. */
 function layer(name) {
   const isPure = pureLayers.includes(name);
@@ -91,7 +126,7 @@ function layer(name) {
   const patterns = [
     // Anchored, so that a subfolder with a layer's name inside another layer does not match.
     { regex: `^(\\.\\./)+(${others.join('|')})/`, message },
-    ...(name === 'sim' ? [] : [{ group: ['**/plugins/**'], message }]),
+    ...(name === 'sim' ? [] : [{ group: ['**/plugins/**'], message }, noBundledPlugin]),
     ...(isPure ? [noNode] : []),
   ];
   return {
@@ -113,6 +148,12 @@ export default tseslint.config(
   },
   { files: ['**/*.cjs'], rules: { '@typescript-eslint/no-require-imports': 'off' } },
   ...Object.keys(layers).map(layer),
+  {
+    files: ['core/**/*.{ts,js}'],
+    ignores: mayNamePlugins,
+    plugins: { chorale: { rules: { 'no-plugin-names': noPluginNames } } },
+    rules: { 'chorale/no-plugin-names': 'error' },
+  },
   {
     files: ['spec-tests/**'],
     ignores: ['spec-tests/long/**', 'spec-tests/support/commands.ts'],
