@@ -308,7 +308,7 @@ export class Amf extends AisHandle<AmfCallbacks> {
     const component = nameOfComponent(compName);
     const proxy = proxyCompName === undefined || proxyCompName === null ? '' : nameOfComponent(proxyCompName);
     this.check();
-    return { component, proxy, process: this.componentName ?? '' };
+    return { component, proxy, process: this.componentName ?? '', namedWork: false };
   }
 
   private asked(asked: Callback): void {

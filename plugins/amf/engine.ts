@@ -38,7 +38,7 @@ import type { Callback, ConfigurationText } from './messages.proto.js';
 
 /** What changes which programs run. */
 const COMMANDS: readonly number[] = [Operations.configure.id, Operations.administer.id];
-/** 1: configurations are parsed on a worker thread before they are used. */
+/** 1: configurations are parsed on a worker thread before they are used, and the rules that ask `hasOlderMembers` apply. */
 const GENERATION = 1;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -161,8 +161,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   private serveComponents(): void {
     this.change(Operations.register, (request, { owner }) => {
-      const component = registrable(this.model.cluster, request, owner);
-      this.model.registered(component, owner, request.proxy || undefined);
+      const component = registrable(this.model.cluster, request, owner, this.generation === 0);
+      this.model.registered(component, owner, request.proxy || undefined, request.namedWork);
     });
     this.change(Operations.unregister, (request, { owner }) => {
       this.model.unregister(registered(this.model.cluster, request, owner));
@@ -196,7 +196,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       if (!isSame) this.membersChanged(node);
     });
     this.fromNodes(Operations.reported, ({ reports }) => {
-      for (const { component, order, ok } of reports) this.state.model?.ordered(component, order, ok);
+      for (const { component, order, ok, cancelled } of reports)
+        this.state.model?.ordered(component, order, ok, cancelled);
     });
     this.fromNodes(Operations.failed, ({ component: name, recovery, cause, life }) => {
       const component = this.state.model?.cluster.components.get(name);
@@ -446,6 +447,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       processes: context.capability<Processes>('processes'),
       power: context.settings['reboot'] === 'yes' ? context.capability<Power>('power') : undefined,
       folder: this.files.configuration.replace(/\/[^/]*$/, '') || '/',
+      hasOlderMembers: () => this.generation === 0,
       isServing: () => this.state.serving.has(nodeId),
       isMember: () => this.participants.has(nodeId),
       isSynchronizing: () => this.ring.synchronizing,
@@ -460,6 +462,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   private effectsOf(state: AmfState): Effects {
     return {
+      hasOlderMembers: () => this.generation === 0,
       nextId: () => ++state.lastId,
       timer: (key, milliseconds) => this.expiries.start(key, milliseconds, ++state.lastId),
       log: (severity, node, text) => this.say(severity, node, text),

@@ -8,6 +8,8 @@ export interface Registration {
   proxy: string;
   /** The component that the process was started as; empty: AMF did not start it. */
   process: string;
+  /** As in openais: each piece of work has a callback of its own, which names it. */
+  namedWork: boolean;
 }
 
 export const Registration = codec('Registration', writeRegistration, readRegistration, false);
@@ -16,6 +18,7 @@ function writeRegistration(writer: protobuf.Writer, message: Registration): void
   if (message.component !== '') writer.uint32(10).string(message.component);
   if (message.proxy !== '') writer.uint32(18).string(message.proxy);
   if (message.process !== '') writer.uint32(26).string(message.process);
+  if (message.namedWork !== false) writer.uint32(32).bool(message.namedWork);
 }
 
 function readRegistration(reader: protobuf.Reader, length: number): Registration {
@@ -24,6 +27,7 @@ function readRegistration(reader: protobuf.Reader, length: number): Registration
     component: '',
     proxy: '',
     process: '',
+    namedWork: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -36,6 +40,9 @@ function readRegistration(reader: protobuf.Reader, length: number): Registration
         break;
       case 26:
         message.process = reader.string();
+        break;
+      case 32:
+        message.namedWork = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -407,6 +414,8 @@ export interface Report {
   order: number;
   ok: boolean;
   cause: string;
+  /** Of a start that was backing off: it never began, and is no longer wanted. */
+  cancelled: boolean;
 }
 
 export const Report = codec('Report', writeReport, readReport, false);
@@ -416,6 +425,7 @@ function writeReport(writer: protobuf.Writer, message: Report): void {
   if (message.order !== 0) writer.uint32(16).uint64(whole(message.order));
   if (message.ok !== false) writer.uint32(24).bool(message.ok);
   if (message.cause !== '') writer.uint32(34).string(message.cause);
+  if (message.cancelled !== false) writer.uint32(40).bool(message.cancelled);
 }
 
 function readReport(reader: protobuf.Reader, length: number): Report {
@@ -425,6 +435,7 @@ function readReport(reader: protobuf.Reader, length: number): Report {
     order: 0,
     ok: false,
     cause: '',
+    cancelled: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -440,6 +451,9 @@ function readReport(reader: protobuf.Reader, length: number): Report {
         break;
       case 34:
         message.cause = reader.string();
+        break;
+      case 40:
+        message.cancelled = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

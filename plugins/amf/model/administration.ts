@@ -1,6 +1,7 @@
 import { SaError } from 'chorale/sdk/library';
 import { AdminOperation, AdminState, HaState } from '../states.js';
 import { AmfNode, Application, Cluster, Component, Group, Instance, Unit } from './entities.js';
+import type { Effects } from './effects.js';
 import type { LifeCycle } from './life-cycle.js';
 import type { Recovery } from './error-recovery.js';
 
@@ -15,12 +16,17 @@ export class Administration {
     private readonly lifeCycle: LifeCycle,
     private readonly recovery: Recovery,
     /** Whether nothing is under way in a group. */
-    private readonly isStable: (group: Group) => boolean,
+    private readonly isStable: (group: Group, isExempt?: (unit: Unit) => boolean) => boolean,
+    private readonly effects: Effects,
   ) {}
 
   begin(operation: AdminOperation, name: string): void {
     const entity = entityOf(this.cluster, name);
-    const isUnderWay = this.groupsOf(entity).some((group) => !this.isStable(group));
+    // A crash loop has no quiet moment to wait for, and a lock is how an operator ends one.
+    const overtakesStarts = isLock(operation) && !this.effects.hasOlderMembers?.();
+    const isUnderWay = this.groupsOf(entity).some(
+      (group) => !this.isStable(group) && !(overtakesStarts && group.units.some(isStarting)),
+    );
     const endsShutdown = operation === AdminOperation.LOCK || operation === AdminOperation.UNLOCK;
     const isShuttingDown = !(entity instanceof Component) && entity.state.admin === SHUTTING_DOWN;
     if (isUnderWay && !(endsShutdown && isShuttingDown) && operation !== AdminOperation.REPAIRED) {
@@ -49,7 +55,10 @@ export class Administration {
   isDone(operation: AdminOperation, name: string): boolean {
     const entity = entityOf(this.cluster, name);
     if (!(entity instanceof Component) && entity.state.admin === SHUTTING_DOWN) return false;
-    if (!this.groupsOf(entity).every((group) => this.isStable(group))) return false;
+    // A locked unit keeps starting its pre-instantiable components.
+    const isExempt = (unit: Unit): boolean =>
+      operation === AdminOperation.LOCK && unit.assignments.length === 0 && isStarting(unit);
+    if (!this.groupsOf(entity).every((group) => this.isStable(group, isExempt))) return false;
     if (operation !== AdminOperation.LOCK_INSTANTIATION) return true;
     const units = entity instanceof Component ? [] : unitsOf(entity);
     return units.every(({ components }) => components.every((component) => !component.isRunning));
@@ -154,6 +163,14 @@ const WORDS: Readonly<Record<AdminState, string>> = {
   [LOCKED_INSTANTIATION]: 'locked for instantiation',
   [SHUTTING_DOWN]: 'shutting down',
 };
+
+function isLock(operation: AdminOperation): boolean {
+  return operation === AdminOperation.LOCK || operation === AdminOperation.LOCK_INSTANTIATION;
+}
+
+function isStarting({ components }: Unit): boolean {
+  return components.some((component) => component.isStarting);
+}
 
 function unfit(name: string, why: string): SaError {
   return new SaError('ERR_BAD_OPERATION', `${name} ${why}`);

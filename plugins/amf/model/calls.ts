@@ -26,7 +26,9 @@ export class Calls {
       const own = duties.get(component.configuration.name);
       const changes = own === undefined ? [] : changesOf(component, own);
       if (changes.length === 0) continue;
-      if (component.isAware) {
+      if (component.isStartedByWork && !this.effects.hasOlderMembers?.()) {
+        if (!this.startOrEnd(component, changes)) continue;
+      } else if (component.isAware) {
         if (!component.isRunning) continue;
         this.call(component, changes);
       } else if (!follow(component, changes)) continue;
@@ -42,10 +44,28 @@ export class Calls {
     for (const work of call.works) accept(component, work, call.ha);
   }
 
+  /** CSISet ACTIVE starts such a component and CSIRemove ends it; its proxy is told of no other state. */
+  private startOrEnd(component: Component, changes: readonly Change[]): boolean {
+    let changed = false;
+    for (const change of changes) {
+      const { work, ha } = change;
+      if (ha !== ACTIVE && component.state.held[work.name] !== ACTIVE) accept(component, work.name, ha);
+      else if (!component.isRunning) continue;
+      else {
+        if (ha === ACTIVE) accept(component, work.name, 0);
+        this.call(component, [ha === ACTIVE ? change : { ...change, ha: 0 }]);
+      }
+      changed = true;
+    }
+    return changed;
+  }
+
   private call(component: Component, changes: readonly Change[]): void {
-    const { held } = component.state;
+    const { held, namedFor, owner } = component.state;
+    const isNamed = namedFor !== undefined && namedFor === owner && !this.effects.hasOlderMembers?.();
     const [{ ha }] = changes as [Change];
     const isForAll =
+      !isNamed &&
       changes.length === Object.keys(held).length &&
       changes.every((one) => one.ha === ha && held[one.work.name] !== undefined);
     const groups = isForAll ? [changes] : changes.map((change) => [change]);

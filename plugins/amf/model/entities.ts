@@ -298,6 +298,23 @@ export class Component {
     return this.isAware && this.configuration.capability !== 'non_preinstantiable';
   }
 
+  /** Its proxy starts it when it is given work, without an order. */
+  get isStartedByWork(): boolean {
+    return this.isProxied && !this.isPreInstantiable;
+  }
+
+  /** Its start has been ordered, or will be after a cleanup or a pause. */
+  get isStarting(): boolean {
+    const { presence, calls } = this.state;
+    if (this.isStartedByWork && calls.some(({ ha }) => ha === HaState.ACTIVE)) return true;
+    return presence === Presence.INSTANTIATING || presence === Presence.RESTARTING;
+  }
+
+  /** It has accepted work as the active one. */
+  get isActive(): boolean {
+    return Object.values(this.state.held).includes(HaState.ACTIVE);
+  }
+
   get isRunning(): boolean {
     return this.state.presence === Presence.INSTANTIATED;
   }

@@ -5,6 +5,7 @@ import { isFailed } from './life-cycle.js';
 import { place } from './placement.js';
 import type { Placement } from './placement.js';
 import { without } from './records.js';
+import type { AssignmentRecord } from './records.js';
 import { isSettled } from './work-state.js';
 
 const { ACTIVE, STANDBY, QUIESCED, QUIESCING } = HaState;
@@ -52,10 +53,10 @@ export class GroupPlan {
   }
 
   /** Whether nothing is under way, and nothing is to be done. */
-  isStable(group: Group): boolean {
+  isStable(group: Group, isExempt?: (unit: Unit) => boolean): boolean {
     const isQuiet = ({ state }: Unit['components'][number]): boolean =>
       state.order === undefined && state.calls.length === 0 && !state.waits;
-    return group.units.every((unit) => !unit.node.isUp || unit.components.every(isQuiet));
+    return group.units.every((unit) => !unit.node.isUp || isExempt?.(unit) || unit.components.every(isQuiet));
   }
 
   /** Work is given first when all units that are there have come up, so that the best get it. */
@@ -80,7 +81,13 @@ export class GroupPlan {
             work.endsWith(`,${name}`),
           ),
         );
-      for (const assignment of unit.assignments.filter((one) => !isHeld(one))) {
+      // A program that takes no callbacks works from the moment it is started, before it is known to hold anything.
+      const isStartingOn = ({ components }: AssignmentRecord): boolean =>
+        !this.effects.hasOlderMembers?.() &&
+        Object.values(components).some(
+          (name) => !unit.component(name).isAware && unit.component(name).state.order !== undefined,
+        );
+      for (const assignment of unit.assignments.filter((one) => !isHeld(one) && !isStartingOn(one[1]))) {
         unit.state.assignments = without(unit.state.assignments, assignment[0]);
         changed = true;
       }
@@ -93,8 +100,9 @@ export class GroupPlan {
     let changed = false;
     for (const unit of group.units) {
       for (const [name, assignment] of unit.assignments) {
+        if (assignment.ha !== QUIESCING) continue;
         const instance = group.instances.find((one) => one.name === name)!;
-        if (assignment.ha !== QUIESCING || isEnding(unit, instance)) continue;
+        if (isEnding(unit, instance)) continue;
         assignment.ha = unit.isInService && canBeDone(instance) ? ACTIVE : QUIESCED;
         changed = true;
       }

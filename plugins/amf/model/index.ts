@@ -37,8 +37,12 @@ export class AmfModel {
     this.calls = new Calls(effects);
     this.plan = new GroupPlan(effects);
     this.recovery = new Recovery(this.cluster, effects, this.lifeCycle);
-    this.administration = new Administration(this.cluster, this.lifeCycle, this.recovery, (group) =>
-      this.isStable(group),
+    this.administration = new Administration(
+      this.cluster,
+      this.lifeCycle,
+      this.recovery,
+      this.isStable.bind(this),
+      effects,
     );
   }
 
@@ -93,11 +97,12 @@ export class AmfModel {
   }
 
   /** An order was carried out, or not. Of one that is not awaited any more nothing follows. */
-  ordered(name: string, id: number, ok: boolean): void {
+  ordered(name: string, id: number, ok: boolean, cancelled = false): void {
     const component = this.cluster.components.get(name);
     const order = component?.state.order;
     if (component === undefined || order?.id !== id) return;
-    this.lifeCycle.done(component, order, ok);
+    if (cancelled && !this.effects.hasOlderMembers?.()) this.lifeCycle.cancelled(component);
+    else this.lifeCycle.done(component, order, ok);
   }
 
   /** All states by name, as plain data. */
@@ -114,9 +119,10 @@ export class AmfModel {
   }
 
   /** The process of a component has told that it is there. */
-  registered(component: Component, owner: string, proxy: string | undefined): void {
+  registered(component: Component, owner: string, proxy: string | undefined, namedWork = false): void {
     const { state } = component;
     state.owner = owner;
+    if (namedWork && !this.effects.hasOlderMembers?.()) state.namedFor = owner;
     if (proxy !== undefined) state.proxy = proxy;
     if (state.order?.kind === 'instantiate') this.lifeCycle.done(component, state.order, true);
   }
@@ -234,9 +240,9 @@ export class AmfModel {
     return isFull ? AssignmentState.FULLY_ASSIGNED : AssignmentState.PARTIALLY_ASSIGNED;
   }
 
-  isStable(group: Group): boolean {
+  isStable(group: Group, isExempt?: (unit: Unit) => boolean): boolean {
     return (
-      this.plan.isStable(group) &&
+      this.plan.isStable(group, isExempt) &&
       group.state.swap === undefined &&
       group.instances.every((instance) => group.units.every((unit) => isSettled(unit, instance)))
     );

@@ -18,6 +18,11 @@ export function isFailed({ state }: Component): boolean {
   return state.presence === INSTANTIATION_FAILED || state.presence === TERMINATION_FAILED;
 }
 
+/** False: an operator has locked its unit, and the component is not needed to hand work over. */
+export function mayStart({ unit, isPreInstantiable }: Component): boolean {
+  return isPreInstantiable ? unit.mayBeStarted || unit.assignments.length > 0 : unit.isUnlocked;
+}
+
 /** Starts and ends components, with all the attempts and time-outs that belong to it. */
 export class LifeCycle {
   constructor(private readonly effects: Effects) {}
@@ -65,6 +70,12 @@ export class LifeCycle {
     }
   }
 
+  /** A start that was backing off has been dropped by its node: nothing of the component runs. */
+  cancelled(component: Component): void {
+    delete component.state.order;
+    this.enter(component, UNINSTANTIATED);
+  }
+
   /** The pause before the next attempt is over. */
   resume({ state }: Component): void {
     delete state.waits;
@@ -77,6 +88,7 @@ export class LifeCycle {
     delete state.waits;
     state.attempts = 0;
     this.enter(component, UNINSTANTIATED);
+    delete state.proxy;
     this.gone(component);
     state.unclean = true;
   }
@@ -89,7 +101,7 @@ export class LifeCycle {
       this.order(component, 'cleanup');
       return true;
     }
-    if (component.isProxied && !component.isPreInstantiable) return this.followProxy(component, duties);
+    if (component.isStartedByWork) return this.followProxy(component, duties);
     const isWanted = this.isWanted(component, duties);
     if (state.presence === INSTANTIATED) {
       if (isWanted || !this.mayEnd(component)) return false;
@@ -97,7 +109,8 @@ export class LifeCycle {
       this.order(component, 'terminate');
       return true;
     }
-    if (!isWanted || unit.state.disabled || node.state.disabled) {
+    const isLockedOut = !mayStart(component) && !this.effects.hasOlderMembers?.();
+    if (!isWanted || isLockedOut || unit.state.disabled || node.state.disabled) {
       if (state.presence === UNINSTANTIATED) return false;
       this.enter(component, UNINSTANTIATED);
       return true;
@@ -111,10 +124,21 @@ export class LifeCycle {
   /** It is started and ended by being given work. */
   private followProxy(component: Component, duties: readonly Duty[] | undefined): boolean {
     const { state } = component;
-    const proxy = proxyOf(component)?.state.owner;
-    const isThere = isNeeded(component, duties) && proxy !== undefined;
+    const proxy = proxyOf(component);
+    let isThere = isNeeded(component, duties) && proxy !== undefined;
+    if (this.effects.hasOlderMembers?.()) {
+      if (isThere && !component.isRunning) state.owner = proxy!.state.owner!;
+    } else {
+      // It runs until its proxy has confirmed the removal of its work.
+      isThere ||= component.isActive || state.calls.length > 0;
+      const isOrphan = component.isRunning ? state.owner === undefined : state.proxy !== proxy?.name;
+      if (isThere && isOrphan && proxy !== undefined) {
+        // Until the proxy registers it, the proxy's own handle is asked.
+        state.owner = proxy.state.owner!;
+        delete state.proxy;
+      }
+    }
     if (component.isRunning === isThere) return false;
-    if (isThere) state.owner = proxy;
     this.enter(component, isThere ? INSTANTIATED : UNINSTANTIATED);
     return true;
   }
@@ -186,8 +210,11 @@ export class LifeCycle {
     state.calls = [];
     delete state.unclean;
     delete state.fails;
-    delete state.owner;
-    delete state.proxy;
+    // A proxy registers such a component once, for all its starts.
+    if (!component.isStartedByWork || state.proxy === undefined || this.effects.hasOlderMembers?.()) {
+      delete state.owner;
+      delete state.proxy;
+    }
     if (state.presence !== RESTARTING && state.presence !== INSTANTIATING) this.enter(component, UNINSTANTIATED);
   }
 

@@ -43,6 +43,8 @@ export interface ComponentRecord {
   /** The library handle that registered it, and its proxy if it has one. */
   owner?: string;
   proxy?: string;
+  /** The library handle that has asked for one callback for each piece of work; it counts while it is the owner. */
+  namedFor?: string;
   /** By work: the state that it has accepted. */
   held: Record<string, HaState>;
   calls: Call[];

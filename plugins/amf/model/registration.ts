@@ -1,3 +1,4 @@
+import { nodeOfOwner } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import { Presence } from '../states.js';
 import type { Cluster, Component } from './entities.js';
@@ -16,16 +17,19 @@ export function registrable(
   cluster: Cluster,
   { component: name, proxy, process }: Registration,
   owner: string,
+  hasOlderMembers: boolean,
 ): Component {
   const component = cluster.components.get(name);
   if (component === undefined) throw new SaError('ERR_INVALID_PARAM', `AMF knows no component ${name}`);
   const { state } = component;
   if (!component.isAware) throw new SaError('ERR_BAD_OPERATION', `${name} takes no callbacks: its category is local`);
-  if (component.isProxied) checkProxy(cluster, name, proxy, owner);
+  if (component.isProxied) checkProxy(cluster, name, proxy, owner, process === proxy && !hasOlderMembers);
   else if (proxy !== '') throw new SaError('ERR_INVALID_PARAM', `${name} has no proxy: register it without one`);
   else if (process !== '' && process !== name) {
     throw new SaError('ERR_BAD_OPERATION', `this process was started as ${process}, not as ${name}`);
   }
+  // It has no start to wait for, and its work may have reached the proxy's own handle already.
+  if (component.isStartedByWork && state.proxy !== proxy && !hasOlderMembers) return component;
   if (state.owner !== undefined) throw new SaError('ERR_EXIST', `${name} is registered already`);
   const hasLostProxy = component.isProxied && component.isRunning;
   if (state.order?.kind === 'instantiate' || hasLostProxy) return component;
@@ -55,9 +59,10 @@ export function registered(cluster: Cluster, { component: name, proxy }: Registr
   return component;
 }
 
-function checkProxy(cluster: Cluster, name: string, proxy: string, owner: string): void {
+/** `isProxyProcess`: the caller was started as the proxy, and may use another handle than the one that registered it. */
+function checkProxy(cluster: Cluster, name: string, proxy: string, owner: string, isProxyProcess: boolean): void {
   if (proxy === '') throw new SaError('ERR_BAD_OPERATION', `${name} is registered by its proxy`);
-  if (cluster.components.get(proxy)?.state.owner !== owner) {
-    throw new SaError('ERR_NOT_EXIST', `${proxy} is not registered through this handle: do that first`);
-  }
+  const known = cluster.components.get(proxy)?.state.owner;
+  if (known === owner || (isProxyProcess && known !== undefined && nodeOfOwner(known) === nodeOfOwner(owner))) return;
+  throw new SaError('ERR_NOT_EXIST', `${proxy} is not registered by this process: do that first`);
 }

@@ -4,7 +4,8 @@ import type { Cluster, Component, Instance } from '../model/entities.js';
 import { proxyOf } from '../model/life-cycle.js';
 import type { Call, Order } from '../model/records.js';
 import { CallbackKind } from '../operations.js';
-import { CsiFlags } from '../states.js';
+import { CsiFlags, HaState } from '../states.js';
+import type { Backoff } from './backoff.js';
 
 /** Something that a program on this node has to answer. */
 interface Question {
@@ -29,6 +30,7 @@ export class Callbacks {
 
   constructor(
     private readonly clock: Clock,
+    private readonly backoff: Backoff,
     private readonly isLocal: (owner: OwnerId) => boolean,
     private readonly tell: (owner: OwnerId, callback: Partial<Callback>) => void,
     private readonly late: (invocation: number) => void,
@@ -60,9 +62,14 @@ export class Callbacks {
     const questions: Question[] = [];
     if (order !== undefined && component.isAsked(order.kind)) {
       const owner = state.owner ?? (component.isProxied ? proxyOf(component)?.state.owner : undefined);
-      if (owner !== undefined && this.isLocal(owner)) questions.push(orderQuestion(component, order, owner));
+      const isHere = owner !== undefined && this.isLocal(owner);
+      if (isHere && (order.kind !== 'instantiate' || this.backoff.admits(component, order.id)))
+        questions.push(orderQuestion(component, order, owner));
     }
     if (state.calls.length === 0 || state.owner === undefined || !this.isLocal(state.owner)) return questions;
+    const [first] = state.calls as [Call];
+    const isStart = component.isStartedByWork && first.ha === HaState.ACTIVE && !component.isActive;
+    if (isStart && !this.backoff.admits(component, first.id)) return questions;
     for (const call of state.calls) questions.push(callQuestion(component, call, state.owner));
     return questions;
   }

@@ -5,6 +5,7 @@ import type { Component } from '../model/entities.js';
 const MIN_UPTIME_MS = 10_000;
 /** The delay of a start, by the number of such failures in a row. After the last one the component is given up. */
 const DELAYS_MS = [0, 0, 0, 250, 500, 1000, 2000, 4000, 8000];
+export const MAX_DELAY_MS = DELAYS_MS.at(-1)!;
 /** So many failures, each this soon after the previous one, are reported as a crash loop. */
 const MIN_LOOP_FAILURES = 3;
 const LOOP_INTERVAL_MS = 60_000;

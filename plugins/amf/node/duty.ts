@@ -2,6 +2,7 @@ import type { Clock, Logger, OwnerId, Power, Processes, QuorumView } from 'chora
 import type { Callback, ErrorReport, Report } from '../messages.proto.js';
 import type { Cluster } from '../model/entities.js';
 import { RecommendedRecovery } from '../states.js';
+import { Backoff } from './backoff.js';
 import { Callbacks } from './callbacks.js';
 import type { CrashLoops } from './crash-loops.js';
 import { HealthChecks } from './health-checks.js';
@@ -29,6 +30,7 @@ export interface DutySurroundings {
   /** The services of this node have been synchronized with the others'. */
   isMember(): boolean;
   isSynchronizing(): boolean;
+  hasOlderMembers(): boolean;
   isLocal(owner: OwnerId): boolean;
   ask(owner: OwnerId, callback: Partial<Callback>): void;
   // What all nodes are told, in order.
@@ -47,6 +49,8 @@ export class NodeDuty {
   readonly monitors: Monitors;
   private readonly supervisor: Supervisor;
   private readonly callbacks: Callbacks;
+  private readonly backoff: Backoff;
+  private cluster: Cluster | undefined;
   /** All was ended here, or nothing has run yet. Nothing runs before all know that this node begins anew. */
   private isOver = true;
   /** Processes that were killed are dying. */
@@ -67,14 +71,21 @@ export class NodeDuty {
     const ask: DutySurroundings['ask'] = (owner, callback) => surroundings.ask(owner, callback);
     this.healthChecks = new HealthChecks({ clock, isWaiting, ask, failed });
     const reports = new Reports(clock, (all) => surroundings.report(all));
+    this.backoff = new Backoff({
+      ...surroundings,
+      report: (report) => reports.add(report),
+      due: () => this.look(this.cluster!),
+    });
     this.supervisor = new Supervisor({
       ...surroundings,
-      report: (component, order, ok, cause) => reports.add({ component, order, ok, cause }),
+      backoff: this.backoff,
+      report: (component, order, ok, cause) => reports.add({ component, order, ok, cause, cancelled: false }),
       failed: (component, life, cause) => failed(component, RecommendedRecovery.NO_RECOMMENDATION, cause, life),
       forget: (component) => this.monitors.forget(component),
     });
     this.callbacks = new Callbacks(
       clock,
+      this.backoff,
       (owner) => surroundings.isLocal(owner),
       ask,
       (invocation) => surroundings.late(invocation),
@@ -88,7 +99,9 @@ export class NodeDuty {
 
   /** Does what the model says, if it may. */
   look(cluster: Cluster): void {
+    this.cluster = cluster;
     if (!this.mayServe) return;
+    for (const component of cluster.components.values()) this.backoff.look(component);
     this.callbacks.look(cluster);
     this.supervisor.look(cluster);
     const { power, nodeId } = this.surroundings;
@@ -131,6 +144,7 @@ export class NodeDuty {
   private endAll(): void {
     this.isOver = true;
     this.callbacks.clear();
+    this.backoff.clear();
     if (this.isEnding) return;
     this.isEnding = true;
     this.supervisor.stop(() => {

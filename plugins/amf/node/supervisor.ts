@@ -1,9 +1,9 @@
-import type { Clock, Logger, Processes, Timer } from 'chorale/sdk/engine';
+import type { Clock, Logger, Processes } from 'chorale/sdk/engine';
 import type { Cluster, Component } from '../model/entities.js';
 import { proxyOf } from '../model/life-cycle.js';
 import type { Order } from '../model/records.js';
-import { HaState, Presence } from '../states.js';
-import type { CrashLoops } from './crash-loops.js';
+import { HaState } from '../states.js';
+import type { Backoff } from './backoff.js';
 import { Programs } from './programs.js';
 import type { Done } from './programs.js';
 
@@ -13,7 +13,7 @@ export interface SupervisorEffects {
   readonly clock: Clock;
   readonly log: Logger;
   readonly processes: Processes;
-  readonly crashLoops: CrashLoops;
+  readonly backoff: Backoff;
   /** Of the node's configuration. */
   readonly folder: string;
   /** Tells all nodes how an order went. */
@@ -29,8 +29,6 @@ export class Supervisor {
   private readonly programs: Programs;
   /** By component: the order that was begun last. */
   private readonly begun = new Map<string, number>();
-  /** By component: a start that is backing off. */
-  private readonly delayed = new Map<string, Timer>();
   /** Components that were started here, and not yet terminated or cleaned up. */
   private readonly used = new Set<string>();
 
@@ -51,19 +49,13 @@ export class Supervisor {
   /** Ends everything at once: another node may do it soon. */
   stop(gone: () => void): void {
     this.begun.clear();
-    for (const timer of this.delayed.values()) timer.stop();
-    this.delayed.clear();
     this.programs.killAll(gone);
   }
 
   private lookAt(component: Component): void {
-    const { order, presence } = component.state;
-    if (presence === Presence.INSTANTIATION_FAILED) this.effects.crashLoops.reset(component);
-    if (this.delayed.has(component.name) && order?.id !== this.begun.get(component.name)) {
-      this.delayed.get(component.name)!.stop();
-      this.delayed.delete(component.name);
-    }
+    const { order } = component.state;
     if (order === undefined || this.begun.get(component.name) === order.id || !isOurs(component, order)) return;
+    if (order.kind === 'instantiate' && !this.effects.backoff.admits(component, order.id)) return;
     this.begun.set(component.name, order.id);
     this.carryOut(component, order);
   }
@@ -79,33 +71,15 @@ export class Supervisor {
       return true;
     };
     const variables = variablesOf(component);
-    if (kind === 'instantiate') this.instantiate(component, id, variables, done);
-    else if (kind === 'cleanup') {
+    if (kind === 'instantiate') {
+      this.used.add(name);
+      this.programs.instantiate(component, id, variables, done);
+    } else if (kind === 'cleanup') {
       this.effects.forget(name);
       const isPrecaution = !this.used.has(name) && !component.isProxied;
       this.programs.cleanup(component, variables, isPrecaution, done);
     } else if (isAware) this.programs.leave(component, done);
     else this.programs.terminate(component, variables, done);
-  }
-
-  private instantiate(component: Component, order: number, variables: Record<string, string>, done: Done): void {
-    const { crashLoops, clock, log } = this.effects;
-    const { name } = component;
-    const start = (): void => {
-      this.delayed.delete(name);
-      this.used.add(name);
-      crashLoops.started(component);
-      this.programs.instantiate(component, order, variables, done);
-    };
-    const delay = crashLoops.delayOf(component);
-    if (delay === undefined) done(false, 'it keeps failing right after its start');
-    else if (delay === 0) start();
-    else {
-      log.log('warning', `${name} is in a crash loop: its next start is in ${delay} ms`);
-      const timer = clock.timer(start);
-      this.delayed.set(name, timer);
-      timer.start(delay);
-    }
   }
 }
 

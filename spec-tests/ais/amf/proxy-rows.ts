@@ -1,16 +1,17 @@
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
-import { HaState, HealthCheckInvocation, RecommendedRecovery } from '../../../plugins/amf/index.js';
-import { AmfCluster, component, work } from './cluster.js';
+import { AdminOperation, HaState, HealthCheckInvocation, RecommendedRecovery } from '../../../plugins/amf/index.js';
+import { AmfCluster, component, unit, work } from './cluster.js';
 import type { ModelChanges } from './cluster.js';
 import type { ComponentProgram } from './machine.js';
+import { outcomeName } from '../cluster.js';
 import { libraries } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';
 
 const [P, D] = [component('P'), component('D')];
 
 /** A proxy P with the work XP, and D, which it speaks for, with the work XD. */
-const proxied = (settings: object = {}): ModelChanges => ({
+export const proxied = (settings: object = {}): ModelChanges => ({
   components: {
     P: { types: ['TP'] },
     D: { types: ['TD'], category: 'proxied', proxyWork: 'XP', instantiate: '', cleanup: '', ...settings },
@@ -67,15 +68,57 @@ export function proxyRows(table: ConformanceTable): void {
   });
   table.row('AMF-PXY-07', 'what is started by its work', async () => {
     const at = await AmfCluster.of(proxied({ capability: 'non_preinstantiable' }));
-    expect(toldOf(at.process('P'), D)).to.deep.equal(['csiSet']);
+    const [first, second] = [at.process('P'), at.process('P', 'U2')];
+    expect(toldOf(first, D)).to.deep.equal(['csiSet']);
+    expect(toldOf(second, component('D', 'U2')), 'a standby is not started').to.deep.equal([]);
+    first.delayMs = () => (first.told.at(-1)!.arguments[0] === D ? 800 : 0);
+    await at.administer(AdminOperation.LOCK, unit('U1'));
+    expect(toldOf(first, D)).to.deep.equal(['csiSet', 'csiRemove']);
+    expect(toldOf(second, component('D', 'U2')), 'before the first has ended').to.deep.equal([]);
+    await at.quiet();
+    expect(second.words.at(-1)).to.equal('ACTIVE XD');
   });
+  table.row(
+    ['AMF-REG-10', 'AMF-PXY-07'],
+    'a proxy registers it through a second handle, when it is made active',
+    async () => {
+      const outcomes: string[] = [];
+      const second: string[] = [];
+      const began = (proxy: ComponentProgram): void => {
+        const register = async (invocation: bigint): Promise<void> => {
+          const note =
+            (name: string) =>
+            (asked: bigint): void => {
+              second.push(name);
+              void amf.response(asked, 'OK');
+            };
+          const own = { ...proxy.callbacks, csiSet: note('csiSet'), proxiedComponentCleanup: note('cleanup') };
+          const amf = await libraries.amf(proxy.program, P).initialize(own, B_01_01, { dispatch: 'automatic' });
+          outcomes.push(await amf.componentRegister(D, P).then(() => 'OK', outcomeName));
+          await proxy.amf.response(invocation, 'OK');
+        };
+        proxy.answers = (callback, [name]) => {
+          if (callback !== 'csiSet' || name !== P) return 'OK';
+          void register(proxy.told.at(-1)!.arguments.at(-1) as bigint);
+          return undefined;
+        };
+      };
+      const prepare = ({ machines }: AmfCluster): void => void (machines.get(1)!.began = began);
+      const at = await AmfCluster.of(proxied({ capability: 'non_preinstantiable' }), { prepare });
+      expect(outcomes).to.deep.equal(['OK']);
+      await at.ais.settled(at.amf.componentErrorReport(D, 0n, RecommendedRecovery.COMPONENT_RESTART));
+      await at.quiet();
+      expect(second).to.deep.equal(['csiSet', 'cleanup', 'csiSet']);
+      expect(toldOf(at.process('P'), D)).to.deep.equal([]);
+    },
+  );
   table.row(
     ['AMF-REG-11', 'AMF-REG-12', 'AMF-REG-21', 'AMF-REG-22', 'AMF-REG-23'],
     'who registers and unregisters for others',
     async () => {
       const at = await AmfCluster.of(proxied());
       const { amf, callbacks, program } = at.process('P');
-      const stranger = await at.ais.settled(libraries.amf(program, P).initialize(callbacks, B_01_01));
+      const stranger = await at.ais.settled(libraries.amf(program, undefined).initialize(callbacks, B_01_01));
       expect(await at.outcome(() => stranger.componentRegister(D, P))).to.equal('NOT_EXIST');
       const some = { ...callbacks, proxiedComponentCleanup: undefined } as never;
       const without = await at.ais.settled(libraries.amf(program, P).initialize(some, B_01_01));

@@ -4,6 +4,9 @@ import { CreationFlags } from '../../../plugins/ckpt/index.js';
 import { FilterType } from '../../../plugins/evt/index.js';
 import { LockFlags } from '../../../plugins/lck/index.js';
 import clm, { SA_CLM_LOCAL_NODE_ID } from '../../../plugins/clm/index.js';
+import { AdminOperation } from '../../../plugins/amf/index.js';
+import { AmfCluster, unit } from '../amf/cluster.js';
+import type { ComponentProgram } from '../amf/machine.js';
 import { CkptCluster, A1, RWC, bytes } from '../ckpt/cluster.js';
 import { AisCluster } from '../cluster.js';
 import { EvtCluster } from '../evt/cluster.js';
@@ -18,6 +21,25 @@ describe('the C libraries for openais’s programs', () => {
   before(() => linkWith({ family: 'openais' }));
   after(() => linkWith({}));
   inC(() => {
+    it('name the CSI in every callback', async () => {
+      const instances = { S: { work: { X1: { type: 'T' }, X2: { type: 'T' } } } };
+      const at = await AmfCluster.of({ components: { C: { types: ['T'] } }, instances });
+      await at.administer(AdminOperation.LOCK, unit('U1'));
+      expect(at.process('C', 'U2').words).to.deep.equal(['STANDBY X1', 'STANDBY X2', 'ACTIVE X1', 'ACTIVE X2']);
+      expect(at.process('C').words.slice(2)).to.deep.equal(['QUIESCED X1', 'QUIESCED X2', 'REMOVE X1', 'REMOVE X2']);
+    });
+    it('run a component that has no callbacks for CSIRemove and Terminate', async () => {
+      const began = ({ callbacks }: ComponentProgram): void =>
+        void Object.assign(callbacks, { csiRemove: undefined, componentTerminate: undefined });
+      const at = await AmfCluster.of({}, { prepare: ({ machines }) => void (machines.get(1)!.began = began) });
+      const first = at.process('C1');
+      expect(first.words).to.deep.equal(['ACTIVE X1']);
+      await at.administer(AdminOperation.LOCK, unit('U1'));
+      expect(await at.unit('U1')).to.deep.include({ assignments: [], operational: 'ENABLED' });
+      expect(at.process('C1')).to.equal(first);
+      await at.administer(AdminOperation.LOCK_INSTANTIATION, unit('U1'));
+      expect(await at.unit('U1')).to.include({ presence: 'UNINSTANTIATED', operational: 'ENABLED' });
+    });
     it('look at no time-out where something is opened', async () => {
       const ckpt = await CkptCluster.of();
       const checkpoints = await ckpt.process();

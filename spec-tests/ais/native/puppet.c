@@ -259,6 +259,11 @@ void callback_4_9(SaInvocationT invocation, const SaNameT *component, SaAmfHASta
 void callback_4_9(SaInvocationT invocation, const SaNameT *component, SaAmfHAStateT state, SaAmfCSIDescriptorT work) {
     called_back(4, 9, (uint64_t[]){invocation, (uintptr_t)component, state, (uintptr_t)&work});
 }
+#else
+void callback_4_9(SaInvocationT invocation, const SaNameT *component, SaAmfHAStateT state, SaAmfCSIDescriptorT *work);
+void callback_4_9(SaInvocationT invocation, const SaNameT *component, SaAmfHAStateT state, SaAmfCSIDescriptorT *work) {
+    called_back(4, 9, (uint64_t[]){invocation, (uintptr_t)component, state, (uintptr_t)work});
+}
 #endif
 
 /* ---- What the test orders while everybody waits ---- */

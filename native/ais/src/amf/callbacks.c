@@ -16,6 +16,7 @@ enum asked_kind {
 struct asked {
     struct callback callback;
     enum asked_kind kind;
+    SaAmfHandleT handle;
     SaInvocationT invocation;
     SaNameT component;
     SaAmfHealthcheckKeyT key;
@@ -65,6 +66,16 @@ static void run(struct callback *callback) {
         break;
 #endif
     }
+}
+
+/*
+ * A program of openais may lack a callback. A CSI is removed only after CSISet has ended the work on it, so nothing is
+ * left to do. All else fails at once, and AMF cleans the component up.
+ */
+static void answer_for_program(struct callback *callback) {
+    struct asked *asked = (struct asked *)callback;
+    SaAisErrorT result = asked->kind == ASKED_CSI_REMOVE ? SA_AIS_OK : SA_AIS_ERR_FAILED_OPERATION;
+    saAmfResponse(asked->handle, asked->invocation, result);
 }
 
 /* Whether the program has given the callback. */
@@ -130,10 +141,12 @@ static void describe_work(struct asked *asked, const struct amf_callback *notice
 }
 
 static void queue_asked(struct session *session, const struct amf_callback *notice) {
-    struct asked *asked = callback_create(session, sizeof *asked, run);
+    bool has_callback = is_given(&((struct amf *)session)->callbacks, notice->kind);
+    struct asked *asked = callback_create(session, sizeof *asked, has_callback ? run : answer_for_program);
     if (asked == NULL) return;
     asked->callback.freed = freed;
     asked->kind = (enum asked_kind)notice->kind;
+    asked->handle = session->object.handle;
     asked->invocation = notice->invocation;
     name_copy(&asked->component, notice->component);
     if (notice->key.length > 0 && notice->key.length <= SA_AMF_HEALTHCHECK_KEY_MAX) {
@@ -145,14 +158,11 @@ static void queue_asked(struct session *session, const struct amf_callback *noti
     else callback_drop(asked);
 }
 
-/*
- * What cannot be asked, for want of memory or of the callback, is not answered: AMF takes it for an error of the
- * component.
- */
+/* What cannot be asked for want of memory is not answered: AMF takes it for an error of the component. */
 void amf_asked(struct session *session, const void *body, size_t length) {
     struct amf_callback notice;
     struct proto_memory memory = {0};
     bool is_read = proto_read(&amf_callback_type, body, length, &memory, &notice);
-    if (is_read && is_given(&((struct amf *)session)->callbacks, notice.kind)) queue_asked(session, &notice);
+    if (is_read) queue_asked(session, &notice);
     proto_free(&memory);
 }

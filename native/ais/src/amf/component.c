@@ -22,21 +22,24 @@ SaAisErrorT saAmfComponentNameGet(SaAmfHandleT amfHandle, SaNameT *compName) {
     return session_leave(amf, SA_AIS_OK);
 }
 
+/* openais asks for none; see answer_for_program for what happens to a missing one. */
 static bool has_callbacks(const SaAmfCallbacksT *callbacks, bool is_proxy) {
+#if AIS_OPENAIS
+    (void)callbacks;
+    (void)is_proxy;
+    return true;
+#else
     bool has_own = callbacks->saAmfCSISetCallback != NULL && callbacks->saAmfCSIRemoveCallback != NULL &&
                    callbacks->saAmfComponentTerminateCallback != NULL;
-#if AIS_OPENAIS
-    bool has_proxied = callbacks->saAmfExternalComponentInstantiateCallback != NULL &&
-                       callbacks->saAmfExternalComponentCleanupCallback != NULL;
-#else
     bool has_proxied = callbacks->saAmfProxiedComponentInstantiateCallback != NULL &&
                        callbacks->saAmfProxiedComponentCleanupCallback != NULL;
-#endif
     return has_own && (has_proxied || !is_proxy);
+#endif
 }
 
 static SaAisErrorT registration(SaAmfHandleT handle, const SaNameT *name, const SaNameT *proxy, bool is_wanted) {
-    struct amf_registration request = {0};
+    /* openais's programs use the name of the CSI in every callback, and know no TARGET_ALL. */
+    struct amf_registration request = {.named_work = AIS_OPENAIS};
     struct amf *amf;
     SaAisErrorT error = name_bytes(name, &request.component);
     if (error == SA_AIS_OK && proxy != NULL) error = name_bytes(proxy, &request.proxy);

@@ -5,8 +5,9 @@ static const struct proto_field amf_registration_fields[] = {
     {1, PROTO_BYTES, false, offsetof(struct amf_registration, component), PROTO_ALWAYS, NULL},
     {2, PROTO_BYTES, false, offsetof(struct amf_registration, proxy), PROTO_ALWAYS, NULL},
     {3, PROTO_BYTES, false, offsetof(struct amf_registration, process), PROTO_ALWAYS, NULL},
+    {4, PROTO_BOOL, false, offsetof(struct amf_registration, named_work), PROTO_ALWAYS, NULL},
 };
-const struct proto_type amf_registration_type = {sizeof(struct amf_registration), amf_registration_fields, 3};
+const struct proto_type amf_registration_type = {sizeof(struct amf_registration), amf_registration_fields, 4};
 
 static const struct proto_field amf_answer_fields[] = {
     {1, PROTO_UINT64, false, offsetof(struct amf_answer, invocation), PROTO_ALWAYS, NULL},
@@ -72,8 +73,9 @@ static const struct proto_field amf_report_fields[] = {
     {2, PROTO_UINT64, false, offsetof(struct amf_report, order), PROTO_ALWAYS, NULL},
     {3, PROTO_BOOL, false, offsetof(struct amf_report, ok), PROTO_ALWAYS, NULL},
     {4, PROTO_BYTES, false, offsetof(struct amf_report, cause), PROTO_ALWAYS, NULL},
+    {5, PROTO_BOOL, false, offsetof(struct amf_report, cancelled), PROTO_ALWAYS, NULL},
 };
-const struct proto_type amf_report_type = {sizeof(struct amf_report), amf_report_fields, 4};
+const struct proto_type amf_report_type = {sizeof(struct amf_report), amf_report_fields, 5};
 
 static const struct proto_field amf_health_check_fields[] = {
     {1, PROTO_BYTES, false, offsetof(struct amf_health_check, component), PROTO_ALWAYS, NULL},

@@ -11,6 +11,8 @@ struct amf_registration {
     struct proto_bytes proxy;
     /* The component that the process was started as; empty: AMF did not start it. */
     struct proto_bytes process;
+    /* As in openais: each piece of work has a callback of its own, which names it. */
+    bool named_work;
 };
 extern const struct proto_type amf_registration_type;
 
@@ -93,6 +95,8 @@ struct amf_report {
     uint64_t order;
     bool ok;
     struct proto_bytes cause;
+    /* Of a start that was backing off: it never began, and is no longer wanted. */
+    bool cancelled;
 };
 extern const struct proto_type amf_report_type;
 
