@@ -1,7 +1,16 @@
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { ChildProcess } from 'node:child_process';
-import { accessSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  accessSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -66,6 +75,7 @@ export type Kind = 'chorale' | 'corosync';
 
 /** Lines that a process writes, with waiting for one. */
 class Lines {
+  private readonly listeners = new Set<(line: string) => void>();
   private readonly lines: string[] = [];
   private rest = '';
 
@@ -73,6 +83,20 @@ class Lines {
     const parts = (this.rest + chunk.toString()).split('\n');
     this.rest = parts.pop()!;
     this.lines.push(...parts);
+    for (const line of parts) for (const listener of this.listeners) listener(line);
+  }
+
+  /** Resolves as soon as a matching line is written, or when `signal` aborts. */
+  next(pattern: RegExp, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const done = (): void => {
+        this.listeners.delete(listener);
+        resolve();
+      };
+      const listener = (line: string): void => (pattern.test(line) ? done() : undefined);
+      this.listeners.add(listener);
+      signal.addEventListener('abort', done);
+    });
   }
 
   get count(): number {
@@ -379,8 +403,9 @@ export class Lab {
 
   /** Another key for all nodes, as `configure`. */
   makeKey(): void {
-    rmSync(this.keyFile, { force: true });
-    writeFileSync(this.keyFile, randomBytes(256), { mode: 0o400 });
+    // A daemon may read the file at any moment.
+    writeFileSync(`${this.keyFile}.new`, randomBytes(256), { mode: 0o400 });
+    renameSync(`${this.keyFile}.new`, this.keyFile);
   }
 
   get keyFile(): string {
@@ -489,13 +514,12 @@ export class Lab {
     netlab('loss', `${host}`, `${percent}`);
   }
 
-  /** Ends everything and removes the hosts. Keeps the logs of a failed test in CHORALE_LAB_LOGS, if that is set. */
-  async close(): Promise<void> {
+  /** Ends everything and removes the hosts. Keeps the daemons' logs in the directory `keep`, if there is one. */
+  async close(keep = process.env['CHORALE_LAB_LOGS']): Promise<void> {
     for (const client of this.clients) client.end();
     for (const daemon of this.daemons) {
       daemon.signal('SIGCONT');
       if (daemon.running) await daemon.kill();
-      const keep = process.env['CHORALE_LAB_LOGS'];
       if (keep) writeFileSync(join(keep, `${daemon.host}-${daemon.kind}.log`), daemon.output.text);
     }
     netlab('down');

@@ -1,7 +1,8 @@
-import { writeFileSync } from 'node:fs';
+import { copyFileSync, writeFileSync } from 'node:fs';
 import { readMaster } from '../../core/config/satellite-keys.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { satelliteKey } from '../../core/satellites/link/keys.js';
+import type { ClusterSettings } from './lab-configuration.js';
 import { Lab } from './lab.js';
 import type { Daemon } from './lab.js';
 
@@ -10,18 +11,25 @@ export class SatelliteLab extends Lab {
   /**
    * @param token time-out of the ring's token in ms
    * @param clientsOutside see ClusterSettings; several satellites can be on one host then
+   * @param ring replaces settings of the ring
    */
-  constructor(hosts: number, token = 1000, clientsOutside = false) {
-    const settings = { nodes: 3, hosts, transport: 'udpu', token, clientsOutside } as const;
+  constructor(hosts: number, token = 1000, clientsOutside = false, ring: Partial<ClusterSettings> = {}) {
+    const settings = { nodes: 3, hosts, transport: 'udpu', token, clientsOutside, ...ring } as const;
     super(settings);
-    const section = ['satellites {', `  keyfile: ${this.keyFile}`, '  nodeids: 1000-1999', '}'];
+    // A file of its own, as the ring's key may be rotated.
+    copyFileSync(this.keyFile, this.masterKeyFile);
+    const section = ['satellites {', `  keyfile: ${this.masterKeyFile}`, '  nodeids: 1000-1999', '}'];
     this.configure({ ...settings, sections: [section.join('\n')] });
+  }
+
+  get masterKeyFile(): string {
+    return this.file('satellites.key');
   }
 
   /** A satellite on a host, not started. It knows these ring nodes to begin with. */
   satellite(host: number, parents: readonly number[] = [1], nodeId = 1000 + host): Daemon {
     const keyFile = this.file(`${nodeId}.key`);
-    writeFileSync(keyFile, satelliteKey(sodiumCipher, readMaster(sodiumCipher, this.keyFile, 'the key'), nodeId));
+    writeFileSync(keyFile, satelliteKey(sodiumCipher, readMaster(sodiumCipher, this.masterKeyFile, 'the key'), nodeId));
     const satellite = this.daemon(host, 'chorale', `${nodeId}`);
     satellite.configuration = this.file(`${nodeId}.conf`);
     const sections = [

@@ -1,73 +1,95 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { expect } from 'chai';
 import { Random } from '../../core/sim/random.js';
 import { needsLab } from '../interop/lab.js';
+import { SLICE } from '../support/effort.js';
 import { PROPERTIES } from './faults/checks.js';
 import { FaultyCluster } from './faults/cluster.js';
-import { episodes, faultText, lastingFault } from './faults/schedule.js';
-import type { Episode } from './faults/schedule.js';
+import type { History } from './faults/history.js';
+import { modesFor } from './faults/modes.js';
+import type { Mode } from './faults/modes.js';
+import { Run } from './faults/run.js';
+import { Schedule } from './faults/schedule.js';
 
 const SEED = Number(process.env['FAULTS_SEED'] ?? Math.floor(Math.random() * 1e6));
-const SECONDS = Number(process.env['FAULTS_SECONDS'] ?? 60);
+const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? (SLICE ? 1 : 5));
 const NODES = Number(process.env['FAULTS_NODES'] ?? 3);
-const ROUND_MS = 12_000;
-/** Each third round has one fault only, which lasts. */
-const TRIAL_MS = 30_000;
-/** Two sides are quorate together for a token time-out at most (docs/concepts/guarantees.md), which is 1650 ms on three nodes. */
-const OVERLAP_MS = 1000 + 650 * (NODES - 2) + 350;
-const BOUNDS = { overlapMs: OVERLAP_MS, wakingMs: 1000, answerMs: 20_000 };
-const AGAIN = `FAULTS_SEED=${SEED} FAULTS_SECONDS=${SECONDS} FAULTS_NODES=${NODES} npm run test:long -- -f "a cluster under faults"`;
+const MODES = (process.env['FAULTS_MODES'] ?? `timeouts,leases${SLICE ? '' : ',defaults'}`).split(',');
+const CIPHERS = [
+  ['aes256', 'sha256'],
+  ['aes256-gcm', 'none'],
+  ['chacha20-poly1305', 'none'],
+] as const;
+/** Longer than the token timeout of the short modes. */
+const HARMLESS_MS = 1500;
+/** Every fifth round has one fault only, which lasts. */
+const LASTING_EVERY = 5;
+
+function commandFor(modes: readonly string[]): string {
+  const variables = `FAULTS_SEED=${SEED} FAULTS_ROUNDS=${ROUNDS} FAULTS_NODES=${NODES} FAULTS_MODES=${modes.join()}`;
+  return `${variables} npx mocha --no-parallel spec-tests/long/faults.long.ts`;
+}
+
+async function playRounds(run: Run, cluster: FaultyCluster, random: Random, { roundMs, bounds }: Mode): Promise<void> {
+  if (!(await run.calm())) return;
+  await run.tolerate(new Schedule(random.split('harmless'), cluster.hosts).harmless(), HARMLESS_MS);
+  for (let round = 1; (await run.calm()) && round <= ROUNDS; round++) {
+    const schedule = new Schedule(random.split(`round ${round}`), cluster.hosts);
+    if (round === 1) await run.play(schedule.failover(roundMs, cluster.application.copies.at(-1)!.node));
+    else if (round % LASTING_EVERY === 0) await run.endure(schedule.lasting(), bounds.answerMs + 10_000);
+    else await run.play(schedule.mixed(roundMs));
+  }
+}
 
 /**
- * Real daemons under faults that a seed draws, with a client program on each node that writes down what it sees. The checks
- * (faults/checks.ts) hold that against what is promised. The seed is FAULTS_SEED, a new one each time if it is not given; rounds of
- * faults begin for FAULTS_SECONDS (60), on FAULTS_NODES nodes (3). With CHORALE_LAB_LOGS the history is kept beside the logs.
+ * Real daemons under faults that a seed draws. A client on each ring node and satellite records what it sees, and the checks
+ * (faults/checks.ts) compare that with what the manual promises. A seed repeats the faults, but not their exact timing.
+ *
+ * FAULTS_SEED is new each time by default; FAULTS_ROUNDS, FAULTS_NODES and FAULTS_MODES (faults/modes.ts) set the size of the run.
+ * With CHORALE_LAB_LOGS each mode keeps its logs and history in a directory there.
  */
 describe('a cluster under faults', function () {
   needsLab(this);
-  let cluster: FaultyCluster;
-  before(async () => {
-    console.log(`      again: ${AGAIN}`);
-    cluster = new FaultyCluster(NODES);
-    await cluster.start();
-    const random = new Random(SEED);
-    const end = performance.now() + 1000 * SECONDS;
-    for (let round = 1; performance.now() < end; round++) {
-      console.log(`      round ${round}`);
-      const own = random.split(`round ${round}`);
-      if (round % 3 === 0) {
-        const fault = lastingFault(own, NODES);
-        console.log(`      ${TRIAL_MS / 1000} s: ${faultText(fault)}`);
-        await cluster.endure(fault, TRIAL_MS);
-      } else await Promise.all(episodes(own, NODES, ROUND_MS).map(happen));
-      await cluster.calm(BOUNDS.answerMs + 5000);
-    }
-    await cluster.finish();
-  });
-  after(async () => {
-    const keep = process.env['CHORALE_LAB_LOGS'];
-    if (keep) writeFileSync(join(keep, 'history.json'), JSON.stringify(cluster.history));
-    await cluster.close();
-  });
+  // Every wait of a run has its own limit.
+  this.timeout(0);
+  before(() => console.log(`      to repeat: ${commandFor(MODES)}`));
 
-  async function happen({ from, to, fault }: Episode): Promise<void> {
-    await setTimeout(from);
-    console.log(`      ${(from / 1000).toFixed(1)} s to ${(to / 1000).toFixed(1)} s: ${faultText(fault)}`);
-    await cluster.begin(fault);
-    await setTimeout(to - from);
-    await cluster.end(fault);
-  }
+  for (const [name, mode] of Object.entries(modesFor(NODES)).filter(([one]) => MODES.includes(one))) {
+    describe(`with ${name}`, () => {
+      let history: History;
+      let steps: readonly string[];
+      before(async () => {
+        const random = new Random(SEED).split(name);
+        const cluster = new FaultyCluster({
+          nodes: NODES,
+          ...mode.settings,
+          encryption: random.pick(CIPHERS),
+          totem: [...(mode.settings.totem ?? []), `link_mode: ${random.pick(['passive', 'active', 'rr'])}`],
+          // The map has room for 5000 keys.
+          mapEveryMs: Math.max(100, (NODES * ROUNDS * mode.roundMs) / 1500),
+        });
+        const run = new Run(cluster, mode.bounds);
+        steps = run.steps;
+        const logs = process.env['CHORALE_LAB_LOGS'] && join(process.env['CHORALE_LAB_LOGS'], name);
+        if (logs) mkdirSync(logs, { recursive: true });
+        try {
+          await playRounds(run, cluster, random, mode);
+          history = await run.finish();
+          if (logs) writeFileSync(join(logs, 'history.json'), JSON.stringify({ ...history, steps }));
+        } finally {
+          await cluster.close(logs);
+        }
+      });
 
-  it('keeps every daemon running', () => {
-    expect(cluster.failed).to.deep.equal([]);
-  });
-
-  for (const [property, check] of Object.entries(PROPERTIES)) {
-    it(property, () => {
-      const found = check(cluster.history, BOUNDS);
-      if (found.length > 0) expect.fail(`${found.slice(0, 10).join('\n')}\n${found.length} in all; again: ${AGAIN}`);
+      for (const [property, check] of Object.entries(PROPERTIES)) {
+        it(property, () => {
+          const found = check(history, mode.bounds);
+          if (found.length === 0) return;
+          const summary = `${found.length} in all; to repeat: ${commandFor([name])}`;
+          expect.fail([...found.slice(0, 10), summary, ...steps].join('\n'));
+        });
+      }
     });
   }
 });

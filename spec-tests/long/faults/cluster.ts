@@ -1,123 +1,96 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { B_01_01, daemonBindings } from 'chorale/sdk';
-import { Lab } from '../../interop/lab.js';
+import { readFileSync } from 'node:fs';
+import { openCfg } from 'chorale/cfg';
+import { keyIdOf } from '../../../core/daemon/encryption/secret.js';
+import type { ClusterSettings } from '../../interop/lab-configuration.js';
 import type { Daemon } from '../../interop/lab.js';
-import { MsgLibrary } from '../../../plugins/msg/index.js';
+import { SatelliteLab } from '../../interop/satellite-lab.js';
 import { eventually } from '../../support/wait.js';
-import { SERVICES } from './checks.js';
-import type { Calm, Entry, History, Pause, ProgramLog, Trial } from './history.js';
+import { Application } from './application.js';
+import { ClientProcess } from './client-process.js';
+import { SATELLITE_BASE } from './history.js';
+import type { Exit, Pause } from './history.js';
 import { Network } from './network.js';
-import { faultText } from './schedule.js';
-import type { Fault } from './schedule.js';
+import { CpuWaits, processTree, signalIfAlive } from './processes.js';
+import type { Fault, Hosts } from './schedule.js';
 import { now } from './writing.js';
 
-/** Built, as the daemons are: while a cluster is under faults nobody should wait for a compiler. */
-const PROGRAM = fileURLToPath(new URL('../../../dist/spec-tests/long/faults/program.js', import.meta.url));
+const SATELLITES = 2;
+const SERVICES = ['lck', 'ckpt', 'msg', 'amf'].map((name) => `chorale/${name}`);
 
-/** A client program in a process of its own, and what it wrote. */
-class Program implements ProgramLog {
-  readonly entries: Entry[] = [];
-  readonly program: string;
-  killed?: number;
-  private readonly child: ChildProcess;
-  private rest = '';
-
-  constructor(
-    readonly node: number,
-    number: number,
-    socket: string,
-  ) {
-    this.program = `client ${number}`;
-    this.child = spawn(process.execPath, [PROGRAM, socket, `${node}`, `${number}`], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    });
-    this.child.stdout!.on('data', (chunk: Buffer) => {
-      const lines = (this.rest + chunk.toString()).split('\n');
-      this.rest = lines.pop()!;
-      for (const line of lines) this.entries.push(JSON.parse(line) as Entry);
-    });
-  }
-
-  signal(name: NodeJS.Signals): void {
-    this.child.kill(name);
-  }
-
-  tell(word: string): void {
-    this.child.stdin!.write(`${word}\n`);
-  }
-
-  async gone(): Promise<void> {
-    if (this.child.stdout!.closed) return;
-    await once(this.child, 'close');
-  }
-
-  async kill(): Promise<void> {
-    if (this.killed !== undefined) return;
-    this.killed = now();
-    this.signal('SIGKILL');
-    await this.gone();
-  }
-
-  isServedSince(from: number): boolean {
-    return SERVICES.every((service) =>
-      this.entries.some((entry) => entry.is === 'served' && entry.service === service && entry.from >= from),
-    );
-  }
+export interface ClusterOptions extends Pick<ClusterSettings, 'nodes' | 'token' | 'totem'> {
+  readonly encryption: readonly [cipher: string, hash: string];
+  /** The interval between a client's changes of the cluster map. */
+  readonly mapEveryMs: number;
 }
 
-/** Daemons and their clients on hosts of the laboratory, and what is done to them. */
+/** A pause or freeze that has not ended. */
+interface Suspension {
+  readonly node: number;
+  readonly from: number;
+  readonly pids: readonly number[];
+}
+
+/** Ring nodes on two encrypted links, satellites, a client on each of them and an application; and the faults that can strike them. */
 export class FaultyCluster {
-  readonly lab: Lab;
-  private readonly daemons: Daemon[];
+  readonly hosts: Hosts;
+  readonly application: Application;
+  /** By host: ring nodes, then satellites. */
+  readonly daemons: Daemon[];
+  readonly clients: ClientProcess[] = [];
+  readonly pauses: Pause[] = [];
+  readonly exits: Exit[] = [];
+  readonly cpu: CpuWaits;
+  private readonly lab: SatelliteLab;
   private readonly network: Network;
-  private readonly programs: Program[] = [];
-  private readonly calms: Calm[] = [];
-  private readonly trials: Trial[] = [];
-  private readonly pauses: Pause[] = [];
-  /** Faults that keep a daemon from being there, or from running, with when they began. */
-  private readonly down = new Set<Fault>();
-  private readonly stopped = new Map<Fault, number>();
-  /** Daemons that ended although nobody ended them. */
-  readonly failed: string[] = [];
+  /** The faults that keep a daemon from being started. */
+  private readonly down = new Map<Fault, number>();
+  private readonly suspensions = new Map<Fault, Suspension>();
 
-  constructor(nodes: number) {
-    const services = ['chorale/lck', 'chorale/ckpt', 'chorale/msg'];
-    this.lab = new Lab({ nodes, transport: 'udpu', services, clientsOutside: true });
-    this.daemons = this.lab.start(...Array<'chorale'>(nodes).fill('chorale'));
-    this.network = new Network(nodes);
+  constructor(private readonly options: ClusterOptions) {
+    const all = Array.from({ length: options.nodes + SATELLITES }, (_, i) => i + 1);
+    const ring = all.slice(0, options.nodes);
+    this.hosts = { ring, satellites: all.slice(options.nodes) };
+    const settings = { ...options, transport: 'knet', networks: 2, services: SERVICES } as const;
+    const lab = (this.lab = new SatelliteLab(all.length, undefined, true, settings));
+    this.application = new Application(lab);
+    this.network = new Network(all.length);
+    this.daemons = all.map((host) => (ring.includes(host) ? lab.daemon(host, 'chorale') : lab.satellite(host, ring)));
+    for (const daemon of this.daemons) daemon.start();
+    for (const host of all) this.startClient(host);
+    this.cpu = new CpuWaits(() => new Map(all.map((host) => [this.nodeIdOf(host), this.processesOf(host)])));
   }
 
-  get history(): History {
-    const { programs, calms, trials, pauses } = this;
-    return { programs, calms, trials, pauses };
+  get ringDaemons(): Daemon[] {
+    return this.daemons.slice(0, this.options.nodes);
   }
 
-  async start(): Promise<void> {
-    await this.lab.oneRing();
-    for (const { host } of this.daemons) this.startProgram(host);
-    await this.calm(60_000);
+  /** The id of the key in the nodes' key file. */
+  get fileKey(): string {
+    return keyIdOf(...this.options.encryption, readFileSync(this.lab.keyFile));
+  }
+
+  nodeIdOf(host: number): number {
+    return host > this.options.nodes ? SATELLITE_BASE + host : host;
   }
 
   async begin(fault: Fault): Promise<void> {
     switch (fault.kind) {
       case 'kill':
       case 'stop':
-        this.down.add(fault);
+        this.down.set(fault, fault.node);
         // One that is asked to end may be frozen, and not hear of it until it goes on.
-        this.daemon(fault).signal(fault.kind === 'kill' ? 'SIGKILL' : 'SIGTERM');
+        this.daemon(fault.node).signal(fault.kind === 'kill' ? 'SIGKILL' : 'SIGTERM');
+        this.exits.push({ node: this.nodeIdOf(fault.node), at: now(), isKill: fault.kind === 'kill' });
         return;
       case 'pause':
       case 'freeze':
-        this.stopped.set(fault, now());
-        this.daemon(fault).signal('SIGSTOP');
-        if (fault.kind === 'freeze') this.program(fault.node).signal('SIGSTOP');
-        return;
+        return this.suspend(fault);
       case 'kill client':
-        return this.program(fault.node).kill();
+        return this.client(fault.node).kill();
+      case 'kill component':
+        return this.killComponent();
+      case 'rotate key':
+        return this.rotateKey(fault.node);
       default:
         return this.network.begin(fault);
     }
@@ -127,86 +100,93 @@ export class FaultyCluster {
     switch (fault.kind) {
       case 'kill':
       case 'stop':
-        await this.daemon(fault).ended();
+        await this.daemon(fault.node).ended();
         this.down.delete(fault);
-        if (![...this.down].some((other) => 'node' in other && other.node === fault.node)) this.daemon(fault).start();
+        if (![...this.down.values()].includes(fault.node)) this.daemon(fault.node).start();
         return;
       case 'pause':
       case 'freeze':
-        return this.goOn(fault);
+        return this.resume(fault);
       case 'kill client':
-        if (this.program(fault.node).killed !== undefined) this.startProgram(fault.node);
+        if (this.client(fault.node).isKilled) this.startClient(fault.node);
+        return;
+      case 'kill component':
+      case 'rotate key':
         return;
       default:
         return this.network.end(fault);
     }
   }
 
-  /** Has one fault last for so long. */
-  async endure(fault: Fault, forMs: number): Promise<void> {
-    await this.begin(fault);
-    const from = now();
-    await sleep(forMs);
-    this.trials.push({ from, to: now(), fault: faultText(fault) });
-    await this.end(fault);
+  /** Resolves when any node installs a ring, or after `maxMs`. */
+  async nextRing(maxMs: number): Promise<void> {
+    const signal = AbortSignal.timeout(maxMs);
+    await Promise.race(this.ringDaemons.map(({ output }) => output.next(/A new membership/, signal)));
   }
 
-  /** Waits until all services answer all programs again, at most for so long. */
-  async calm(patienceMs: number): Promise<void> {
-    const from = now();
-    for (const daemon of this.daemons) {
-      if (daemon.running) continue;
-      const last = daemon.output.since(Math.max(0, daemon.output.count - 5)).join('\n');
-      this.failed.push(`node ${daemon.host} ended by itself with ${await daemon.ended()}; its last lines:\n${last}`);
-      daemon.start();
+  /** @param logs a directory for the daemons' logs */
+  async close(logs?: string): Promise<void> {
+    this.cpu.close();
+    await Promise.all(this.clients.map((client) => client.kill()));
+    await this.lab.close(logs);
+  }
+
+  private startClient(host: number): void {
+    const [path, node, { mapEveryMs }] = [this.daemon(host).socket, this.nodeIdOf(host), this.options];
+    this.clients.push(new ClientProcess({ path, node, number: this.clients.length + 1, mapEveryMs }));
+  }
+
+  private daemon(host: number): Daemon {
+    return this.daemons[host - 1]!;
+  }
+
+  /** The host's last one. */
+  private client(host: number): ClientProcess {
+    return this.clients.findLast(({ log }) => log.node === this.nodeIdOf(host))!;
+  }
+
+  /** The host's daemon and client, as far as they exist. */
+  private processesOf(host: number): number[] {
+    const [daemon, client] = [this.daemon(host), this.client(host)];
+    return [...(daemon.running ? [daemon.pid] : []), ...(client.isKilled ? [] : [client.pid])];
+  }
+
+  private suspend(fault: Extract<Fault, { kind: 'pause' | 'freeze' }>): void {
+    const { node, kind } = fault;
+    const pids: number[] = [];
+    this.suspensions.set(fault, { node: this.nodeIdOf(node), from: now(), pids });
+    for (const root of this.processesOf(node)) {
+      for (const pid of processTree(root)) {
+        if (kind === 'pause' && pid !== this.daemon(node).pid) continue;
+        signalIfAlive(pid, 'SIGSTOP');
+        pids.push(pid);
+      }
     }
-    const living = this.programs.filter(({ killed }) => killed === undefined);
-    await eventually('answers', () => living.every((program) => program.isServedSince(from)), patienceMs).catch(
-      () => undefined,
-    );
-    this.calms.push({ from, to: now() });
   }
 
-  /** The programs ask for nothing new, and read what is left. */
-  async finish(): Promise<void> {
-    const living = this.programs.filter(({ killed }) => killed === undefined);
-    for (const program of living) program.tell('quiet');
-    const msg = await new MsgLibrary(daemonBindings({ path: this.daemons[0]!.socket })).initialize({}, B_01_01);
-    await eventually('the rest of the queue to be read', async () => {
-      const { usage } = await msg.queueStatusGet('jobs');
-      return usage.every(({ numberOfMessages }) => numberOfMessages === 0);
-    });
-    await msg.finalize();
-    // The last one was taken, and may not have been written down yet.
-    await sleep(1000);
-    for (const program of living) program.tell('end');
-    await Promise.all(living.map((program) => program.gone()));
+  private resume(fault: Fault): void {
+    const { node, from, pids } = this.suspensions.get(fault)!;
+    this.suspensions.delete(fault);
+    const held = [...this.suspensions.values()].flatMap((other) => other.pids);
+    for (const pid of pids) if (!held.includes(pid)) signalIfAlive(pid, 'SIGCONT');
+    this.pauses.push({ node, from, to: now(), isFreeze: fault.kind === 'freeze' });
   }
 
-  async close(): Promise<void> {
-    await Promise.all(this.programs.map((program) => program.kill()));
-    await this.lab.close();
+  private killComponent(): void {
+    const copy = this.application.copies.at(-1);
+    if (copy === undefined) return;
+    // The process may have ended, and its pid may be another one's by now.
+    const isRunning = this.processesOf(copy.node).some((root) => [...processTree(root)].includes(copy.pid));
+    if (isRunning) signalIfAlive(copy.pid, 'SIGKILL');
   }
 
-  private startProgram(node: number): void {
-    this.programs.push(new Program(node, this.programs.length + 1, this.daemons[node - 1]!.socket));
-  }
-
-  private daemon({ node }: { readonly node: number }): Daemon {
-    return this.daemons[node - 1]!;
-  }
-
-  /** The node's last one. */
-  private program(node: number): Program {
-    return this.programs.findLast((program) => program.node === node)!;
-  }
-
-  private goOn(fault: Fault & { readonly node: number }): void {
-    const from = this.stopped.get(fault)!;
-    this.stopped.delete(fault);
-    this.pauses.push({ node: fault.node, from, to: now() });
-    const others = [...this.stopped.keys()].filter((other) => 'node' in other && other.node === fault.node);
-    if (others.length === 0) this.daemon(fault).signal('SIGCONT');
-    if (!others.some(({ kind }) => kind === 'freeze')) this.program(fault.node).signal('SIGCONT');
+  private async rotateKey(host: number): Promise<void> {
+    this.lab.makeKey();
+    const reload = async (): Promise<true> => {
+      await using cfg = await openCfg({ path: this.daemon(host).socket });
+      await cfg.reload();
+      return true;
+    };
+    await eventually(`a reload on node ${host}`, () => reload().catch(() => false));
   }
 }

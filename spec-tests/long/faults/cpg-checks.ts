@@ -1,3 +1,4 @@
+import { isOnSatellite } from './history.js';
 import type { CpgChanged, CpgSeen, History } from './history.js';
 
 /** A client's time in the group, and what it saw. */
@@ -10,14 +11,17 @@ interface Stay {
 
 const nameOf = ({ from, number }: CpgSeen): string => `${number} of ${from}`;
 
+const isSatellite = (stay: string): boolean => isOnSatellite({ node: parseInt(stay) });
+
 /** Whether the group's messages came to all members once, whole and in one order. */
 export function oneOrder(history: History): string[] {
   const stays = staysOf(history);
+  const ordered = withoutResent(stays);
   return [
     ...stays.flatMap(sendersOrder),
     ...ownMessages(history, stays),
-    ...stays.flatMap((one, i) => stays.slice(i + 1).flatMap((other) => sameView(one, other))),
-    ...circle(stays),
+    ...ordered.flatMap((one, i) => ordered.slice(i + 1).flatMap((other) => sameView(one, other))),
+    ...circle(ordered),
   ];
 }
 
@@ -29,10 +33,36 @@ function staysOf({ programs }: History): Stay[] {
     stays.set(entry.stay, seen);
     seen.push(entry);
   }
-  return [...stays].map(([name, seen]) => {
-    const messages = seen.filter((entry) => entry.is === 'seen');
-    return { name, seen, places: new Map(messages.map((entry, i) => [nameOf(entry), i])) };
-  });
+  return [...stays].map(([name, seen]) => stayOf(name, seen));
+}
+
+function stayOf(name: string, seen: Stay['seen']): Stay {
+  const messages = seen.filter((entry) => entry.is === 'seen');
+  return { name, seen, places: new Map(messages.map((entry, i) => [nameOf(entry), i])) };
+}
+
+/**
+ * A satellite that moves to the other side of a partition sends again what has not come back to it. Such a message has a place in the
+ * order of each side, so the places cannot be compared. A side is recognized by its members on ring nodes.
+ */
+function withoutResent(stays: readonly Stay[]): Stay[] {
+  const sides = new Map<string, string>();
+  const resent = new Set<string>();
+  for (const { seen } of stays) {
+    let side = '';
+    for (const entry of seen) {
+      if (entry.is === 'changed')
+        side = entry.members
+          .filter((member) => !isSatellite(member))
+          .sort()
+          .join();
+      else if (!isSatellite(entry.from)) continue;
+      else if (!sides.has(nameOf(entry))) sides.set(nameOf(entry), side);
+      else if (sides.get(nameOf(entry)) !== side) resent.add(nameOf(entry));
+    }
+  }
+  const isKept = (entry: CpgSeen | CpgChanged): boolean => entry.is === 'changed' || !resent.has(nameOf(entry));
+  return stays.map(({ name, seen }) => stayOf(name, seen.filter(isKept)));
 }
 
 /** Each message once, in the order of its sender, and none left out while the sender stays. */
@@ -123,13 +153,16 @@ interface Placed {
   isLast: boolean;
 }
 
-function periods({ seen }: Stay, companion: string): Map<string, Placed> {
+function periods({ name, seen }: Stay, companion: string): Map<string, Placed> {
+  // Two satellites on different sides of a partition see each other leave only if one misses a message of the other.
+  const mayPart = (leaver: string): boolean =>
+    leaver === companion || (isSatellite(name) && isSatellite(companion) && !isSatellite(leaver));
   const placed: Placed[] = [];
   let period = 0;
   for (const entry of seen) {
     if (entry.is === 'seen') {
       placed.push({ name: nameOf(entry), from: entry.from, place: placed.length, period, isLast: false });
-    } else if (entry.left.includes(companion)) {
+    } else if (entry.left.some(mayPart)) {
       for (let i = placed.length - 1; i >= 0; i--) {
         const message = placed[i]!;
         if (message.period !== period || entry.left.includes(message.from)) break;

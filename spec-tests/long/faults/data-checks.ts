@@ -1,14 +1,27 @@
-import { entriesOf, timeText } from './history.js';
-import type { History, RegisterEntry } from './history.js';
+import { entriesOf, groupBy, isOnSatellite, timeText } from './history.js';
+import type { History, ProgramLog, RegisterEntry } from './history.js';
+import { forgetfulRounds, runningMs } from './spans.js';
+
+type ServicesOf = (program: ProgramLog) => readonly string[];
+
+/** Whether the manual's promises about data hold at a time. */
+function remembering(history: History): (at: number) => boolean {
+  const rounds = forgetfulRounds(history);
+  return (at) => !rounds.some(({ from, to }) => at >= from && at <= to);
+}
 
 /**
  * Registers are linearizable: each operation takes effect at one moment between its call and its answer. As no value is written
  * twice, it is enough to look at when each value must have been there (Gibbons and Korach, "Testing Shared Memories").
  */
 export function registers(history: History): string[] {
-  const operations = entriesOf(history, 'write', 'read').map(({ entry }) => entry);
-  return [...group(operations, ({ register }) => register)].flatMap(([register, own]) => {
-    const values = [...group(own, ({ value }) => value)].map(([value, about]) => lifeOf(value, about));
+  const remembers = remembering(history);
+  const operations = entriesOf(history, 'write', 'read').map(({ entry }): RegisterEntry => {
+    const { to, ...unanswered } = entry;
+    return to !== undefined && remembers(to) ? entry : unanswered;
+  });
+  return [...groupBy(operations, ({ register }) => register)].flatMap(([register, own]) => {
+    const values = [...groupBy(own, ({ value }) => value)].map(([value, about]) => lifeOf(value, about));
     const problems = values.flatMap(({ problem }) => (problem === undefined ? [] : [problem]));
     // A value that was read, or whose write was answered, was there for certain.
     const lives = values.filter(({ certain }) => certain).sort((a, b) => a.from - b.from);
@@ -67,11 +80,13 @@ const quoted = (value: string): string => (value === '' ? 'the first value' : `"
  * only one of them is quorate.
  */
 export function queues(history: History): string[] {
-  const readers = group(entriesOf(history, 'got'), ({ entry }) => entry.message);
+  const readers = groupBy(entriesOf(history, 'got'), ({ entry }) => entry.message);
+  const remembers = remembering(history);
   const sent = entriesOf(history, 'put');
   const lost = sent.filter(({ entry }) => entry.acknowledged && !readers.has(entry.message));
   const killed =
-    history.programs.filter((program) => program.killed !== undefined).length + entriesOf(history, 'left').length;
+    history.programs.filter((log) => log.killed !== undefined && !isOnSatellite(log)).length +
+    entriesOf(history, 'left').length;
   const known = new Set(sent.map(({ entry }) => entry.message));
   const problems: string[] = [];
   if (lost.length > killed) {
@@ -82,7 +97,7 @@ export function queues(history: History): string[] {
     );
   }
   for (const [message, by] of readers) {
-    const first = by.filter(({ entry }) => entry.quorate && !entry.again);
+    const first = by.filter(({ entry }) => entry.quorate && !entry.again && remembers(entry.at));
     if (!known.has(message)) problems.push(`message ${message} was read, but nobody sent it`);
     if (first.length > 1) {
       const who = first.map(({ log, entry }) => `${log.program} at ${timeText(entry.at)}`);
@@ -93,16 +108,18 @@ export function queues(history: History): string[] {
 }
 
 /** All services answer all programs again, soon after the faults have ended. */
-export function answers(history: History, services: readonly string[], withinMs: number): string[] {
-  return history.calms.flatMap((calm) =>
-    history.programs.flatMap(({ program, node, killed, entries }) => {
-      const begin = entries.length === 0 ? Infinity : timeOf(entries[0]!);
-      if (begin > calm.from || (killed ?? Infinity) < calm.to) return [];
-      return services.flatMap((service) => {
+export function answers(history: History, servicesOf: ServicesOf, withinMs: number): string[] {
+  const nodes = history.programs.map(({ node }) => node);
+  return history.calms.flatMap((calm) => {
+    const late = history.programs.flatMap((log) => {
+      const { program, node, killed, entries } = log;
+      const begin = entries.length === 0 ? -Infinity : timeOf(entries[0]!);
+      if (begin > calm.to || (killed ?? Infinity) < calm.to) return [];
+      return servicesOf(log).flatMap((service) => {
         const first = entries.find(
           (entry) => entry.is === 'served' && entry.service === service && entry.from >= calm.from,
         );
-        const after = first?.is === 'served' ? first.at - calm.from : Infinity;
+        const after = first?.is === 'served' ? runningMs(history, nodes, { from: calm.from, to: first.at }) : Infinity;
         if (after <= withinMs) return [];
         const when = after === Infinity ? 'not answer any more' : `answer only ${after.toFixed(0)} ms`;
         return [
@@ -110,14 +127,18 @@ export function answers(history: History, services: readonly string[], withinMs:
             `at most ${withinMs} ms are promised`,
         ];
       });
-    }),
-  );
+    });
+    if (late.length > 0 || calm.hasRecovered) return late;
+    return [`ring, links, keys or application had not recovered at ${timeText(calm.to)}`];
+  });
 }
 
 /** While a fault lasts, more than half of the nodes are served by everything, but for the time in which they find each other. */
-export function servedMeanwhile(history: History, services: readonly string[], withinMs: number): string[] {
-  const nodes = [...new Set(history.programs.map(({ node }) => node))];
+export function servedMeanwhile(history: History, servicesOf: ServicesOf, withinMs: number): string[] {
+  const programs = history.programs.filter((log) => !isOnSatellite(log));
+  const nodes = [...new Set(programs.map(({ node }) => node))];
   return history.trials.flatMap(({ from, to, fault }) => {
+    const services = servicesOf(programs[0]!);
     const lacking = nodes.map((node) => {
       const answered = new Set(
         history.programs
@@ -139,14 +160,3 @@ export function servedMeanwhile(history: History, services: readonly string[], w
 
 const timeOf = (entry: History['programs'][number]['entries'][number]): number =>
   'at' in entry ? entry.at : entry.from;
-
-function group<T, K>(items: readonly T[], key: (item: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>();
-  for (const item of items) {
-    const name = key(item);
-    const own = groups.get(name);
-    if (own) own.push(item);
-    else groups.set(name, [item]);
-  }
-  return groups;
-}

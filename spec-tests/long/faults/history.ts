@@ -3,6 +3,12 @@
  * share, so that they can be compared.
  */
 
+/** A satellite's node id is its host's number plus this. */
+export const SATELLITE_BASE = 1000;
+/** Of the keys that clients add to the cluster map; the change's name follows. */
+export const MAP_PREFIX = 'cluster.added.';
+export const QUEUE = 'jobs';
+
 /** One line of a client program. */
 export type Entry =
   | QuorumEntry
@@ -17,7 +23,10 @@ export type Entry =
   | QueueOpened
   | QueueRead
   | QueueLeft
+  | MapChange
+  | MapNotification
   | ServedEntry
+  | IdleEntry
   | OddEntry;
 
 /** The program's node may serve, or not any more; a program whose daemon is gone takes it as not. */
@@ -27,6 +36,8 @@ export interface QuorumEntry {
   readonly quorate: boolean;
   /** What this was decided for. */
   readonly ring: string;
+  /** The ring's number. */
+  readonly seq: number;
   readonly members: readonly number[];
 }
 
@@ -120,6 +131,32 @@ export interface QueueLeft {
   readonly at: number;
 }
 
+/** A change of the cluster map: recorded before it is requested, and again with its result. */
+export interface MapChange {
+  readonly is: 'set';
+  /** Names the change, and is its value. */
+  readonly change: string;
+  /** It adds a key of its own; otherwise it overwrites the key that all clients follow. */
+  readonly addsKey: boolean;
+  readonly result: 'unknown' | 'acknowledged' | 'refused';
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The key that all clients follow has changed. */
+export interface MapNotification {
+  readonly is: 'notified';
+  readonly at: number;
+  readonly change: string;
+}
+
+/** At the end of the run: the program's last request to a service is over. */
+export interface IdleEntry {
+  readonly is: 'idle';
+  readonly at: number;
+  readonly service: string;
+}
+
 /** A service has answered: with what was asked at `from`. */
 export interface ServedEntry {
   readonly is: 'served';
@@ -149,6 +186,17 @@ export interface ProgramLog {
 export interface Calm {
   readonly from: number;
   readonly to: number;
+  /** False if the test gave up waiting. */
+  readonly hasRecovered: boolean;
+  /** The id of the key in the key file, and the keys of the ring nodes at the end. */
+  readonly fileKey: string;
+  readonly keys: readonly NodeKeys[];
+}
+
+export interface NodeKeys {
+  readonly node: number;
+  readonly sending: string;
+  readonly accepted: readonly string[];
 }
 
 /** One fault lasted: whoever it does not concern has to be served in spite of it. */
@@ -158,18 +206,75 @@ export interface Trial {
   readonly fault: string;
 }
 
-/** A node that did not run for a time: its clients could not be told anything. */
-export interface Pause {
+/** A time in which something was true of a node. */
+export interface Span {
   readonly node: number;
   readonly from: number;
   readonly to: number;
+}
+
+/** A daemon did not run: its clients could not be told anything. */
+export interface Pause extends Span {
+  /** Its clients and components did not run either. */
+  readonly isFreeze: boolean;
+}
+
+/** A process of the node waited for a CPU. */
+export type Wait = Span;
+
+/** A process of the application, from its first heartbeat to its last. */
+export interface Copy extends Span {
+  readonly pid: number;
+}
+
+/** A daemon was killed or asked to end, and lost its memory. */
+export interface Exit {
+  readonly node: number;
+  readonly at: number;
+  readonly isKill: boolean;
+}
+
+/** The changes whose keys a ring node's cluster map has at the end. */
+export interface FinalMap {
+  readonly node: number;
+  readonly changes: readonly string[];
 }
 
 export interface History {
   readonly programs: readonly ProgramLog[];
   readonly calms: readonly Calm[];
   readonly trials: readonly Trial[];
+  /** Faults that must change no membership. */
+  readonly harmless: readonly Trial[];
   readonly pauses: readonly Pause[];
+  readonly waits: readonly Wait[];
+  readonly exits: readonly Exit[];
+  /** Describes each daemon that ended by itself. */
+  readonly crashes: readonly string[];
+  readonly copies: readonly Copy[];
+  readonly maps: readonly FinalMap[];
+}
+
+/** What the manual promises, in milliseconds during which the nodes concerned run. */
+export interface Bounds {
+  /** Until a silent node is replaced. */
+  readonly detectionMs: number;
+  /** A node that is cut off may act as quorate for so long after the others have become quorate without it. */
+  readonly overlapMs: number;
+  /** Is added for a node that did not run, from when it runs again. */
+  readonly wakingMs: number;
+  /** All services answer again so long after the faults have ended, and most nodes so long after a fault has begun. */
+  readonly answerMs: number;
+  readonly hasLeases: boolean;
+}
+
+export function isOnSatellite({ node }: { readonly node: number }): boolean {
+  return node > SATELLITE_BASE;
+}
+
+/** The services that a program uses. */
+export function servicesOf(program: { readonly node: number }): string[] {
+  return isOnSatellite(program) ? ['cpg', 'quorum'] : ['cpg', 'quorum', 'lck', 'ckpt', 'msg', 'cmap'];
 }
 
 /** Entries of one kind, each with its program. */
@@ -184,6 +289,17 @@ export function entriesOf<K extends Entry['is']>(
         : [],
     ),
   );
+}
+
+export function groupBy<T, K>(items: readonly T[], key: (item: T) => K): Map<K, T[]> {
+  const groups = new Map<K, T[]>();
+  for (const item of items) {
+    const name = key(item);
+    const own = groups.get(name);
+    if (own) own.push(item);
+    else groups.set(name, [item]);
+  }
+  return groups;
 }
 
 /** A time as people read it: seconds of the machine's clock. */

@@ -5,10 +5,13 @@ import { namespaceOf } from '../../interop/lab.js';
 import type { Fault } from './schedule.js';
 
 const run = promisify(execFile);
+const LINKS = [0, 1];
 
 /** What is wrong with the laboratory's network: any number of faults at the same time. */
 export class Network {
   private readonly faults = new Set<Fault>();
+  /** The rules in force, by host. */
+  private readonly rules = new Map<number, string>();
   private applied = Promise.resolve();
 
   constructor(private readonly nodes: number) {}
@@ -26,7 +29,7 @@ export class Network {
   /** One change after the other: each ends with the rules as they should be then. */
   private apply(): Promise<void> {
     this.applied = this.applied.then(async () => {
-      for (let node = 1; node <= this.nodes; node++) await this.filter(node);
+      await Promise.all(Array.from({ length: this.nodes }, (_, i) => this.filter(i + 1)));
     });
     return this.applied;
   }
@@ -35,13 +38,17 @@ export class Network {
   private async filter(node: number): Promise<void> {
     const rules: string[] = [];
     for (let from = 1; from <= this.nodes; from++) {
-      if (from !== node && this.isCut(from, node)) rules.push(`ip saddr ${addressOf(from)} drop`);
+      for (const link of LINKS) {
+        if (from !== node && this.isCut(from, node, link)) rules.push(`ip saddr ${addressOf(from, 4, link)} drop`);
+      }
     }
     for (const fault of this.faults) {
       if (fault.kind === 'loss' && fault.node === node) {
-        rules.push(`iifname eth0 numgen random mod 100 < ${fault.percent} drop`);
+        rules.push(`iifname "eth*" numgen random mod 100 < ${fault.percent} drop`);
       }
     }
+    if (rules.join() === (this.rules.get(node) ?? '')) return;
+    this.rules.set(node, rules.join());
     const table = [
       'table inet faults',
       'delete table inet faults',
@@ -58,9 +65,12 @@ export class Network {
     await applying;
   }
 
-  private isCut(from: number, to: number): boolean {
+  private isCut(from: number, to: number, link: number): boolean {
     return [...this.faults].some((fault) => {
-      if (fault.kind === 'split') return fault.nodes.includes(from) !== fault.nodes.includes(to);
+      if (fault.kind === 'link down') return fault.link === link && [from, to].includes(fault.node);
+      if (fault.kind === 'split') {
+        return [fault.nodes, fault.others].every((side) => side.includes(from) || side.includes(to));
+      }
       if (fault.kind === 'cut') return fault.nodes.includes(from) && fault.nodes.includes(to);
       return fault.kind === 'deafen' && fault.nodes[0] === from && fault.nodes[1] === to;
     });

@@ -1,22 +1,23 @@
 /**
- * A client program of the fault runs: `program SOCKET NODE NUMBER` uses all services of a node's daemon, without end, and writes
- * down what it did and saw (history.ts), a JSON line each. It begins anew whenever the daemon does. Told `quiet` it asks for
- * nothing new and only reads; told `end` it ends.
+ * A client program of the fault runs: `program ARGUMENTS` (JSON) uses the services of a node's daemon without end, and records what it
+ * did and saw (history.ts), a JSON line each. It reconnects whenever the daemon restarts. After a line on its standard input it
+ * requests nothing new and only reads.
  */
-import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { daemonBindings } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
+import { isOnSatellite } from './history.js';
 import { useGroup } from './use-group.js';
 import { useLock } from './use-lock.js';
-import { useQueue } from './use-queue.js';
+import { useMap } from './use-map.js';
+import { useQueueToRead, useQueueToSend } from './use-queue.js';
 import { useRegisters } from './use-registers.js';
 import { Quorum } from './quorum.js';
 import { now, write } from './writing.js';
-import type { User } from './writing.js';
+import type { ProgramArguments, User } from './writing.js';
 
 /** Between two tries to reach a daemon that is not there. */
-const RETRY_MS = 100;
+const RETRY_MS = 200;
 /** How a program learns that its service is gone, or not there yet. */
 const GONE = [
   'CS_ERR_LIBRARY',
@@ -26,14 +27,12 @@ const GONE = [
   'CS_ERR_NOT_SUPPORTED',
 ].flatMap((name) => [name, name.replace('CS_', 'SA_AIS_')]);
 
-const [path, node, number] = process.argv.slice(2) as [string, string, string];
-const quorum = new Quorum(path);
+const options = JSON.parse(process.argv[2]!) as ProgramArguments;
+const quorum = new Quorum(options.path);
 const user: User = {
-  path,
-  bindings: daemonBindings({ path }),
-  node: Number(node),
-  number: Number(number),
-  random: new Random(Number(number)),
+  ...options,
+  bindings: daemonBindings({ path: options.path }),
+  random: new Random(options.number),
   quorum,
   quiet: false,
 };
@@ -47,10 +46,8 @@ async function forever(use: (user: User) => Promise<void>): Promise<never> {
   }
 }
 
-for (const use of [(): Promise<void> => quorum.follow(), useGroup, useLock, useRegisters, useQueue]) void forever(use);
+const onRing = isOnSatellite(user) ? [] : [useLock, useRegisters, useQueueToSend, useQueueToRead, useMap];
+for (const use of [(): Promise<void> => quorum.follow(), useGroup, ...onRing]) void forever(use);
 
-for await (const line of createInterface({ input: process.stdin })) {
-  if (line === 'quiet') user.quiet = true;
-  if (line === 'end') process.exit(0);
-}
-process.exit(0);
+process.stdin.on('data', () => (user.quiet = true));
+process.stdin.on('end', () => process.exit(0));

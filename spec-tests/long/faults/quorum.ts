@@ -1,4 +1,4 @@
-import { setTimeout } from 'node:timers/promises';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { openQuorum } from 'chorale/quorum';
 import type { QuorumClient } from 'chorale/quorum';
 import { now, served, write } from './writing.js';
@@ -26,9 +26,9 @@ export class Quorum {
       client.listen((event) => {
         if (event.kind !== 'quorum') return;
         const { quorate, members, ringId } = event;
-        this.told(quorate, `${ringId.representative}.${ringId.seq.toString(16)}`, members);
+        this.told(quorate, `${ringId.representative}.${ringId.seq.toString(16)}`, Number(ringId.seq), members);
       });
-      void client.ended.then(() => this.told(false, '', []));
+      void client.ended.then(() => this.told(false, '', 0, []));
       await client.trackStart();
       this.client = client;
       for (;;) {
@@ -53,12 +53,14 @@ export class Quorum {
   private async stillHolds(losses: number): Promise<boolean> {
     const answer = await this.client?.quorate().catch(() => false);
     await setTimeout(EVENTS_BEHIND_MS);
+    // A process that had no CPU meanwhile runs its timers before it reads events.
+    await setImmediate();
     return answer === true && this.losses === losses;
   }
 
-  private told(quorate: boolean, ring: string, members: readonly number[]): void {
+  private told(quorate: boolean, ring: string, seq: number, members: readonly number[]): void {
     if (!quorate) this.losses++;
     this.quorate = quorate;
-    write({ is: 'quorum', at: now(), quorate, ring, members });
+    write({ is: 'quorum', at: now(), quorate, ring, seq, members });
   }
 }

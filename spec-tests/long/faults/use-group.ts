@@ -3,11 +3,11 @@ import { CpgClient } from 'chorale/cpg';
 import type { CpgMember } from 'chorale/cpg';
 import { nodeClock } from '../../../core/platform/node-clock.js';
 import { connect } from '../../../core/client/connect.js';
-import { now, served, write } from './writing.js';
+import { now, restIfQuiet, served, write } from './writing.js';
 import type { User } from './writing.js';
 
 const GROUP = 'order';
-const SEND_EVERY_MS = 20;
+const SEND_EVERY_MS = 30;
 /** A program takes the same group anew with each daemon: for the group it is another process then. */
 const LIVES = 1000;
 let life = 0;
@@ -22,10 +22,7 @@ export async function useGroup(user: User): Promise<void> {
   const client = new CpgClient(connection, { pid, clock: nodeClock });
   const sentAt: number[] = [];
   let over = false;
-  void client.ended.then(() => {
-    over = true;
-    write({ is: 'ended', at: now(), stay });
-  });
+  void client.ended.then(() => (over = true));
   client.listen((event) => {
     const at = now();
     if (event.kind === 'membership') {
@@ -41,13 +38,14 @@ export async function useGroup(user: User): Promise<void> {
     await client.join(GROUP);
     write({ is: 'joined', at: now(), stay });
     for (let number = 1; !over; number++) {
-      while (user.quiet) await setTimeout(SEND_EVERY_MS);
+      await restIfQuiet(user, 'cpg', () => !over);
       sentAt[number] = now();
       await client.multicast(new TextEncoder().encode(`${stay} ${number}`), { safe: user.random.chance(0.1) });
       write({ is: 'sent', at: now(), stay, number });
       await setTimeout(SEND_EVERY_MS);
     }
   } finally {
+    write({ is: 'ended', at: now(), stay });
     client.close();
   }
 }

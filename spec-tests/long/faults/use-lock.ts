@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import { B_01_01, SA_TIME_END } from 'chorale/sdk';
 import type { SaError } from 'chorale/sdk';
 import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from 'chorale/lck';
-import { now, served, write } from './writing.js';
+import { now, restIfQuiet, served, write } from './writing.js';
 import type { User } from './writing.js';
 
 const LOCK = 'only one';
@@ -21,7 +21,7 @@ export async function useLock(user: User): Promise<void> {
   try {
     const resource = await lck.resourceOpen(LOCK, ResourceOpenFlags.RESOURCE_CREATE, SA_TIME_END);
     for (;;) {
-      while (user.quiet) await setTimeout(PAUSE_MS);
+      await restIfQuiet(user, 'lck');
       const from = now();
       const { lockId, lockStatus } = await resource.lock(LockMode.EX, 0, 0n, SA_TIME_END);
       if (lockStatus !== LockStatus.GRANTED) throw new Error(`a lock that may wait ended with status ${lockStatus}`);
@@ -38,5 +38,6 @@ export async function useLock(user: User): Promise<void> {
     }
   } finally {
     for (const lockId of held) over(lockId);
+    await lck.finalize();
   }
 }

@@ -3,10 +3,10 @@ import { B_01_01, SA_TIME_ONE_MILLISECOND, SA_TIME_ONE_SECOND } from 'chorale/sd
 import type { SaError } from 'chorale/sdk';
 import { CreationFlags, MsgLibrary, OpenFlags } from 'chorale/msg';
 import type { Msg, MsgQueue } from 'chorale/msg';
-import { now, served, write } from './writing.js';
+import { QUEUE } from './history.js';
+import { now, restIfQuiet, served, write } from './writing.js';
 import type { User } from './writing.js';
 
-export const QUEUE = 'jobs';
 const AREA = 1_000_000;
 const ATTRIBUTES = { creationFlags: CreationFlags.PERSISTENT, size: [AREA, AREA, AREA, AREA], retentionTime: 0n };
 const SOON = 60n * SA_TIME_ONE_SECOND;
@@ -16,15 +16,25 @@ const TURN_MS = 2000;
 const PATIENCE = 200n * SA_TIME_ONE_MILLISECOND;
 let messages = 0;
 
-/** Sends to one queue, and reads it when no other program does. */
-export async function useQueue(user: User): Promise<void> {
+/** Sends to one queue. */
+export const useQueueToSend = (user: User): Promise<void> => withHandle(user, send);
+
+/** Reads that queue when no other program does. */
+export const useQueueToRead = (user: User): Promise<void> => withHandle(user, read);
+
+async function withHandle(user: User, use: (msg: Msg, user: User) => Promise<never>): Promise<void> {
   const msg = await new MsgLibrary(user.bindings).initialize({}, B_01_01);
-  await Promise.all([send(msg, user), read(msg, user)]);
+  try {
+    await use(msg, user);
+  } finally {
+    await msg.finalize();
+  }
 }
 
 async function send(msg: Msg, user: User): Promise<never> {
   for (;;) {
-    while (user.quiet || !user.quorum.holds) await setTimeout(SEND_EVERY_MS);
+    while (!user.quorum.holds) await setTimeout(SEND_EVERY_MS);
+    await restIfQuiet(user, 'msg');
     const message = `${user.number}.${++messages}`;
     write({ is: 'put', at: now(), message, acknowledged: false });
     const { to, quorate } = await user.quorum.during(() => sent(msg, message));

@@ -3,7 +3,7 @@ import { B_01_01, SA_TIME_ONE_SECOND } from 'chorale/sdk';
 import type { SaError } from 'chorale/sdk';
 import { CkptLibrary, CreationFlags, OpenFlags } from 'chorale/ckpt';
 import type { CkptCheckpoint } from 'chorale/ckpt';
-import { now, served, write } from './writing.js';
+import { now, restIfQuiet, served, write } from './writing.js';
 import type { User } from './writing.js';
 
 const CHECKPOINT = 'registers';
@@ -25,10 +25,11 @@ export async function useRegisters(user: User): Promise<void> {
   const flags = OpenFlags.CREATE | OpenFlags.READ | OpenFlags.WRITE;
   const checkpoint = await ckpt.checkpointOpen(CHECKPOINT, ATTRIBUTES, flags, 60n * SA_TIME_ONE_SECOND);
   for (;;) {
+    await restIfQuiet(user, 'ckpt');
     const from = now();
     await ready(checkpoint, user);
     const register = user.random.pick(REGISTERS);
-    if (user.quiet || user.random.chance(0.5)) await read(checkpoint, register, user);
+    if (user.random.chance(0.5)) await read(checkpoint, register, user);
     else await overwrite(checkpoint, register, user);
     served('ckpt', from);
     await setTimeout(user.random.between(1, PAUSE_MS));

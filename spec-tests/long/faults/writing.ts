@@ -1,16 +1,21 @@
+import { setTimeout } from 'node:timers/promises';
 import type { LibraryBindings } from 'chorale/sdk';
 import type { Random } from '../../../core/sim/random.js';
 import type { Entry } from './history.js';
 import type { Quorum } from './quorum.js';
 
-/** What a program of the fault runs is, for the parts of it that each use one service. */
-export interface User {
+export interface ProgramArguments {
   /** Of the daemon's socket. */
   readonly path: string;
-  readonly bindings: LibraryBindings;
   readonly node: number;
   /** No other program of the run has it. */
   readonly number: number;
+  readonly mapEveryMs: number;
+}
+
+/** What a program of the fault runs is, for the parts of it that each use one service. */
+export interface User extends ProgramArguments {
+  readonly bindings: LibraryBindings;
   readonly random: Random;
   readonly quorum: Quorum;
   /** Nothing new is asked for any more. */
@@ -24,6 +29,13 @@ export function now(): number {
 
 export function write(entry: Entry): void {
   process.stdout.write(`${JSON.stringify(entry)}\n`);
+}
+
+/** At the end of the run: reports that the program is done with a service, and waits for as long as `isConnected` holds. */
+export async function restIfQuiet(user: User, service: string, isConnected = (): boolean => true): Promise<void> {
+  if (!user.quiet) return;
+  write({ is: 'idle', at: now(), service });
+  while (isConnected()) await setTimeout(100);
 }
 
 const lastServed = new Map<string, number>();

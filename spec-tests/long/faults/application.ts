@@ -1,0 +1,29 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import type { Lab } from '../../interop/lab.js';
+import type { Copy } from './history.js';
+
+const COMPONENT = fileURLToPath(new URL('../../../dist/spec-tests/long/faults/component.js', import.meta.url));
+
+/** An application that AMF keeps running on one node at a time, observed through the heartbeats that it writes. */
+export class Application {
+  private readonly file: string;
+
+  constructor(lab: Lab) {
+    this.file = lab.file('heartbeats');
+    writeFileSync(this.file, '');
+    const nodes = Array.from({ length: lab.settings.nodes }, (_, i) => `n${i + 1}`);
+    const components = { worker: { command: [process.execPath, COMPONENT, this.file] } };
+    writeFileSync(lab.file('amf.json'), JSON.stringify({ applications: { single: { nodes, components } } }));
+  }
+
+  /** Every process that has run, in the order of their last heartbeats. */
+  get copies(): Copy[] {
+    const copies = new Map<number, Copy>();
+    for (const line of readFileSync(this.file, 'utf8').split('\n').slice(0, -1)) {
+      const [node, pid, at] = line.split(' ').map(Number) as [number, number, number];
+      copies.set(pid, { node, pid, from: copies.get(pid)?.from ?? at, to: at });
+    }
+    return [...copies.values()].sort((a, b) => a.to - b.to);
+  }
+}
