@@ -9,10 +9,10 @@ import {
   NODE_IDS,
   configFile,
   instanceOf,
-  makePlaces,
+  makeLayout,
   temporaryDirectory,
-} from '../../core/platform/loopback-places.js';
-import type { Places } from '../../core/platform/loopback-places.js';
+} from '../../core/platform/loopback-layout.js';
+import type { LoopbackLayout } from '../../core/platform/loopback-layout.js';
 import { SEALING } from '../ring/cluster-config.js';
 
 const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));
@@ -23,14 +23,14 @@ const TICK_MICROSECONDS = 10_000;
 /** Three daemons of this build on 127.0.0.1 to 127.0.0.3, with one service besides Corosync's. Needs no root. */
 export class LoopbackRing {
   private constructor(
-    private readonly places: Places,
+    private readonly places: LoopbackLayout,
     private readonly daemons: readonly ChildProcess[],
   ) {}
 
   /** Starts them, and waits until they are on one ring. */
   static async of(service: string, isEncrypted = false): Promise<LoopbackRing> {
     const totem = isEncrypted ? ['transport: knet', ...SEALING.sealed] : [];
-    const places = await makePlaces(await temporaryDirectory('chorale-bench-'), totem);
+    const places = await makeLayout(await temporaryDirectory('chorale-bench-'), totem);
     const daemons = NODE_IDS.map((node) => {
       appendFileSync(
         configFile(places, node),

@@ -32,7 +32,7 @@ import { loadNative } from '../platform/native.js';
 import type { SuspectSender } from '../platform/native.js';
 import { slotBytesFor } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
-import { HostWitness } from '../net/witness/host-witness.js';
+import { TcpFailureDetector } from '../net/failure-detector/tcp-failure-detector.js';
 import { Icmap } from '../services/cmap/index.js';
 import type { CfgEngine, KeyId, ReloadProgress } from '../services/cfg/index.js';
 import { EventPorts } from './capabilities/event-ports.js';
@@ -122,7 +122,7 @@ export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> 
   const extras = {
     ...options.transport,
     beforeFrames: () => daemon.serveClientsEarly(),
-    looked: (suspects: readonly SuspectSender[]) => daemon.packets.poll(suspects),
+    onSuspects: (suspects: readonly SuspectSender[]) => daemon.packets.poll(suspects),
   };
   const opened = await openNodeTransport(config, extras, options.logging.loggerOf);
   const { transport } = opened;
@@ -193,7 +193,7 @@ class RunningDaemon implements Daemon {
   private readonly plugins: NodePlugins;
   private readonly keys: KeyRing;
   private readonly knet: KnetDriver | undefined;
-  private readonly witness: HostWitness;
+  private readonly witness: TcpFailureDetector;
   private readonly leases: LeaseThread;
   private readonly satellites: ServerThread | undefined;
   private readonly strangers = new Strangers(() => this.strangerMet());
@@ -224,7 +224,7 @@ class RunningDaemon implements Daemon {
       this.end = resolve;
     });
     this.store = new WriteBehindStore(options.disk ?? new FileDisk(config.system.stateDir), nodeClock, this.log);
-    this.witness = new HostWitness(witnessOptionsOf(config), logging.loggerOf('MAIN'));
+    this.witness = new TcpFailureDetector(witnessOptionsOf(config), logging.loggerOf('MAIN'));
     const leaseNetwork = () => ({ ...witnessOptionsOf(this.config, this.strangers.met), keys: keys.leaseKeys });
     this.leases = new LeaseThread(config.localNode.nodeId, leaseNetwork, logging.loggerOf('TOTEM'));
     keys.keysChanged = () => this.leases.reconfigure();

@@ -4,7 +4,7 @@ import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
 import type { ChoraleNode } from '../node/node.js';
-import { processors } from '../platform/processors.js';
+import { cpus } from '../platform/cpus.js';
 import { CONTROL_SERVICE } from '../protocol/control.js';
 import { socketName } from '../protocol/libqb/names.js';
 import { LibqbServer, TAKEN } from '../ipc/server.js';
@@ -39,7 +39,7 @@ export function openLibqbServer({ node, map, config, log, path }: LibqbSurroundi
       const { available, waiting } = node.ringCounters;
       return (waiting * 100) / Math.max(1, waiting + available);
     },
-    ...(schedRr && { processors }),
+    ...(schedRr && { cpus }),
     type: qbIpcType,
     queueBytes: ipcQueueBytes,
     allQueuesBytes: ipcAllQueuesBytes,

@@ -4,7 +4,7 @@ import type { NodeOptions } from '../node/node-options.js';
 import { OWN_CIPHER_BYTES } from './encryption/key-ring.js';
 import { IPV6_EXTRA_BYTES, type TransportOptions } from '../net/options.js';
 import type { Peer } from '../net/transport.js';
-import type { WitnessOptions } from '../net/witness/options.js';
+import type { FailureDetectorOptions } from '../net/failure-detector/options.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import { MCAST_OVERHEAD } from '../totem/wire/mcast.js';
@@ -65,7 +65,7 @@ export function peersOf(config: ClusterConfig): Peer[] {
 export function witnessOptionsOf(
   { totem, nodes, localNode }: ClusterConfig,
   strangers: readonly Peer[] = [],
-): WitnessOptions {
+): FailureDetectorOptions {
   const links = totem.links ?? [{ ...totem.interface, link: 0 }];
   return {
     links: links.map(({ bindAddress, mcastPort }) => ({ localAddress: bindAddress, port: mcastPort })),

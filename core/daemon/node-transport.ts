@@ -16,7 +16,7 @@ import { transportOptionsOf } from './node-options.js';
 export type TransportExtras = Partial<
   Pick<
     TransportOptions,
-    'firstCheck' | 'slots' | 'largeSlots' | 'bindAttempts' | 'segmentation' | 'beforeFrames' | 'looked'
+    'firstCheck' | 'slots' | 'largeSlots' | 'bindAttempts' | 'segmentation' | 'beforeFrames' | 'onSuspects'
   >
 >;
 

@@ -1,4 +1,4 @@
-import type { Processors } from '../platform/processors.js';
+import type { Cpus } from '../platform/cpus.js';
 
 /** Milliseconds. libqb's client spins when 278 of its requests are unread, which takes it a little longer. */
 const PAUSE_MS = 0.2;
@@ -23,7 +23,7 @@ export class FloodPauses {
 
   /** `waiting`: requests that are unread, of the client that has most. */
   constructor(
-    private readonly processors: Processors,
+    private readonly cpus: Cpus,
     private readonly waiting: () => number,
   ) {}
 
@@ -32,7 +32,7 @@ export class FloodPauses {
     if (this.patience === 0 && this.toSkip-- > 0) return;
     const before = this.waiting();
     if (before >= ENOUGH) return;
-    if (this.processors.areAllBusy() && this.pauseBrings(before) >= FLOOD) {
+    if (this.cpus.areAllBusy() && this.pauseBrings(before) >= FLOOD) {
       this.patience = PATIENCE;
       this.toSkip = this.nextToSkip = SKIPPED_LEAST;
     } else if (this.patience > 0) {
@@ -44,7 +44,7 @@ export class FloodPauses {
   }
 
   private pauseBrings(before: number): number {
-    this.processors.leaveFor(PAUSE_MS);
+    this.cpus.yieldFor(PAUSE_MS);
     return this.waiting() - before;
   }
 }

@@ -1,4 +1,4 @@
-import type { Processors } from '../platform/processors.js';
+import type { Cpus } from '../platform/cpus.js';
 import type { Answers } from '../base/answers.js';
 import type { Connection } from './connection.js';
 import { FloodPauses } from './flood-pauses.js';
@@ -39,9 +39,9 @@ export class RecentClients implements Answers {
   /** `processors`: given where the daemon has them ahead of its clients. */
   constructor(
     private readonly host: RecentClientsHost,
-    private readonly processors?: Processors,
+    private readonly cpus?: Cpus,
   ) {
-    this.pauses = processors && new FloodPauses(processors, () => this.mostUnread);
+    this.pauses = cpus && new FloodPauses(cpus, () => this.mostUnread);
   }
 
   /** Before they are served: lets the requests of one that floods gather, if that is worth it. */
@@ -89,14 +89,14 @@ export class RecentClients implements Answers {
   }
 
   within(ms: number): boolean {
-    const { processors } = this;
+    const { cpus } = this;
     const began = performance.now();
     const most = Math.min(ms, ANSWER_MS);
     let waited = 0;
     let areAllBusy: boolean | undefined;
     do {
       // The program may be waiting for this very processor.
-      if (processors && waited > PROMPT_MS && (areAllBusy ??= processors.areAllBusy())) processors.leaveFor(TURN_MS);
+      if (cpus && waited > PROMPT_MS && (areAllBusy ??= cpus.areAllBusy())) cpus.yieldFor(TURN_MS);
       if (!this.someoneAsks) continue;
       this.nextBackoff = 1;
       this.serve();

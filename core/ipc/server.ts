@@ -5,7 +5,7 @@ import type { Logger } from '../base/logger.js';
 import type { ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
 import { loadNative } from '../platform/native.js';
-import { ACCEPT_NONE, ACCEPT_TURNED_AWAY, IPC_READY, READY_FIELDS } from '../platform/native-ipc.js';
+import { ACCEPT_NONE, ACCEPT_REJECTED, IPC_READY, READY_FIELDS } from '../platform/native-ipc.js';
 import type { NativeIpcPoller } from '../platform/native-ipc.js';
 import { descriptorLimit, errnoOf, granted, procnameOf } from './admission.js';
 import { mayConnect } from './authorization.js';
@@ -17,7 +17,7 @@ import { Connection } from './connection.js';
 import type { ConnectionHost, ConnectionStatus } from './connection.js';
 import { makeDirectory, removeDirectory, removeLeftovers } from './directories.js';
 import { CONNECTION_RESPONSE_BYTES, ConnectionType, writeConnectionResponse } from '../protocol/libqb/handshake.js';
-import type { Processors } from '../platform/processors.js';
+import type { Cpus } from '../platform/cpus.js';
 import { Handshakes } from './handshakes.js';
 import type { Greeting } from './handshakes.js';
 import { RecentClients } from './recent-clients.js';
@@ -41,7 +41,7 @@ export interface LibqbServerOptions {
   /** Fill of the ring's queue, in percent. */
   readonly queueUsed: () => number;
   /** Given where the daemon has them ahead of its clients: see FloodPauses. */
-  readonly processors?: Processors;
+  readonly cpus?: Cpus;
   readonly type?: 'native' | 'shm' | 'socket';
   /** Bytes that may wait for one client, and for all together; then a client is cut off. */
   readonly queueBytes?: number;
@@ -143,7 +143,7 @@ export class LibqbServer implements ConnectionHost {
         served: () => this.updateLevel(),
         wake: this.wakeups.flush,
       },
-      options.processors,
+      options.cpus,
     );
     this.handshakes = new Handshakes(this.poller, (text) => this.options.log.log('warning', text));
     const removed = removeLeftovers();
@@ -366,7 +366,7 @@ export class LibqbServer implements ConnectionHost {
     for (let i = 0; i < ACCEPT_MOST; i++) {
       const socket = this.poller.accept(listening);
       if (socket === ACCEPT_NONE) return;
-      if (socket === ACCEPT_TURNED_AWAY) {
+      if (socket === ACCEPT_REJECTED) {
         this.counters.refused++;
         this.options.log.log('warning', 'a client was turned away: no file descriptor is left (see LimitNOFILE)');
         return;

@@ -111,11 +111,11 @@ async function* recordingAt(path: string, options: ReadLogOptions): AsyncGenerat
 type Filter = (entry: LogEntry) => boolean;
 
 function filterOf({ subsystems, severity = 'debug', since, until, nodes }: ReadLogOptions): Filter {
-  const least = SEVERITIES.indexOf(severity);
+  const maxRank = SEVERITIES.indexOf(severity);
   const keys = subsystems && new Set(subsystems.map(subsystemKey));
   const wanted = nodes && new Set(nodes.map(String));
   return (entry) =>
-    SEVERITIES.indexOf(entry.severity) <= least &&
+    SEVERITIES.indexOf(entry.severity) <= maxRank &&
     (since === undefined || entry.timeMs >= since.getTime()) &&
     (until === undefined || entry.timeMs <= until.getTime()) &&
     (keys === undefined || keys.has(subsystemKey(entry.subsystem))) &&

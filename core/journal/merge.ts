@@ -2,7 +2,7 @@ import { sameRing } from '../base/ring.js';
 import type { Place, PlacedEntry } from './entry.js';
 
 /** The limit of lines that wait for a node's first ring; more than a daemon logs until then. */
-const MOST_AHEAD = 4096;
+const MAX_EARLY_LINES = 4096;
 
 /**
  * Positions the lines before a node's first ring ahead of that ring's first frame, so that they precede the other nodes' lines on that
@@ -15,7 +15,7 @@ export async function* placed(entries: AsyncIterable<PlacedEntry>): AsyncGenerat
       yield one;
       continue;
     }
-    if (one.place === undefined && early.length < MOST_AHEAD) {
+    if (one.place === undefined && early.length < MAX_EARLY_LINES) {
       early.push(one);
       continue;
     }

@@ -29,11 +29,11 @@ export async function* recordingLog(
   const lines: PlacedEntry[] = [];
   let node: OrderedNode | undefined;
   const { nodeId } = recording.header.options;
-  const most = SEVERITIES.indexOf(severity);
+  const maxRank = SEVERITIES.indexOf(severity);
   const logger = (subsystem: string, now: () => number): Logger => ({
-    enabled: (one) => SEVERITIES.indexOf(one) <= most,
+    enabled: (one) => SEVERITIES.indexOf(one) <= maxRank,
     log: (one, text) => {
-      if (SEVERITIES.indexOf(one) > most) return;
+      if (SEVERITIES.indexOf(one) > maxRank) return;
       const entry = { timeMs: now(), severity: one, subsystem, text, nodeId, source: path };
       const ring = node?.orderedRing;
       if (ring === undefined) {
@@ -63,7 +63,7 @@ export async function* recordingLog(
     const { difference, timeUs } = turn.value;
     if (difference !== undefined) {
       notice(differs(path, recording, timeUs));
-      yield* toldAfter(timeUs, untilUs, recording, path);
+      yield* inputsAfter(timeUs, untilUs, recording, path);
     } else if (recording.stop !== 'closed' && untilUs === undefined) notice(`${path}: ${ENDS[recording.stop]}`);
   } catch (error) {
     if (error instanceof RecordingError) throw new LogError(error.message, { cause: error });
@@ -83,7 +83,7 @@ function open(path: string): Recording {
 }
 
 /** The node's recorded inputs from that time on, in place of log lines that cannot be reproduced. */
-function* toldAfter(
+function* inputsAfter(
   fromUs: number,
   untilUs: number | undefined,
   recording: Recording,

@@ -8,7 +8,7 @@ import type { Sink } from './sink.js';
 /** The limit of lines queued for one target; further lines are dropped and counted. */
 const QUEUE_LIMIT = 8192;
 /** Lines written per turn of the event loop, so that a burst does not stall the ring. */
-const LINES_A_TURN = 64;
+const LINES_PER_TURN = 64;
 
 const LEVEL = Symbol.for('level');
 const MESSAGE = Symbol.for('message');
@@ -110,10 +110,10 @@ export class LogTarget {
 
   private drain(): void {
     this.scheduled = false;
-    for (let turn = 0; turn < LINES_A_TURN && !this.blocked; turn++) {
+    for (let turn = 0; turn < LINES_PER_TURN && !this.blocked; turn++) {
       const line = this.queue.shift();
       if (line === undefined) return;
-      this.hand(line);
+      this.write(line);
     }
     if (this.queue.length > 0) this.schedule();
   }
@@ -132,7 +132,7 @@ export class LogTarget {
     return true;
   }
 
-  private hand(line: LogLine): void {
+  private write(line: LogLine): void {
     const level = SEVERITIES[line.rank]!;
     const info: Info = { level, message: line.text, [LEVEL]: level, [MESSAGE]: this.format(line) };
     this.blocked = !this.winston.write(info);

@@ -263,7 +263,7 @@ function targetKeys(logging: LoggingConfig): Set<string> {
 
 /** The log of one subsystem. */
 class SubsystemLogger implements Logger {
-  private ways: readonly Route[] = [];
+  private activeRoutes: readonly Route[] = [];
   /** The least severe rank that any target or the blackbox accepts; -1 if there is none. */
   private leastSevere = -1;
   private keep: RecentLines | undefined;
@@ -274,17 +274,17 @@ class SubsystemLogger implements Logger {
   ) {}
 
   set routes(routes: readonly Route[]) {
-    this.ways = routes;
-    this.reckon();
+    this.activeRoutes = routes;
+    this.updateRank();
   }
 
   set recent(recent: RecentLines | undefined) {
     this.keep = recent;
-    this.reckon();
+    this.updateRank();
   }
 
-  private reckon(): void {
-    this.leastSevere = Math.max(this.keep ? DEBUG_RANK : -1, ...this.ways.map((route) => route.rank));
+  private updateRank(): void {
+    this.leastSevere = Math.max(this.keep ? DEBUG_RANK : -1, ...this.activeRoutes.map((route) => route.rank));
   }
 
   enabled(severity: Severity): boolean {
@@ -301,7 +301,7 @@ class SubsystemLogger implements Logger {
   /** Writes a line, bypassing the repeat filter. */
   write(line: LogLine): void {
     this.keep?.push(line);
-    for (const { target, rank, facility } of this.ways) {
+    for (const { target, rank, facility } of this.activeRoutes) {
       if (line.rank <= rank) target.push(line.facility === facility ? line : { ...line, facility });
     }
   }

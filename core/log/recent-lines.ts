@@ -23,14 +23,14 @@ export interface RecentLine extends LogLine {
 
 /** The limits of lines kept and of characters per line; together at most 8 MB. */
 const LINES = 4096;
-const LONGEST_TEXT = 1000;
+const MAX_TEXT_LENGTH = 1000;
 
 /**
  * The last lines of the log, debug lines included, regardless of the targets' levels; `chorale blackbox` prints them. Keeping a line
  * is one store into a ring buffer, and nothing is formatted until it is requested.
  */
 export class RecentLines {
-  private readonly places: LogLine[] = [];
+  private readonly slots: LogLine[] = [];
   private readonly rings: (Ring | undefined)[] = [];
   private readonly sequences: number[] = [];
   private node: OrderedNode | undefined;
@@ -49,26 +49,26 @@ export class RecentLines {
   }
 
   push(line: LogLine): void {
-    const place = this.count % this.limit;
-    this.places[place] =
-      line.text.length <= LONGEST_TEXT ? line : { ...line, text: `${line.text.slice(0, LONGEST_TEXT)} ...` };
-    this.rings[place] = this.node?.orderedRing;
-    this.sequences[place] = this.node?.delivered ?? 0;
+    const slot = this.count % this.limit;
+    this.slots[slot] =
+      line.text.length <= MAX_TEXT_LENGTH ? line : { ...line, text: `${line.text.slice(0, MAX_TEXT_LENGTH)} ...` };
+    this.rings[slot] = this.node?.orderedRing;
+    this.sequences[slot] = this.node?.delivered ?? 0;
     this.count++;
   }
 
   /** At most `limit` of the kept lines with a number above `after`, oldest first. */
-  after(after: number, most = this.limit): RecentLine[] {
+  after(after: number, limit = this.limit): RecentLine[] {
     const first = Math.max(after, this.count - this.limit, 0);
-    const length = Math.max(0, Math.min(most, this.count - first));
+    const length = Math.max(0, Math.min(limit, this.count - first));
     return Array.from({ length }, (_, i) => {
-      const place = (first + i) % this.limit;
-      const ring = this.rings[place];
+      const slot = (first + i) % this.limit;
+      const ring = this.rings[slot];
       return {
-        ...this.places[place]!,
+        ...this.slots[slot]!,
         number: first + i + 1,
         ...(this.node && { nodeId: this.node.nodeId }),
-        ...(ring && { ring, sequence: this.sequences[place]! }),
+        ...(ring && { ring, sequence: this.sequences[slot]! }),
       };
     });
   }

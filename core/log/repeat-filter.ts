@@ -5,7 +5,7 @@ const ALLOWED = 5;
 /** Length of a period in milliseconds. */
 const PERIOD_MS = 10_000;
 /** The limit of distinct lines tracked. The oldest is evicted, so that outside input cannot grow the process. */
-const REMEMBERED = 256;
+const MAX_TRACKED = 256;
 
 interface Repeated {
   line: LogLine;
@@ -38,7 +38,7 @@ export class RepeatFilter {
       return false;
     }
     this.forget(key);
-    if (this.lines.size >= REMEMBERED) this.forget(this.lines.keys().next().value!);
+    if (this.lines.size >= MAX_TRACKED) this.forget(this.lines.keys().next().value!);
     this.lines.set(key, { line, sinceMs: line.timeMs, count: 1 });
     return true;
   }

@@ -25,7 +25,7 @@ export const FACILITY_NUMBERS: Readonly<Record<string, number>> = {
 /** Longer lines are truncated, because some syslog daemons drop them entirely. */
 const MAX_LINE = 8192;
 /** The timeout and the retry interval for a syslog daemon whose queue is full. */
-const PATIENCE_MS = 2000;
+const TIMEOUT_MS = 2000;
 const RETRY_MS = 20;
 
 /**
@@ -43,9 +43,9 @@ export class SyslogSink implements Sink {
   ) {}
 
   async write(lines: readonly string[]): Promise<void> {
-    const until = performance.now() + (this.works ? PATIENCE_MS : 0);
+    const until = performance.now() + (this.works ? TIMEOUT_MS : 0);
     for (const line of lines) {
-      while (!this.takes(this.messageOf(line), performance.now() < until)) await pause(RETRY_MS);
+      while (!this.trySend(this.messageOf(line), performance.now() < until)) await pause(RETRY_MS);
     }
   }
 
@@ -58,7 +58,7 @@ export class SyslogSink implements Sink {
   }
 
   /** Returns false if syslog's queue is full and the caller should retry. */
-  private takes(message: string, again: boolean): boolean {
+  private trySend(message: string, again: boolean): boolean {
     try {
       loadNative().sendDatagram(this.socket, message);
       return (this.works = true);

@@ -2,7 +2,7 @@ import type { NativeSocket, NativeSocketOptions, NativeUdpEndpoints } from '../p
 import { DEFAULT_BIND_ATTEMPTS } from './options.js';
 
 /** Binds a socket, and retries while the address is in use or missing. The error includes the remedy. */
-export async function bindAgain(
+export async function bindWithRetry(
   endpoints: NativeUdpEndpoints,
   options: NativeSocketOptions,
   attempts = DEFAULT_BIND_ATTEMPTS,

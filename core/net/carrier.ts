@@ -47,4 +47,4 @@ export interface Carrier {
 }
 
 /** `arrived` is called with the number of datagrams in the shared arrays. `recheck` requests an early `isUp` call after a change. */
-export type MakeCarrier = (arena: FrameBuffers, arrived: (count: number) => void, lookAgain: () => void) => Carrier;
+export type MakeCarrier = (arena: FrameBuffers, arrived: (count: number) => void, recheck: () => void) => Carrier;

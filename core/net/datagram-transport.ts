@@ -25,7 +25,7 @@ export class DatagramTransport implements Transport {
   private readonly watch: InterfaceWatch;
   private readonly received: { count: number; readonly frames: Int32Array; readonly lengths: Int32Array };
   private readonly transmit: Int32Array;
-  private readonly transmitMost: number;
+  private readonly maxTransmit: number;
   private destinationOf: ReadonlyMap<number, number> = new Map();
   private receiver: FrameReceiver | undefined;
   private queued = 0;
@@ -51,14 +51,14 @@ export class DatagramTransport implements Transport {
     this.carrier = makeCarrier(
       arena,
       (count) => this.arrived(count),
-      () => this.watch.lookNow(),
+      () => this.watch.checkNow(),
     );
     this.multicastTo = this.carrier.multicastTo;
     this.endpoints = this.carrier.endpoints;
     this.transmit = this.endpoints.transmit;
-    this.transmitMost = this.transmit.length / TRANSMIT_FIELDS;
+    this.maxTransmit = this.transmit.length / TRANSMIT_FIELDS;
     this.received = { count: 0, frames: this.endpoints.frames, lengths: this.endpoints.lengths };
-    this.selfLoop = new SelfLoop(this.frames, (batch) => this.handOver(batch));
+    this.selfLoop = new SelfLoop(this.frames, (batch) => this.deliverBatch(batch));
     this.watch = new InterfaceWatch(
       nodeClock,
       options.downcheck,
@@ -145,7 +145,7 @@ export class DatagramTransport implements Transport {
       this.interfaceDown++;
       return;
     }
-    if (this.queued === this.transmitMost) this.sendQueued();
+    if (this.queued === this.maxTransmit) this.sendQueued();
     const at = this.queued++ * TRANSMIT_FIELDS;
     this.transmit[at] = frame;
     this.transmit[at + 1] = length;
@@ -174,10 +174,10 @@ export class DatagramTransport implements Transport {
     this.selfLoop.deliver();
     this.received.count = this.unclaimed;
     this.unclaimed = 0;
-    if (this.received.count > 0) this.handOver(this.received);
+    if (this.received.count > 0) this.deliverBatch(this.received);
   }
 
-  private handOver(batch: FrameBatch): void {
+  private deliverBatch(batch: FrameBatch): void {
     this.receiver!.receive(batch);
   }
 

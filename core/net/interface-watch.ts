@@ -16,7 +16,7 @@ export class InterfaceWatch {
   failures = 0;
 
   constructor(clock: Clock, downcheck: number, check: () => boolean, changed: (up: boolean) => void) {
-    this.timer = clock.timer(() => this.look());
+    this.timer = clock.timer(() => this.poll());
     this.downcheck = downcheck;
     this.check = check;
     this.changed = changed;
@@ -32,15 +32,15 @@ export class InterfaceWatch {
   }
 
   /** Checks at once after a change. Does nothing before the first check. */
-  lookNow(): void {
-    if (this.state !== undefined && this.timer.running) this.look();
+  checkNow(): void {
+    if (this.state !== undefined && this.timer.running) this.poll();
   }
 
   stop(): void {
     this.timer.stop();
   }
 
-  private look(): void {
+  private poll(): void {
     // First the timer: `changed` may stop the watch.
     this.timer.start(this.downcheck, this.downcheck / 3);
     let up: boolean;

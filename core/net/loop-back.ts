@@ -12,4 +12,4 @@ export interface LoopBack {
   discard(): number;
 }
 
-export type MakeLoopBack = (handOver: (batch: FrameBatch) => void) => LoopBack;
+export type MakeLoopBack = (deliverBatch: (batch: FrameBatch) => void) => LoopBack;

@@ -53,7 +53,7 @@ export interface TransportOptions {
   /** Encrypts and decrypts the frames. */
   readonly sealer?: NativeSealer;
   /** Called at each interface check, with the senders of suspect packets since the previous one. */
-  readonly looked?: (suspects: readonly SuspectSender[]) => void;
+  readonly onSuspects?: (suspects: readonly SuspectSender[]) => void;
   /** `iba` only: receives device events and reports of unreachable nodes. */
   readonly log?: Logger;
   /** Small frames in memory; 40960 if not given. */

@@ -26,7 +26,7 @@ function grow(queue: Queue): void {
  */
 export class SelfLoop implements LoopBack {
   private readonly frames: FrameMemory;
-  private readonly handOver: (batch: FrameBatch) => void;
+  private readonly deliverBatch: (batch: FrameBatch) => void;
   /** Filled by `add`. */
   private waiting = emptyQueue(64);
   /** Being delivered. */
@@ -37,9 +37,9 @@ export class SelfLoop implements LoopBack {
     this.deliver();
   };
 
-  constructor(frames: FrameMemory, handOver: (batch: FrameBatch) => void) {
+  constructor(frames: FrameMemory, deliverBatch: (batch: FrameBatch) => void) {
     this.frames = frames;
-    this.handOver = handOver;
+    this.deliverBatch = deliverBatch;
   }
 
   add(frame: number, length: number): boolean {
@@ -69,7 +69,7 @@ export class SelfLoop implements LoopBack {
     this.waiting = this.leaving;
     this.leaving = batch;
     this.waiting.count = 0;
-    this.handOver(batch);
+    this.deliverBatch(batch);
   }
 
   discard(): number {

@@ -6,7 +6,7 @@ import type {
   NativeSocketOptions,
   NativeUdpEndpoints,
 } from '../platform/native.js';
-import { bindAgain } from './bind.js';
+import { bindWithRetry } from './bind.js';
 import type { Carrier, SendingSockets } from './carrier.js';
 import { headerBytes, type TransportOptions } from './options.js';
 import type { Peer } from './transport.js';
@@ -69,7 +69,7 @@ export class UdpCarrier implements Carrier {
   }
 
   isUp(): boolean {
-    this.options.looked?.(this.endpoints.takeSuspects());
+    this.options.onSuspects?.(this.endpoints.takeSuspects());
     const found = this.native.interfaceOf(this.options.localAddress);
     if (found?.up !== true) {
       this.interfaceIndex = 0;
@@ -95,7 +95,7 @@ export class UdpCarrier implements Carrier {
       coalesce: options.role === 'data' && segmentation !== false,
       segmentMost: segmentation === false ? 0 : netmtu - headerBytes(localAddress),
     };
-    const { socket, receiveBuffer } = await bindAgain(this.endpoints, wanted, bindAttempts);
+    const { socket, receiveBuffer } = await bindWithRetry(this.endpoints, wanted, bindAttempts);
     if (options.role === 'data') this.receiveBuffer = receiveBuffer;
     return socket;
   }

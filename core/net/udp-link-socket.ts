@@ -1,14 +1,14 @@
 import type { FrameBuffers, NativeAddon, NativeSealer, NativeUdpEndpoints, SuspectSender } from '../platform/native.js';
 import { ALL_DESTINATIONS, HEAD_BYTES, TRANSMIT_FIELDS, loadNative } from '../platform/native.js';
-import { bindAgain } from './bind.js';
+import { bindWithRetry } from './bind.js';
 import type { LinkAddress, LinkHost, LinkSocket, PacketBatch } from './link-socket.js';
 import { LOW_DELAY, SOCKET_PRIORITY } from './options.js';
 
 /** The size that Corosync requests for each direction: a token visit may bring a megabyte in one burst. */
 const BUFFER = 8 * 1024 * 1024;
-const SEGMENT_MOST = 65_507;
+const MAX_SEGMENT_BYTES = 65_507;
 /** The MTU is cached, because finding the interface makes the kernel list all interfaces and addresses. */
-const MTU_KEPT_MS = 1000;
+const MTU_CACHE_MS = 1000;
 
 export interface LinkSocketOptions extends LinkAddress {
   readonly arena: FrameBuffers;
@@ -28,7 +28,7 @@ export class UdpLinkSocket implements LinkSocket {
   private readonly native: NativeAddon = loadNative();
   private readonly endpoints: NativeUdpEndpoints;
   private readonly transmit: Int32Array;
-  private readonly transmitMost: number;
+  private readonly maxTransmit: number;
   private readonly batch: { count: number; frames: Int32Array; lengths: Int32Array; sources: Int32Array };
   private receive: ((batch: PacketBatch) => void) | undefined;
   private queued = 0;
@@ -44,7 +44,7 @@ export class UdpLinkSocket implements LinkSocket {
     const { frames, lengths, sources, transmit, heads } = this.endpoints;
     this.batch = { count: 0, frames, lengths, sources };
     this.transmit = transmit;
-    this.transmitMost = transmit.length / TRANSMIT_FIELDS;
+    this.maxTransmit = transmit.length / TRANSMIT_FIELDS;
     this.heads = new DataView(heads);
     this.endpoints.setSealer(options.sealer);
   }
@@ -54,7 +54,7 @@ export class UdpLinkSocket implements LinkSocket {
     const { localAddress, port, segmentation } = options;
     const socket = new UdpLinkSocket(options);
     try {
-      const bound = await bindAgain(
+      const bound = await bindWithRetry(
         socket.endpoints,
         {
           address: localAddress,
@@ -66,7 +66,7 @@ export class UdpLinkSocket implements LinkSocket {
           sendBuffer: BUFFER,
           scopeOf: localAddress,
           coalesce: segmentation !== false,
-          segmentMost: segmentation === false ? 0 : SEGMENT_MOST,
+          segmentMost: segmentation === false ? 0 : MAX_SEGMENT_BYTES,
           onePort: true,
           freeBind: true,
           probesMtu: true,
@@ -112,7 +112,7 @@ export class UdpLinkSocket implements LinkSocket {
     transmit[at + 3] = 0;
     transmit[at + 4] = offset;
     transmit[at + 5] = headBytes;
-    if (this.queued === this.transmitMost) this.flush();
+    if (this.queued === this.maxTransmit) this.flush();
     else this.headAt = this.queued * HEAD_BYTES;
   }
 
@@ -128,7 +128,7 @@ export class UdpLinkSocket implements LinkSocket {
 
   interfaceMtu(): number {
     const now = performance.now();
-    if (this.mtu > 0 && now - this.mtuReadAt < MTU_KEPT_MS) return this.mtu;
+    if (this.mtu > 0 && now - this.mtuReadAt < MTU_CACHE_MS) return this.mtu;
     const found = this.native.interfaceOf(this.options.localAddress);
     this.mtuReadAt = now;
     return (this.mtu = found?.up === true ? found.mtu : 0);

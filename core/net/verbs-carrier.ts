@@ -17,7 +17,7 @@ import { VerbsNeighbours } from './verbs-neighbours.js';
 /** The minimum interval between queue re-creations, so that a recurring failure does not use all of the CPU. */
 const RENEWAL_MS = 100;
 /** Must match the native code. */
-const RECEIVES_MOST = 4096;
+const MAX_RECEIVES = 4096;
 
 /**
  * Carries frames over an RDMA device: one queue pair for datagrams, and one UDP socket over which the nodes exchange their queue pair
@@ -43,7 +43,7 @@ export class VerbsCarrier implements Carrier {
     private readonly options: TransportOptions,
     private readonly arena: FrameBuffers,
     arrived: (count: number) => void,
-    private readonly lookAgain: () => void,
+    private readonly recheck: () => void,
   ) {
     this.log = options.log ?? silentLogger;
     this.frames = new FrameMemory(arena);
@@ -53,7 +53,7 @@ export class VerbsCarrier implements Carrier {
       else arrived(count);
     });
     if (options.sealer !== undefined) this.endpoints.setSealer(options.sealer);
-    this.receiveBuffer = Math.min(arena.slots >> 2, RECEIVES_MOST) * arena.slotBytes;
+    this.receiveBuffer = Math.min(arena.slots >> 2, MAX_RECEIVES) * arena.slotBytes;
   }
 
   async bind(): Promise<SendingSockets> {
@@ -80,7 +80,7 @@ export class VerbsCarrier implements Carrier {
   }
 
   isUp(): boolean {
-    this.options.looked?.(this.socket!.takeSuspects());
+    this.options.onSuspects?.(this.socket!.takeSuspects());
     if (this.device === undefined && !this.findDevice()) return false;
     const port = this.device!.port();
     if (port?.isUp !== true) {
@@ -131,7 +131,7 @@ export class VerbsCarrier implements Carrier {
     if (wait > 0) {
       this.renewal ??= setTimeout(() => {
         this.renewal = undefined;
-        this.lookAgain();
+        this.recheck();
       }, wait);
       return true;
     }
@@ -160,12 +160,12 @@ export class VerbsCarrier implements Carrier {
   private happened(event: number): void {
     if (event === DEVICE_EVENT.gone) this.deviceFailed('it was removed, or has stopped');
     if (event === DEVICE_EVENT.failed) this.port = undefined;
-    this.lookAgain();
+    this.recheck();
   }
 
   private queuesFailed(): void {
     this.port = undefined;
-    this.lookAgain();
+    this.recheck();
   }
 
   private deviceFailed(why: string): void {

@@ -1,16 +1,16 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import type { VerbsPlace } from '../platform/native-verbs.js';
-import { VERBS_PEERS_MOST } from '../platform/native-verbs.js';
+import { MAX_VERBS_PEERS } from '../platform/native-verbs.js';
 import type { FrameMemory } from './frame-memory.js';
 import type { LinkSocket, PacketBatch } from './link-socket.js';
 import type { Peer } from './transport.js';
-import { GREETING_BYTES, readGreeting, writeGreeting } from './verbs-greeting.js';
-import type { Greeting } from './verbs-greeting.js';
+import { HANDSHAKE_BYTES, readHandshake, writeHandshake } from './verbs-handshake.js';
+import type { Handshake } from './verbs-handshake.js';
 
 /** The delay before an unanswered handshake is repeated. It doubles each time, up to the maximum. */
-const FIRST_MS = 20;
-const MOST_MS = 1000;
+const FIRST_RETRY_MS = 20;
+const MAX_RETRY_MS = 1000;
 
 /** The address of this node's queues, without the peer number, which differs for each neighbour. */
 export interface OwnPlace {
@@ -31,7 +31,7 @@ interface Neighbour {
   wasWarned: boolean;
 }
 
-interface Surroundings {
+interface Dependencies {
   readonly nodeId: number;
   readonly socket: LinkSocket;
   readonly frames: FrameMemory;
@@ -50,11 +50,11 @@ export class VerbsNeighbours {
   private own: OwnPlace | undefined;
   private neighbours: readonly Neighbour[] = [];
   private lastNumber = 0;
-  private waitMs = FIRST_MS;
+  private waitMs = FIRST_RETRY_MS;
 
-  constructor(private readonly surroundings: Surroundings) {
-    this.timer = surroundings.clock.timer(() => this.greetAgain());
-    surroundings.socket.open((batch) => this.hear(batch));
+  constructor(private readonly dependencies: Dependencies) {
+    this.timer = dependencies.clock.timer(() => this.repeatHandshakes());
+    dependencies.socket.open((batch) => this.receive(batch));
   }
 
   /** Returns the peer numbers by node id. */
@@ -68,8 +68,8 @@ export class VerbsNeighbours {
           ...{ incarnation: 0n, knowsUs: false, wasWarned: false },
         },
     );
-    this.surroundings.socket.setHosts(this.neighbours.map(({ address }) => ({ address, inAll: false })));
-    this.greetAll();
+    this.dependencies.socket.setHosts(this.neighbours.map(({ address }) => ({ address, inAll: false })));
+    this.restartHandshakes();
     return new Map(this.neighbours.map(({ nodeId, number }) => [nodeId, number]));
   }
 
@@ -77,85 +77,85 @@ export class VerbsNeighbours {
   announce(own: OwnPlace | undefined): void {
     this.own = own;
     for (const neighbour of this.neighbours) neighbour.knowsUs = false;
-    this.greetAll();
+    this.restartHandshakes();
   }
 
   close(): void {
     this.timer.stop();
-    this.surroundings.socket.close();
+    this.dependencies.socket.close();
   }
 
   /** A freed number is not reused soon, because its former owner may still use it. */
   private freeNumber(taken: Set<number>): number {
-    do this.lastNumber = (this.lastNumber + 1) % VERBS_PEERS_MOST;
+    do this.lastNumber = (this.lastNumber + 1) % MAX_VERBS_PEERS;
     while (taken.has(this.lastNumber));
     taken.add(this.lastNumber);
     return this.lastNumber;
   }
 
-  private greetAll(): void {
-    this.waitMs = FIRST_MS;
-    this.greetAgain();
+  private restartHandshakes(): void {
+    this.waitMs = FIRST_RETRY_MS;
+    this.repeatHandshakes();
   }
 
-  private greetAgain(): void {
+  private repeatHandshakes(): void {
     this.timer.stop();
-    const strangers = this.neighbours.filter(({ knowsUs }) => !knowsUs);
-    if (this.own === undefined || strangers.length === 0) return;
-    for (const neighbour of strangers) this.greet(neighbour);
-    this.surroundings.socket.flush();
+    const pending = this.neighbours.filter(({ knowsUs }) => !knowsUs);
+    if (this.own === undefined || pending.length === 0) return;
+    for (const neighbour of pending) this.sendHandshake(neighbour);
+    this.dependencies.socket.flush();
     this.timer.start(this.waitMs);
-    this.waitMs = Math.min(2 * this.waitMs, MOST_MS);
+    this.waitMs = Math.min(2 * this.waitMs, MAX_RETRY_MS);
   }
 
-  private greet(neighbour: Neighbour): void {
+  private sendHandshake(neighbour: Neighbour): void {
     const { own } = this;
-    const { nodeId, frames, socket } = this.surroundings;
+    const { nodeId, frames, socket } = this.dependencies;
     // If no frame is free, the retry timer repeats the handshake.
-    const frame = own === undefined ? -1 : frames.allocate(GREETING_BYTES);
+    const frame = own === undefined ? -1 : frames.allocate(HANDSHAKE_BYTES);
     if (own === undefined || frame < 0) return;
     const place = { ...own.place, number: neighbour.number };
-    const greeting = { ...own, nodeId, heard: neighbour.incarnation, place };
-    writeGreeting(greeting, new DataView(frames.bytes.buffer, frames.offsetOf(frame), GREETING_BYTES));
-    socket.queue(0, frame, 0, GREETING_BYTES, this.neighbours.indexOf(neighbour));
+    const handshake = { ...own, nodeId, acknowledged: neighbour.incarnation, place };
+    writeHandshake(handshake, new DataView(frames.bytes.buffer, frames.offsetOf(frame), HANDSHAKE_BYTES));
+    socket.queue(0, frame, 0, HANDSHAKE_BYTES, this.neighbours.indexOf(neighbour));
     socket.flush();
     frames.release(frame);
   }
 
-  private hear(batch: PacketBatch): void {
-    const { frames } = this.surroundings;
+  private receive(batch: PacketBatch): void {
+    const { frames } = this.dependencies;
     for (let i = 0; i < batch.count; i++) {
       const frame = batch.frames[i]!;
       const neighbour = this.neighbours[batch.sources[i]!];
-      const greeting = readGreeting(new DataView(frames.bytes.buffer, frames.offsetOf(frame), batch.lengths[i]!));
+      const handshake = readHandshake(new DataView(frames.bytes.buffer, frames.offsetOf(frame), batch.lengths[i]!));
       frames.release(frame);
-      if (neighbour !== undefined) this.take(neighbour, greeting);
+      if (neighbour !== undefined) this.take(neighbour, handshake);
     }
   }
 
-  private take(neighbour: Neighbour, greeting: Greeting | undefined): void {
-    const why = this.doubtOf(neighbour, greeting);
-    if (greeting === undefined || why !== undefined) {
+  private take(neighbour: Neighbour, handshake: Handshake | undefined): void {
+    const why = this.problemOf(neighbour, handshake);
+    if (handshake === undefined || why !== undefined) {
       if (!neighbour.wasWarned)
-        this.surroundings.log.log('warning', `node ${neighbour.nodeId} (${neighbour.address}) ${why}`);
+        this.dependencies.log.log('warning', `node ${neighbour.nodeId} (${neighbour.address}) ${why}`);
       neighbour.wasWarned = true;
       return;
     }
-    const isNew = greeting.incarnation !== neighbour.incarnation;
-    neighbour.incarnation = greeting.incarnation;
-    neighbour.knowsUs = greeting.heard === this.own?.incarnation;
+    const isNew = handshake.incarnation !== neighbour.incarnation;
+    neighbour.incarnation = handshake.incarnation;
+    neighbour.knowsUs = handshake.acknowledged === this.own?.incarnation;
     neighbour.wasWarned = false;
-    this.surroundings.reach(neighbour.number, greeting.place);
+    this.dependencies.reach(neighbour.number, handshake.place);
     // The neighbour repeats its handshake until it is answered.
-    if (isNew || !neighbour.knowsUs) this.greet(neighbour);
+    if (isNew || !neighbour.knowsUs) this.sendHandshake(neighbour);
   }
 
-  private doubtOf({ nodeId }: Neighbour, greeting: Greeting | undefined): string | undefined {
-    if (greeting === undefined) return 'does not speak RDMA here: set "transport: iba" on every node';
-    if (greeting.nodeId !== nodeId)
-      return `says that it is node ${greeting.nodeId}: give the nodelist the same nodes and addresses everywhere`;
-    if (this.own !== undefined && greeting.isEthernet !== this.own.isEthernet)
-      return `is on ${greeting.isEthernet ? 'Ethernet' : 'InfiniBand'} and this node is not: give both addresses of one network`;
+  private problemOf({ nodeId }: Neighbour, handshake: Handshake | undefined): string | undefined {
+    if (handshake === undefined) return 'does not speak RDMA here: set "transport: iba" on every node';
+    if (handshake.nodeId !== nodeId)
+      return `says that it is node ${handshake.nodeId}: give the nodelist the same nodes and addresses everywhere`;
+    if (this.own !== undefined && handshake.isEthernet !== this.own.isEthernet)
+      return `is on ${handshake.isEthernet ? 'Ethernet' : 'InfiniBand'} and this node is not: give both addresses of one network`;
     return undefined;
   }
 }

@@ -1,5 +1,5 @@
 /** The fields common to all events. */
-interface Told {
+interface EventBase {
   /** Milliseconds since 1970. */
   readonly timeMs: number;
   /** The node that observed the event, and its host name. */
@@ -13,7 +13,7 @@ interface Told {
 }
 
 /** Another node has joined the ring or left it. */
-export interface NodeEvent extends Told {
+export interface NodeEvent extends EventBase {
   readonly kind: 'node';
   readonly state: 'joined' | 'left';
   readonly nodeId: number;
@@ -23,13 +23,13 @@ export interface NodeEvent extends Told {
 }
 
 /** This node has gained or lost quorum. */
-export interface QuorumEvent extends Told {
+export interface QuorumEvent extends EventBase {
   readonly kind: 'quorum';
   readonly state: 'quorate' | 'not quorate';
 }
 
 /** A link to another node (knet). */
-export interface LinkEvent extends Told {
+export interface LinkEvent extends EventBase {
   readonly kind: 'link';
   readonly state: 'operational' | 'disconnected';
   readonly nodeId: number;
@@ -37,7 +37,7 @@ export interface LinkEvent extends Told {
 }
 
 /** A client has connected to the daemon or disconnected. */
-export interface ConnectionEvent extends Told {
+export interface ConnectionEvent extends EventBase {
   readonly kind: 'connection';
   readonly state: 'connected' | 'disconnected';
   /** Connection, process id and name: `0x7.1234.crmd`. */
@@ -48,13 +48,13 @@ export type ClusterEvent = NodeEvent | QuorumEvent | LinkEvent | ConnectionEvent
 
 /** A destination for events. It never blocks, and reports its own send failures. */
 export interface Target {
-  tell(event: ClusterEvent): void;
+  notify(event: ClusterEvent): void;
   /** Flushes what it can within a short timeout. */
   close(): Promise<void>;
 }
 
 /** Reports a problem to the user. */
-export type Complain = (text: string) => void;
+export type Warn = (text: string) => void;
 
 /** The line that corosync-notifyd logs. */
 export function lineOf(event: ClusterEvent): string {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { messageOf } from '../base/errors.js';
 import type { ConnectOptions } from '../client/connect.js';
 import { loadNative } from '../platform/native.js';
-import type { Complain, Target } from './events.js';
+import type { Warn, Target } from './events.js';
 import { PrintTarget, SyslogTarget } from './line-target.js';
 import { ClusterWatch } from './watch.js';
 
@@ -21,10 +21,10 @@ export interface NotifyOptions {
   readonly names: boolean;
 }
 
-export interface NotifySurroundings {
+export interface NotifyDependencies {
   readonly daemon: ConnectOptions;
   readonly print: (line: string) => void;
-  readonly complain: Complain;
+  readonly complain: Warn;
   readonly signal: AbortSignal;
 }
 
@@ -34,17 +34,17 @@ export class Notifier {
 
   private constructor(
     private readonly options: NotifyOptions,
-    private readonly surroundings: NotifySurroundings,
+    private readonly dependencies: NotifyDependencies,
     private readonly makers: readonly (() => Target)[],
   ) {}
 
   /** Validates the options and loads only the targets in use. Rejects with an Error that names the invalid option. */
-  static async create(options: NotifyOptions, surroundings: NotifySurroundings): Promise<Notifier> {
+  static async create(options: NotifyOptions, dependencies: NotifyDependencies): Promise<Notifier> {
     const { print, syslog, snmpManager, community = '', dbus, webhooks = [], secretFile } = options;
-    const { complain } = surroundings;
+    const { complain } = dependencies;
     const makers: (() => Target)[] = [];
-    const notifier = new Notifier(options, surroundings, makers);
-    if (print) makers.push(() => new PrintTarget(surroundings.print));
+    const notifier = new Notifier(options, dependencies, makers);
+    if (print) makers.push(() => new PrintTarget(dependencies.print));
     if (syslog) makers.push(() => new SyslogTarget(complain));
     if (snmpManager !== undefined) {
       const { SnmpTarget, parseManager } = await import('./snmp/target.js');
@@ -71,7 +71,7 @@ export class Notifier {
   }
 
   async run(): Promise<void> {
-    const { daemon, complain, signal } = this.surroundings;
+    const { daemon, complain, signal } = this.dependencies;
     const { print, syslog, dbus, names } = this.options;
     const targets = this.makers.map((make) => make());
     let isReady = false;
@@ -79,8 +79,8 @@ export class Notifier {
       daemon,
       names,
       connections: print === true || syslog === true || dbus === true,
-      tell: (event) => {
-        for (const target of targets) target.tell(event);
+      notify: (event) => {
+        for (const target of targets) target.notify(event);
       },
       connected: (cluster) => {
         this.cluster = cluster;

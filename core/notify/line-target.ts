@@ -1,17 +1,17 @@
 import { printable } from '../base/printable.js';
 import { SyslogSink } from '../log/syslog-sink.js';
 import { lineOf } from './events.js';
-import type { ClusterEvent, Complain, Target } from './events.js';
+import type { ClusterEvent, Warn, Target } from './events.js';
 
 /** Facility daemon, severities notice and warning. */
 const EVENT = 3 * 8 + 5;
-const COMPLAINT = 3 * 8 + 4;
+const WARNING = 3 * 8 + 4;
 
 /** Prints one line per event, as corosync-notifyd does. */
 export class PrintTarget implements Target {
   constructor(private readonly print: (line: string) => void) {}
 
-  tell(event: ClusterEvent): void {
+  notify(event: ClusterEvent): void {
     this.print(`[notice] ${printable(lineOf(event))}`);
   }
 
@@ -25,16 +25,16 @@ export class SyslogTarget implements Target {
   private readonly sink = new SyslogSink({ program: 'notifyd', hostname: '', pid: process.pid });
   private last: Promise<void> = Promise.resolve();
 
-  /** @param warnUser if missing, syslog failures are not reported */
-  constructor(private readonly complain: Complain = () => undefined) {}
+  /** @param complain if missing, syslog failures are not reported */
+  constructor(private readonly complain: Warn = () => undefined) {}
 
-  tell(event: ClusterEvent): void {
+  notify(event: ClusterEvent): void {
     this.write(EVENT, lineOf(event));
   }
 
   /** Logs a problem when there is no terminal. */
   warn(text: string): void {
-    this.write(COMPLAINT, text);
+    this.write(WARNING, text);
   }
 
   private write(priority: number, text: string): void {

@@ -10,11 +10,11 @@ import type { ConnectOptions } from '../client/connect.js';
 import { ControlClient } from '../client/control-client.js';
 import { openQuorum } from '../client/quorum/index.js';
 import type { QuorumNodes } from '../client/quorum/index.js';
-import type { ClusterEvent, Complain } from './events.js';
+import type { ClusterEvent, Warn } from './events.js';
 
 /** The first and the longest delay before reconnecting to the daemon. */
 const FIRST_WAIT_MS = 250;
-const LONGEST_WAIT_MS = 2000;
+const MAX_WAIT_MS = 2000;
 /** The timeout for a reverse lookup, and for the daemon's report of a cause. */
 const DETAIL_MS = 1000;
 
@@ -24,10 +24,10 @@ export interface WatchOptions {
   readonly names: boolean;
   /** Whether client connections are reported too. */
   readonly connections: boolean;
-  readonly tell: (event: ClusterEvent) => void;
+  readonly notify: (event: ClusterEvent) => void;
   /** Called when the connection to the daemon is established. */
   readonly connected: (cluster: string) => void;
-  readonly complain: Complain;
+  readonly complain: Warn;
   readonly signal: AbortSignal;
 }
 
@@ -47,7 +47,7 @@ export class ClusterWatch {
   private quorate = false;
   private ring: Pick<QuorumNodes, 'ringId' | 'members'> | undefined;
   /** The event being reported; the next one waits for it. */
-  private telling: Promise<void> = Promise.resolve();
+  private reporting: Promise<void> = Promise.resolve();
 
   constructor(private readonly options: WatchOptions) {}
 
@@ -66,9 +66,9 @@ export class ClusterWatch {
       }
       this.decided(false, 'its daemon has ended');
       await sleep(waitMs, undefined, { signal }).catch(() => undefined);
-      waitMs = Math.min(LONGEST_WAIT_MS, waitMs * 2);
+      waitMs = Math.min(MAX_WAIT_MS, waitMs * 2);
     }
-    await this.telling;
+    await this.reporting;
   }
 
   /** Resolves when the daemon has ended, or `signal` is aborted. */
@@ -131,13 +131,13 @@ export class ClusterWatch {
   private decided(quorate: boolean, cause?: string): void {
     if (quorate === this.quorate) return;
     this.quorate = quorate;
-    this.tell({ kind: 'quorum', state: quorate ? 'quorate' : 'not quorate', ...(cause !== undefined && { cause }) });
+    this.notify({ kind: 'quorum', state: quorate ? 'quorate' : 'not quorate', ...(cause !== undefined && { cause }) });
   }
 
   private linkChanged({ key, newValue }: CmapChange): void {
     const [, nodeId, link] = LINK.exec(key)!;
     const state = newValue?.value === 1 ? 'operational' : 'disconnected';
-    this.tell({ kind: 'link', state, nodeId: Number(nodeId), link: Number(link) });
+    this.notify({ kind: 'link', state, nodeId: Number(nodeId), link: Number(link) });
   }
 
   private programChanged({ kind, key, newValue, oldValue }: CmapChange): void {
@@ -146,7 +146,7 @@ export class ClusterWatch {
     if (pid === undefined || Number(pid) === process.pid) return;
     const name = String((newValue ?? oldValue)?.value ?? '');
     const state = kind === 'add' ? 'connected' : 'disconnected';
-    this.tell({ kind: 'connection', state, program: `${connection!}.${pid}.${name}` });
+    this.notify({ kind: 'connection', state, program: `${connection!}.${pid}.${name}` });
   }
 
   private nodesChanged(map: CmapClient, { joined, left, ringId }: QuorumNodes): void {
@@ -164,7 +164,7 @@ export class ClusterWatch {
         return { kind: 'node' as const, state, nodeId, address, name, ...(cause !== undefined && { cause }) };
       }),
     );
-    this.tell(details);
+    this.notify(details);
   }
 
   /** The address of the last link, as in corosync-notifyd. */
@@ -202,17 +202,17 @@ export class ClusterWatch {
   }
 
   /** Reports events in the order in which they happened, however long their lookups take. */
-  private tell(events: Own<ClusterEvent> | Promise<readonly Own<ClusterEvent>[]>): void {
+  private notify(events: Own<ClusterEvent> | Promise<readonly Own<ClusterEvent>[]>): void {
     const { localId, localName, ring } = this;
-    const told = {
+    const common = {
       timeMs: Date.now(),
       localId,
       localName,
       ...(ring && { ring: formatRingId(ring.ringId), members: ring.members }),
     };
-    this.telling = this.telling.then(async () => {
+    this.reporting = this.reporting.then(async () => {
       const all = events instanceof Promise ? await events.catch(() => []) : [events];
-      for (const event of all) this.options.tell({ ...told, ...event });
+      for (const event of all) this.options.notify({ ...common, ...event });
     });
   }
 }

@@ -55,7 +55,7 @@ export class FileDisk implements Disk {
   private async replace(path: string, bytes: Uint8Array): Promise<void> {
     await this.checkMount();
     if (await overwrite(path, bytes)) return;
-    await writeAnew(path, bytes);
+    await writeAndRename(path, bytes);
     await using(await open(this.directory, O_RDONLY), (directory) => directory.sync());
   }
 
@@ -91,7 +91,7 @@ async function overwrite(path: string, bytes: Uint8Array): Promise<boolean> {
   });
 }
 
-async function writeAnew(path: string, bytes: Uint8Array): Promise<void> {
+async function writeAndRename(path: string, bytes: Uint8Array): Promise<void> {
   const fresh = `${path}.new`;
   await rm(fresh, { force: true });
   try {

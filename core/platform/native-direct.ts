@@ -6,8 +6,8 @@ export const DIRECT_EVENT_FIELDS = 5;
 
 /** Fields of an outgoing message: node, tag, and offset and length in the outbox. The message count precedes the first. */
 export const DIRECT_SEND_FIELDS = 4;
-export const DIRECT_SENDS_MOST = 256;
-export const DIRECT_MESSAGE_MOST = 65536;
+export const MAX_DIRECT_SENDS = 256;
+export const MAX_DIRECT_MESSAGE_BYTES = 65536;
 
 export interface NativeDirectOptions {
   readonly nodeId: number;

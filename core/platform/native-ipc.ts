@@ -55,7 +55,7 @@ export const IPC_READY = {
 
 /** The results of `accept` other than a socket. */
 export const ACCEPT_NONE = -1;
-export const ACCEPT_TURNED_AWAY = -2;
+export const ACCEPT_REJECTED = -2;
 
 /** The semaphores of an attached stream socket. */
 export interface SocketSemaphores {
@@ -87,7 +87,7 @@ export interface NativeIpcPoller {
   close(): void;
   /** `mode` applies to the socket file. Accepted sockets have SO_PASSCRED set too. */
   listen(name: string, backlog?: number, mode?: number): number;
-  /** A socket, ACCEPT_NONE, or ACCEPT_TURNED_AWAY when descriptors have run out. */
+  /** A socket, ACCEPT_NONE, or ACCEPT_REJECTED when descriptors have run out. */
   accept(listening: number): number;
   connect(name: string): number;
   /** `buffer` is the requested size of both socket buffers. */

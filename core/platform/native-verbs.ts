@@ -40,7 +40,7 @@ export interface VerbsPlace {
 }
 
 /** Peer numbers are below this limit. */
-export const VERBS_PEERS_MOST = 4096;
+export const MAX_VERBS_PEERS = 4096;
 /** Passed in place of a count: the queues have failed and must be attached again. */
 export const QUEUES_FAILED = -1;
 

@@ -146,7 +146,7 @@ export interface SealingOptions {
 }
 
 /** The number of key slots in a NativeSealer. */
-export const KEY_PLACES = 8;
+export const KEY_SLOTS = 8;
 
 /** The keys of a node: during a key rotation packets are encrypted with one and decrypted with any. */
 export interface NativeSealer {

@@ -4,11 +4,11 @@ import { loadNative } from './native.js';
 import type { NativeAlarm } from './native.js';
 
 /** An alarm that is this late indicates that the process was paused. */
-const PAUSE = 20;
+const PAUSE_MS = 20;
 /** A timer that is moved by more than this belongs to a process that sleeps between the moves. */
-const FAR = 20;
+const FAR_MS = 20;
 /** The longest alarm delay; the alarm is set again after it. */
-const LONGEST = 2 ** 31;
+const MAX_ALARM_MS = 2 ** 31;
 
 /**
  * The Clock of a running node: monotonic, on Node's event loop. All its timers share one alarm, set for the earliest. Most timers of a
@@ -23,7 +23,7 @@ export class NodeClock implements Clock {
   /** No timer may expire early before this. */
   private earliest = Infinity;
   /** A scan of all timers is pending, which will set the alarm. */
-  private isLookDue = false;
+  private isScanPending = false;
 
   constructor(private readonly makeAlarm = (ring: () => void): NativeAlarm => new (loadNative().Alarm)(ring)) {}
 
@@ -43,11 +43,11 @@ export class NodeClock implements Clock {
       this.alarm.keepAlive(this.running.size);
       timer.awaited = true;
     }
-    if (this.isLookDue) return;
+    if (this.isScanPending) return;
     if (timer.mayBeEarly) this.earliest = Math.min(this.earliest, timer.earliest);
-    const isAlarmInVain = timer.deadline - before > FAR && before === this.alarmAt;
-    if (now >= this.earliest || isAlarmInVain) {
-      this.isLookDue = true;
+    const isAlarmObsolete = timer.deadline - before > FAR_MS && before === this.alarmAt;
+    if (now >= this.earliest || isAlarmObsolete) {
+      this.isScanPending = true;
       process.nextTick(this.expireEarly);
     } else if (timer.deadline < this.alarmAt) this.setAlarm(timer.deadline);
   }
@@ -64,12 +64,12 @@ export class NodeClock implements Clock {
     this.alarmAt = at;
     const ms = Math.ceil(at - performance.now());
     // The alarm counts from the last whole millisecond; if it fires too early, it is set again.
-    this.alarm.set(ms > FAR ? Math.min(ms + 1, LONGEST) : Math.max(1, ms));
+    this.alarm.set(ms > FAR_MS ? Math.min(ms + 1, MAX_ALARM_MS) : Math.max(1, ms));
   }
 
   /** After a pause, pending I/O is handled first: a token that waits in its socket must not count as lost. */
   private readonly wake = (): void => {
-    if (performance.now() - this.alarmAt > PAUSE) setImmediate(this.expireAll);
+    if (performance.now() - this.alarmAt > PAUSE_MS) setImmediate(this.expireAll);
     else this.expireAll();
   };
 
@@ -83,7 +83,7 @@ export class NodeClock implements Clock {
 
   private expire(all: boolean): void {
     // Timers started by the callbacks are scanned once, at the end.
-    this.isLookDue = true;
+    this.isScanPending = true;
     const now = performance.now();
     const due: NodeTimer[] = [];
     for (const timer of this.running) if (timer.earliest <= now && (all || timer.mayBeEarly)) due.push(timer);
@@ -92,7 +92,7 @@ export class NodeClock implements Clock {
       // A callback may restart another due timer as a timeout.
       for (const timer of due) if (all || timer.mayBeEarly) timer.expireIfDue(now);
     } finally {
-      this.isLookDue = false;
+      this.isScanPending = false;
       this.plan();
     }
   }

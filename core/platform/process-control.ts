@@ -1,4 +1,4 @@
-import { MachineSwitch, pullSwitch } from './machine-switch.js';
+import { SysrqCommand, triggerSysrq } from './sysrq.js';
 import { loadNative } from './native.js';
 import type { NativeAddon } from './native.js';
 
@@ -12,5 +12,5 @@ export const processControl: () => ProcessControl = loadNative;
 
 /** Reboots at once, without a shutdown. Throws if this process is not allowed to. */
 export function rebootMachine(): void {
-  pullSwitch(MachineSwitch.RESTART);
+  triggerSysrq(SysrqCommand.RESTART);
 }

@@ -6,7 +6,7 @@ import { loadNative } from './native.js';
 const { O_DIRECT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC } = constants;
 const PAGE_BYTES = 4096;
 /** The sector size of a plain file, and the unit in which sysfs reports a device's size. */
-const USUAL_SECTOR_BYTES = 512;
+const DEFAULT_SECTOR_BYTES = 512;
 
 const NO_MEMORY = new Uint8Array();
 
@@ -44,7 +44,7 @@ export class SectorDevice implements AsyncDisposable {
     });
     try {
       const stats = await file.stat();
-      if (stats.isFile()) return new SectorDevice(file, USUAL_SECTOR_BYTES, stats.size, isDirect);
+      if (stats.isFile()) return new SectorDevice(file, DEFAULT_SECTOR_BYTES, stats.size, isDirect);
       if (!stats.isBlockDevice()) throw new Error(`${path} is neither a block device nor a plain file`);
       const { sectorBytes, bytes } = geometry(stats.rdev);
       return new SectorDevice(file, sectorBytes, bytes, isDirect);
@@ -95,8 +95,8 @@ function geometry(device: number): { readonly sectorBytes: number; readonly byte
   const sectorBytes =
     numberIn(`${folder}/queue/logical_block_size`) ?? numberIn(`${folder}/../queue/logical_block_size`);
   return {
-    sectorBytes: sectorBytes ?? USUAL_SECTOR_BYTES,
-    bytes: (numberIn(`${folder}/size`) ?? 0) * USUAL_SECTOR_BYTES,
+    sectorBytes: sectorBytes ?? DEFAULT_SECTOR_BYTES,
+    bytes: (numberIn(`${folder}/size`) ?? 0) * DEFAULT_SECTOR_BYTES,
   };
 }
 

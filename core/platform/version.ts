@@ -4,7 +4,7 @@ import { CORE_SERVICE_NAMES } from '../base/core-services.js';
 import { packageFolder } from './package-folder.js';
 
 /** The Corosync release whose protocols and client interfaces this version implements. */
-const SPEAKS = 'Corosync 3.1.7';
+const COMPATIBLE_RELEASE = 'Corosync 3.1.7';
 
 /** The version of the package. */
 export function packageVersion(): string {
@@ -21,7 +21,7 @@ export function builtInFeatures(): string {
 export function versionText(): string {
   return [
     `Chorale Cluster Engine, version '${packageVersion()}'`,
-    `Speaks the protocols of ${SPEAKS}`,
+    `Speaks the protocols of ${COMPATIBLE_RELEASE}`,
     `Node.js ${process.versions.node} on ${process.platform} ${process.arch}`,
     '',
     `Built-in features: ${builtInFeatures()}`,

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { freePort } from '../../core/platform/loopback-places.js';
+import { freePort } from '../../core/platform/loopback-layout.js';
 import type { ClusterPicture } from '../../core/monitoring/http/questions.js';
 import { CHORALED, TestCluster, run } from './processes.js';
 

@@ -5,7 +5,7 @@ import { HttpFront } from '../../core/monitoring/http/thread/http-front.js';
 import type { HttpTimes } from '../../core/monitoring/http/thread/http-front.js';
 import type { ThreadNews } from '../../core/monitoring/http/http-service.js';
 import type { ClusterPicture, PluginRoutes, QuestionName } from '../../core/monitoring/http/questions.js';
-import { freePort } from '../../core/platform/loopback-places.js';
+import { freePort } from '../../core/platform/loopback-layout.js';
 import { monitoring } from '../../plugins/amf/monitoring.js';
 import { Lines } from '../cli/lines.js';
 import { overview } from '../cli/overviews.js';

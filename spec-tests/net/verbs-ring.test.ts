@@ -11,11 +11,11 @@ import { createLogging } from '../../core/log/logging.js';
 import {
   configFile,
   instanceOf,
-  makePlaces,
+  makeLayout,
   NODE_IDS,
   temporaryDirectory,
-} from '../../core/platform/loopback-places.js';
-import type { Places } from '../../core/platform/loopback-places.js';
+} from '../../core/platform/loopback-layout.js';
+import type { LoopbackLayout } from '../../core/platform/loopback-layout.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { ADDRESSES, fabric, isEmulated, missing } from '../lab/verbs/fabric.js';
 import { eventually } from '../support/wait.js';
@@ -39,7 +39,7 @@ class Member {
 
   client!: CpgClient;
 
-  static async start(places: Places, id: number): Promise<Member> {
+  static async start(places: LoopbackLayout, id: number): Promise<Member> {
     const { config } = await loadConfig(configFile(places, id), thisHost(instanceOf(id)));
     const logging = createLogging({ ...config.logging, ...QUIET }, { program: 'ring', hostname: '', pid: 0 });
     const socketPath = join(places.runDirectory, `${id}.sock`);
@@ -75,7 +75,7 @@ class Member {
  * in every test run, and on the emulated machine in the long ones.
  */
 describe('net: an encrypted ring over RDMA', () => {
-  let places: Places | undefined;
+  let places: LoopbackLayout | undefined;
   const members: Member[] = [];
 
   before(async function () {
@@ -85,7 +85,7 @@ describe('net: an encrypted ring over RDMA', () => {
     fabric();
     const directory = await temporaryDirectory('rdma-');
     const keyFile = join(directory, 'authkey');
-    places = await makePlaces(directory, [...TOTEM, `keyfile: ${keyFile}`]);
+    places = await makeLayout(directory, [...TOTEM, `keyfile: ${keyFile}`]);
     writeFileSync(keyFile, patterned(256), { mode: 0o400 });
     for (const id of NODE_IDS) {
       const file = configFile(places, id);

@@ -3,7 +3,7 @@ import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { spawn } from 'node:child_process';
 import { expect } from 'chai';
-import { Lifelines } from '../../core/net/witness/lifelines.js';
+import { LivenessConnections } from '../../core/net/failure-detector/liveness-connections.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { freshPort } from './probe.js';
@@ -18,8 +18,8 @@ describe('net: lifelines to other daemons', () => {
     for (const one of open.splice(0)) one.close();
   });
 
-  const lifelines = (localAddress: string, port: number, peer: string, told: number[]): Lifelines => {
-    const lines = new Lifelines(
+  const lifelines = (localAddress: string, port: number, peer: string, told: number[]): LivenessConnections => {
+    const lines = new LivenessConnections(
       { localAddress, port },
       (nodeId) => told.push(nodeId),
       (why) => {

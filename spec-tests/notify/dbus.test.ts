@@ -44,8 +44,8 @@ describe('D-Bus signals', function () {
     process.env['DBUS_SYSTEM_BUS_ADDRESS'] = address;
     const complaints: string[] = [];
     const target = new DbusTarget((text) => void complaints.push(text));
-    const tell = (name: string): void =>
-      target.tell({
+    const notify = (name: string): void =>
+      target.notify({
         ...{ kind: 'node', state: 'left', nodeId: 3, address: '10.0.0.3' },
         timeMs: 0,
         localId: 1,
@@ -56,7 +56,7 @@ describe('D-Bus signals', function () {
       await startBus();
       const signals = start('dbus-monitor', '--address', address, "interface='org.corosync'");
       await signals.find(/NameAcquired/);
-      tell(name);
+      notify(name);
       await signals.find(/path=\/org\/corosync; interface=org.corosync; member=NodeStateChange/);
       await signals.find(new RegExp(`string "${name}"`));
       await signals.find(/uint32 3/);

@@ -57,7 +57,7 @@ describe('a webhook', () => {
   });
   afterEach(() => target.close());
 
-  const make = (more: { secret?: Uint8Array; mostWaiting?: number } = {}): void => {
+  const make = (more: { secret?: Uint8Array; maxQueued?: number } = {}): void => {
     const complain = (text: string): void => void complaints.push(text);
     target = new WebhookTarget({ url, cluster: () => 'shop', complain, firstWaitMs: 5, ...more });
   };
@@ -70,7 +70,7 @@ describe('a webhook', () => {
   it('gets events in their order, signed as Standard Webhooks are', async () => {
     const secret = parseSecret('whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3\n');
     make({ secret });
-    for (const nodeId of [2, 3]) target.tell(left(nodeId));
+    for (const nodeId of [2, 3]) target.notify(left(nodeId));
     await tries(2);
     expect(posted.map(({ body }) => body.nodeId)).to.deep.equal([2, 3]);
     const { headers, text, body } = posted[0]!;
@@ -93,8 +93,8 @@ describe('a webhook', () => {
   it('gets an event again, with the same id, until it takes it', async () => {
     make();
     answers = [503, 0, 429];
-    target.tell(left(2));
-    target.tell(left(3));
+    target.notify(left(2));
+    target.notify(left(3));
     await tries(5);
     expect(posted.map(({ body }) => body.nodeId)).to.deep.equal([2, 2, 2, 2, 3]);
     expect(new Set(posted.slice(0, 4).map(({ body }) => body.id)).size).to.equal(1);
@@ -104,17 +104,17 @@ describe('a webhook', () => {
   it('that refuses an event five times does not get it again, and a redirection is not followed', async () => {
     make();
     answers = [400, 400, 302, 400, 400];
-    target.tell(left(2));
-    target.tell(left(3));
+    target.notify(left(2));
+    target.notify(left(3));
     await tries(6);
     expect(posted.map(({ body }) => body.nodeId)).to.deep.equal([2, 2, 2, 2, 2, 3]);
     expect(complaints.at(-1)).to.match(/refuses an event, which is lost/);
   });
 
   it('that is behind loses the oldest events, and the next says how many', async () => {
-    make({ mostWaiting: 3 });
+    make({ maxQueued: 3 });
     answers = [503];
-    for (let nodeId = 2; nodeId <= 9; nodeId++) target.tell(left(nodeId));
+    for (let nodeId = 2; nodeId <= 9; nodeId++) target.notify(left(nodeId));
     await tries(4);
     expect(posted.slice(1).map(({ body }) => [body.nodeId, body.lost])).to.deep.equal([
       [7, 5],

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NODE_IDS } from '../../platform/loopback-places.js';
-import type { Places } from '../../platform/loopback-places.js';
+import { NODE_IDS } from '../../platform/loopback-layout.js';
+import type { LoopbackLayout } from '../../platform/loopback-layout.js';
 import { DemoNode } from './demo-node.js';
 import type { NodeListener } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
@@ -34,7 +34,7 @@ export class DemoCluster {
 
   /** @param tell takes what happens */
   constructor(
-    places: Places,
+    places: LoopbackLayout,
     private readonly tell: (event: DemoEvent) => void,
   ) {
     this.nodes = NODE_IDS.map((id) => new DemoNode(id, places, this.listener));

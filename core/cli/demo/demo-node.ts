@@ -14,8 +14,8 @@ import { ControlClient } from '../../client/control-client.js';
 import { CpgClient } from '../../client/cpg/client.js';
 import type { CpgEvent } from '../../client/cpg/client.js';
 import { formatRingId } from '../../base/ring.js';
-import { configFile, instanceOf } from '../../platform/loopback-places.js';
-import type { Places } from '../../platform/loopback-places.js';
+import { configFile, instanceOf } from '../../platform/loopback-layout.js';
+import type { LoopbackLayout } from '../../platform/loopback-layout.js';
 import { readLogLine } from './log-line.js';
 import type { LogLine } from './log-line.js';
 import type { Delivery } from './order-check.js';
@@ -64,7 +64,7 @@ export class DemoNode {
 
   constructor(
     readonly id: number,
-    private readonly places: Places,
+    private readonly places: LoopbackLayout,
     private readonly listener: NodeListener,
   ) {}
 

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { styleFor } from '../commands/style.js';
-import { makePlaces, temporaryDirectory } from '../../platform/loopback-places.js';
+import { makeLayout, temporaryDirectory } from '../../platform/loopback-layout.js';
 import { Caretaker } from './caretaker.js';
 import { DemoCluster } from './demo-cluster.js';
 import type { Verdict } from './demo-cluster.js';
@@ -18,7 +18,7 @@ export async function runDemo(options: DemoOptions): Promise<boolean> {
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop.abort());
   const live = !options.plain && isTerminal();
-  const places = await makePlaces(await temporaryDirectory('chorale-demo-'), ['host_timeout: 400']);
+  const places = await makeLayout(await temporaryDirectory('chorale-demo-'), ['host_timeout: 400']);
   const caretaker = new Caretaker(places.directory);
   const log = new EventLog();
   const tell = (event: DemoEvent): void => (live ? log.add(event) : print(event.atMs, eventLine(event)));

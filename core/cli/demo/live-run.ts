@@ -1,5 +1,5 @@
 import type { Style } from '../commands/style.js';
-import { addressOf } from '../../platform/loopback-places.js';
+import { addressOf } from '../../platform/loopback-layout.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { EventLog } from './event-log.js';
 import { Screen } from '../commands/screen.js';

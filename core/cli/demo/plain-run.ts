@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeStatus } from '../../protocol/node-status.js';
-import { NODE_IDS } from '../../platform/loopback-places.js';
+import { NODE_IDS } from '../../platform/loopback-layout.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { DemoNode } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';

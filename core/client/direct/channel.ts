@@ -4,9 +4,9 @@ import { CsError } from '../../base/errors.js';
 import {
   DIRECT_EVENT,
   DIRECT_EVENT_FIELDS,
-  DIRECT_MESSAGE_MOST,
+  MAX_DIRECT_MESSAGE_BYTES,
   DIRECT_SEND_FIELDS,
-  DIRECT_SENDS_MOST,
+  MAX_DIRECT_SENDS,
 } from '../../platform/native-direct.js';
 import type { NativeDirectChannel } from '../../platform/native-direct.js';
 import { EventStream } from '../event-stream.js';
@@ -83,13 +83,13 @@ export class DirectChannel implements Disposable, AsyncDisposable {
     } catch (thrown) {
       return Promise.reject(thrown as Error);
     }
-    if (data.length > DIRECT_MESSAGE_MOST) {
-      const advice = `the message has ${data.length} bytes: send at most ${DIRECT_MESSAGE_MOST}, or several.`;
+    if (data.length > MAX_DIRECT_MESSAGE_BYTES) {
+      const advice = `the message has ${data.length} bytes: send at most ${MAX_DIRECT_MESSAGE_BYTES}, or several.`;
       return Promise.reject(new CsError('ERR_TOO_BIG', advice));
     }
     if (nodeId !== this.nodeId && !this.present.has(nodeId)) return Promise.reject(this.absent(nodeId));
     const { sends, outbox } = this.carrier;
-    if (sends[0] === DIRECT_SENDS_MOST || this.outboxUsed + data.length > outbox.length) this.carrier.flush();
+    if (sends[0] === MAX_DIRECT_SENDS || this.outboxUsed + data.length > outbox.length) this.carrier.flush();
     const place = sends[0]!;
     if (place === 0) this.outboxUsed = 0;
     if (place === 0 && sends.at(-1) === 0) queueMicrotask(() => this.failure ?? this.carrier.flush());

@@ -2,7 +2,7 @@ import type { Logger } from '../../base/logger.js';
 import { isOwnCipher } from '../../config/encryption.js';
 import type { Encryption } from '../../config/encryption.js';
 import type { Sealing } from '../../knet/sizes.js';
-import { KEY_PLACES, loadNative } from '../../platform/native.js';
+import { KEY_SLOTS, loadNative } from '../../platform/native.js';
 import { NO_KEY } from '../../services/cfg/key-store.js';
 import type { KeyId, KeyStore } from '../../services/cfg/key-store.js';
 import { keyIdOf, leaseKeyOf, withSecret } from './secret.js';
@@ -115,8 +115,8 @@ export class KeyRing implements KeyStore {
 
   private freePlace(): number {
     const taken = [...this.keys.values()].map(({ place }) => place);
-    for (let place = 0; place < KEY_PLACES; place++) if (!taken.includes(place)) return place;
-    throw new Error(`${KEY_PLACES} keys are still in use by members: give all nodes one of these keys, and reload`);
+    for (let place = 0; place < KEY_SLOTS; place++) if (!taken.includes(place)) return place;
+    throw new Error(`${KEY_SLOTS} keys are still in use by members: give all nodes one of these keys, and reload`);
   }
 
   private select(id: KeyId): void {

@@ -24,7 +24,7 @@ export interface KnetExtras {
   readonly bindAttempts?: number;
   readonly segmentation?: boolean;
   readonly beforeFrames?: () => void;
-  readonly looked?: (suspects: readonly SuspectSender[]) => void;
+  readonly onSuspects?: (suspects: readonly SuspectSender[]) => void;
 }
 
 /** Sockets of new links, opened before anything changes. */
@@ -63,7 +63,7 @@ export class KnetDriver {
         firstFramesMs: firstCheck,
         looked: () => {
           const suspects = this.transport.links.own.flatMap(({ socket }) => (socket as UdpLinkSocket).takeSuspects());
-          extras.looked?.(suspects);
+          extras.onSuspects?.(suspects);
         },
       },
       knetOptionsOf(config, keys.sealing),

@@ -3,15 +3,15 @@ import type { Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { messageOf } from '../../base/errors.js';
 import { LOW_DELAY, SOCKET_PRIORITY } from '../../net/options.js';
-import { canonicalAddress, withScope } from '../../net/witness/options.js';
-import type { WitnessLink, WitnessOptions } from '../../net/witness/options.js';
+import { canonicalAddress, withScope } from '../../net/failure-detector/options.js';
+import type { FailureDetectorLink, FailureDetectorOptions } from '../../net/failure-detector/options.js';
 import { loadNative } from '../../platform/native.js';
 import type { LeaseMessage } from '../../totem/failure/lease-agent.js';
 import { decodePacket, encodePacket, PACKET_BYTES } from './packet.js';
 import type { LeaseKey } from './packet.js';
 
 /** Where lease packets go, and how they are authenticated. */
-export interface LeaseNetwork extends WitnessOptions {
+export interface LeaseNetwork extends FailureDetectorOptions {
   /** All that are accepted; packets are sent with the first. */
   readonly keys: readonly LeaseKey[];
 }
@@ -65,7 +65,7 @@ export class LeaseSockets {
     socket.send(encodePacket(message, this.keys[0]!), port, address.target, ignore);
   }
 
-  private open({ localAddress: address, port }: WitnessLink, name: string): Link | undefined {
+  private open({ localAddress: address, port }: FailureDetectorLink, name: string): Link | undefined {
     try {
       const fd = loadNative().openLeaseSocket({
         address,

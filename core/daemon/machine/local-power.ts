@@ -2,7 +2,7 @@ import { closeSync, constants, fstatSync, openSync, readFileSync, writeSync } fr
 import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { Power, Watchdog } from '../../base/power.js';
-import { MachineSwitch, pullSwitch } from '../../platform/machine-switch.js';
+import { SysrqCommand, triggerSysrq } from '../../platform/sysrq.js';
 
 /** Written last, it lets a watchdog device be closed without a restart. */
 const MAGIC_CLOSE = 'V';
@@ -19,17 +19,17 @@ export class LocalPower implements Power {
   }
 
   restartMachine(): void {
-    this.pull(MachineSwitch.RESTART, 'restarted');
+    this.pull(SysrqCommand.RESTART, 'restarted');
   }
 
   powerOff(): void {
-    this.pull(MachineSwitch.OFF, 'turned off');
+    this.pull(SysrqCommand.OFF, 'turned off');
   }
 
-  private pull(to: MachineSwitch, what: string): void {
+  private pull(to: SysrqCommand, what: string): void {
     this.log.log('emerg', `the machine is ${what}: a resource has failed`);
     try {
-      pullSwitch(to);
+      triggerSysrq(to);
     } catch (error) {
       this.log.log('emerg', `the machine cannot be ${what}: ${messageOf(error)}. The daemon has to run as root`);
     }

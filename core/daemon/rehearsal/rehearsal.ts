@@ -8,8 +8,8 @@ import type { ClusterConfig, TransportName } from '../../config/model.js';
 import { createLogging } from '../../log/logging.js';
 import { createDaemonNode } from '../compose.js';
 import type { Daemon } from '../compose.js';
-import { configFile, instanceOf, makePlaces, NODE_IDS } from '../../platform/loopback-places.js';
-import type { Places } from '../../platform/loopback-places.js';
+import { configFile, instanceOf, makeLayout, NODE_IDS } from '../../platform/loopback-layout.js';
+import type { LoopbackLayout } from '../../platform/loopback-layout.js';
 import { peersOf, ringParametersOf } from '../node-options.js';
 import { compile } from './compiler.js';
 import { settleProcess } from './process-state.js';
@@ -94,7 +94,7 @@ export class Rehearsal {
   private async play(over: AbortSignal): Promise<void> {
     const { rare, last } = this.exchanges;
     // Broadcasts of a rehearsal would reach others: to this node's own code they are like what goes to each.
-    const places = await makePlaces(this.directory, [...(this.transport === 'knet' ? KNET : UDPU), ...TOTEM]);
+    const places = await makeLayout(this.directory, [...(this.transport === 'knet' ? KNET : UDPU), ...TOTEM]);
     // Read ahead: the first nodes are made in one turn then, and none begins a ring of its own.
     const configs = await Promise.all(NODE_IDS.map((id) => configOf(places, id, this.schedRr)));
     const first = await this.start(places, configs[0]!, over);
@@ -124,7 +124,7 @@ export class Rehearsal {
     this.client!.close();
   }
 
-  private async start(places: Places, config: ClusterConfig, over: AbortSignal): Promise<Daemon> {
+  private async start(places: LoopbackLayout, config: ClusterConfig, over: AbortSignal): Promise<Daemon> {
     const daemon = await daemonOf(places, config, () => this.client?.answer());
     if (over.aborted) await end(daemon);
     over.throwIfAborted();
@@ -170,12 +170,12 @@ async function end(daemon: Daemon): Promise<void> {
   await daemon.leave();
 }
 
-async function configOf(places: Places, id: number, schedRr: boolean): Promise<ClusterConfig> {
+async function configOf(places: LoopbackLayout, id: number, schedRr: boolean): Promise<ClusterConfig> {
   const { config } = await loadConfig(configFile(places, id), thisHost(instanceOf(id)));
   return { ...config, system: { ...config.system, schedRr } };
 }
 
-function daemonOf(places: Places, config: ClusterConfig, answer: () => void): Promise<Daemon> {
+function daemonOf(places: LoopbackLayout, config: ClusterConfig, answer: () => void): Promise<Daemon> {
   const logging = createLogging({ ...config.logging, ...NOWHERE }, { program: 'rehearsal', hostname: '', pid: 0 });
   const socketPath = join(places.runDirectory, `${config.localNode.nodeId}.sock`);
   return createDaemonNode({ config, logging, socketPath, transport: TRANSPORT, clientsWoken: [answer] });

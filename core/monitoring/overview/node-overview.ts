@@ -2,7 +2,7 @@ import type { Machine } from '../../base/machine.js';
 import type { ClusterConfig } from '../../config/model.js';
 import type { LinkChange, LinkStatus } from '../../knet/status.js';
 import type { Peer } from '../../net/transport.js';
-import type { HostWitness } from '../../net/witness/host-witness.js';
+import type { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detector.js';
 import type { ChoraleNode } from '../../node/node.js';
 import type {
   ChangeView,
@@ -45,7 +45,7 @@ export interface OverviewSurroundings {
   /** Never without knet. */
   onLinkChange(listener: (change: LinkChange) => void): void;
   /** What tells of others besides frames. */
-  readonly witness: Pick<HostWitness, 'hasLifeline'>;
+  readonly witness: Pick<TcpFailureDetector, 'hasLivenessConnection'>;
   /** By the clock that the ring's statistics are in. */
   now(): number;
 }
@@ -133,7 +133,7 @@ export class NodeOverview {
       ...(totem.hostTimeoutMs > 0 && leaseMs === 0 && { refusal }),
       members: node.failover.watches.map((watch) => ({
         ...watch,
-        process: witness.hasLifeline(watch.nodeId),
+        process: witness.hasLivenessConnection(watch.nodeId),
         ...(watch.host && { roundTripMs: roundTripsMs?.get(watch.nodeId) ?? 0 }),
       })),
       leaseMs,

@@ -3,9 +3,9 @@ import type { Socket } from 'node:net';
 import { messageOf } from '../../base/errors.js';
 import { hello } from './message.js';
 
-const USUAL_BUS = 'unix:path=/run/dbus/system_bus_socket';
+const DEFAULT_BUS = 'unix:path=/run/dbus/system_bus_socket';
 /** The timeout for authentication with the bus. */
-const GREETING_MS = 5000;
+const AUTH_TIMEOUT_MS = 5000;
 
 /** The sockets in a D-Bus address: `unix:path=/run/...;unix:abstract=...`. */
 export function socketsOf(address: string): string[] {
@@ -19,12 +19,12 @@ export function socketsOf(address: string): string[] {
 
 /** Connects to the system bus and authenticates. Rejects with an Error that names the address. */
 export async function connectBus(environment = process.env): Promise<Socket> {
-  const address = environment['DBUS_SYSTEM_BUS_ADDRESS'] || USUAL_BUS;
+  const address = environment['DBUS_SYSTEM_BUS_ADDRESS'] || DEFAULT_BUS;
   const sockets = socketsOf(address);
   let problem: unknown = new Error('it names no Unix socket');
   for (const path of sockets) {
     try {
-      return await greet(path);
+      return await authenticate(path);
     } catch (error) {
       problem = error;
     }
@@ -32,14 +32,17 @@ export async function connectBus(environment = process.env): Promise<Socket> {
   throw new Error(`the system bus ${address} cannot be used: ${messageOf(problem)}`, { cause: problem });
 }
 
-function greet(path: string): Promise<Socket> {
+function authenticate(path: string): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect({ path });
     const fail = (error: Error): void => {
       socket.destroy();
       reject(error);
     };
-    const timer = setTimeout(() => fail(new Error(`it has not answered for ${GREETING_MS / 1000} s`)), GREETING_MS);
+    const timer = setTimeout(
+      () => fail(new Error(`it has not answered for ${AUTH_TIMEOUT_MS / 1000} s`)),
+      AUTH_TIMEOUT_MS,
+    );
     const closed = (): void => fail(new Error('it closed the connection'));
     let answer = '';
     const read = (chunk: Buffer): void => {

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { messageOf } from '../../base/errors.js';
-import type { ClusterEvent, Complain, Target } from '../events.js';
+import type { ClusterEvent, Warn, Target } from '../events.js';
 import { connectBus } from './bus.js';
 import { signal } from './message.js';
 import type { Argument } from './message.js';
@@ -8,11 +8,11 @@ import type { Argument } from './message.js';
 const NAME = 'org.corosync';
 const PATH = '/org/corosync';
 /** The limit of signals queued for the bus; beyond it the oldest are dropped. */
-const MOST_WAITING = 1000;
+const MAX_QUEUED = 1000;
 /** Unsent bytes on the socket above which signals are queued. */
-const MOST_UNREAD = 1024 * 1024;
+const MAX_UNSENT_BYTES = 1024 * 1024;
 const RETRY_MS = 1000;
-const END_MS = 1000;
+const CLOSE_TIMEOUT_MS = 1000;
 
 /** The signal that corosync-notifyd sends for an event. It sends link events under the name of the quorum signal. */
 export function signalOf(event: ClusterEvent): readonly [member: string, values: readonly Argument[]] {
@@ -37,12 +37,12 @@ export class DbusTarget implements Target {
   private readonly waiting: ClusterEvent[] = [];
   private closed = false;
 
-  constructor(private readonly complain: Complain) {
+  constructor(private readonly complain: Warn) {
     this.connect();
   }
 
-  tell(event: ClusterEvent): void {
-    if (this.waiting.push(event) > MOST_WAITING) {
+  notify(event: ClusterEvent): void {
+    if (this.waiting.push(event) > MAX_QUEUED) {
       this.waiting.shift();
       this.complain('a D-Bus signal is lost: the system bus takes none');
     }
@@ -55,7 +55,7 @@ export class DbusTarget implements Target {
     if (bus === undefined) return;
     await Promise.race([
       new Promise<void>((resolve) => bus.end(() => resolve())),
-      new Promise((resolve) => setTimeout(resolve, END_MS).unref()),
+      new Promise((resolve) => setTimeout(resolve, CLOSE_TIMEOUT_MS).unref()),
     ]);
     bus.destroy();
   }
@@ -63,7 +63,7 @@ export class DbusTarget implements Target {
   private send(): void {
     const { bus } = this;
     if (bus === undefined) return;
-    while (this.waiting.length > 0 && bus.writableLength < MOST_UNREAD) {
+    while (this.waiting.length > 0 && bus.writableLength < MAX_UNSENT_BYTES) {
       const [member, values] = signalOf(this.waiting.shift()!);
       bus.write(signal(++this.serial, { path: PATH, name: NAME, member }, values));
     }

@@ -2,14 +2,14 @@ import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { isIPv6 } from 'node:net';
 import { messageOf } from '../../base/errors.js';
-import type { ClusterEvent, Complain, Target } from '../events.js';
+import type { ClusterEvent, Warn, Target } from '../events.js';
 import { trapOf } from './trap.js';
 
 const PORT = 162;
 /** The limit of traps that wait for name resolution; further traps are dropped. */
-const MOST_WAITING = 1000;
+const MAX_QUEUED = 1000;
 /** The time that `close` waits for them. */
-const END_MS = 2000;
+const CLOSE_TIMEOUT_MS = 2000;
 
 /** The destination of traps. */
 export interface Manager {
@@ -40,15 +40,15 @@ export class SnmpTarget implements Target {
   constructor(
     private readonly manager: Manager,
     private readonly community: string,
-    private readonly complain: Complain,
+    private readonly complain: Warn,
   ) {}
 
-  tell(event: ClusterEvent): void {
+  notify(event: ClusterEvent): void {
     const trap = trapOf(event, this.community, this.requestId);
     if (trap === undefined) return;
     this.requestId = (this.requestId + 1) & 0x7fffffff;
-    if (this.waiting >= MOST_WAITING) {
-      this.complain(`a trap for ${this.manager.host} is lost: ${MOST_WAITING} wait for its address`);
+    if (this.waiting >= MAX_QUEUED) {
+      this.complain(`a trap for ${this.manager.host} is lost: ${MAX_QUEUED} wait for its address`);
       return;
     }
     this.waiting++;
@@ -59,7 +59,7 @@ export class SnmpTarget implements Target {
   }
 
   async close(): Promise<void> {
-    await Promise.race([this.last, new Promise((resolve) => setTimeout(resolve, END_MS).unref())]);
+    await Promise.race([this.last, new Promise((resolve) => setTimeout(resolve, CLOSE_TIMEOUT_MS).unref())]);
   }
 
   private async send(trap: Uint8Array): Promise<void> {

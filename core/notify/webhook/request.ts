@@ -3,7 +3,7 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 
 /** The timeout for a receiver's response. */
-const ANSWER_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 /** A receiver's response. */
 export interface Answer {
@@ -61,7 +61,7 @@ export function post(
   return new Promise((resolve, reject) => {
     const bytes = Buffer.from(body);
     const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
-    const late = AbortSignal.timeout(ANSWER_MS);
+    const late = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
     const request = send(url, {
       method: 'POST',
       agent: false,
@@ -74,7 +74,7 @@ export function post(
       },
     });
     request.on('error', (error) =>
-      reject(late.aborted ? new Error(`it has not answered for ${ANSWER_MS / 1000} s`) : error),
+      reject(late.aborted ? new Error(`it has not answered for ${RESPONSE_TIMEOUT_MS / 1000} s`) : error),
     );
     request.on('response', (response) => {
       const retryAfter = Number(response.headers['retry-after']);

@@ -1,28 +1,28 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
-import type { ClusterEvent, Complain, Target } from '../events.js';
+import type { ClusterEvent, Warn, Target } from '../events.js';
 import { bodyOf } from './event-body.js';
 import type { EventBody } from './event-body.js';
 import { post, signedHeaders } from './request.js';
 
 /** The limit of queued events; beyond it the oldest are dropped. */
-const MOST_WAITING = 1000;
+const MAX_QUEUED = 1000;
 /** The first and the longest retry delay, before jitter. */
 const FIRST_WAIT_MS = 1000;
-const LONGEST_WAIT_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 /** Attempts for an event that the receiver rejects: a receiver that is being updated may accept it a moment later. */
-const MOST_REFUSALS = 5;
+const MAX_REFUSALS = 5;
 /** The time that `close` waits for queued events. */
-const END_MS = 3000;
+const CLOSE_TIMEOUT_MS = 3000;
 
 export interface WebhookOptions {
   readonly url: URL;
   readonly cluster: () => string;
   readonly secret?: Uint8Array;
-  readonly complain: Complain;
+  readonly complain: Warn;
   /** Overrides of the defaults. */
   readonly firstWaitMs?: number;
-  readonly mostWaiting?: number;
+  readonly maxQueued?: number;
 }
 
 /** Posts events to a URL in order, and retries each until it is accepted. */
@@ -34,17 +34,17 @@ export class WebhookTarget implements Target {
 
   constructor(private readonly options: WebhookOptions) {}
 
-  tell(event: ClusterEvent): void {
+  notify(event: ClusterEvent): void {
     const body = bodyOf(event, this.options.cluster(), this.lost);
     if (body === undefined) return;
     this.lost = 0;
     this.waiting.push(body);
-    if (this.waiting.length > (this.options.mostWaiting ?? MOST_WAITING)) this.loseOldest();
+    if (this.waiting.length > (this.options.maxQueued ?? MAX_QUEUED)) this.loseOldest();
     this.sending ??= this.send().finally(() => (this.sending = undefined));
   }
 
   async close(): Promise<void> {
-    await Promise.race([this.sending, sleep(END_MS, undefined, { ref: false })]);
+    await Promise.race([this.sending, sleep(CLOSE_TIMEOUT_MS, undefined, { ref: false })]);
     const left = this.waiting.length;
     this.ended.abort();
     if (left > 0) this.options.complain(`${left} events were not taken by ${this.options.url.host} before the end`);
@@ -67,7 +67,7 @@ export class WebhookTarget implements Target {
       const event = waiting[0]!;
       const problem = await this.tryOnce(event);
       if (problem?.isRefusal) refusals++;
-      if (problem === undefined || refusals >= MOST_REFUSALS) {
+      if (problem === undefined || refusals >= MAX_REFUSALS) {
         // The event may have been dropped from the queue meanwhile.
         if (waiting[0]?.id === event.id) waiting.shift();
         if (problem !== undefined)
@@ -78,9 +78,9 @@ export class WebhookTarget implements Target {
       }
       if (this.ended.signal.aborted) return;
       options.complain(`${options.url.host} takes no events, ${waiting.length} wait: ${problem.text}`);
-      const pauseMs = Math.max(waitMs * (0.5 + Math.random() / 2), Math.min(problem.retryAfterMs, LONGEST_WAIT_MS));
+      const pauseMs = Math.max(waitMs * (0.5 + Math.random() / 2), Math.min(problem.retryAfterMs, MAX_WAIT_MS));
       await sleep(pauseMs, undefined, { signal: this.ended.signal }).catch(() => undefined);
-      waitMs = Math.min(LONGEST_WAIT_MS, waitMs * 2);
+      waitMs = Math.min(MAX_WAIT_MS, waitMs * 2);
     }
   }
 

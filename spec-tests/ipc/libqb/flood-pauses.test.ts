@@ -11,11 +11,11 @@ class Machine {
   private readonly pauses: FloodPauses;
 
   constructor(public sends: number) {
-    const leaveFor = (): void => {
+    const yieldFor = (): void => {
       this.paused++;
       this.waiting += this.sends;
     };
-    this.pauses = new FloodPauses({ areAllBusy: () => this.isBusy, leaveFor }, () => this.waiting);
+    this.pauses = new FloodPauses({ areAllBusy: () => this.isBusy, yieldFor }, () => this.waiting);
   }
 
   pausesIn(looks: number): number {

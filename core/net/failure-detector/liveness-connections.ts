@@ -1,22 +1,22 @@
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { canonicalAddress, withScope } from './options.js';
-import type { WitnessLink } from './options.js';
+import type { FailureDetectorLink } from './options.js';
 
 /** The banner that a daemon sends on an accepted connection. 4eb924b sends the old one, and never a goodbye. */
-const OLD_GREETING = 'chorale\n';
-const GREETING = 'chorale 2\n';
+const OLD_BANNER = 'chorale\n';
+const BANNER = 'chorale 2\n';
 /** Sent before a running daemon closes a connection, so that its peer does not mistake the close for a process exit. */
 const GOODBYE = 'bye\n';
-const MAX_RECEIVED = GREETING.length + GOODBYE.length;
+const MAX_RECEIVED = BANNER.length + GOODBYE.length;
 /** The delay before a reconnect. It doubles after each failure. */
 const RETRY_MS = 1000;
-const RETRY_MOST_MS = 60_000;
+const MAX_RETRY_MS = 60_000;
 /** The TCP keepalive interval, which detects dead connections and keeps firewall state alive. */
 const KEEP_ALIVE_MS = 60_000;
 
 /** This node's connection to another one. */
-interface Line {
+interface Connection {
   readonly address: string;
   socket: Socket | undefined;
   retry: NodeJS.Timeout | undefined;
@@ -32,15 +32,15 @@ interface Line {
  * new connection is then refused. A reset, a refused connection or an ICMP error alone proves nothing: firewalls produce all three for
  * running daemons.
  */
-export class Lifelines {
+export class LivenessConnections {
   private readonly server: Server;
-  private readonly lines = new Map<number, Line>();
+  private readonly connections = new Map<number, Connection>();
   private readonly accepted = new Map<string, Socket>();
   private listening: NodeJS.Timeout | undefined;
   private isClosed = false;
 
   constructor(
-    readonly link: WitnessLink,
+    readonly link: FailureDetectorLink,
     /** `saysGoodbye`: the peer's version announces a connection that it closes on purpose. */
     private readonly ended: (nodeId: number, saysGoodbye: boolean) => void,
     /** Called once if the port cannot be opened, which means that other nodes cannot detect this process's exit. */
@@ -48,34 +48,34 @@ export class Lifelines {
   ) {
     this.server = createServer((socket) => this.accept(socket));
     this.server.unref();
-    let isTold = false;
+    let wasReported = false;
     this.server.on('error', (error: NodeJS.ErrnoException) => {
       // A missing address appears when its interface comes up.
-      if (!isTold && error.code !== 'EADDRNOTAVAIL') this.cannotListen(error.message);
-      isTold ||= error.code !== 'EADDRNOTAVAIL';
-      if (!this.isClosed) this.listening = setTimeout(() => this.listen(), RETRY_MOST_MS / 10).unref();
+      if (!wasReported && error.code !== 'EADDRNOTAVAIL') this.cannotListen(error.message);
+      wasReported ||= error.code !== 'EADDRNOTAVAIL';
+      if (!this.isClosed) this.listening = setTimeout(() => this.listen(), MAX_RETRY_MS / 10).unref();
     });
     this.listen();
   }
 
   /** Sets the peers' addresses, by node id. */
   setPeers(addresses: ReadonlyMap<number, string>): void {
-    for (const [nodeId, line] of this.lines) {
-      if (addresses.get(nodeId) === line.address) continue;
-      this.drop(line);
-      this.lines.delete(nodeId);
+    for (const [nodeId, connection] of this.connections) {
+      if (addresses.get(nodeId) === connection.address) continue;
+      this.drop(connection);
+      this.connections.delete(nodeId);
     }
     for (const [nodeId, address] of addresses) {
-      if (this.lines.has(nodeId)) continue;
-      const line: Line = { address, socket: undefined, retry: undefined, retryMs: RETRY_MS, received: '' };
-      this.lines.set(nodeId, line);
-      this.connect(nodeId, line);
+      if (this.connections.has(nodeId)) continue;
+      const connection: Connection = { address, socket: undefined, retry: undefined, retryMs: RETRY_MS, received: '' };
+      this.connections.set(nodeId, connection);
+      this.connect(nodeId, connection);
     }
   }
 
   /** Whether an exit of this node's process would be detected. */
   has(nodeId: number): boolean {
-    return isGreeting(this.lines.get(nodeId)?.received);
+    return isBanner(this.connections.get(nodeId)?.received);
   }
 
   /** `goesOn`: the daemon keeps running without this link. */
@@ -83,7 +83,7 @@ export class Lifelines {
     this.isClosed = true;
     clearTimeout(this.listening);
     this.server.close();
-    for (const line of this.lines.values()) this.drop(line);
+    for (const connection of this.connections.values()) this.drop(connection);
     for (const socket of this.accepted.values()) {
       if (goesOn) sayGoodbye(socket);
       else socket.destroy();
@@ -98,7 +98,7 @@ export class Lifelines {
   /** Keeps one connection per peer, and closes those from other hosts. */
   private accept(socket: Socket): void {
     const from = socket.remoteAddress ?? '';
-    const peer = [...this.lines].find(([, { address }]) => canonicalAddress(address) === canonicalAddress(from));
+    const peer = [...this.connections].find(([, { address }]) => canonicalAddress(address) === canonicalAddress(from));
     socket.on('error', () => undefined);
     if (peer === undefined) {
       socket.destroy();
@@ -114,57 +114,57 @@ export class Lifelines {
     });
     // Unread data at exit would make the kernel send a reset instead of a FIN.
     socket.resume();
-    socket.write(GREETING);
+    socket.write(BANNER);
     // The peer has just started, so this node reconnects without waiting for its retry timer.
-    const [nodeId, line] = peer;
-    if (line.retry === undefined) return;
-    clearTimeout(line.retry);
-    line.retryMs = RETRY_MS;
-    this.connect(nodeId, line);
+    const [nodeId, connection] = peer;
+    if (connection.retry === undefined) return;
+    clearTimeout(connection.retry);
+    connection.retryMs = RETRY_MS;
+    this.connect(nodeId, connection);
   }
 
   /** `onRefusal` is called if this connection is refused or reset before the peer's banner. */
-  private connect(nodeId: number, line: Line, onRefusal?: () => void): void {
+  private connect(nodeId: number, connection: Connection, onRefusal?: () => void): void {
     const { localAddress, port } = this.link;
-    line.retry = undefined;
-    line.received = '';
-    const socket = connect({ host: withScope(line.address, localAddress), port, localAddress });
-    line.socket = socket;
+    connection.retry = undefined;
+    connection.received = '';
+    const socket = connect({ host: withScope(connection.address, localAddress), port, localAddress });
+    connection.socket = socket;
     socket.unref();
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
     socket.on('data', (bytes) => {
-      if (line.socket !== socket) return;
-      line.received = (line.received + bytes.toString('latin1', 0, MAX_RECEIVED)).slice(0, MAX_RECEIVED);
-      line.retryMs = RETRY_MS;
+      if (connection.socket !== socket) return;
+      connection.received = (connection.received + bytes.toString('latin1', 0, MAX_RECEIVED)).slice(0, MAX_RECEIVED);
+      connection.retryMs = RETRY_MS;
     });
     socket.on('end', () => {
-      const { received } = line;
-      if (line.socket !== socket || !isGreeting(received)) return;
+      const { received } = connection;
+      if (connection.socket !== socket || !isBanner(received)) return;
       // The kernel of a running daemon accepts the connection, however busy the daemon is.
-      this.connect(nodeId, line, () => this.ended(nodeId, received === GREETING));
+      this.connect(nodeId, connection, () => this.ended(nodeId, received === BANNER));
     });
     let failure: string | undefined;
     socket.on('error', ({ code }: NodeJS.ErrnoException) => (failure = code));
     socket.on('close', () => {
-      if (this.isClosed || line.socket !== socket) return;
-      const isRefused = line.received === '' && (failure === 'ECONNREFUSED' || failure === 'ECONNRESET');
-      line.received = '';
+      if (this.isClosed || connection.socket !== socket) return;
+      const isRefused = connection.received === '' && (failure === 'ECONNREFUSED' || failure === 'ECONNRESET');
+      connection.received = '';
       if (isRefused) onRefusal?.();
-      line.retry = setTimeout(() => this.connect(nodeId, line), line.retryMs).unref();
-      line.retryMs = Math.min(2 * line.retryMs, RETRY_MOST_MS);
+      connection.retry = setTimeout(() => this.connect(nodeId, connection), connection.retryMs).unref();
+      connection.retryMs = Math.min(2 * connection.retryMs, MAX_RETRY_MS);
     });
   }
 
-  private drop(line: Line): void {
-    clearTimeout(line.retry);
-    const { socket } = line;
-    line.socket = undefined;
+  private drop(connection: Connection): void {
+    clearTimeout(connection.retry);
+    const { socket } = connection;
+    connection.socket = undefined;
     socket?.destroy();
   }
 }
 
-function isGreeting(received: string | undefined): boolean {
-  return received === GREETING || received === OLD_GREETING;
+function isBanner(received: string | undefined): boolean {
+  return received === BANNER || received === OLD_BANNER;
 }
 
 /** Closes with a reset: 4eb924b reads no goodbye, and treats only a graceful close as a process exit. */

@@ -1,12 +1,12 @@
 import { openSync, readSync } from 'node:fs';
-import { cpus } from 'node:os';
+import { cpus as listCpus } from 'node:os';
 
 /** The CPUs that this thread shares with the machine's other programs. */
-export interface Processors {
+export interface Cpus {
   /** Whether there are more runnable threads than CPUs at this moment. */
   areAllBusy(): boolean;
   /** Blocks this thread. Unlike a timer, it can wait for less than a millisecond. */
-  leaveFor(ms: number): void;
+  yieldFor(ms: number): void;
 }
 
 const neverNotified = new Int32Array(new SharedArrayBuffer(4));
@@ -14,9 +14,9 @@ const line = Buffer.alloc(64);
 let count: number | undefined;
 let loadFile: number | undefined;
 
-export const processors: Processors = {
-  areAllBusy: () => runnableThreads() > (count ??= cpus().length),
-  leaveFor: (ms) => void Atomics.wait(neverNotified, 0, 0, ms),
+export const cpus: Cpus = {
+  areAllBusy: () => runnableThreads() > (count ??= listCpus().length),
+  yieldFor: (ms) => void Atomics.wait(neverNotified, 0, 0, ms),
 };
 
 /** The 3 of "0.52 0.58 0.59 3/467 1234"; 0 if /proc/loadavg cannot be read. */

@@ -1,15 +1,15 @@
 import type { Logger } from '../../base/logger.js';
 import type { Witness } from '../../base/witness.js';
-import { Lifelines } from './lifelines.js';
-import type { WitnessLink, WitnessOptions } from './options.js';
+import { LivenessConnections } from './liveness-connections.js';
+import type { FailureDetectorLink, FailureDetectorOptions } from './options.js';
 
 /** Detects that other daemons have exited, through TCP connections to them on all links. */
-export class HostWitness implements Witness {
-  private links: readonly Lifelines[] = [];
+export class TcpFailureDetector implements Witness {
+  private links: readonly LivenessConnections[] = [];
   private ended: ((nodeId: number) => void) | undefined;
 
   constructor(
-    private options: WitnessOptions,
+    private options: FailureDetectorOptions,
     private readonly log: Logger,
   ) {}
 
@@ -19,36 +19,36 @@ export class HostWitness implements Witness {
   }
 
   /** Applies new links and peers. */
-  configure(options: WitnessOptions): void {
+  configure(options: FailureDetectorOptions): void {
     this.options = options;
     if (this.ended === undefined) return;
-    const known = ({ localAddress, port }: WitnessLink): Lifelines | undefined =>
+    const known = ({ localAddress, port }: FailureDetectorLink): LivenessConnections | undefined =>
       this.links.find(({ link }) => link.localAddress === localAddress && link.port === port);
     const kept = options.links.map((link) => known(link) ?? this.openLink(link));
-    for (const lifelines of this.links) if (!kept.includes(lifelines)) lifelines.close(true);
+    for (const connections of this.links) if (!kept.includes(connections)) connections.close(true);
     this.links = kept;
-    kept.forEach((lifelines, place) => {
+    kept.forEach((connections, place) => {
       const addresses = new Map<number, string>();
       for (const { nodeId, addresses: all } of options.peers) {
         const address = all[place];
         if (address !== undefined) addresses.set(nodeId, address);
       }
-      lifelines.setPeers(addresses);
+      connections.setPeers(addresses);
     });
   }
 
   /** Whether an exit of this node's process would be detected at once. */
-  hasLifeline(nodeId: number): boolean {
-    return this.links.some((lifelines) => lifelines.has(nodeId));
+  hasLivenessConnection(nodeId: number): boolean {
+    return this.links.some((connections) => connections.has(nodeId));
   }
 
   close(): void {
     this.ended = undefined;
-    for (const lifelines of this.links) lifelines.close();
+    for (const connections of this.links) connections.close();
     this.links = [];
   }
 
-  private openLink(link: WitnessLink): Lifelines {
+  private openLink(link: FailureDetectorLink): LivenessConnections {
     const cannotListen = (why: string): void =>
       this.log.log(
         'warning',
@@ -56,8 +56,8 @@ export class HostWitness implements Witness {
       );
     // 4eb924b closes the connections of a removed link without a goodbye, so only the loss of all its connections counts.
     const ended = (nodeId: number, saysGoodbye: boolean): void => {
-      if (saysGoodbye || !this.hasLifeline(nodeId)) this.ended?.(nodeId);
+      if (saysGoodbye || !this.hasLivenessConnection(nodeId)) this.ended?.(nodeId);
     };
-    return new Lifelines(link, ended, cannotListen);
+    return new LivenessConnections(link, ended, cannotListen);
   }
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 export const NODE_IDS: readonly number[] = [1, 2, 3];
 
 /** The longest temporary directory that leaves room in a socket path for the rest. */
-const LONGEST_BASE = 50;
+const MAX_BASE_LENGTH = 50;
 const PORT_TRIES = 20;
 
 export function addressOf(node: number): string {
@@ -15,7 +15,7 @@ export function addressOf(node: number): string {
 }
 
 /** The files and ports of three nodes on this machine. */
-export interface Places {
+export interface LoopbackLayout {
   /** All files are below it. */
   readonly directory: string;
   readonly runDirectory: string;
@@ -24,31 +24,31 @@ export interface Places {
 
 /** A new directory for temporary files, with a name short enough for sockets in it. */
 export function temporaryDirectory(prefix: string): Promise<string> {
-  return mkdtemp(join(tmpdir().length > LONGEST_BASE ? '/tmp' : tmpdir(), prefix));
+  return mkdtemp(join(tmpdir().length > MAX_BASE_LENGTH ? '/tmp' : tmpdir(), prefix));
 }
 
 /**
  * Creates directories and a configuration for each node in an empty directory, and finds a free port. `totem` holds extra lines for
  * that section. On failure it removes the directory and rejects with the remedy.
  */
-export async function makePlaces(directory: string, totem: readonly string[] = []): Promise<Places> {
+export async function makeLayout(directory: string, totem: readonly string[] = []): Promise<LoopbackLayout> {
   try {
     const port = await freePort(NODE_IDS.map(addressOf));
-    const places: Places = { directory, runDirectory: join(directory, 'run'), port };
-    await mkdir(places.runDirectory, { mode: 0o700 });
+    const layout: LoopbackLayout = { directory, runDirectory: join(directory, 'run'), port };
+    await mkdir(layout.runDirectory, { mode: 0o700 });
     for (const node of NODE_IDS) {
-      await mkdir(stateDirectory(places, node));
-      await writeFile(configFile(places, node), configText(places, node, totem));
+      await mkdir(stateDirectory(layout, node));
+      await writeFile(configFile(layout, node), configText(layout, node, totem));
     }
-    return places;
+    return layout;
   } catch (error) {
     await rm(directory, { recursive: true, force: true });
     throw error;
   }
 }
 
-export function configFile(places: Places, node: number): string {
-  return join(places.directory, `node-${node}.conf`);
+export function configFile(layout: LoopbackLayout, node: number): string {
+  return join(layout.directory, `node-${node}.conf`);
 }
 
 /** The name by which a daemon finds itself in the nodelist, and after which its socket is named. */
@@ -56,15 +56,15 @@ export function instanceOf(node: number): string {
   return `node-${node}`;
 }
 
-function stateDirectory(places: Places, node: number): string {
-  return join(places.directory, `state-${node}`);
+function stateDirectory(layout: LoopbackLayout, node: number): string {
+  return join(layout.directory, `state-${node}`);
 }
 
 /**
  * A stock corosync.conf, adapted to a cluster on one machine: it starts at once, detects a failure within seconds, requests no
  * real-time priority, and logs only to standard error.
  */
-function configText(places: Places, node: number, totem: readonly string[]): string {
+function configText(layout: LoopbackLayout, node: number, totem: readonly string[]): string {
   return [
     'totem {',
     '  version: 2',
@@ -76,7 +76,7 @@ function configText(places: Places, node: number, totem: readonly string[]): str
     ...totem.map((line) => `  ${line}`),
     '  interface {',
     '    linknumber: 0',
-    `    mcastport: ${places.port}`,
+    `    mcastport: ${layout.port}`,
     '  }',
     '}',
     'nodelist {',
@@ -94,7 +94,7 @@ function configText(places: Places, node: number, totem: readonly string[]): str
     '  timestamp: off',
     '}',
     'system {',
-    `  state_dir: ${stateDirectory(places, node)}`,
+    `  state_dir: ${stateDirectory(layout, node)}`,
     '  sched_rr: no',
     '  rehearsal: no',
     '}',

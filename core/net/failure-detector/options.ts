@@ -1,20 +1,20 @@
 /** This node's address on a link, from which it connects and on which it listens. */
-export interface WitnessLink {
+export interface FailureDetectorLink {
   readonly localAddress: string;
   readonly port: number;
 }
 
 /** The addresses of another node. */
-export interface WitnessPeer {
+export interface FailureDetectorPeer {
   readonly nodeId: number;
   /** By link, in the order of `links`; undefined where it has none. */
   readonly addresses: readonly (string | undefined)[];
 }
 
-export interface WitnessOptions {
-  readonly links: readonly WitnessLink[];
+export interface FailureDetectorOptions {
+  readonly links: readonly FailureDetectorLink[];
   /** The other nodes. */
-  readonly peers: readonly WitnessPeer[];
+  readonly peers: readonly FailureDetectorPeer[];
 }
 
 /** The kernel reports addresses in their shortest form; a configuration may use another. */
