@@ -90,5 +90,5 @@ async function* entriesOf(
   }
   if (damaged === 0) return;
   const what = damaged === 1 ? `line ${first} is` : `${damaged} lines, the first of them line ${first}, are`;
-  notice(`${path}: ${what} damaged or no line of a log, and left out`);
+  notice(`${path}: ${what} damaged or not in log format, and skipped`);
 }

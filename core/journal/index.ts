@@ -44,11 +44,11 @@ export interface ReadLogOptions {
 export async function* readLog(logs: readonly string[] = [], options: ReadLogOptions = {}): AsyncGenerator<LogEntry> {
   const sources = logs.length > 0 ? logs : [instancePath()];
   if (options.follow !== undefined && sources.length > 1) {
-    throw new LogError('new lines are followed of one log: leave the others out');
+    throw new LogError('only one log can be followed: leave the others out');
   }
   const opened = await Promise.all(sources.map(openLog));
   if (options.follow !== undefined && !opened[0]!.isDaemon) {
-    throw new LogError(`${sources[0]!} gets no new lines: only the log of a running daemon is followed`);
+    throw new LogError(`${sources[0]!} cannot be followed: only the log of a running daemon can`);
   }
   const wanted = filterOf(options);
   // Lines before the first ring are held back only if there is another log to merge them with.
@@ -75,7 +75,7 @@ async function openLog(path: string): Promise<Log> {
   try {
     const about = await stat(path);
     if (about.isSocket()) return daemonAt(path);
-    if (!about.isFile() && !about.isFIFO()) throw new Error('it is no file');
+    if (!about.isFile() && !about.isFIFO()) throw new Error('it is not a file');
     text = await openText(path);
   } catch (error) {
     // The client has a better error message for a missing daemon socket.
@@ -92,7 +92,7 @@ async function openLog(path: string): Promise<Log> {
   text.close();
   if (begin.startsWith(RECORDING)) return file((options) => recordingAt(path, options));
   const known = 'a recording of the flight recorder, "blackbox" of a daemon that failed, or a log file with times';
-  throw new LogError(`${path} is no log${begin === '' ? ': it is empty' : ''}; name ${known}`);
+  throw new LogError(`${path} is not a log${begin === '' ? ': it is empty' : ''}; name ${known}`);
 }
 
 function daemonAt(path: string): Log {

@@ -100,15 +100,15 @@ function* inputsAfter(
 
 function differs(path: string, { header: { version } }: Recording, timeUs: number): string {
   return (
-    `${path}: from ${(timeUs / 1e6).toFixed(3)} s after its beginning on, lines say what the node was told, not what it logged: this ` +
-    `version would have done otherwise than Chorale ${version} did, which can replay it`
+    `${path}: from ${(timeUs / 1e6).toFixed(3)} s into the recording, lines show the node's inputs and not its log: this ` +
+    `version behaves differently from Chorale ${version}, which can replay it`
   );
 }
 
 const ENDS: Readonly<Record<Exclude<Recording['stop'], 'closed'>, string>> = {
-  full: 'the recording ends where the file had all the bytes it may have (system.flight_recorder_limit)',
+  full: 'the recording ends where the file reached its size limit (system.flight_recorder_limit)',
   behind: 'the recording ends where the disk did not keep up',
-  'write failed': 'the recording ends where the disk took no more',
-  reentered: 'the recording ends where the recorder lost the thread',
-  'cut off': 'the recording is cut off: the node ended without a word, still runs, or the file is damaged there',
+  'write failed': 'the recording ends where a write to the disk failed',
+  reentered: 'the recording ends where the recorder was re-entered',
+  'cut off': 'the recording is cut off: the node crashed or still runs, or the file is damaged there',
 };

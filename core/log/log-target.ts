@@ -120,7 +120,7 @@ export class LogTarget {
 
   /** Lost lines are reported once, at the gap: before the first line that fits the queue again. */
   private reportLost(next: LogLine): void {
-    const text = `${this.unreported} lines of this log were lost, because they could not be written as fast as they came`;
+    const text = `${this.unreported} lines of this log were lost, because they could not be written fast enough`;
     const report = { ...next, rank: SEVERITIES.indexOf('warning'), subsystem: 'MAIN', text };
     if (this.enqueue(report)) this.unreported = 0;
   }

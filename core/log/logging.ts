@@ -205,7 +205,9 @@ class TargetedLogging implements Logging {
   /** A target that fails is reported on the others. */
   private failed(key: string, error: Error): void {
     const text =
-      key === SYSLOG ? error.message : `${key} takes no lines: ${error.message}; make room or correct logging`;
+      key === SYSLOG
+        ? error.message
+        : `${key} cannot be written: ${error.message}; free disk space or correct the logging section`;
     const line = newLine('MAIN', rankOf('warning'), text);
     for (const [other, target] of this.targets) if (other !== key) target.push(line);
   }

@@ -67,7 +67,7 @@ export class SyslogSink implements Sink {
       if (code === 'EAGAIN' && again) return false;
       this.works = false;
       if (code === 'EAGAIN')
-        throw new Error('the system log does not read what it gets; restart it, or set "to_syslog: no"');
+        throw new Error('the system log is not reading its socket; restart it, or set "to_syslog: no"');
       const why = code === 'ENOENT' ? `there is no ${this.socket}` : reason;
       throw new Error(`the system log cannot be reached: ${why}; start one, or set "to_syslog: no"`);
     }

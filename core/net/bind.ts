@@ -25,7 +25,7 @@ function cannotBind(options: NativeSocketOptions, attempts: number, error: NodeJ
       ? 'Another program uses this port: stop it, or set another totem.interface.mcastport.'
       : error.code === 'EADDRNOTAVAIL'
         ? 'No interface of this machine has this address: bring it up, or correct ring0_addr in the nodelist.'
-        : 'See that the address and the port are allowed to this process.';
+        : 'Check that this process may bind this address and port.';
   return new Error(
     `Cannot bind UDP ${options.address} port ${options.port} after ${attempts} attempts: ${error.message}. ${advice}`,
     { cause: error },

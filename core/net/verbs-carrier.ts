@@ -107,7 +107,7 @@ export class VerbsCarrier implements Carrier {
       if (port === null) throw new Error(`The RDMA device ${device.name} has lost ${this.options.localAddress}.`);
       this.attach(device, port);
       const kind = port.isEthernet ? 'RoCE' : 'InfiniBand';
-      this.log.log('info', `the RDMA device ${device.name} carries the ring: ${kind}, packets of ${port.mtu} bytes`);
+      this.log.log('info', `the ring uses RDMA device ${device.name}: ${kind}, packets of ${port.mtu} bytes`);
     } catch (error) {
       device.close();
       throw error;
@@ -175,8 +175,9 @@ export class VerbsCarrier implements Carrier {
     this.neighbours!.announce(undefined);
     this.endpoints.detach();
     device.close();
-    const next = 'this node is alone until it is back, which is looked for all the time ("rdma link" lists devices)';
-    this.log.log('error', `the RDMA device ${device.name} carries nothing: ${why}; ${next}`);
+    const next =
+      'this node is isolated until the device returns, and then rejoins by itself ("rdma link" lists devices)';
+    this.log.log('error', `RDMA device ${device.name} is down: ${why}; ${next}`);
   }
 }
 

@@ -151,11 +151,11 @@ export class VerbsNeighbours {
   }
 
   private problemOf({ nodeId }: Neighbour, handshake: Handshake | undefined): string | undefined {
-    if (handshake === undefined) return 'does not speak RDMA here: set "transport: iba" on every node';
+    if (handshake === undefined) return 'does not use RDMA: set "transport: iba" on every node';
     if (handshake.nodeId !== nodeId)
-      return `says that it is node ${handshake.nodeId}: give the nodelist the same nodes and addresses everywhere`;
+      return `identifies itself as node ${handshake.nodeId}: make the nodelist the same on all nodes`;
     if (this.own !== undefined && handshake.isEthernet !== this.own.isEthernet)
-      return `is on ${handshake.isEthernet ? 'Ethernet' : 'InfiniBand'} and this node is not: give both addresses of one network`;
+      return `is on ${handshake.isEthernet ? 'Ethernet' : 'InfiniBand'} and this node is not: give both nodes addresses on the same network`;
     return undefined;
   }
 }

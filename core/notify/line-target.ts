@@ -40,7 +40,7 @@ export class SyslogTarget implements Target {
   private write(priority: number, text: string): void {
     this.last = this.last
       .then(() => this.sink.write([`<${priority}>${printable(text)}`]))
-      .catch((error: Error) => this.complain(`a line is not in the system log: ${error.message}`));
+      .catch((error: Error) => this.complain(`a line was not written to the system log: ${error.message}`));
   }
 
   close(): Promise<void> {

@@ -62,7 +62,7 @@ export class ClusterWatch {
         complain('the daemon has ended; waiting for it');
       } catch (error) {
         if (signal.aborted) break;
-        complain(`no daemon is followed: ${messageOf(error)}`);
+        complain(`cannot watch the daemon: ${messageOf(error)}`);
       }
       this.decided(false, 'its daemon has ended');
       await sleep(waitMs, undefined, { signal }).catch(() => undefined);

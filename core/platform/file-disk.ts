@@ -7,7 +7,7 @@ import type { Disk } from '../base/disk.js';
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 /** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
-/** Errors that mean there is no regular file of that name: nothing, a symbolic link, or a pipe without a reader. */
+/** Errors that mean there is not a regular file of that name: nothing, a symbolic link, or a pipe without a reader. */
 const NO_FILE: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ELOOP', 'ENXIO']);
 
 /**
@@ -37,7 +37,7 @@ export class FileDisk implements Disk {
       throw error;
     }
     try {
-      if (!fstatSync(file).isFile()) throw new Error(`${this.path(key)} is no regular file`);
+      if (!fstatSync(file).isFile()) throw new Error(`${this.path(key)} is not a regular file`);
       return readFileSync(file);
     } finally {
       closeSync(file);

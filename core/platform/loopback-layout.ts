@@ -109,7 +109,7 @@ export async function freePort(addresses: readonly string[]): Promise<number> {
     const others = await Promise.all(addresses.slice(1).map((address) => freeAt(address, port!)));
     if (others.every((free) => free !== undefined)) return port!;
   }
-  throw new Error(`no UDP port is free at ${addresses.join(', ')}: try again when less runs here.`);
+  throw new Error(`no UDP port is free at ${addresses.join(', ')}: try again when fewer programs use UDP ports.`);
 }
 
 /** The port if it is free; any free one for 0. Rejects if the address is not this machine's. */

@@ -274,6 +274,8 @@ describe('cli: what the tools of Corosync do', function () {
     const sequences = merged.filter(({ ring }) => ring === merged.at(-2)!.ring).map(({ sequence }) => sequence);
     expect(sequences).to.deep.equal([...sequences].sort((a, b) => a! - b!));
     writeFileSync(join(cluster.directory, 'other'), 'text\n');
-    expect((await chorale('blackbox', '--file', join(cluster.directory, 'other'))).error).to.match(/other is no log/);
+    expect((await chorale('blackbox', '--file', join(cluster.directory, 'other'))).error).to.match(
+      /other is not a log/,
+    );
   });
 });

@@ -61,7 +61,7 @@ describe('file disk', () => {
 
   it('waits for no pipe, and puts a file in its place', async () => {
     execFileSync('mkfifo', [join(directory, 'ringid_1')]);
-    expect(() => disk.read('ringid_1')).to.throw(/no regular file/);
+    expect(() => disk.read('ringid_1')).to.throw(/not a regular file/);
     await write('ringid_1', BYTES);
     expect([...disk.read('ringid_1')!]).to.deep.equal([...BYTES]);
   });
@@ -82,7 +82,7 @@ describe('file disk', () => {
     const error = await write('ringid_1', BYTES).catch((thrown: Error) => thrown);
     expect(String(error)).to.match(/EISDIR|ENOTEMPTY/);
     expect(readdirSync(directory)).to.deep.equal(['ringid_1']);
-    expect(() => disk.read('ringid_1')).to.throw(/EISDIR|no regular file/);
+    expect(() => disk.read('ringid_1')).to.throw(/EISDIR|not a regular file/);
   });
 });
 

@@ -124,10 +124,10 @@ describe('the log of nodes that are gone', () => {
     writeFileSync(path('empty'), '');
     writeFileSync(path('other'), 'text\n');
     writeFileSync(path('damaged'), 'chorale flight 1');
-    expect(await refusal('empty')).to.match(/is no log: it is empty/);
-    expect(await refusal('other')).to.match(/is no log; name a recording/);
+    expect(await refusal('empty')).to.match(/is not a log: it is empty/);
+    expect(await refusal('other')).to.match(/is not a log; name a recording/);
     expect(await refusal('damaged')).to.match(/nothing of it can be replayed/);
     expect(await refusal('missing')).to.match(/missing cannot be read: ENOENT/);
-    expect(await refusal('.')).to.match(/it is no file/);
+    expect(await refusal('.')).to.match(/it is not a file/);
   });
 });

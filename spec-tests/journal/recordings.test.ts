@@ -30,7 +30,7 @@ describe('recordings of version 0.1.0', () => {
   it('say what happened, though this version would not do the same', async () => {
     const entries = await read({ subsystems: ['TOTEM', 'CPG', 'MAIN'], severity: 'info' });
     expect(notices).to.have.length(2);
-    expect(notices[0]).to.match(/what the node was told, not what it logged/);
+    expect(notices[0]).to.match(/the node.s inputs and not its log/);
     const told = entries.map(({ nodeId, text }) => `${nodeId} ${text.replace(/\d{3,}/, 'N')}`);
     expect(told.filter((text) => /Ring 1.9|Process|leave/.test(text))).to.deep.equal([
       '2 Ring 1.9 is being formed. Members: 1 2',

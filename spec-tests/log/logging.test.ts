@@ -168,10 +168,10 @@ describe('logging', () => {
       log.loggerOf('MAIN').log('info', `line ${i}`);
       await log.flush();
     }
-    expect(sinks.err.lines.filter((line) => line.includes('/a takes no lines: ENOSPC'))).to.have.length(1);
+    expect(sinks.err.lines.filter((line) => line.includes('/a cannot be written: ENOSPC'))).to.have.length(1);
     expect(file.lines.map((line) => line.split('] ').at(-1))).to.deep.equal([
       'line 3',
-      '3 lines of this log were lost, because they could not be written as fast as they came',
+      '3 lines of this log were lost, because they could not be written fast enough',
       'line 4',
     ]);
     expect(log.counters).to.deep.include({ lost: 3 }).and.not.to.have.property('failure');

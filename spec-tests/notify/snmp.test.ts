@@ -39,7 +39,7 @@ describe('an SNMP trap', () => {
     expect(parseManager('udp6:[fd00::1]:1162')).to.deep.equal({ host: 'fd00::1', port: 1162, family: 6 });
     expect(parseManager('fd00::1')).to.deep.equal({ host: 'fd00::1', port: 162, family: 6 });
     for (const text of ['', 'a b', 'tcp:host', 'host:0', 'host:99999', 'a:b:c']) {
-      expect(() => parseManager(text), text).to.throw(/is no SNMP manager/);
+      expect(() => parseManager(text), text).to.throw(/is not a valid SNMP manager/);
     }
   });
 });

@@ -98,7 +98,7 @@ describe('a webhook', () => {
     await tries(5);
     expect(posted.map(({ body }) => body.nodeId)).to.deep.equal([2, 2, 2, 2, 3]);
     expect(new Set(posted.slice(0, 4).map(({ body }) => body.id)).size).to.equal(1);
-    expect(complaints.join('\n')).to.match(/takes no events, 2 wait: it answers with status 503/);
+    expect(complaints.join('\n')).to.match(/is not accepting events, 2 are queued: it answers with status 503/);
   });
 
   it('that refuses an event five times does not get it again, and a redirection is not followed', async () => {
@@ -108,7 +108,7 @@ describe('a webhook', () => {
     target.notify(left(3));
     await tries(6);
     expect(posted.map(({ body }) => body.nodeId)).to.deep.equal([2, 2, 2, 2, 2, 3]);
-    expect(complaints.at(-1)).to.match(/refuses an event, which is lost/);
+    expect(complaints.at(-1)).to.match(/rejected an event, which is dropped/);
   });
 
   it('that is behind loses the oldest events, and the next says how many', async () => {
@@ -145,7 +145,7 @@ describe('a webhook', () => {
   it('has a web address without secrets', () => {
     expect(parseWebhook('https://hooks.example/T0/B1').pathname).to.equal('/T0/B1');
     for (const [text, reason] of [
-      ['hooks.example/x', /no web address|begins with/],
+      ['hooks.example/x', /not a valid URL|begins with/],
       ['file:///etc/passwd', /begins with file:/],
       ['https://user:word@hooks.example/', /user name or password/],
     ] as const) {

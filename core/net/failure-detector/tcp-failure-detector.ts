@@ -52,7 +52,7 @@ export class TcpFailureDetector implements Witness {
     const cannotListen = (why: string): void =>
       this.log.log(
         'warning',
-        `Cannot listen on TCP port ${link.port} of ${link.localAddress} (${why}): if this daemon is killed, the others notice it by timeouts only`,
+        `Cannot listen on TCP port ${link.port} of ${link.localAddress} (${why}): if this daemon is killed, the other nodes detect it only by timeouts`,
       );
     // 4eb924b closes the connections of a removed link without a goodbye, so only the loss of all its connections counts.
     const ended = (nodeId: number, saysGoodbye: boolean): void => {

@@ -50,7 +50,7 @@ function authenticate(path: string): Promise<Socket> {
       if (!answer.includes('\r\n')) return;
       clearTimeout(timer);
       if (!answer.startsWith('OK')) {
-        fail(new Error(`it refuses this user: ${answer.trim().slice(0, 100)}`));
+        fail(new Error(`it rejects this user: ${answer.trim().slice(0, 100)}`));
         return;
       }
       socket.off('data', read).off('error', fail).off('close', closed);

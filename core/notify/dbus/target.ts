@@ -44,7 +44,7 @@ export class DbusTarget implements Target {
   notify(event: ClusterEvent): void {
     if (this.waiting.push(event) > MAX_QUEUED) {
       this.waiting.shift();
-      this.complain('a D-Bus signal is lost: the system bus takes none');
+      this.complain('a D-Bus signal is lost: the system bus is not accepting signals');
     }
     this.send();
   }

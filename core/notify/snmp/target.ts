@@ -22,7 +22,7 @@ export interface Manager {
 /** Parses net-snmp's syntax: `host`, `host:port`, `udp:...`, `udp6:...`, `[address]:port`. Throws an Error if it is invalid. */
 export function parseManager(text: string): Manager {
   const [, transport = 'udp', address = ''] = /^(?:(udp6?|tcp6?|unix|dtls\w*):)?(.*)$/i.exec(text) ?? [];
-  const wrong = new Error(`${text} is no SNMP manager: give a host, or host:port; traps go by UDP`);
+  const wrong = new Error(`${text} is not a valid SNMP manager: give a host, or host:port; traps are sent over UDP`);
   if (!/^udp6?$/i.test(transport)) throw wrong;
   const plain = isIPv6(address) ? [address, address] : /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(address);
   const host = plain?.[1] ?? plain?.[2];
@@ -48,7 +48,7 @@ export class SnmpTarget implements Target {
     if (trap === undefined) return;
     this.requestId = (this.requestId + 1) & 0x7fffffff;
     if (this.waiting >= MAX_QUEUED) {
-      this.complain(`a trap for ${this.manager.host} is lost: ${MAX_QUEUED} wait for its address`);
+      this.complain(`a trap for ${this.manager.host} is lost: ${MAX_QUEUED} traps are waiting for name resolution`);
       return;
     }
     this.waiting++;

@@ -18,10 +18,10 @@ export function parseWebhook(text: string): URL {
   try {
     url = new URL(text);
   } catch {
-    throw new Error('the webhook is no web address: give https://HOST/PATH');
+    throw new Error('the webhook is not a valid URL: give https://HOST/PATH');
   }
   if (url.protocol !== 'http:' && url.protocol !== 'https:') {
-    throw new Error(`the webhook begins with ${url.protocol}, and may begin with https: or http:`);
+    throw new Error(`the webhook begins with ${url.protocol}, but must begin with https: or http:`);
   }
   if (url.username !== '' || url.password !== '') {
     throw new Error(
@@ -46,7 +46,7 @@ export function parseSecret(text: string): Uint8Array {
   const word = text.trim();
   const secret = word.startsWith('whsec_') ? Buffer.from(word.slice(6), 'base64') : Buffer.from(word);
   if (secret.length < 16) {
-    throw new Error('it has fewer than 16 bytes: echo "whsec_$(openssl rand -base64 32)" makes a good one');
+    throw new Error('it has fewer than 16 bytes: echo "whsec_$(openssl rand -base64 32)" generates a suitable secret');
   }
   return secret;
 }

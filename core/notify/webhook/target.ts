@@ -47,7 +47,8 @@ export class WebhookTarget implements Target {
     await Promise.race([this.sending, sleep(CLOSE_TIMEOUT_MS, undefined, { ref: false })]);
     const left = this.waiting.length;
     this.ended.abort();
-    if (left > 0) this.options.complain(`${left} events were not taken by ${this.options.url.host} before the end`);
+    if (left > 0)
+      this.options.complain(`${left} events were not delivered to ${this.options.url.host} before shutdown`);
   }
 
   /** The next event carries the number of dropped ones. */
@@ -71,13 +72,13 @@ export class WebhookTarget implements Target {
         // The event may have been dropped from the queue meanwhile.
         if (waiting[0]?.id === event.id) waiting.shift();
         if (problem !== undefined)
-          options.complain(`${options.url.host} refuses an event, which is lost: ${problem.text}`);
+          options.complain(`${options.url.host} rejected an event, which is dropped: ${problem.text}`);
         waitMs = firstWaitMs;
         refusals = 0;
         continue;
       }
       if (this.ended.signal.aborted) return;
-      options.complain(`${options.url.host} takes no events, ${waiting.length} wait: ${problem.text}`);
+      options.complain(`${options.url.host} is not accepting events, ${waiting.length} are queued: ${problem.text}`);
       const pauseMs = Math.max(waitMs * (0.5 + Math.random() / 2), Math.min(problem.retryAfterMs, MAX_WAIT_MS));
       await sleep(pauseMs, undefined, { signal: this.ended.signal }).catch(() => undefined);
       waitMs = Math.min(MAX_WAIT_MS, waitMs * 2);
