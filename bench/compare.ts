@@ -53,7 +53,7 @@ const command = new Command('bench')
   .option('--show <file>', 'measure nothing: show the comparison that --json wrote')
   .option('--json <file>', 'where to write all figures', 'bench-result.json')
   .option('--picture <file>', 'where to draw throughput and latency by size', 'bench-result.svg')
-  .option('--into <file>', 'a Markdown file to put the table in, such as docs/reference/performance.md');
+  .option('--into <file>', 'a Markdown file to put the table in, such as bench/RESULTS.md');
 
 function sectionsOf(text: string): readonly Section[] {
   return text.split(',').map((name) => {

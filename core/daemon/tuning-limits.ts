@@ -3,7 +3,7 @@ import type { TuningLimits } from '../base/ring.js';
 import { DEFAULT_SLOTS, KNET_LARGE_SLOTS, slotBytesFor } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
 
-/** More brought nothing on small rings; on large ones each member needs its part of it (docs/reference/performance.md). */
+/** More brought nothing on small rings; on large ones each member needs its part of it (docs/internals/flow-control.md). */
 const WINDOW_MOST = 160;
 const WINDOW_OF_EACH = 40;
 /** What the kernel charges a socket for a frame at most, besides its bytes, in the unit of the buffer it reports. */

@@ -48,7 +48,18 @@ function checkLine(text: string): void {
   }
 }
 
-const HOW_TOS = ['changing-a-cluster', 'installing', 'lost-quorum', 'warnings'];
+const HOW_TOS = [
+  'changing-a-cluster',
+  'first-cluster',
+  'installing',
+  'lost-quorum',
+  'migrating',
+  'monitoring',
+  'rolling-upgrade',
+  'troubleshooting',
+  'tuning',
+  'warnings',
+];
 
 describe('cli: how-tos', () => {
   for (const page of HOW_TOS) {

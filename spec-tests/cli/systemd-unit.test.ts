@@ -39,8 +39,8 @@ describe('cli: the systemd unit', () => {
     }
   });
 
-  it('is documented: every exit code of the daemon is in docs/operating/running.md', () => {
-    const text = readFileSync(join(CHECKOUT, 'docs/operating/running.md'), 'utf8');
+  it('is documented: every exit code of the daemon is in docs/reference/errors.md', () => {
+    const text = readFileSync(join(CHECKOUT, 'docs/reference/errors.md'), 'utf8');
     for (const code of Object.values(DaemonExit)) expect(text).to.match(new RegExp(`^\\| ${code} \\|`, 'm'));
   });
 

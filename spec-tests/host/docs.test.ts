@@ -12,7 +12,9 @@ import { importPlugin } from '../../core/host/import-plugin.js';
 import { onlyWhereAllIsRun } from '../support/effort.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const TEXT = readFileSync(join(ROOT, 'docs/programming/plugins.md'), 'utf8');
+const TEXT = ['plugin-tutorial', 'plugins', 'plugin-testing']
+  .map((page) => readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8'))
+  .join('\n');
 
 const PACKAGE = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
   readonly dependencies: Readonly<Record<string, string>>;
@@ -77,7 +79,7 @@ function typescript(cwd: string, ...args: string[]): Promise<string> {
   });
 }
 
-describe('docs/programming/plugins.md', () => {
+describe('the plugin tutorial and reference', () => {
   let directory: string;
 
   before(() => {

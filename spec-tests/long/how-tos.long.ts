@@ -53,13 +53,13 @@ describe('how-tos, by the commands of their pages', function () {
     await Promise.all(HOSTS.map((host) => hosts.write(host, file, CIB)));
     await Promise.all(HOSTS.map((host) => hosts.exec(host, `${owned} && systemctl start corosync pacemaker`)));
     await hosts.untilShown(1, 'crm_mon -1', 'Online: [ n1 n2 n3 ]');
-    const [commands] = blocksOf('changing-a-cluster.md', 'Replacing Corosync by Chorale');
+    const [commands] = blocksOf('migrating.md', 'Replacing Corosync');
     for (const host of HOSTS) await hosts.follow(host, commands!);
   });
 
   it('a node goes back to Corosync, and to Chorale again', async () => {
-    const [back] = blocksOf('changing-a-cluster.md', 'Going back to Corosync');
-    const [forth] = blocksOf('changing-a-cluster.md', 'Replacing Corosync by Chorale');
+    const [back] = blocksOf('migrating.md', 'Rolling back to Corosync');
+    const [forth] = blocksOf('migrating.md', 'Replacing Corosync');
     await hosts.follow(1, back!);
     await hosts.follow(1, forth!);
   });
@@ -70,7 +70,7 @@ describe('how-tos, by the commands of their pages', function () {
     const pid = await hosts.exec(1, 'systemctl show --property MainPID choraled');
     expect(await hosts.exec(1, `cd /mnt && ${install}`)).to.include('systemctl restart choraled');
     expect(await hosts.exec(1, 'systemctl show --property MainPID choraled'), 'the running daemon').to.equal(pid);
-    const [commands] = blocksOf('changing-a-cluster.md', 'Upgrading');
+    const [commands] = blocksOf('rolling-upgrade.md', 'Upgrading a node');
     await hosts.follow(1, commands!);
     await hosts.untilShown(1, 'crm_mon -1', 'Online: [ n1 n2 n3 ]');
     await Promise.all(HOSTS.map((host) => hosts.exec(host, 'systemctl stop pacemaker')));
@@ -92,15 +92,15 @@ describe('how-tos, by the commands of their pages', function () {
     await hosts.boot(3);
     await prepare(3);
     await configure(3, [3]);
-    const [commands] = blocksOf('changing-a-cluster.md', 'Replacing a broken machine');
+    const [commands] = blocksOf('changing-a-cluster.md', 'Replacing a failed node');
     await hosts.follow(3, commands!);
   });
 
   it('quorum is lost, and comes back with a missing node', async () => {
     await Promise.all([2, 3].map((host) => hosts.exec(host, 'systemctl stop choraled')));
-    const [seen] = blocksOf('lost-quorum.md', 'When quorum is lost');
+    const [seen] = blocksOf('lost-quorum.md', 'Recovering from lost quorum');
     await hosts.untilShown(1, 'chorale status', seen!);
-    const [look] = blocksOf('lost-quorum.md', 'Who is still there');
+    const [look] = blocksOf('lost-quorum.md', 'Find a quorate partition');
     await hosts.follow(1, look!);
     const [start] = blocksOf('lost-quorum.md', 'Start the missing nodes');
     await hosts.follow(2, start!);
@@ -109,7 +109,7 @@ describe('how-tos, by the commands of their pages', function () {
   it('quorum is lost, and the node that is left goes on without the others', async () => {
     await hosts.exec(2, 'systemctl stop choraled');
     await hosts.untilShown(1, 'chorale quorum status', 'no:');
-    const [goOn, cancel, after] = blocksOf('lost-quorum.md', 'A node that will not come back');
+    const [goOn, cancel, after] = blocksOf('lost-quorum.md', 'Force quorum without the missing nodes');
     await hosts.follow(1, goOn!);
     await hosts.follow(1, cancel!);
     await Promise.all([2, 3].map((host) => hosts.exec(host, 'systemctl start choraled')));

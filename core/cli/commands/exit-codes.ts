@@ -1,4 +1,4 @@
-/** How `chorale` ends; docs/reference/commands.md lists them for people. They do not change. */
+/** How `chorale` ends; docs/reference/errors.md lists them for people. They do not change. */
 export const CommandExit = {
   OK: 0,
   /** The daemon refused, or the command failed; for `demo`: the nodes did not all deliver the same order. */

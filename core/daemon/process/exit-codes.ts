@@ -1,6 +1,6 @@
 import { ExitCode } from '../../host/errors.js';
 
-/** How choraled ends. The numbers are Corosync's; docs/operating/running.md lists them for people. */
+/** How choraled ends. The numbers are Corosync's; docs/reference/errors.md lists them for people. */
 export const DaemonExit = {
   ...ExitCode,
   /** The normal end: asked for by a signal or a command. */

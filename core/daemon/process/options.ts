@@ -130,7 +130,7 @@ export function daemonProgram(): Command {
         '         SIGUSR2                   write the state to the log',
         '',
         'Exit codes are those of corosync: 0 normal end, 8 configuration, 16 state directory, 17 pid file,',
-        '18 already running, 20 service engine, ...; docs/operating/running.md has them all.',
+        '18 already running, 20 service engine, ...; docs/reference/errors.md has them all.',
       ].join('\n'),
     );
 }

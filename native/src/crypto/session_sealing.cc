@@ -15,7 +15,7 @@ namespace chorale {
 
 namespace {
 
-/** docs/operating/encryption.md has the format: a session, a kind and a counter, in the clear; the packet; a tag over both. */
+/** docs/internals/cryptography.md has the format: a session, a kind and a counter, in the clear; the packet; a tag over both. */
 constexpr size_t kSession = 8;
 constexpr size_t kHeader = 16;
 constexpr size_t kTag = 16;
