@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { DOCUMENT_KEY, SETTINGS_ELEMENTS } from './cluster-conf/document.js';
+import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
+import { SETTINGS_ELEMENTS } from './cluster-conf/document.js';
 import type { DocumentNode } from './cluster-conf/document.js';
 import { directiveOfKey } from './cmap-keys.js';
 import { fieldSettings } from './directives/fields.js';
@@ -73,7 +74,7 @@ export function effectiveSettings(config: ClusterConfig): EffectiveSettings {
   add('uidgid', { uid: listOf(uids, unknown?.uid), gid: listOf(gids, unknown?.gid) });
   for (const { name, version } of config.services) add(`service.${name}`, { ver: version });
   for (const entry of config.entries) {
-    if (entry.path === DOCUMENT_KEY) add('cluster', documentSettings(`${entry.value}`));
+    if (entry.path === CLUSTER_DOCUMENT_KEY) add('cluster', documentSettings(`${entry.value}`));
     else if (isForOthers(entry)) settings.set(withNames(entry.path, config), shownValue(entry));
   }
   return settings;

@@ -1,4 +1,4 @@
-import { DOCUMENT_KEY } from './cluster-conf/document.js';
+import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
 import { fixedFields } from './directives/fields.js';
 import { findDirective } from './directives/index.js';
 import { TOTEM_DIRECTIVES } from './directives/totem.js';
@@ -127,7 +127,7 @@ function refuseOldVersion(current: ClusterConfig, next: ClusterConfig): void {
   const running = current.totem.configVersion;
   // Without versions nobody can tell.
   if (configVersion > running || (configVersion === 0n && running === 0n)) return;
-  if (!next.entries.some(({ path }) => path === DOCUMENT_KEY)) return;
+  if (!next.entries.some(({ path }) => path === CLUSTER_DOCUMENT_KEY)) return;
   const text = `has to be larger than that of the running configuration, ${running}; raise it with each change`;
   const at = { origin: { file: next.file, line: 0 }, key: 'cluster/@config_version', value: `${configVersion}` };
   throw new ConfigError([{ ...at, stage: 'totem', text }]);

@@ -1,5 +1,5 @@
 import type { Logger } from '../base/logger.js';
-import { DOCUMENT_KEY } from '../config/cluster-conf/document.js';
+import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { nodeClock } from '../platform/node-clock.js';
 import { messageOf } from '../base/errors.js';
@@ -57,7 +57,7 @@ export function withoutKey(config: ClusterConfig): ClusterConfig {
   const entries = config.entries.map((entry) => {
     if (entry.type !== 'str') return entry;
     if (entry.path === 'totem.key') return { ...entry, value: text };
-    if (entry.path !== DOCUMENT_KEY) return entry;
+    if (entry.path !== CLUSTER_DOCUMENT_KEY) return entry;
     return { ...entry, value: entry.value.replaceAll(JSON.stringify(key), JSON.stringify(text)) };
   });
   const isInline = config.totem.keySource !== undefined && 'text' in config.totem.keySource;

@@ -80,8 +80,9 @@ export function createInstance(
       onEnd: (callback) => belongings.add(callback),
     };
     bindCapabilities(node, container, plugin, user);
+    container.bind(tokens.Context).toConstantValue(contextOf(container, plugin));
     if (plugin.module !== undefined) container.load(plugin.module);
-    else container.bind(tokens.ServiceEngine).toConstantValue(plugin.create!(contextOf(container, plugin)));
+    else container.bind(tokens.ServiceEngine).toConstantValue(plugin.create!(container.get(tokens.Context)));
     const engine = container.get(tokens.ServiceEngine);
     checkEngine(plugin, engine, request.serviceVersion);
     const service = new HostedService(plugin, engine, nodeId, belongings, log, watch, failed);

@@ -100,6 +100,15 @@ export function definePlugin<Client>(manifest: PluginManifest<Client>): Plugin<C
   return Object.freeze(manifest);
 }
 
+/**
+ * The same as `new ContainerModule(load)`, without importing inversify: a manifest is often exported beside the plugin's client library,
+ * whose users should not pay for that import.
+ */
+export function defineModule(load: (options: Parameters<ContainerModule['load']>[0]) => void): ContainerModule {
+  // The id only serves to unload a module from its container, and a plugin's container is dropped as a whole.
+  return { id: -1, load } as unknown as ContainerModule;
+}
+
 const NAME = /^[a-z@][a-z0-9@/._-]*$/;
 const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 const SDK_RANGE = /^\^?(\d+)(?:\.(\d+))?(?:\.\d+)?$/;

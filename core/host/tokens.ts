@@ -5,7 +5,7 @@ import type { Logger, LoggerOf } from '../base/logger.js';
 import type { Stopwatch } from '../base/stopwatch.js';
 import type { Store } from '../base/store.js';
 import type { Capabilities } from './capabilities.js';
-import type { PluginSettings, QuorumView } from './plugin.js';
+import type { PluginContext, PluginSettings, QuorumView } from './plugin.js';
 import type { NodeIdentity, PluginMachine } from './plugin-machine.js';
 import type { ServiceEngine, ServiceRing } from './service-engine.js';
 
@@ -47,6 +47,8 @@ export const tokens = {
   /** The other keys of the plugin's `service` section. */
   Settings: token<PluginSettings>('plugin:Settings'),
   Quorum: token<QuorumView>('plugin:Quorum'),
+  /** All of the above in one object, as `create` gets it. */
+  Context: token<PluginContext>('plugin:Context'),
   /** What the plugin's module binds its engine to. */
   ServiceEngine: token<ServiceEngine>('plugin:ServiceEngine'),
 } as const;

@@ -2,6 +2,7 @@ import { ipBytes } from 'chorale/sdk/engine';
 import type {
   Ballot,
   Client,
+  ClusterConf,
   Configuration,
   ConfigurationView,
   Machine,
@@ -22,7 +23,6 @@ import { confchgPacket, eventPacket, PacketReader } from './libcman/packet.js';
 import { Reason } from './libcman/protocol.js';
 import { commonPartOf, readConfiguration } from './model/configuration.js';
 import type { CmanConfiguration } from './model/configuration.js';
-import { documentOf } from './model/document-of.js';
 import { Membership } from './model/membership.js';
 import {
   ADDRESS_BYTES,
@@ -92,7 +92,10 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
   /** Of the ring before. */
   private left: readonly number[] = [];
 
-  constructor(private readonly context: PluginContext) {
+  constructor(
+    private readonly context: PluginContext,
+    private readonly clusterConf: ClusterConf,
+  ) {
     const { clock, log, machine, nodeId, ring } = context;
     this.control = context.capability<NodeControl>('cfg');
     this.keys = context.capability<ConfigurationView>('configuration');
@@ -165,7 +168,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
       closed: (program) => this.gone(program),
     });
     programs.open(directory);
-    new CcsServer(sockets, () => documentOf(this.keys), log).listen(`${directory}/chorale-ccs`);
+    new CcsServer(sockets, () => this.clusterConf.read(), log).listen(`${directory}/chorale-ccs`);
   }
 
   stop(): void {

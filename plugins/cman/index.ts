@@ -1,6 +1,7 @@
 import { definePlugin } from 'chorale/sdk/engine';
 import { CmanClient } from './client.js';
-import { CmanEngine, SERVICE } from './engine.js';
+import { SERVICE } from './engine.js';
+import { cmanModule } from './module.js';
 
 export * from './client.js';
 
@@ -12,7 +13,8 @@ export default definePlugin({
   service: SERVICE,
   requires: ['cfg', 'configuration', 'machine', 'quorum', 'sockets'],
   ringExtensions: ['membershipHints'],
-  create: (context) => new CmanEngine(context),
+  provides: ['cluster-conf'],
+  module: cmanModule,
   client: (connection) => new CmanClient(connection),
   commands: {
     cman: new URL('./cli/index.js', import.meta.url),

@@ -1,4 +1,4 @@
-import type { ClusterElement } from '../../plugins/cman/document.js';
+import type { ClusterElement } from '../../core/base/cluster-document.js';
 
 export function element(
   name: string,

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { readDocument } from '../../plugins/cman/document.js';
+import { parseClusterDocument } from '../../core/base/cluster-document.js';
 import { cluster } from './cluster.js';
 
 describe('the document of a cluster', () => {
   it('is read as it was written', () => {
-    expect(readDocument(JSON.stringify(cluster(1)))).to.deep.equal(cluster(1));
+    expect(parseClusterDocument(JSON.stringify(cluster(1)))).to.deep.equal(cluster(1));
   });
 
   const WRONG: readonly (readonly [json: string, says: RegExp])[] = [
@@ -20,7 +20,7 @@ describe('the document of a cluster', () => {
   ];
   for (const [json, says] of WRONG) {
     it(`is refused with what is wrong: ${json}`, () => {
-      expect(() => readDocument(json)).to.throw(says);
+      expect(() => parseClusterDocument(json)).to.throw(says);
     });
   }
 });

@@ -13,7 +13,7 @@ import { silentLogger } from '../../core/base/logger.js';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalSockets } from '../../core/daemon/capabilities/local-sockets.js';
 import { CcsServer } from '../../plugins/cman/ccs/server.js';
-import type { ClusterElement } from '../../plugins/cman/document.js';
+import type { ClusterElement } from '../../core/base/cluster-document.js';
 import { EngineUser } from '../daemon/engine-user.js';
 import { execFileSync, spawnSync } from '../support/commands.js';
 import { cluster, element } from './cluster.js';

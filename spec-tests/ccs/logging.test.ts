@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { loggingOf } from '../../plugins/cman/ccs/logging.js';
-import type { ClusterElement } from '../../plugins/cman/document.js';
+import type { ClusterElement } from '../../core/base/cluster-document.js';
 import { element } from './cluster.js';
 
 const FILE = 1;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { SimulatedSockets } from '../../core/sim/sockets.js';
 import { CcsServer } from '../../plugins/cman/ccs/server.js';
 import { packed } from '../../plugins/cman/ccs/words.js';
-import type { ClusterElement } from '../../plugins/cman/document.js';
+import type { ClusterElement } from '../../core/base/cluster-document.js';
 import { EngineUser } from '../daemon/engine-user.js';
 import { cluster, element } from './cluster.js';
 

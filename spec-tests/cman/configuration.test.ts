@@ -1,6 +1,7 @@
 import { expect } from 'chai';
+import { childrenOf, definePlugin } from 'chorale/sdk';
+import type { ClusterConf, PluginContext, ServiceEngine } from 'chorale/sdk';
 import { CmanCluster } from './cluster.js';
-import { childrenOf } from '../../plugins/cman/document.js';
 import { NodeState } from '../../plugins/cman/index.js';
 import { Fields } from '../../plugins/cman/libcman/fields.js';
 import { Command, Reason } from '../../plugins/cman/libcman/protocol.js';
@@ -27,6 +28,21 @@ describe('cman: its configuration', () => {
     expect((await cluster.settled(client.cluster())).id).to.equal(5);
     const { quorum, expectedVotes, totalVotes } = await cluster.settled(client.extra());
     expect([quorum, expectedVotes, totalVotes]).to.deep.equal([4, 6, 5]);
+  });
+
+  it('is a capability for other plugins, which follows the configuration in use', async () => {
+    const cluster = await CmanCluster.formed([1]);
+    let conf!: ClusterConf;
+    const service = { id: 51, name: 'reader' };
+    const create = ({ capability }: PluginContext): ServiceEngine => {
+      conf = capability<ClusterConf>('cluster-conf');
+      return { ...service, priority: 10, version: 0, messages: [] };
+    };
+    const plugin = definePlugin({ name: 'reader', version: '1', sdk: 1, service, requires: ['cluster-conf'], create });
+    cluster.simulated.node(1).host.load([{ plugin }]);
+    expect(conf.read()[1]).to.deep.equal({ name: 'alpha', config_version: '1' });
+    cluster.machines.get(1)!.keys['cluster.document'] = DOCUMENT({ config_version: '7' }, {}, NODES);
+    expect(conf.read()[1]).to.deep.equal({ name: 'alpha', config_version: '7' });
   });
 
   it('tells programs which node is theirs, and the number of the cluster, whatever file it came from', () => {

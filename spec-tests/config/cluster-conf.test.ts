@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { DOCUMENT_KEY } from '../../core/config/cluster-conf/document.js';
+import { CLUSTER_DOCUMENT_KEY } from '../../core/base/cluster-document.js';
 import type { DocumentNode } from '../../core/config/cluster-conf/document.js';
 import { effectiveSettings } from '../../core/config/effective.js';
 import { ConfigError, Report } from '../../core/config/errors.js';
@@ -155,7 +155,9 @@ describe('cluster.conf: the node', () => {
 
   it('has for programs what cman adds to it: its number, and what upgrading means to others', async () => {
     const added = async (cman: string): Promise<unknown> => {
-      const [, , elements] = JSON.parse((await entry(clusterConf(cman), DOCUMENT_KEY)) as string) as DocumentNode;
+      const [, , elements] = JSON.parse(
+        (await entry(clusterConf(cman), CLUSTER_DOCUMENT_KEY)) as string,
+      ) as DocumentNode;
       return Object.fromEntries(elements.map(([name, attributes]) => [name, attributes]));
     };
     expect(await added('')).to.deep.equal({ clusternodes: {}, cman: { cluster_id: '3169' } });
@@ -176,7 +178,7 @@ describe('cluster.conf: the node', () => {
   it('keeps the whole tree for programs', async () => {
     const more =
       '<!-- a --><rm log_level="6"><service name="a &amp; b">text<ip address="1"/><ip address="2"/></service></rm><own/>';
-    const document = JSON.parse((await entry(clusterConf(more), DOCUMENT_KEY)) as string) as unknown[];
+    const document = JSON.parse((await entry(clusterConf(more), CLUSTER_DOCUMENT_KEY)) as string) as unknown[];
     expect(document[0]).to.equal('cluster');
     expect(document[1]).to.deep.equal({ name: 'alpha', config_version: '3' });
     expect((document[2] as unknown[]).slice(0, 2)).to.deep.equal([

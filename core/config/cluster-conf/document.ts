@@ -5,9 +5,6 @@ import { CONFIGURED_VALUE_LIMIT } from '../../services/cmap/configuration.js';
 import { clusterNumberOf, isUpgrading } from './cluster-id.js';
 import type { ClusterElement } from './element.js';
 
-/** Where cmap keeps the document. */
-export const DOCUMENT_KEY = 'cluster.document';
-
 /** The elements of cluster.conf that are translated into the daemon's own settings. */
 export const SETTINGS_ELEMENTS = ['cman', 'totem', 'logging', 'uidgid', 'service', 'system'];
 

@@ -1,4 +1,4 @@
-import { DOCUMENT_KEY } from '../cluster-conf/document.js';
+import { CLUSTER_DOCUMENT_KEY } from '../../base/cluster-document.js';
 import { joinPath } from '../directive-tree.js';
 import type { Assignment, Section } from '../directive-tree.js';
 import type { Report } from '../errors.js';
@@ -20,7 +20,7 @@ function linesOf(item: Assignment | Section, path: string, indent: string, repor
 
 function lineOf({ key, value, origin }: Assignment, path: string, indent: string, report: Report): string[] {
   // It has the whole of another file, for programs that know no corosync.conf.
-  if (path === DOCUMENT_KEY) return [];
+  if (path === CLUSTER_DOCUMENT_KEY) return [];
   const line = `${indent}${key}: ${value}`;
   const why =
     Buffer.byteLength(line) > MAX_LINE_BYTES

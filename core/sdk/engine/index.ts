@@ -6,7 +6,7 @@
  */
 
 // Plugins
-export { SDK_VERSION, definePlugin } from '../../host/plugin.js';
+export { SDK_VERSION, defineModule, definePlugin } from '../../host/plugin.js';
 export type {
   CheckedPlugin,
   Plugin,
@@ -60,6 +60,10 @@ export type { Ballot } from '../../base/leases.js';
 export { silentLogger } from '../../base/logger.js';
 export type { Logger, LoggerOf, Severity } from '../../base/logger.js';
 export type { Store } from '../../base/store.js';
+
+// cluster.conf
+export { CLUSTER_DOCUMENT_KEY, childrenOf, parseClusterDocument } from '../../base/cluster-document.js';
+export type { ClusterConf, ClusterElement } from '../../base/cluster-document.js';
 
 // What the node provides to plugins that require it
 export type { ConfigurationView } from '../../base/configuration.js';

@@ -1,5 +1,5 @@
-import { childrenOf } from '../document.js';
-import type { ClusterElement } from '../document.js';
+import { childrenOf } from 'chorale/sdk/engine';
+import type { ClusterElement } from 'chorale/sdk/engine';
 import { attributeOf } from './query.js';
 
 export interface NamedNode {

@@ -1,4 +1,4 @@
-import type { ClusterElement } from '../document.js';
+import type { ClusterElement } from 'chorale/sdk/engine';
 
 /** `simple` is what libccs understands by itself, `xpath` what it does for programs that set `fullxpath`. */
 export type Language = 'simple' | 'xpath';

@@ -1,4 +1,4 @@
-import type { ClusterElement } from '../document.js';
+import type { ClusterElement } from 'chorale/sdk/engine';
 import { loggingOf } from './logging.js';
 import { nodeCalled, nodesOf } from './node-name.js';
 import { attributeOf, valuesOf } from './query.js';

@@ -1,5 +1,4 @@
-import type { ListeningSocket, Logger, Sockets } from 'chorale/sdk/engine';
-import type { ClusterElement } from '../document.js';
+import type { ClusterElement, ListeningSocket, Logger, Sockets } from 'chorale/sdk/engine';
 import { answerTo } from './requests.js';
 import { packed, wordsIn } from './words.js';
 

@@ -1,5 +1,5 @@
+import { childrenOf } from 'chorale/sdk/engine';
 import type { ConfigurationView } from 'chorale/sdk/engine';
-import { childrenOf } from '../document.js';
 import { documentOf } from './document-of.js';
 
 /** A node that the configuration names. */

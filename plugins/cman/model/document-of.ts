@@ -1,7 +1,5 @@
-import { clusterIdOf } from 'chorale/sdk/engine';
-import type { ConfigurationView } from 'chorale/sdk/engine';
-import { readDocument } from '../document.js';
-import type { ClusterElement } from '../document.js';
+import { CLUSTER_DOCUMENT_KEY, clusterIdOf, parseClusterDocument } from 'chorale/sdk/engine';
+import type { ClusterElement, ConfigurationView } from 'chorale/sdk/engine';
 
 /** What it reads of a configuration, in use or not. */
 type Keys = Pick<ConfigurationView, 'get' | 'keys'>;
@@ -12,8 +10,9 @@ type Attributes = Readonly<Record<string, string>>;
  * name of their own node in it.
  */
 export function documentOf(view: Keys): ClusterElement {
-  const written = view.get('cluster.document');
-  const [name, attributes, children] = typeof written === 'string' ? readDocument(written) : documentOfKeys(view);
+  const written = view.get(CLUSTER_DOCUMENT_KEY);
+  const [name, attributes, children] =
+    typeof written === 'string' ? parseClusterDocument(written) : documentOfKeys(view);
   const nodename = textAt(view, `nodelist.node.${textAt(view, 'nodelist.local_node_pos')}.name`);
   if (nodename === '') return [name, attributes, children];
   const named = children.map((child): ClusterElement => {

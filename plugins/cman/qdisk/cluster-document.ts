@@ -1,5 +1,5 @@
-import { childrenOf, readDocument } from '../document.js';
-import type { ClusterElement } from '../document.js';
+import { childrenOf, parseClusterDocument } from 'chorale/sdk/engine';
+import type { ClusterElement } from 'chorale/sdk/engine';
 import type { GivenSettings } from './settings.js';
 
 /** What cluster.conf, as the key `cluster.document` has it, says of a quorum disk. Throws an Error if it is none. */
@@ -13,7 +13,7 @@ export function readClusterDocument(text: string): GivenSettings {
 
 function parse(text: string): ClusterElement {
   try {
-    return readDocument(text);
+    return parseClusterDocument(text);
   } catch (error) {
     throw new Error(`the key cluster.document holds no cluster.conf: ${(error as Error).message}`, { cause: error });
   }

@@ -1,6 +1,7 @@
 import { openCmap } from 'chorale/cmap';
 import { Option, socketOf } from 'chorale/sdk/cli';
 import type { DaemonChoice } from 'chorale/sdk/cli';
+import { CLUSTER_DOCUMENT_KEY } from 'chorale/sdk/engine';
 import type { CmanClient } from '../../index.js';
 import { readClusterDocument, readSettings } from '../index.js';
 import type { GivenSettings, Settings } from '../index.js';
@@ -50,7 +51,7 @@ export async function readSettingsOf(
   cman: Pick<CmanClient, 'nodes'>,
 ): Promise<Settings> {
   await using cmap = await openCmap({ path: socketOf(choice) });
-  const document = await cmap.get('cluster.document', 'string');
+  const document = await cmap.get(CLUSTER_DOCUMENT_KEY, 'string');
   const { quorumd, heuristics }: GivenSettings =
     document === undefined ? { quorumd: {}, heuristics: [] } : readClusterDocument(document);
   const nodes = await cman.nodes();

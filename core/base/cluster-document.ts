@@ -5,8 +5,17 @@ export type ClusterElement = readonly [
   children: readonly ClusterElement[],
 ];
 
-/** The document as cmap keeps it in `cluster.document`. Throws an Error that says what is wrong where. */
-export function readDocument(json: string): ClusterElement {
+/** The capability `cluster-conf`. */
+export interface ClusterConf {
+  /** The configuration in use. A corosync.conf is translated into the elements of cluster.conf. */
+  read(): ClusterElement;
+}
+
+/** The cmap key that holds cluster.conf as JSON. It is missing on a node that has a corosync.conf. */
+export const CLUSTER_DOCUMENT_KEY = 'cluster.document';
+
+/** Parses the value of `CLUSTER_DOCUMENT_KEY`. Throws an Error that says what is wrong where. */
+export function parseClusterDocument(json: string): ClusterElement {
   let root: unknown;
   try {
     root = JSON.parse(json);
