@@ -17,9 +17,13 @@ const layers = {
   recorder: ['base', 'net', 'totem', 'host', 'node', 'protocol'],
   ipc: ['base', 'platform', 'protocol', 'host'],
   replication: ['base', 'sync', 'host', 'protocol'],
+  supervision: ['base'],
   satellites: ['base'],
   services: ['base', 'sync', 'host', 'protocol', 'replication', 'satellites'],
-  sdk: ['platform', 'cli', 'base', 'sync', 'host', 'node', 'protocol', 'replication', 'services', 'client'],
+  sdk: [
+    ...['base', 'platform', 'protocol', 'client', 'sync', 'host', 'node', 'replication', 'supervision'],
+    ...['services', 'cli'],
+  ],
   // Services validate their own configuration sections.
   config: ['base', 'services', 'satellites'],
   log: ['base', 'platform', 'config', 'protocol'],
@@ -31,17 +35,8 @@ const layers = {
   journal: ['base', 'platform', 'protocol', 'client', 'recorder', 'log', 'daemon'],
   notify: ['base', 'platform', 'protocol', 'client', 'log'],
   cli: [
-    'host',
-    'base',
-    'platform',
-    'protocol',
-    'client',
-    'recorder',
-    'satellites',
-    'config',
-    'log',
-    'journal',
-    'notify',
+    ...['base', 'platform', 'protocol', 'client', 'host', 'recorder', 'satellites', 'config', 'log'],
+    ...['journal', 'notify'],
   ],
   sim: [
     ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'replication'],
@@ -50,7 +45,7 @@ const layers = {
 };
 
 /** These layers get clock, entropy, store, log and transport by injection, so that the simulator can run them. */
-const pureLayers = ['base', 'knet', 'totem', 'sync', 'replication', 'satellites', 'services'];
+const pureLayers = ['base', 'knet', 'totem', 'sync', 'replication', 'supervision', 'satellites', 'services'];
 
 const impureGlobals = [
   'process',

@@ -87,11 +87,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   /** Others may be going on without this node. */
   ringLeft(): void {
-    this.duty.watchQuorum();
+    this.duty.gate.check();
   }
 
   configurationChanged(): void {
-    this.duty.watchQuorum();
+    this.duty.gate.check();
   }
 
   override stop(): void {
@@ -134,7 +134,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     }
     this.membersChanged(undefined);
     this.resumeLoading();
-    this.duty.synchronized();
+    this.duty.gate.synchronized();
   }
 
   protected override nodeStopped(node: number): void {
@@ -192,7 +192,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
         if (on) serving.set(node, { run: runOfOwner(owner), life, name });
         else serving.delete(node);
       }
-      if (node === this.nodeId) this.duty.announced(on, life);
+      if (node === this.nodeId) this.duty.gate.announced(on, life);
       if (!isSame) this.membersChanged(node);
     });
     this.fromNodes(Operations.reported, ({ reports }) => {

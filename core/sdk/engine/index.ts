@@ -61,6 +61,12 @@ export { silentLogger } from '../../base/logger.js';
 export type { Logger, LoggerOf, Severity } from '../../base/logger.js';
 export type { Store } from '../../base/store.js';
 
+// Supervision of programs
+export { ProgramSupervisor } from '../../supervision/program-supervisor.js';
+export type { ActionDone, SupervisedProgram } from '../../supervision/program-supervisor.js';
+export { QuorumGate } from '../../supervision/quorum-gate.js';
+export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
+
 // cluster.conf
 export { CLUSTER_DOCUMENT_KEY, childrenOf, parseClusterDocument } from '../../base/cluster-document.js';
 export type { ClusterConf, ClusterElement } from '../../base/cluster-document.js';

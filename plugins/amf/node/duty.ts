@@ -1,3 +1,4 @@
+import { QuorumGate } from 'chorale/sdk/engine';
 import type { Clock, Logger, OwnerId, Power, Processes, QuorumView } from 'chorale/sdk/engine';
 import type { Callback, ErrorReport, Report } from '../messages.proto.js';
 import type { Cluster } from '../model/entities.js';
@@ -9,9 +10,6 @@ import { HealthChecks } from './health-checks.js';
 import { Monitors } from './monitors.js';
 import { Reports } from './reports.js';
 import { Supervisor } from './supervisor.js';
-
-/** Quorum can be lost without a change of the ring, when votes or the quorum device change. */
-const QUORUM_LOOK_MS = 100;
 
 /** What a node's duty needs of its engine. */
 export interface DutySurroundings {
@@ -47,20 +45,11 @@ export interface DutySurroundings {
 export class NodeDuty {
   readonly healthChecks: HealthChecks;
   readonly monitors: Monitors;
+  readonly gate: QuorumGate;
   private readonly supervisor: Supervisor;
   private readonly callbacks: Callbacks;
   private readonly backoff: Backoff;
   private cluster: Cluster | undefined;
-  /** All was ended here, or nothing has run yet. Nothing runs before all know that this node begins anew. */
-  private isOver = true;
-  /** Processes that were killed are dying. */
-  private isEnding = false;
-  /** What this node has told the others is still on its way. */
-  private isAnnouncing = false;
-  /** The machine is going down. */
-  private isLeaving = false;
-  /** The number of its next beginning. */
-  private life = 1;
 
   constructor(private readonly surroundings: DutySurroundings) {
     const { clock, processes } = surroundings;
@@ -90,75 +79,31 @@ export class NodeDuty {
       ask,
       (invocation) => surroundings.late(invocation),
     );
-    const look = clock.timer(() => {
-      this.watchQuorum();
-      look.start(QUORUM_LOOK_MS);
+    this.gate = new QuorumGate({
+      ...surroundings,
+      announce: surroundings.serve,
+      killAll: (gone) => {
+        this.callbacks.clear();
+        this.backoff.clear();
+        this.supervisor.stop(gone);
+      },
     });
-    look.start(QUORUM_LOOK_MS);
   }
 
   /** Does what the model says, if it may. */
   look(cluster: Cluster): void {
     this.cluster = cluster;
-    if (!this.mayServe) return;
+    if (!this.gate.isOpen) return;
     for (const component of cluster.components.values()) this.backoff.look(component);
     this.callbacks.look(cluster);
     this.supervisor.look(cluster);
     const { power, nodeId } = this.surroundings;
     if (!cluster.nodes.some(({ state }) => state.member === nodeId && state.reboots)) return;
-    this.isLeaving = power !== undefined;
     power?.restartMachine();
-    this.endAll();
-  }
-
-  /** Ends everything as soon as this node may not run it any more, and tells the others when it may again. */
-  watchQuorum(): void {
-    if (!this.mayServe) this.endAll();
-  }
-
-  /** There is a new ring. A message of the last one may be lost; one that comes twice changes nothing. */
-  synchronized(): void {
-    this.isAnnouncing = false;
-    this.watchQuorum();
-  }
-
-  /** What this node has told of itself has come to all. */
-  announced(on: boolean, life: number): void {
-    this.isAnnouncing = false;
-    if (on && life === this.life) {
-      this.life++;
-      this.isOver = false;
-    }
-    this.watchQuorum();
+    this.gate.close(power !== undefined);
   }
 
   stop(): void {
     this.supervisor.stop(() => undefined);
-  }
-
-  private get mayServe(): boolean {
-    return !this.isOver && this.surroundings.quorum.quorate && this.surroundings.isServing();
-  }
-
-  /** Others may do what ran here when they know that it has ended: they are told when the last process is gone. */
-  private endAll(): void {
-    this.isOver = true;
-    this.callbacks.clear();
-    this.backoff.clear();
-    if (this.isEnding) return;
-    this.isEnding = true;
-    this.supervisor.stop(() => {
-      this.isEnding = false;
-      this.announce();
-    });
-  }
-
-  private announce(): void {
-    const { surroundings } = this;
-    const on = surroundings.quorum.quorate && !this.isLeaving;
-    // Before the first synchronization nobody knows this node.
-    if (this.isAnnouncing || !surroundings.isMember() || (!on && !surroundings.isServing())) return;
-    this.isAnnouncing = true;
-    surroundings.serve(on, this.life);
   }
 }

@@ -1,11 +1,10 @@
-import type { Clock, Logger, Processes } from 'chorale/sdk/engine';
+import { ProgramSupervisor } from 'chorale/sdk/engine';
+import type { ActionDone, Clock, Logger, Processes, SupervisedProgram } from 'chorale/sdk/engine';
 import type { Cluster, Component } from '../model/entities.js';
 import { proxyOf } from '../model/life-cycle.js';
 import type { Order } from '../model/records.js';
 import { HaState } from '../states.js';
 import type { Backoff } from './backoff.js';
-import { Programs } from './programs.js';
-import type { Done } from './programs.js';
 
 /** What a supervisor needs of its node. */
 export interface SupervisorEffects {
@@ -26,15 +25,15 @@ export interface SupervisorEffects {
 
 /** Carries out what is ordered for the components of its node. Each order is begun once. */
 export class Supervisor {
-  private readonly programs: Programs;
+  private readonly programs: ProgramSupervisor;
   /** By component: the order that was begun last. */
   private readonly begun = new Map<string, number>();
   /** Components that were started here, and not yet terminated or cleaned up. */
   private readonly used = new Set<string>();
 
   constructor(private readonly effects: SupervisorEffects) {
-    const { processes, clock, log, folder } = effects;
-    this.programs = new Programs(processes, clock, log, folder, (component, life, cause) =>
+    const { processes, clock, log } = effects;
+    this.programs = new ProgramSupervisor(processes, clock, log, (component, life, cause) =>
       effects.failed(component, life, cause),
     );
   }
@@ -62,7 +61,7 @@ export class Supervisor {
 
   private carryOut(component: Component, { id, kind }: Order): void {
     const { name, isAware } = component;
-    const done: Done = (ok, cause = '') => {
+    const done: ActionDone = (ok, cause = '') => {
       // A program may end long after it was started.
       if (component.state.order?.id !== id) return false;
       if (!ok) this.effects.log.log('warning', `${name}: ${kind} has failed: ${cause}`);
@@ -70,16 +69,16 @@ export class Supervisor {
       this.effects.report(name, id, ok, cause);
       return true;
     };
-    const variables = variablesOf(component);
+    const program = programOf(component, this.effects.folder);
     if (kind === 'instantiate') {
       this.used.add(name);
-      this.programs.instantiate(component, id, variables, done);
+      this.programs.start(program, id, done);
     } else if (kind === 'cleanup') {
       this.effects.forget(name);
       const isPrecaution = !this.used.has(name) && !component.isProxied;
-      this.programs.cleanup(component, variables, isPrecaution, done);
-    } else if (isAware) this.programs.leave(component, done);
-    else this.programs.terminate(component, variables, done);
+      this.programs.cleanup(program, isPrecaution, done);
+    } else if (isAware) this.programs.awaitExit(program, done);
+    else this.programs.stop(program, done);
   }
 }
 
@@ -88,6 +87,28 @@ function isOurs(component: Component, { kind }: Order): boolean {
   if (!component.isAsked(kind)) return true;
   if (component.state.owner !== undefined) return false;
   return !component.isProxied || (kind !== 'instantiate' && proxyOf(component) === undefined);
+}
+
+function programOf(component: Component, folder: string): SupervisedProgram {
+  const { name, configuration, isAware } = component;
+  const { environment, directory, user, openFiles } = configuration;
+  return {
+    name,
+    command: configuration.command,
+    startCommand: configuration.instantiate,
+    stopCommand: configuration.terminate,
+    cleanupCommand: configuration.cleanup,
+    startTimeoutMs: configuration.instantiateTimeout,
+    stopTimeoutMs: configuration.terminateTimeout,
+    cleanupTimeoutMs: configuration.cleanupTimeout,
+    reportsReady: isAware,
+    options: {
+      environment: { ...variablesOf(component), ...environment, SA_AMF_COMPONENT_NAME: name },
+      directory: directory.startsWith('/') ? directory : `${folder}/${directory}`,
+      ...(user !== '' && { user }),
+      ...(openFiles > 0 && { openFiles }),
+    },
+  };
 }
 
 /** Programs that take no callbacks read what their work is from their environment: the first value of each attribute. */

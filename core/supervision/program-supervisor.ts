@@ -1,0 +1,217 @@
+import type { Clock } from '../base/clock.js';
+import type { Logger } from '../base/logger.js';
+import type { ProcessCommand, ProcessEvent, Processes, RunningProcess } from '../base/processes.js';
+import { OutputLines } from './output-lines.js';
+
+/** A program and the commands that control it. A command is an executable with its arguments; an empty one is not run. */
+export interface SupervisedProgram {
+  /** Unique in its plugin. The program's output is logged under it. */
+  readonly name: string;
+  /** Runs in the foreground. If it is empty, `startCommand` starts the program and exits with 0. */
+  readonly command: readonly string[];
+  readonly startCommand: readonly string[];
+  /** If it is empty, the program gets SIGTERM. */
+  readonly stopCommand: readonly string[];
+  readonly cleanupCommand: readonly string[];
+  readonly startTimeoutMs: number;
+  readonly stopTimeoutMs: number;
+  readonly cleanupTimeoutMs: number;
+  /** The caller learns by other means that the program is ready, so `start` reports only failure or timeout. */
+  readonly reportsReady: boolean;
+  /** For all of the commands. They inherit no variable of the daemon but PATH. */
+  readonly options: Pick<ProcessCommand, 'environment' | 'directory' | 'user' | 'openFiles'>;
+}
+
+/** Gets the outcome of an action, once. It returns false if the caller no longer waits for that action. */
+export type ActionDone = (ok: boolean, cause?: string) => boolean;
+
+interface Run {
+  /** The process of `command` or `startCommand`, while it runs. */
+  main: RunningProcess | undefined;
+  readonly ends: (() => void)[];
+}
+
+/** Starts, stops and cleans up the programs of one node, with timeouts. Use it behind a `QuorumGate`. */
+export class ProgramSupervisor {
+  private readonly runs = new Map<string, Run>();
+  /** Programs that may have processes, each with the number of the last command started for it. */
+  private readonly started = new Map<string, number>();
+  private starts = 0;
+
+  constructor(
+    private readonly processes: Processes,
+    private readonly clock: Clock,
+    private readonly log: Logger,
+    /** Called when a program that had started exits unexpectedly, with the `runId` of its start. */
+    private readonly exited: (name: string, runId: number, cause: string) => void,
+  ) {}
+
+  start(program: SupervisedProgram, runId: number, done: ActionDone): void {
+    const { name, reportsReady } = program;
+    const isForeground = program.command.length > 0;
+    const run: Run = { main: undefined, ends: [] };
+    this.runs.set(name, run);
+    const finish = this.within(program.startTimeoutMs, done);
+    const words = isForeground ? program.command : program.startCommand;
+    if (words.length === 0) return;
+    run.main = this.spawn(program, words, (event) => {
+      if (event.kind === 'started' && isForeground && !reportsReady) finish(true);
+      if (event.kind !== 'ended') return;
+      run.main = undefined;
+      // The exit is expected if the program is being stopped or killed.
+      const isExpected = run.ends.length > 0 || this.runs.get(name) !== run;
+      for (const end of run.ends.splice(0)) end();
+      const isStarted = !isForeground && event.exitCode === 0;
+      if (isStarted && !reportsReady) finish(true);
+      if (isStarted) return;
+      const wasStarting = finish(false, endOf(event));
+      if (!wasStarting && !isExpected) this.exited(name, runId, `its program ${endOf(event)}`);
+    });
+  }
+
+  /** Stops a program gracefully, then kills the processes that it has left. */
+  stop(program: SupervisedProgram, done: ActionDone): void {
+    const { stopCommand, stopTimeoutMs } = program;
+    const finish = this.within(stopTimeoutMs, done);
+    const isGone = (): void =>
+      this.whenEnded(program, () =>
+        this.end(
+          program.name,
+          () => finish(true),
+          (reason) => finish(false, reason),
+        ),
+      );
+    if (stopCommand.length === 0) {
+      this.runs.get(program.name)?.main?.signal('SIGTERM');
+      isGone();
+      return;
+    }
+    this.spawn(program, stopCommand, (event) => {
+      if (event.kind !== 'ended') return;
+      if (event.exitCode === 0) isGone();
+      else finish(false, `${stopCommand[0]} ${endOf(event)}`);
+    });
+  }
+
+  /** Waits for a program that was asked to exit by other means, and kills it after its stop timeout. */
+  awaitExit(program: SupervisedProgram, done: ActionDone): void {
+    const finish = this.within(program.stopTimeoutMs, () => {
+      this.kill(
+        program.name,
+        () => done(true),
+        (reason) => done(false, reason),
+      );
+      return true;
+    });
+    this.whenEnded(program, () => finish(true));
+  }
+
+  /**
+   * Kills all processes of a program, then runs its cleanup command. `isPrecaution`: the program has not run, so a command that fails for
+   * lack of a pid file is no error.
+   */
+  cleanup(program: SupervisedProgram, isPrecaution: boolean, done: ActionDone): void {
+    const { cleanupCommand, cleanupTimeoutMs } = program;
+    const finish = this.within(cleanupTimeoutMs, done);
+    let isDenied = false;
+    const killed = (): void => {
+      if (isDenied) return;
+      if (cleanupCommand.length === 0) {
+        finish(true);
+        return;
+      }
+      this.spawn(program, cleanupCommand, (event) => {
+        if (event.kind !== 'ended') return;
+        const outcome = `${cleanupCommand[0]} ${endOf(event)}`;
+        if (isPrecaution && event.exitCode !== 0)
+          this.log.log('notice', `${program.name} has not run; ignored: ${outcome}`);
+        finish(event.exitCode === 0 || isPrecaution, outcome);
+      });
+    };
+    this.kill(program.name, killed, (reason) => {
+      isDenied = true;
+      finish(false, reason);
+    });
+  }
+
+  /** Calls `then` when the main process has exited; at once if there is none. */
+  private whenEnded(program: SupervisedProgram, then: () => void): void {
+    const run = this.runs.get(program.name);
+    if (run?.main === undefined) then();
+    else run.ends.push(then);
+  }
+
+  /** Kills all programs. A process that cannot be killed delays `gone` for as long as it runs. */
+  killAll(gone: () => void): void {
+    const names = [...new Set([...this.runs.keys(), ...this.started.keys()])];
+    const runs = [...this.runs.values()];
+    let left = names.length;
+    if (left === 0) gone();
+    this.runs.clear();
+    for (const { main } of runs) main?.signal('SIGKILL');
+    const ended = (): void => {
+      if (--left === 0) gone();
+    };
+    for (const name of names) {
+      this.end(name, ended, (reason) => this.log.log('error', `${name} still runs: ${reason}. Kill it by hand`));
+    }
+  }
+
+  private kill(name: string, gone: () => void, failed: (reason: string) => void): void {
+    const run = this.runs.get(name);
+    this.runs.delete(name);
+    run?.main?.signal('SIGKILL');
+    this.end(name, gone, failed);
+  }
+
+  private end(name: string, gone: () => void, failed: (reason: string) => void): void {
+    const last = this.started.get(name);
+    const ended = (): void => {
+      if (this.started.get(name) === last) this.started.delete(name);
+      gone();
+    };
+    this.processes.end(name, ended, failed);
+  }
+
+  private spawn(
+    { name, options }: SupervisedProgram,
+    [executable, ...words]: readonly string[],
+    listener: (event: ProcessEvent) => void,
+  ): RunningProcess {
+    const lines = new OutputLines((line) => this.log.log('info', `${name}: ${line}`));
+    const command: ProcessCommand = {
+      ...options,
+      program: executable!,
+      arguments: words,
+      cleanEnvironment: true,
+      name,
+      output: true,
+      outputAfterEnd: true,
+    };
+    this.started.set(name, ++this.starts);
+    return this.processes.start(command, (event) => {
+      if (event.kind === 'output') lines.take(event.bytes);
+      if (event.kind === 'ended') lines.end();
+      listener(event);
+    });
+  }
+
+  /** Wraps `done` so that it is called once, and with a failure after `limit` milliseconds. */
+  private within(limit: number, done: ActionDone): ActionDone {
+    let isOver = false;
+    const finish: ActionDone = (ok, cause) => {
+      if (isOver) return false;
+      isOver = true;
+      timer.stop();
+      return done(ok, ok ? undefined : cause);
+    };
+    const timer = this.clock.timer(() => void finish(false, `it took more than ${limit} ms`));
+    timer.start(limit);
+    return finish;
+  }
+}
+
+function endOf({ exitCode, signal, failure }: ProcessEvent & { readonly kind: 'ended' }): string {
+  if (failure !== undefined) return `could not be started: ${failure}`;
+  return signal === undefined ? `has ended with exit code ${exitCode}` : `was ended by ${signal}`;
+}

@@ -1,0 +1,85 @@
+import type { Clock } from '../base/clock.js';
+
+/** Quorum can be lost without a membership change, when votes or the quorum device change. */
+const QUORUM_POLL_MS = 100;
+
+export interface QuorumGateOptions {
+  readonly clock: Clock;
+  readonly quorum: { readonly quorate: boolean };
+  /** Whether the replicated state lists this node as one that may run programs. */
+  isServing(): boolean;
+  /** Whether the service has completed a synchronization. Before that, the other nodes do not know this one. */
+  isMember(): boolean;
+  /** Kills all programs of this node, and calls `gone` when the last process has exited. */
+  killAll(gone: () => void): void;
+  /** Multicasts that this node runs nothing, and whether it may start programs. Pass both values to `announced` on delivery. */
+  announce(serving: boolean, generation: number): void;
+}
+
+/**
+ * Lets a node run programs only while it is quorate and all nodes know that it serves. When either ends, the gate kills the programs,
+ * and reports that to the other nodes only after they are gone. It opens again when its next announcement has been delivered.
+ */
+export class QuorumGate {
+  private isClosed = true;
+  private isKilling = false;
+  /** An announcement has been sent and not yet delivered. */
+  private isAnnouncing = false;
+  private isRetired = false;
+  /** Identifies the next opening, so that a duplicate announcement cannot open the gate again. */
+  private generation = 1;
+
+  constructor(private readonly options: QuorumGateOptions) {
+    const poll = options.clock.timer(() => {
+      this.check();
+      poll.start(QUORUM_POLL_MS);
+    });
+    poll.start(QUORUM_POLL_MS);
+  }
+
+  /** Whether this node may start programs now. */
+  get isOpen(): boolean {
+    return !this.isClosed && this.options.quorum.quorate && this.options.isServing();
+  }
+
+  /** Call it from `ringLeft` and `configurationChanged`, so that the loss of quorum takes effect at once. */
+  check(): void {
+    if (!this.isOpen) this.close();
+  }
+
+  /** Call it after each synchronization: an announcement of the previous ring may have been lost. */
+  synchronized(): void {
+    this.isAnnouncing = false;
+    this.check();
+  }
+
+  /** Call it when this node's own announcement is delivered, after the replicated state has been updated. */
+  announced(serving: boolean, generation: number): void {
+    this.isAnnouncing = false;
+    if (serving && generation === this.generation) {
+      this.generation++;
+      this.isClosed = false;
+    }
+    this.check();
+  }
+
+  /** Kills all programs. The gate then opens again if it can, unless `forGood` is set because the machine is going down. */
+  close(forGood = false): void {
+    this.isClosed = true;
+    this.isRetired ||= forGood;
+    if (this.isKilling) return;
+    this.isKilling = true;
+    this.options.killAll(() => {
+      this.isKilling = false;
+      this.announce();
+    });
+  }
+
+  private announce(): void {
+    const { options } = this;
+    const serving = options.quorum.quorate && !this.isRetired;
+    if (this.isAnnouncing || !options.isMember() || (!serving && !options.isServing())) return;
+    this.isAnnouncing = true;
+    options.announce(serving, this.generation);
+  }
+}
