@@ -7,12 +7,12 @@ export const RingFn = { RING_RE_ENABLE: 0, KILL_NODE: 1, SHUTDOWN: 2, RELOAD: 3,
 /** Sizes of the messages, their header included. */
 export const Size = { SOURCE: 32, KILL_NODE: 288, SHUTDOWN: 16, CRYPTO_RECONFIGURE: 24 } as const;
 
-/** Room of a reason to kill a node. */
+/** The size of the reason field in KILL NODE. */
 export const REASON_ROOM = 256;
 
 const encoder = new TextEncoder();
 
-/** Body of KILL NODE. A reason that is too long is cut; its length counts the zero byte behind it, as Corosync's does. */
+/** Body of KILL NODE. A long reason is truncated; its length includes the terminating zero byte, as in Corosync. */
 export function killNodeBody(nodeId: number, reason: string): Uint8Array {
   const bytes = encoder.encode(reason).subarray(0, REASON_ROOM - 2);
   return ringMessage(Size.KILL_NODE)
@@ -26,11 +26,11 @@ export function shutdownBody(): Uint8Array {
   return ringMessage(Size.SHUTDOWN).body;
 }
 
-/** How far the sender of CRYPTO RECONFIGURE is with a new key. NONE is Chorale's own. */
+/** The sender's progress in a key rotation, in CRYPTO RECONFIGURE. NONE is Chorale's own. */
 export const KeyPhase = { NONE: 0, LOADED: 1, USED: 2 } as const;
 export type KeyPhase = (typeof KeyPhase)[keyof typeof KeyPhase];
 
-/** What Chorale appends to CRYPTO RECONFIGURE. Keys are named by 16 hexadecimal digits. */
+/** Chorale's extension of CRYPTO RECONFIGURE. A key id is 16 hexadecimal digits. */
 export interface KeyReport {
   readonly wanted: string;
   readonly sending: string;
@@ -53,7 +53,7 @@ export function keyReportOf(message: MessageView): KeyReport | undefined {
   return { wanted: keyAt(24), sending: keyAt(32) };
 }
 
-/** Body of RELOAD: who asked, so that the node that sent it can answer its client. */
+/** Body of RELOAD: it identifies the requester, so that the sending node can answer its client. */
 export function reloadBody(nodeId: number, connection: number): Uint8Array {
   return ringMessage(Size.SOURCE).u32(16, nodeId).u64(24, connection).body;
 }

@@ -5,23 +5,23 @@ import { Slab } from '../base/slab.js';
 import type { MessageView } from '../base/message-view.js';
 import type { EventReader, ServiceConnection } from './service-connection.js';
 
-/** Bytes that may wait to be sent before `send` refuses more, and with how many it takes some again. */
+/** The high and low watermarks of queued bytes: `send` rejects messages at the first, and accepts them again at the second. */
 const WAITING_BYTES = 4 * 1024 * 1024;
 const WAITING_LESS = WAITING_BYTES / 2;
 
-/** What carries the bytes of a connection to the service. */
+/** The transport of a connection to a service. */
 export interface Wire {
   /**
-   * Takes one message, which has a response or not; copies what it keeps. False: it takes no more until
-   * `ClientConnection.drained`. This one is taken.
+   * Accepts one message and copies what it keeps; `answered` is true if the message has a response. Returns false if it can accept no
+   * further message until `ClientConnection.drained`.
    */
   write(message: Uint8Array, answered: boolean): boolean;
   /** See `ServiceConnection.sendEntry`. */
   writeEntry?(parts: readonly Uint8Array[]): boolean;
-  /** Longest message it takes, in bytes; any if missing. */
+  /** The maximum message size in bytes; unlimited if missing. */
   readonly most?: number;
   close(): void;
-  /** Events may wait in the wire from now on; a wire that cannot hold them back leaves this out. */
+  /** Holds events back in the wire. A wire that cannot do that omits this method. */
   pauseEvents?(): void;
   resumeEvents?(): void;
 }
@@ -35,19 +35,19 @@ interface Waiting {
 }
 
 /**
- * The part of a ServiceConnection that is the same over every wire: order, one request under way, back-pressure, and
- * what becomes of waiting callers at the end. The wire calls `responded`, `occurred`, `drained` and `ended`.
+ * The part of a ServiceConnection that is the same over every wire: ordering, one outstanding request, back-pressure, and rejecting
+ * waiting callers on close. The wire calls `responded`, `occurred`, `drained` and `ended`.
  */
 export class ClientConnection implements ServiceConnection {
   private wire: Wire | undefined;
   private readonly waiting: Waiting[] = [];
   private waitingBytes = 0;
   private readonly slab = new Slab();
-  /** Too much waits. */
+  /** The queue has reached the high watermark. */
   private full = false;
   private underWay: Waiting | undefined;
   private wireFull = false;
-  /** Whoever waits for the wire, all together. */
+  /** The promise shared by all callers that wait for the wire. */
   private goingOut: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined;
   private end: { reason: Error | undefined } | undefined;
   private readonly writableWaiters: { resolve: () => void; reject: (reason: Error) => void }[] = [];
@@ -59,7 +59,7 @@ export class ClientConnection implements ServiceConnection {
 
   constructor(private readonly service: string) {}
 
-  /** The wire is there; what was sent before goes out now. */
+  /** Attaches the wire and sends the messages queued so far. */
   attach(wire: Wire): void {
     this.wire = wire;
     this.pump();
@@ -147,7 +147,7 @@ export class ClientConnection implements ServiceConnection {
     this.finish(undefined);
   }
 
-  /** The response to the request under way has come; it is not shared with anybody. */
+  /** The response to the outstanding request has arrived. The connection takes ownership of the bytes. */
   responded(response: Uint8Array): void {
     const request = this.underWay;
     if (request === undefined) {
@@ -159,7 +159,10 @@ export class ClientConnection implements ServiceConnection {
     this.pump();
   }
 
-  /** An event lies there: what its reader keeps, for `taken` as soon as the event's place is given back. Undefined: it is to be copied for `occurred`. */
+  /**
+   * Passes an event to the reader in place. Returns the reader's copy, to be passed to `taken` once the event's memory is reclaimed.
+   * Undefined means that the caller must copy the event and call `occurred`.
+   */
   read(event: MessageView): unknown {
     if (this.eventReader === undefined || this.paused || this.earlyEvents.length > 0) return undefined;
     return this.eventReader.read(event);
@@ -169,27 +172,27 @@ export class ClientConnection implements ServiceConnection {
     this.eventReader!.take(kept);
   }
 
-  /** An event has come; it is not shared with anybody. */
+  /** An event has arrived. The connection takes ownership of the bytes. */
   occurred(event: Uint8Array): void {
     if (this.eventListener === undefined || this.paused) this.earlyEvents.push(event);
     else this.eventListener(event);
   }
 
-  /** The wire takes messages again. */
+  /** The wire accepts messages again. */
   drained(): void {
     this.wireFull = false;
     this.pump();
     if (!this.wireFull) this.settleGoingOut();
   }
 
-  /** The other side, or what lies between, has ended the connection. */
+  /** The peer or the transport has closed the connection. */
   ended(reason: Error): void {
     this.paused = false;
     this.giveEarlyEvents();
     this.finish(reason);
   }
 
-  /** A listener may pause again while it is given what waited. */
+  /** A listener may pause again while it receives the queued events. */
   private get isPaused(): boolean {
     return this.paused;
   }
@@ -230,7 +233,7 @@ export class ClientConnection implements ServiceConnection {
       this.wireFull = !this.wire.write(item.message, item.resolve !== undefined);
     }
     if (taken > 0) this.waiting.splice(0, taken);
-    // Not message by message: each refusal costs more than many messages.
+    // Hysteresis: each rejected `send` costs more than many messages.
     if (this.waitingBytes <= WAITING_LESS) this.full = false;
     if (!this.full && this.writableWaiters.length > 0)
       for (const waiter of this.writableWaiters.splice(0)) waiter.resolve();

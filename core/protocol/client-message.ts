@@ -35,10 +35,7 @@ export function messageId(message: Uint8Array): number {
   return new DataView(message.buffer, message.byteOffset, message.byteLength).getInt32(0, true);
 }
 
-/**
- * What follows the header of a response or event, in place. Throws a CsError if the response says that the request
- * failed; `what` begins its text.
- */
+/** The body of a response or event, in place. Throws a CsError, whose text begins with `what`, if the response has an error code. */
 export function responseBody(message: Uint8Array, what: string): Uint8Array {
   if (message.length < RESPONSE_HEADER) {
     throw new CsError('ERR_MESSAGE_ERROR', `${what}: an answer of ${message.length} bytes came; report this`);
@@ -54,5 +51,5 @@ const ADVICE = new Map<number, string>([
   [CsErrorCode.ERR_LIBRARY, "the service has failed; see the daemon's log"],
 ]);
 
-/** The longest request and the longest response or event: what Corosync's client libraries ask for. */
+/** The maximum size of a request, response or event: the size that Corosync's client libraries request. */
 export const MAX_CLIENT_MESSAGE_BYTES = 1024 * 1024;

@@ -18,12 +18,12 @@ export type NumericType = Exclude<ValueType, 11 | 12>;
 
 const TYPE_NAMES = ['i8', 'u8', 'i16', 'u16', 'i32', 'u32', 'i64', 'u64', 'flt', 'dbl', 'str', 'bin'] as const;
 
-/** A type as people write it. */
+/** The name of a type, as users write it. */
 export function typeName(type: ValueType): string {
   return TYPE_NAMES[type - 1] ?? `type ${type}`;
 }
 
-/** A value as clients get it: numbers little-endian in their exact size, text as UTF-8 with one zero byte behind it. */
+/** A value as clients receive it: numbers little-endian in their exact size, text as UTF-8 with a terminating zero byte. */
 export interface CmapValue {
   readonly type: ValueType;
   readonly bytes: Uint8Array;
@@ -32,11 +32,11 @@ export interface CmapValue {
 interface Numeric {
   readonly size: number;
   read(view: DataView): number | bigint;
-  /** Wraps what does not fit. */
+  /** Wraps around on overflow. */
   write(view: DataView, value: number | bigint): void;
 }
 
-/** How each number lies in its bytes. */
+/** The encoding of each numeric type. */
 export const NUMERIC: Record<NumericType, Numeric> = {
   [ValueType.I8]: { size: 1, read: (v) => v.getInt8(0), write: (v, n) => v.setInt8(0, Number(n)) },
   [ValueType.U8]: { size: 1, read: (v) => v.getUint8(0), write: (v, n) => v.setUint8(0, Number(n)) },
@@ -87,7 +87,7 @@ export function textOf({ bytes }: CmapValue): string {
   return decoder.decode(bytes.subarray(0, bytes.length - 1));
 }
 
-/** An integer with `step` added, wrapped around in its type; undefined if it is none. */
+/** An integer with `step` added, wrapped around in its type; undefined if the value is not an integer. */
 export function adjustedValue(value: CmapValue, step: number): CmapValue | undefined {
   const { type } = value;
   if (!isNumeric(type) || type === ValueType.FLOAT || type === ValueType.DOUBLE) return undefined;
@@ -102,8 +102,8 @@ export function sameValue(a: CmapValue, b: CmapValue): boolean {
 }
 
 /**
- * The value as it is stored, its bytes copied; undefined if type and bytes do not fit. Text may come with or without its
- * zero byte, but with no other.
+ * A copy of the value in its stored form; undefined if its bytes do not match its type. Text may have a terminating zero byte, but no
+ * other.
  */
 export function checkValue({ type, bytes }: CmapValue, limit: number): CmapValue | undefined {
   if (bytes.length > limit) return undefined;
@@ -118,7 +118,7 @@ export function checkValue({ type, bytes }: CmapValue, limit: number): CmapValue
   return { type, bytes: stored };
 }
 
-/** Bytes of a value at most. */
+/** The maximum size of a value in bytes. */
 export const VALUE_LIMIT = 16384;
 
 /** Kinds of change a tracker may follow; the numbers are those of the client protocol. */

@@ -9,9 +9,9 @@ export interface PluginState {
   id: number;
   /** loaded, waiting, running, failed or stopped. */
   state: string;
-  /** Exceptions that were the plugin's own fault. */
+  /** Exceptions caused by the plugin itself. */
   bugs: number;
-  /** Why it is isolated. */
+  /** The reason why it is isolated. */
   failure?: string;
   clients: number;
   /** Messages received and sent by function number. */
@@ -108,7 +108,7 @@ function readPluginState(reader: protobuf.Reader, length: number): PluginState {
   return message;
 }
 
-/** The node at a glance. */
+/** A summary of the node's state. */
 export interface StatusReply {
   nodeId: number;
   state: string;
@@ -121,9 +121,9 @@ export interface StatusReply {
   retransmittedPerSecond: number;
   tokensPerSecond: number;
   plugins: PluginState[];
-  /** Missing from a daemon that knows no other windows than the configured ones. */
+  /** Missing from a daemon without window tuning. */
   tuning?: TuningView;
-  /** Why the ring does not get on, and what to do about it. */
+  /** The reason why the ring makes no progress, with the remedy. */
   trouble?: string;
 }
 
@@ -213,7 +213,7 @@ function readStatusReply(reader: protobuf.Reader, length: number): StatusReply {
 
 /** The ring's windows in use, in frames. */
 export interface TuningView {
-  /** All members agreed on them; if not, they are the configured ones. */
+  /** All members agreed on these values; otherwise they are the configured ones. */
   agreed: boolean;
   windowSize: number;
   maxMessages: number;
@@ -254,7 +254,7 @@ function readTuningView(reader: protobuf.Reader, length: number): TuningView {
   return message;
 }
 
-/** Everything, as JSON. */
+/** The node's complete state, as JSON. */
 export interface DumpReply {
   json: string;
 }
@@ -287,7 +287,7 @@ function readDumpReply(reader: protobuf.Reader, length: number): DumpReply {
 export interface LoadRequest {
   /** As in "service { name: ... }". */
   specifier: string;
-  /** The directory in which a person typed it: paths are looked for from there first. */
+  /** The user's working directory, against which paths are resolved first. */
   typedIn?: string;
 }
 
@@ -357,7 +357,7 @@ function readServiceRequest(reader: protobuf.Reader, length: number): ServiceReq
   return message;
 }
 
-/** What a command did, or why it could not; commands that fail answer with an error code besides. */
+/** The result of a command, or the reason why it failed. A failed command also has an error code in the header. */
 export interface TextReply {
   text: string;
 }
@@ -387,7 +387,7 @@ function readTextReply(reader: protobuf.Reader, length: number): TextReply {
   return message;
 }
 
-/** A node of the configuration, or one that votequorum has seen, as this node sees it. */
+/** A node that is configured or known to votequorum, from this node's point of view. */
 export interface NodeView {
   nodeId: number;
   name?: string;
@@ -588,10 +588,10 @@ export interface LinkView {
   /** Of this node. */
   address: string;
   port: number;
-  /** Other nodes reached over it, and other nodes there are. */
+  /** The number of other nodes reachable over this link, and of all other nodes. */
   reached: number;
   others: number;
-  /** How its packets are sealed: cipher/hash, or none; missing from a daemon that cannot. */
+  /** The encryption of its packets: cipher/hash, or none. Missing from a daemon without encryption. */
   sealing?: string;
   /** With knet, the other nodes. */
   hosts: LinkHostView[];
@@ -660,9 +660,9 @@ function readLinkView(reader: protobuf.Reader, length: number): LinkView {
 export interface LinkHostView {
   nodeId: number;
   up: boolean;
-  /** Messages to the node take it now. */
+  /** Messages to the node currently use this link. */
   used: boolean;
-  /** Bytes of a message in a packet. */
+  /** The maximum payload of a packet, in bytes. */
   mtu: number;
   latencyUs: number;
 }
@@ -717,13 +717,13 @@ export interface ClientView {
   id: number;
   service: string;
   pid: number;
-  /** The program, as the kernel names it. */
+  /** The process name. */
   program: string;
-  /** Of CPG. */
+  /** The CPG group, if any. */
   group?: string;
   requests: number;
   events: number;
-  /** Requests that had to wait, or were refused, because the ring took nothing. */
+  /** Requests that were delayed or rejected by flow control. */
   delayed: number;
   /** Events that wait for the client to read. */
   queued: number;
@@ -850,7 +850,7 @@ export interface ChangeView {
   left: number[];
   /** Regular configurations since the start, this one included. */
   count: number;
-  /** Why those left; none from older daemons. */
+  /** The reasons why nodes left; empty from older daemons. */
   departures: DepartureView[];
 }
 
@@ -952,7 +952,7 @@ function readDepartureView(reader: protobuf.Reader, length: number): DepartureVi
 export interface TotalsView {
   sent: number;
   delivered: number;
-  /** Frames sent again for others, and asked for again by this node. */
+  /** Frames retransmitted for other nodes, and retransmissions requested by this node. */
   retransmitted: number;
   retransmitRequests: number;
   tokens: number;
@@ -1034,7 +1034,7 @@ function readTotalsView(reader: protobuf.Reader, length: number): TotalsView {
   return message;
 }
 
-/** How this node notices that others have failed. */
+/** This node's failure detection. */
 export interface FailoverView {
   /** totem.host_timeout of this node; 0 if it is not set. */
   hostTimeoutMs: number;
@@ -1044,9 +1044,9 @@ export interface FailoverView {
   members: WatchView[];
   /** The duration of the ring's leases, which is the longest host_timeout of its members; 0: the ring has none. */
   leaseMs: number;
-  /** token + consensus: after so long the others go on without a silent node if the ring has no leases. */
+  /** token + consensus: the time after which a silent node is excluded if the ring has no leases. */
   timeoutsMs: number;
-  /** A killed daemon is noticed at once. */
+  /** A killed daemon is detected at once. */
   detectsExits: boolean;
 }
 
@@ -1101,11 +1101,11 @@ function readFailoverView(reader: protobuf.Reader, length: number): FailoverView
 
 export interface WatchView {
   nodeId: number;
-  /** This node has a TCP connection to its daemon, and so notices at once when that is killed. */
+  /** This node has a liveness connection to its daemon, and so detects at once when that is killed. */
   process: boolean;
   /** It answers lease requests. */
   host: boolean;
-  /** It gives up in time if it is cut off, so that nobody has to wait for timeouts. */
+  /** It leaves the ring in time if it is isolated, so that the others need not wait for timeouts. */
   givesUp: boolean;
   /** Of lease packets. */
   roundTripMs?: number;
@@ -1155,7 +1155,7 @@ function readWatchView(reader: protobuf.Reader, length: number): WatchView {
   return message;
 }
 
-/** The ring node that a satellite is linked to, or was last. */
+/** The ring node that a satellite is connected to, or was last. */
 export interface ParentView {
   nodeId: number;
   address: string;
@@ -1200,7 +1200,7 @@ function readParentView(reader: protobuf.Reader, length: number): ParentView {
 
 /** Satellites of the cluster, as a ring node knows them. */
 export interface SatellitesView {
-  /** Linked to this node. */
+  /** Connected to this node. */
   own: number;
   attached: number;
   /** Without a parent at the moment. */
@@ -1257,27 +1257,27 @@ export interface OverviewReply {
   groups: GroupView[];
   lastChange?: ChangeView;
   totals?: TotalsView;
-  /** Milliseconds since a token came; missing before the first. */
+  /** Milliseconds since the last token; missing before the first. */
   tokenAgeMs?: number;
-  /** Of the configuration: after this a token is lost. */
+  /** The configured token timeout. */
   tokenTimeoutMs: number;
-  /** Attempts in a row that found nobody. */
+  /** Consecutive failed attempts to form a ring. */
   continuousGather: number;
   messagesWaiting: number;
   logLinesLost: number;
-  /** Why a target of the log takes no lines now, and what to do; missing while all take them. */
+  /** The current error of a log target, with the remedy; missing while all targets work. */
   logFailure?: string;
-  /** Why the state directory takes nothing; missing while it does. */
+  /** The reason why the state directory cannot be written; missing while it can. */
   storeFailure?: string;
-  /** Missing from a daemon that has only time-outs. */
+  /** Missing from a daemon that has only timeouts. */
   failover?: FailoverView;
-  /** Milliseconds from the last token of the ring before until services went on; missing before the second ring. */
+  /** Milliseconds from the previous ring's last token until services were synchronized; missing before the second ring. */
   changeTookMs?: number;
   /** The node is a satellite: ring, members and quorum are its parent's. */
   parent?: ParentView;
-  /** Missing where no satellites are taken. */
+  /** Missing on a node that accepts no satellites. */
   satellites?: SatellitesView;
-  /** Missing from older daemons, as the next. */
+  /** This field and the next are missing from older daemons. */
   keys?: KeysView;
   rejected?: RejectedView;
   /** The plugins that have a status section or commands. */
@@ -1433,7 +1433,7 @@ export interface KeysView {
   wanted: string;
   /** More than one during a key rotation. */
   accepted: string[];
-  /** Members that have held up the rotation for seconds. */
+  /** Members that have delayed the rotation for seconds. */
   stalledBy: number[];
 }
 
@@ -1691,13 +1691,13 @@ export interface LogRecord {
   severity: string;
   subsystem: string;
   text: string;
-  /** Missing from older daemons, as all below. */
+  /** This field and all below are missing from older daemons. */
   nodeId?: number;
-  /** The ring that the node was on, as 1.8; missing before its first. */
+  /** The id of the node's ring, for example 1.8; missing before its first ring. */
   ring?: string;
   /** Number of the last frame that the node had delivered on that ring. */
   sequence?: number;
-  /** Of the ring, in its first record of an answer. */
+  /** The ring's members; set only in its first record of a response. */
   members: number[];
 }
 
@@ -1772,7 +1772,7 @@ function readLogRecord(reader: protobuf.Reader, length: number): LogRecord {
 
 export interface LogReply {
   records: LogRecord[];
-  /** There are more: ask again after the last. */
+  /** More records follow: request those after the last. */
   more: boolean;
   /** The daemon keeps records (logging.blackbox). */
   kept: boolean;

@@ -2,16 +2,14 @@ import { MalformedMessage } from '../base/message-view.js';
 import type { MessageView } from '../base/message-view.js';
 import { event, ringMessage } from './packet.js';
 
-/*
- * Sizes, offsets and numbers of CPG's messages, on the ring and towards clients. Offsets include the header.
- */
+/* Sizes, offsets and ids of CPG's messages, on the ring and to clients. Offsets include the header. */
 
 /** A group's name in a message: u32 length, then up to 128 bytes from 8. */
 export const NAME_BYTES = 136;
 export const NAME_LIMIT = 128;
-/** Most members, joined or left processes that a client's library takes in one event. */
+/** The maximum number of members, joined or left processes that a client library accepts in one event. */
 export const EVENT_MEMBERS_LIMIT = 128;
-/** Most entries of a membership response. */
+/** The maximum number of entries in a membership response. */
 export const RESPONSE_MEMBERS_LIMIT = 384;
 /** Largest message (or fragment of one) in one request. */
 export const FRAGMENT_LIMIT = 1048576 - 1024;
@@ -25,7 +23,7 @@ export const RingFn = {
   DOWNLIST_OLD: 4,
   DOWNLIST: 5,
   PARTIAL_MCAST: 6,
-  /** Chorale's own, while every member of the ring reads it: as MCAST, with a list of messages in place of one. */
+  /** Chorale's own, used while every ring member supports it: like MCAST, with a list of messages in place of one. */
   MULTICASTS: 7,
 } as const;
 
@@ -44,7 +42,7 @@ export const RequestId = {
   ZERO_COPY_FREE: 10,
   ZERO_COPY_EXECUTE: 11,
   PARTIAL_MCAST: 12,
-  /** Chorale's own, for clients that were told of it: a list of messages to multicast. */
+  /** Chorale's own, for clients whose daemon has announced support: a list of messages to multicast. */
   MULTICASTS: 32,
 } as const;
 
@@ -64,13 +62,13 @@ export const ResponseId = {
   TOTEM_CONFCHG_EVENT: 13,
   PARTIAL_DELIVER_EVENT: 17,
   PARTIAL_SEND: 18,
-  /** Chorale's own, for clients that say they read it: a list of messages of the group. */
+  /** Chorale's own, for clients that announce support: a list of messages of the group. */
   DELIVERIES: 64,
 } as const;
 
 /**
- * Says that lists are read: by a client in its LOCAL_GET (u32 at 16), by a daemon in the answer (u32 at 32), and by a node in its DOWNLIST (u32 at
- * 28). Corosync and Chorale 0.1 ignore it, and have nothing or zeros there.
+ * Announces support for lists: by a client in its LOCAL_GET (u32 at 16), by a daemon in the response (u32 at 32), and by a node in its
+ * DOWNLIST (u32 at 28). Corosync and Chorale 0.1 ignore it, and have nothing or zeros there.
  */
 export const LISTS = 1;
 /** In lists, senders and entries begin at multiples of this from the message's start. */
@@ -79,14 +77,14 @@ const ENTRY_ALIGNMENT = 8;
 /** cpg_guarantee_t: the numbers of a request to multicast. Corosync treats all alike; here SAFE is safe. */
 export const CpgGuarantee = { UNORDERED: 0, FIFO: 1, AGREED: 2, SAFE: 3 } as const;
 
-/** cpg_reason_t: why a process came or went. */
+/** cpg_reason_t: the reason why a process joined or left. */
 export const Reason = { UNDEFINED: 0, JOIN: 1, LEAVE: 2, NODE_DOWN: 3, NODE_UP: 4, PROCESS_DOWN: 5 } as const;
 export type Reason = (typeof Reason)[keyof typeof Reason];
 
-/** Where a fragment stands in its message. */
+/** The position of a fragment in its message. */
 export const FragmentType = { FIRST: 1, MIDDLE: 2, LAST: 3 } as const;
 
-/** What an iteration shows (cpg_iteration_type_t). */
+/** cpg_iteration_type_t. */
 export const IterationType = { NAMES: 1, ONE_GROUP: 2, ALL: 3 } as const;
 
 /** Flag of a join: send the current totem membership after the first event. */
@@ -112,23 +110,23 @@ export const Size = {
   /** With u32 guarantee at 16. */
   MULTICASTS: 24,
   DELIVERIES: 24,
-  /** Of what one process sent, in DELIVERIES: u32 node id, u32 pid, u32 bytes of the entries that follow, 4 bytes nothing. */
+  /** The header of one process's messages in DELIVERIES: u32 node id, u32 pid, u32 bytes of its entries, 4 bytes of padding. */
   SENDER: 16,
-  /** Of a message in a list: u32 length, 4 bytes nothing; then its data. */
+  /** The header of a message in a list: u32 length, 4 bytes of padding. Its data follows. */
   ENTRY: 8,
 } as const;
 
-/** Where the next sender or entry of a list begins, if one ends at `end`. */
+/** The offset of the next sender or entry of a list, if one ends at `end`. */
 export function aligned(end: number): number {
   return (end + ENTRY_ALIGNMENT - 1) & -ENTRY_ALIGNMENT;
 }
 
-/** The data of the entry at `at` of a list, for whoever passes it on at once: see `MessageView.piece`. */
+/** The data of the list entry at `at`, for a caller that passes it on at once: see `MessageView.piece`. */
 export function entryData(list: MessageView, at: number): Uint8Array {
   return list.piece(at + Size.ENTRY, list.u32(at));
 }
 
-/** Where the entry behind that at `at` begins, or the list ends. */
+/** The offset of the entry after the one at `at`, or the end of the list. */
 export function entryBehind(list: MessageView, at: number): number {
   return aligned(at + Size.ENTRY + list.u32(at));
 }
@@ -148,7 +146,7 @@ export function nameAt(message: MessageView, at: number): Uint8Array {
   return message.copy(at + 8, length);
 }
 
-/** A group's name as it stands in messages. */
+/** A group's name as a message field. */
 export function nameField(name: Uint8Array): Uint8Array {
   const field = new Uint8Array(NAME_BYTES);
   field[0] = name.length;
@@ -161,7 +159,7 @@ export function processBody(name: Uint8Array, pid: number, reason: number): Uint
   return ringMessage(Size.PROCESS).put(16, name).u32(152, pid).u32(160, reason).body;
 }
 
-/** Body of DOWNLIST: always of full size. `left` beyond 384 cannot be: a ring has no more members. */
+/** Body of DOWNLIST, always of full size. `left` cannot exceed 384, the maximum number of members. */
 export function downlistBody(oldMembers: number, left: readonly number[]): Uint8Array {
   return ringMessage(Size.DOWNLIST).u32(16, oldMembers).u32(24, left.length).u32(28, LISTS).u32s(32, left).body;
 }
@@ -176,12 +174,12 @@ export function joinlistBody(processes: readonly { readonly pid: number; readonl
   return message.body;
 }
 
-/** What of MCAST stands before the data; the length is written for each message (u32 at 152 - 16). */
+/** The part of MCAST before the data; the length is written for each message (u32 at 152 - 16). */
 export function multicastHead(name: Uint8Array, pid: number, nodeId: number, connection: number): Uint8Array {
   return ringMessage(Size.MCAST).put(16, name).u32(160, pid).u32(168, nodeId).u64(176, connection).body;
 }
 
-/** What of PARTIAL MCAST stands before the data. */
+/** The part of PARTIAL MCAST before the data. */
 export function partialHead(
   name: Uint8Array,
   pid: number,
@@ -200,8 +198,8 @@ export function partialHead(
 }
 
 /**
- * The events of a changed group: as many as it takes to name all who came and went, as a client's library takes so many at a time. Of the
- * members it is shown the first.
+ * The events for a group change. A client library accepts only EVENT_MEMBERS_LIMIT entries per list, so joined and left processes are
+ * spread over several events, and the member list is truncated.
  */
 export function* confchgEvents(
   name: Uint8Array,

@@ -18,13 +18,13 @@ export const ResponseId = { JOIN: 0, LEAVE: 1, MEMBERSHIP_GET: 3, DELIVER_EVENT:
 export const EvsGuarantee = { AGREED: 0, SAFE: 1 } as const;
 export const ConfigurationKind = { REGULAR: 0, TRANSITIONAL: 1 } as const;
 
-/** A group's key, zero bytes behind a shorter name. */
+/** The size of a group's key; a shorter name is padded with zero bytes. */
 export const GROUP_BYTES = 32;
-/** Groups of one request, as in Corosync 1.x. */
+/** The maximum number of groups in one request, as in Corosync 1.x. */
 export const GROUP_LIMIT = 50;
-/** Where the list of groups starts. */
+/** The offset of the list of groups. */
 export const GroupsAt = { JOIN: 24, RING_MCAST: 24, REQUEST_MCAST: 32, DELIVER_EVENT: 40 } as const;
-/** Largest data of a message: with 50 groups and all headers it is below what a request may have. */
+/** The maximum data size of a message: with 50 groups and all headers it still fits a request. */
 export const DATA_LIMIT = 1024 * 1024 - 4096;
 
 const decoder = new TextDecoder();
@@ -52,7 +52,7 @@ export function groupName(key: Uint8Array): string {
   return decoder.decode(end < 0 ? key : key.subarray(0, end));
 }
 
-/** Throws MalformedMessage unless `count` groups, from `at`, and `length` bytes behind them are there. */
+/** Throws MalformedMessage unless the message has `count` groups at `at`, and `length` bytes after them. */
 export function checkRoom(message: MessageView, at: number, count: number, length: number): void {
   if (count > GROUP_LIMIT || at + GROUP_BYTES * count + length > message.length) {
     throw new MalformedMessage(`it announces ${count} groups and ${length} bytes, and has ${message.length} in all`);

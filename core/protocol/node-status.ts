@@ -1,13 +1,13 @@
 import type { RingTuning } from '../base/ring.js';
 
 /**
- * What a node is doing: not started; waiting for its network interface; the ring protocol's states, where `operational`
- * means that services are synchronized and `synchronizing` that the ring runs and they are not yet; gone.
+ * The state of a node: not started; waiting for its network interface; a state of the ring protocol; or stopped. `synchronizing` means
+ * that the ring is installed but its services are not synchronized yet, and `operational` that they are.
  */
 export type NodeState =
   'new' | 'waiting' | 'gather' | 'commit' | 'recovery' | 'synchronizing' | 'operational' | 'left' | 'crashed';
 
-/** A node at a glance: what `chorale status` and the demonstration show. */
+/** A summary of a node's state, for `chorale status` and the demo. */
 export interface NodeStatus {
   readonly nodeId: number;
   readonly state: NodeState;
@@ -17,9 +17,9 @@ export interface NodeStatus {
   readonly members: readonly number[];
   /** Smoothed time between two tokens in milliseconds; 0 before the first. */
   readonly rotationMs: number;
-  /** The ring's windows in use: what its members agreed on, or what is configured. Missing: an older daemon's status. */
+  /** The ring's windows in use, as agreed by its members or as configured. Missing from older daemons. */
   readonly tuning?: RingTuning & { readonly agreed: boolean; readonly accelerated: number };
-  /** Why the ring does not get on, and what to do about it. Missing: it does. */
+  /** The reason why the ring makes no progress, with the remedy; missing if it does. */
   readonly trouble?: string;
   /** Growth per second over the last whole second. */
   readonly rates: NodeRates;
@@ -27,21 +27,21 @@ export interface NodeStatus {
 }
 
 export interface NodeRates {
-  /** Ordered messages of all groups that this node gave to the ring, and that were delivered to it. */
+  /** Ordered messages of all groups that this node sent, and that were delivered to it. */
   readonly sent: number;
   readonly delivered: number;
-  /** Frames sent again for others. */
+  /** Frames retransmitted for other nodes. */
   readonly retransmitted: number;
   /** Token visits. */
   readonly tokens: number;
 }
 
 /**
- * What a loaded service is doing:
+ * The state of a loaded service:
  * - `loaded`: its engine exists and has not started;
  * - `waiting`: it was loaded into a running node and starts with the next regular configuration;
  * - `running`;
- * - `failed`: a bug in it came to light, it is isolated until it is restarted or unloaded;
+ * - `failed`: it threw an unexpected exception, and is isolated until it is restarted or unloaded;
  * - `stopped`: it was unloaded, or the node left.
  */
 export type ServiceState = 'loaded' | 'waiting' | 'running' | 'failed' | 'stopped';
@@ -53,9 +53,9 @@ export interface PluginStatus {
   readonly service: string;
   readonly id: number;
   readonly state: ServiceState;
-  /** Exceptions that were the plugin's own fault. */
+  /** Exceptions caused by the plugin itself. */
   readonly bugs: number;
-  /** Why it is isolated; only if it is. */
+  /** The reason why it is isolated; missing if it is not. */
   readonly failure?: string;
   /** It is exchanging its state with other nodes, and its requests wait; only if it is. */
   readonly transferring?: boolean;
@@ -65,5 +65,5 @@ export interface PluginStatus {
   readonly tx: readonly number[];
 }
 
-/** So many vain attempts in a row to agree on a membership mean that a node hears nobody, as Corosync judges. */
+/** Beyond this many consecutive failed attempts to form a ring a node counts as isolated (Corosync's MAX_NO_CONT_GATHER). */
 export const DEAF_AFTER = 3;

@@ -3,12 +3,12 @@ import { DEAF_AFTER } from './node-status.js';
 import { quorumPluginOf } from './overview.js';
 import type { Overview } from './overview.js';
 
-/** A rotation may take so much of the token's time-out before it is worth a word. */
+/** A rotation longer than this share of the token timeout causes a warning. */
 const SLOW_ROTATION = 0.25;
-/** A ring that came so many milliseconds ago is news. */
+/** A membership change is reported for this long. */
 const RECENT_MS = 60_000;
 
-/** What is worth attention, the worst first; each says what to do. */
+/** The node's warnings, the most severe first. Each includes a remedy. */
 export function warningsOf(overview: Overview): string[] {
   return [
     ...stateWarnings(overview),
@@ -64,7 +64,7 @@ function quorumWarnings({ quorum }: Overview): string[] {
   ];
 }
 
-/** Not members: one of those may have been briefly ahead in a key rotation. */
+/** Excludes members, which may have been briefly ahead in a key rotation. */
 function nodesWithAnotherKey({ rejected, nodes }: Overview): Overview['nodes'] {
   return nodes.filter(
     ({ member, addresses }) => !member && rejected?.undecryptable.some(({ address }) => addresses.includes(address)),
@@ -123,7 +123,7 @@ function memberWarnings(overview: Overview): string[] {
   return warnings;
 }
 
-/** A link that is down while others work: nobody notices until the last one fails. */
+/** A link that is down while others work would otherwise go unnoticed until the last one fails. */
 function linkWarnings(links: Overview['links']): string[] {
   const isReached = (nodeId: number): boolean =>
     links.some(({ hosts }) => hosts.some((one) => one.nodeId === nodeId && one.up));

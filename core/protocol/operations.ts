@@ -3,33 +3,32 @@ import { REQUEST_HEADER_BYTES, RESPONSE_HEADER_BYTES } from './client-message.js
 import { MalformedMessage } from '../base/message-view.js';
 
 /*
- * What a client library and its engine say to each other, over libqb's framing:
- *
- * - a request: header {id = the operation's}, u32 call, u32 zero, the body. No request has a response in libqb's sense, so
- *   that a client may have any number under way;
- * - a completion, event 0: header {id 0, error}, u32 call, u32 zero, the body, of an error its cause as text;
+ * The messages between a client library and its engine, over libqb's framing:
+ * - a request: header {id = the operation's}, u32 call, u32 zero, the body. No request has a response in libqb's sense, so a client
+ * may have any number outstanding;
+ * - a completion, event 0: header {id 0, error}, u32 call, u32 zero, the body or, for an error, its cause as text;
  * - a notice, event 1 and up: header {id = the notice's}, the body.
  *
- * Completions and notices come in the one order in which the engine produced them.
+ * Completions and notices arrive in the order in which the engine produced them.
  */
 
-/** A type of message, as `chorale proto` makes them. */
+/** The codec of a message type, as `chorale proto` generates it. */
 export interface Codec<T> {
   encode(message: T): Uint8Array;
-  /** What it gives is the caller's to keep. Throws an error named MalformedMessage. */
+  /** The result does not share memory with `bytes`. Throws an error named MalformedMessage. */
   decode(bytes: Uint8Array): T;
-  /** Like `decode`, but bytes in what it gives may stay in the memory of `bytes`. */
+  /** Like `decode`, but byte fields of the result may share memory with `bytes`. */
   view?(bytes: Uint8Array): T;
-  /** What `encode` gives, in pieces, so that large ones need not be copied. */
+  /** The output of `encode` as a list of parts, so that large fields need not be copied. */
   parts?(message: T): readonly Uint8Array[];
 }
 
-/** What a message is sent as. Good as long as the message is not changed. */
+/** The encoded parts of a message. They are valid as long as the message is not modified. */
 export function partsOf<T>(codec: Codec<T>, message: T): readonly Uint8Array[] {
   return codec.parts === undefined ? [codec.encode(message)] : codec.parts(message);
 }
 
-/** Reads a message whose memory stays as it is as long as the result is used. Throws what `decode` throws. */
+/** Decodes without copying; `bytes` must not change while the result is in use. Throws like `decode`. */
 export function viewed<T>(codec: Codec<T>, bytes: Uint8Array): T {
   return codec.view === undefined ? codec.decode(bytes) : codec.view(bytes);
 }
@@ -41,24 +40,23 @@ export const Nothing: Codec<Nothing> = {
   decode: () => ({}),
 };
 
-/** One thing that a client may ask of its service: declared once, served by the engine, called by the client library. */
+/** An operation of a service: declared once, served by the engine, called by the client library. */
 export interface Operation<Q, R> {
   /** Its request id: whole numbers from 0 without gaps. */
   readonly id: number;
   /**
-   * `ordered`: multicast, and done by all nodes at the same place of the order; it waits while the ring is full or the
-   * services synchronize. `local`: done at once, by this node alone; it changes no replicated state.
+   * `ordered`: multicast, and executed by all nodes at the same position in the total order; it waits while the ring is full or the
+   * services synchronize. `local`: executed at once, only by this node; it changes no replicated state.
    */
   readonly kind: 'ordered' | 'local';
   readonly request: Codec<Q>;
   readonly reply: Codec<R>;
-  /** Of an ordered one: no node does it before all members have it, so what was answered outlives any node. */
+  /** For an ordered operation: no node executes it before all members have it, so a completed call survives the loss of any node. */
   readonly safe?: boolean;
-  /** Bytes of the request stay where they came: the handler copies what it keeps. For operations with much data. */
+  /** Byte fields of the request are not copied, so the handler must copy what it keeps. For operations with much data. */
   readonly inPlace?: boolean;
 }
 
-/** How an ordered operation is done. */
 export type OrderedOptions = Pick<Operation<unknown, unknown>, 'safe' | 'inPlace'>;
 
 export function ordered<Q, R>(
@@ -74,7 +72,7 @@ export function local<Q, R>(id: number, request: Codec<Q>, reply: Codec<R>): Ope
   return { id, kind: 'local', request, reply };
 }
 
-/** Something that an engine tells a client on its own account. */
+/** An unsolicited message from an engine to a client. */
 export interface Notice<B> {
   /** From 1. */
   readonly id: number;
@@ -88,11 +86,11 @@ export function notice<B>(id: number, body: Codec<B>): Notice<B> {
 const COMPLETION = 0;
 const CALL_BYTES = 8;
 
-/** Requests up to this length need no memory of their own. */
+/** Requests up to this length are encoded without allocation. */
 const SHORT_REQUEST_BYTES = 4096;
 const REQUEST_HEAD_BYTES = REQUEST_HEADER_BYTES + CALL_BYTES;
 
-/** Makes requests. One is good until the next is made. */
+/** Encodes requests. Each result is valid until the next call. */
 export class RequestWriter {
   private readonly short = new Uint8Array(SHORT_REQUEST_BYTES);
   private readonly shortData = new DataView(this.short.buffer);
@@ -115,7 +113,7 @@ export class RequestWriter {
   }
 }
 
-/** The call's number of a request whose libqb header is checked. Throws MalformedMessage. */
+/** The call number of a request whose libqb header has been validated. Throws MalformedMessage. */
 export function callOf(message: Uint8Array): number {
   if (message.length < REQUEST_HEAD_BYTES) throw new MalformedMessage('a request without a call');
   return u32(message, REQUEST_HEADER_BYTES);
@@ -126,7 +124,7 @@ export function requestBody(message: Uint8Array): Uint8Array {
   return message.subarray(REQUEST_HEAD_BYTES);
 }
 
-/** Makes what an engine sends to clients. The parts of one are good until the next is made. */
+/** Encodes completions and notices. Each result is valid until the next call. */
 export class EventWriter {
   private readonly completionHead = eventHead(CALL_BYTES);
   private readonly noticeHead = eventHead(0);
@@ -161,7 +159,7 @@ function eventHead(more: number): { readonly bytes: Uint8Array; readonly data: D
   return { bytes, data: new DataView(bytes.buffer) };
 }
 
-/** What an engine sent: a completion, or a notice. */
+/** A message from an engine: a completion or a notice. */
 export type EngineMessage =
   | { readonly kind: 'completion'; readonly call: number; readonly error: number; readonly body: Uint8Array }
   | { readonly kind: 'notice'; readonly id: number; readonly body: Uint8Array };
@@ -176,7 +174,7 @@ export function decodeEvent(message: Uint8Array): EngineMessage {
   return { kind: 'completion', call: u32(message, RESPONSE_HEADER_BYTES), error: u32(message, 16), body };
 }
 
-/** Without a DataView, which costs more than what it reads. */
+/** Avoids a DataView, whose creation costs more than the read. */
 function u32(bytes: Uint8Array, at: number): number {
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }

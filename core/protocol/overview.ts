@@ -13,7 +13,7 @@ import type {
 
 export type { ChangeView, ClientView, GroupView, LinkView, LogRecord, NodeView, QuorumView, TotalsView };
 
-/** A node with everything around it: what `chorale status` shows. Fields are described in control.proto. */
+/** The node's full status, as `chorale status` shows it. Fields are described in control.proto. */
 export interface Overview extends Omit<OverviewReply, 'status' | 'quorum' | 'totals'> {
   readonly status: NodeStatus;
   readonly quorum: QuorumView;
@@ -25,10 +25,10 @@ export function quorumPluginOf({ provider }: QuorumView): string | undefined {
   return /^quorum_(.+)/.exec(provider)?.[1];
 }
 
-/** Some of the log's last records. */
+/** A page of the log's recent records. */
 export interface LogPage {
   readonly records: LogRecord[];
-  /** There are more behind these. */
+  /** More records follow. */
   readonly more: boolean;
   /** False: `logging.blackbox` is off. */
   readonly kept: boolean;

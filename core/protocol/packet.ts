@@ -7,7 +7,7 @@ export const REQUEST_HEADER = 16;
 /** The header of responses and events: the same, then i32 error at 16. */
 export const RESPONSE_HEADER = 24;
 
-/** What follows the 16-byte header of a ring message, in place. */
+/** The body of a ring message, after its 16-byte header, in place. */
 export function bodyOf(message: MessageView): Uint8Array {
   return message.subarray(REQUEST_HEADER, message.length - REQUEST_HEADER);
 }
@@ -25,7 +25,7 @@ export class Packet {
     this.view = new DataView(this.bytes.buffer);
   }
 
-  /** What follows the 16-byte header: what a service gives to `ServiceRing.multicast`. */
+  /** The bytes after the 16-byte header, which a service passes to `ServiceRing.multicast`. */
   get body(): Uint8Array {
     return this.bytes.subarray(REQUEST_HEADER);
   }
@@ -61,7 +61,7 @@ export class Packet {
     return this;
   }
 
-  /** Text as its UTF-8 bytes, cut to what `room` holds. */
+  /** Text as its UTF-8 bytes, truncated to `room`. */
   text(at: number, value: string, room: number): this {
     this.bytes.set(encoder.encode(value).subarray(0, room), at);
     return this;
@@ -98,7 +98,7 @@ export function textAt(message: MessageView, at: number, room: number): string {
   return decoder.decode(end < 0 ? field : field.subarray(0, end));
 }
 
-/** `count` u32s from `at`. Nothing of that size is made before they are known to be there. */
+/** `count` u32s from `at`. The bounds are checked before the array is allocated. */
 export function u32sAt(message: MessageView, at: number, count: number): number[] {
   message.subarray(at, Math.min(4 * count, message.length + 1));
   return Array.from({ length: count }, (_, i) => message.u32(at + 4 * i));

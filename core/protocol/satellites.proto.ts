@@ -4,13 +4,13 @@ import protobuf from 'protobufjs/minimal.js';
 /** A satellite as all ring nodes know it. */
 export interface SatelliteRecord {
   nodeId: number;
-  /** The life of its daemon, by the second in which that began. */
+  /** The incarnation of its daemon: the second in which that started. */
   run: number;
-  /** Counts the links of this life: the newest counts. */
+  /** Counts the connections of this incarnation; only the newest is valid. */
   link: number;
-  /** Of the ring; its last one if it has none now. */
+  /** Its parent on the ring, or its last one if it has none now. */
   parent: number;
-  /** It is linked to its parent. */
+  /** It is connected to its parent. */
   attached: boolean;
   name: string;
   address: string;
@@ -78,17 +78,17 @@ function readSatelliteRecord(reader: protobuf.Reader, length: number): Satellite
   return message;
 }
 
-/** What a satellite says to groups, as all ring nodes know it. */
+/** The replicated state of a satellite's messages to groups. */
 export interface SpeechRecord {
   nodeId: number;
-  /** The life of its daemon. */
+  /** The incarnation of its daemon. */
   run: number;
-  /** Everything up to this number is in the order. It wraps around. */
+  /** All messages up to this number are in the total order. The number wraps around. */
   taken: number;
-  /** The ring node that speaks for it, and the life of its engine; 0: nobody does. */
+  /** The ring node that is its proxy, and the incarnation of that node's engine; 0 if there is none. */
   speaker: number;
   speakerLife: number;
-  /** The link of the satellite by which it does. */
+  /** The satellite's connection to that proxy. */
   link: number;
 }
 
@@ -142,9 +142,9 @@ function readSpeechRecord(reader: protobuf.Reader, length: number): SpeechRecord
   return message;
 }
 
-/** A piece of the state, in synchronization. */
+/** A chunk of the state, in synchronization. */
 export interface SatelliteRecords {
-  /** Names the times that satellites are waited for. */
+  /** Identifies the timeout settings for satellites. */
   stamp: number;
   satellites: SatelliteRecord[];
   speeches: SpeechRecord[];
@@ -185,9 +185,9 @@ function readSatelliteRecords(reader: protobuf.Reader, length: number): Satellit
   return message;
 }
 
-/** What a ring node tells of itself in synchronization. */
+/** A ring node's announcement in synchronization. */
 export interface ParentAnnouncement {
-  /** Where satellites connect to, address:port. */
+  /** The address:port to which satellites connect. */
   address: string;
 }
 
@@ -216,14 +216,14 @@ function readParentAnnouncement(reader: protobuf.Reader, length: number): Parent
   return message;
 }
 
-/** A parent has a new link to a satellite. */
+/** A parent has a new connection to a satellite. */
 export interface AttachOrder {
   nodeId: number;
   run: number;
   link: number;
   name: string;
   address: string;
-  /** Its programs are in groups, and go on where another link ended. */
+  /** Its programs are in groups, and resume where the previous connection ended. */
   resumes: boolean;
 }
 
@@ -277,14 +277,14 @@ function readAttachOrder(reader: protobuf.Reader, length: number): AttachOrder {
   return message;
 }
 
-/** A parent has lost a link. */
+/** A parent has lost a connection. */
 export interface DetachOrder {
   nodeId: number;
   run: number;
   link: number;
-  /** Milliseconds since the satellite was heard. */
+  /** Milliseconds since the satellite's last message. */
   silentMs: number;
-  /** It leaves the cluster, and nobody need wait for it. */
+  /** It leaves the cluster gracefully, so its lease need not expire first. */
   polite: boolean;
 }
 
@@ -333,7 +333,7 @@ function readDetachOrder(reader: protobuf.Reader, length: number): DetachOrder {
   return message;
 }
 
-/** A ring node that spoke for satellites is gone, and what it had begun to say is taken back. */
+/** A proxy has left the ring, and its unfinished messages are aborted. */
 export interface SilenceOrder {
   speaker: number;
   speakerLife: number;
@@ -369,13 +369,13 @@ function readSilenceOrder(reader: protobuf.Reader, length: number): SilenceOrder
   return message;
 }
 
-/** Satellites are to go to other ring nodes. */
+/** Moves satellites to other ring nodes. */
 export interface MoveOrder {
   /** By node id; empty: all. */
   satellites: number[];
-  /** Only those of this ring node; 0: whatever theirs is. */
+  /** Only satellites of this ring node; 0: of any. */
   from: number;
-  /** 0: to those that have the fewest. */
+  /** 0: to the ring nodes with the fewest satellites. */
   to: number;
 }
 
@@ -422,7 +422,7 @@ function readMoveOrder(reader: protobuf.Reader, length: number): MoveOrder {
 }
 
 export interface MoveReply {
-  /** How many have been asked to go. */
+  /** The number of satellites that were asked to move. */
   asked: number;
 }
 
@@ -483,7 +483,7 @@ function readListRequest(reader: protobuf.Reader, length: number): ListRequest {
 
 export interface ListReply {
   satellites: SatelliteRecord[];
-  /** There are more: ask again after the last. */
+  /** More satellites follow: request those after the last. */
   more: boolean;
 }
 
@@ -546,10 +546,10 @@ function readFollowRequest(reader: protobuf.Reader, length: number): FollowReque
   return message;
 }
 
-/** A change of one satellite, to programs that follow. */
+/** A change of one satellite, sent to subscribed clients. */
 export interface SatelliteChange {
   satellite?: SatelliteRecord;
-  /** The cluster does not wait for it any more. */
+  /** It has been removed from the cluster. */
   gone: boolean;
 }
 

@@ -2,24 +2,24 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { mkdirSync, statSync } from 'node:fs';
 
-/** As `process.env`; of its own, so that these types need none of Node's. */
+/** Like `process.env`, declared here so that these types do not depend on Node's. */
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** `sockaddr_un` holds 108 bytes with the closing zero. */
 const LONGEST_PATH = 107;
 
 /**
- * Where a node of this host listens for its commands, and what its other sockets' names follow from: RUNDIR/NAME.sock. The run directory is `CHORALE_RUN_DIR`; else
- * /run/chorale for root; else a directory of the user's own. `runName` is `choraled`, or `choraled-INSTANCE` where
- * several nodes run on one host.
+ * The control socket of a node on this host, from which its other sockets' names are derived: RUNDIR/NAME.sock. The run directory is
+ * `CHORALE_RUN_DIR`; else /run/chorale for root; else a directory of the user's own. `runName` is `choraled`, or `choraled-INSTANCE`
+ * where several nodes run on one host.
  */
 export function socketPath(runName = 'choraled', environment: Environment = process.env): string {
   return join(runDirectory(environment), `${runName}.sock`);
 }
 
 /**
- * The same for an instance by its name; missing: the daemon that has started this program (it says so in `CHORALE_SOCKET`), or the
- * usual one.
+ * The control socket of a named instance. Without a name it is that of the daemon that started this program (`CHORALE_SOCKET`), or of
+ * the default daemon.
  */
 export function instancePath(instance?: string, environment: Environment = process.env): string {
   if (instance !== undefined) return socketPath(`choraled-${instance}`, environment);
@@ -30,7 +30,7 @@ function runDirectory(environment: Environment): string {
   return environment['CHORALE_RUN_DIR'] || ownRunDirectory(environment);
 }
 
-/** The run directory of this user where the environment names none. */
+/** This user's run directory when CHORALE_RUN_DIR is not set. */
 export function ownRunDirectory(environment: Environment = process.env): string {
   const uid = process.getuid?.() ?? 0;
   if (uid === 0) return '/run/chorale';
@@ -39,8 +39,8 @@ export function ownRunDirectory(environment: Environment = process.env): string 
 }
 
 /**
- * Makes the directory of a socket, for its owner only, unless it is there. Throws an Error that says what to do, also
- * when the directory belongs to somebody else, who could put a socket of their own in its place.
+ * Creates the directory of a socket, accessible only to its owner, unless it exists. Throws an Error that includes the remedy, also if
+ * the directory belongs to another user, who could replace the socket.
  */
 export function prepareDirectory(path: string): void {
   checkLength(path);
@@ -60,7 +60,7 @@ export function prepareDirectory(path: string): void {
   }
 }
 
-/** The same without making it: throws only for what is there and cannot be used. */
+/** Like `prepareDirectory`, but creates nothing and accepts a missing directory. */
 export function checkDirectory(path: string): void {
   checkLength(path);
   checkOwner(dirname(path));

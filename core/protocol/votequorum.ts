@@ -7,7 +7,7 @@ import { ringMessage } from './packet.js';
 /** The functions of votequorum's messages on the ring. */
 export const RingFn = { NODEINFO: 0, RECONFIGURE: 1, QDEVICE_REG: 2, QDEVICE_RECONFIGURE: 3 } as const;
 
-/** What a node says about itself in NODEINFO. */
+/** A node's flags in NODEINFO. */
 export const NodeFlag = {
   QUORATE: 1,
   LEAVING: 2,
@@ -23,20 +23,20 @@ export const NodeFlag = {
 export const NodeState = { NEW: 0, MEMBER: 1, DEAD: 2, LEAVING: 3 } as const;
 export type NodeState = (typeof NodeState)[keyof typeof NodeState];
 
-/** What a RECONFIGURE changes. */
+/** The parameter that a RECONFIGURE changes. */
 export const Reconfigure = { EXPECTED_VOTES: 1, NODE_VOTES: 2, CANCEL_WAIT_FOR_ALL: 3 } as const;
 
 export const QdeviceOperation = { UNREGISTER: 0, REGISTER: 1 } as const;
 
-/** The quorum device stands among the nodes with this id. */
+/** The node id of the quorum device. */
 export const QDEVICE_NODE_ID = 0;
-/** Room for a device's name, its zero byte included. */
+/** The size of a device's name field, its zero byte included. */
 export const QDEVICE_NAME_ROOM = 255;
 
 /** Sizes of the messages. */
 export const Size = { NODEINFO: 32, RECONFIGURE: 32, QDEVICE_REG: 280, QDEVICE_RECONFIGURE: 528 } as const;
 
-/** What a node, or the device, votes. */
+/** The votes of a node or of the quorum device. */
 export interface NodeInfo {
   readonly nodeId: number;
   readonly votes: number;

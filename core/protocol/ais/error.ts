@@ -38,8 +38,8 @@ const nameOfCode = new Map<number, SaErrorName>(
 );
 
 /**
- * The refusal of an AIS service or its library. `code` is the SaAisErrorT number, `spec` its name in the
- * specification; the message says what to do.
+ * An error of an AIS service or its library. `code` is the SaAisErrorT number, `spec` its name in the specification; the message
+ * includes the remedy.
  */
 export class SaError extends Error {
   readonly code: number;
@@ -47,7 +47,7 @@ export class SaError extends Error {
   /** The message without the error's name. */
   readonly advice: string;
 
-  /** A number that is no SaAisErrorT of B.01.01 becomes ERR_LIBRARY: a caller knows no other. */
+  /** A number that is not an SaAisErrorT of B.01.01 becomes ERR_LIBRARY, because callers know no other codes. */
   constructor(error: SaErrorName | number, advice: string) {
     const name = typeof error === 'number' ? (nameOfCode.get(error) ?? 'ERR_LIBRARY') : error;
     super(`SA_AIS_${name}: ${advice}`);
@@ -58,7 +58,7 @@ export class SaError extends Error {
   }
 }
 
-/** What a connection threw, as the specification's error: cs_error_t has the same numbers. */
+/** Converts a connection's error to the specification's; cs_error_t has the same numbers. */
 export function saErrorOf(thrown: unknown): SaError {
   if (thrown instanceof SaError) return thrown;
   if (thrown instanceof CsError) return new SaError(thrown.code, thrown.message.replace(/^CS_\w+: /, ''));

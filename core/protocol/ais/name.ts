@@ -2,7 +2,7 @@ import { toBytes } from '../../base/bytes.js';
 import { SaError } from './error.js';
 import type { SaErrorName } from './error.js';
 
-/** SA_MAX_NAME_LENGTH: the most bytes of an SaNameT. */
+/** The maximum length of an SaNameT in bytes. */
 export const SA_MAX_NAME_LENGTH = 256;
 
 /** An SaNameT as an application gives it: text, which stands for its UTF-8 bytes, or the bytes themselves. */
@@ -10,10 +10,7 @@ export type SaName = string | Uint8Array;
 
 const decoder = new TextDecoder();
 
-/**
- * The bytes of a name, the caller's to keep. Throws an SaError: ERR_INVALID_PARAM for what is no name, `tooLong` for
- * more than 256 bytes.
- */
+/** A copy of a name's bytes. Throws an SaError: ERR_INVALID_PARAM for a value that is not a name, `tooLong` above 256 bytes. */
 export function nameBytes(name: SaName | null | undefined, tooLong: SaErrorName = 'ERR_INVALID_PARAM'): Uint8Array {
   const bytes = new Uint8Array(toBytes(name, 'a name', SaError));
   if (bytes.length > SA_MAX_NAME_LENGTH) {
@@ -23,8 +20,8 @@ export function nameBytes(name: SaName | null | undefined, tooLong: SaErrorName 
 }
 
 /**
- * The key of a name in a Map: one character a byte, so that names are the same key exactly if length and bytes are equal
- * (zero bytes are ordinary ones). Throws ERR_INVALID_PARAM when there are too many bytes, as in a hostile message.
+ * The key of a name in a Map: one character per byte, so that keys are equal exactly if length and bytes are (zero bytes are not
+ * special). Throws ERR_INVALID_PARAM when there are too many bytes, as in a hostile message.
  */
 export function nameKey(bytes: Uint8Array): string {
   if (bytes.length > SA_MAX_NAME_LENGTH) throw new SaError('ERR_INVALID_PARAM', `a name of ${bytes.length} bytes`);
@@ -36,7 +33,7 @@ export function keyBytes(key: string): Uint8Array {
   return Uint8Array.from(key, (character) => character.charCodeAt(0));
 }
 
-/** A name for people. */
+/** A name as readable text. */
 export function nameText(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }

@@ -40,8 +40,8 @@ export function isTime(value: unknown): value is SaTime {
 }
 
 /**
- * A timeout in milliseconds, Infinity for SA_TIME_END. Throws an SaError: ERR_INVALID_PARAM when it is negative or no
- * time. 0 is let through: a call with it may not wait, which is ERR_TIMEOUT where `AisHandle.call` has to wait.
+ * A timeout in milliseconds, Infinity for SA_TIME_END. Throws an SaError: ERR_INVALID_PARAM if it is negative or not an SaTimeT. 0 is
+ * accepted: such a call must not wait, and `AisHandle.call` fails with ERR_TIMEOUT if it would.
  */
 export function timeoutMs(timeout: SaTime): number {
   if (!isTime(timeout) || timeout < 0n) {

@@ -10,7 +10,7 @@ export interface SaVersion {
 export const B_01_01: SaVersion = { releaseCode: 'B', majorVersion: 1, minorVersion: 1 };
 export const A_01_01: SaVersion = { releaseCode: 'A', majorVersion: 1, minorVersion: 1 };
 
-/** ERR_VERSION, with what the library would serve: ask again with `supported`. */
+/** ERR_VERSION, with the version that the library supports: retry with `supported`. */
 export class SaVersionError extends SaError {
   constructor(readonly supported: SaVersion) {
     super('ERR_VERSION', `this library serves ${formatVersion(supported)}; initialize with that`);
@@ -23,9 +23,9 @@ export function formatVersion({ releaseCode, majorVersion, minorVersion }: SaVer
 }
 
 /**
- * Version negotiation: the release must be one of `supported`, the major version at most its own and at least 1, the
- * minor version is not compared. Returns what is served. Throws ERR_INVALID_PARAM without a version, SaVersionError
- * otherwise: it has the highest of that release, of the next lower one, or of the lowest.
+ * Version negotiation: the release must be one of `supported`, and the major version between 1 and the supported one; the minor
+ * version is not compared. Returns the supported version. Throws ERR_INVALID_PARAM without a version. On a mismatch it throws
+ * SaVersionError, with the highest version of that release, else of the next lower one, else of the lowest.
  */
 export function negotiateVersion(requested: SaVersion | null | undefined, supported: readonly SaVersion[]): SaVersion {
   if (typeof requested !== 'object' || requested === null) {

@@ -10,13 +10,13 @@ const AUTHENTICATE = -1;
 export const ConnectionType = { SOCKET: 0, SHM: 1 } as const;
 export type ConnectionTypeNumber = (typeof ConnectionType)[keyof typeof ConnectionType];
 
-/** What the server answers: `error` 0 and the rest, or a negative errno alone. */
+/** The server's response: `error` 0 and the other fields, or only a negative errno. */
 export interface ConnectionResponse {
   readonly error: number;
   readonly type: number;
   /** Bytes, for requests, responses and events. */
   readonly maxMessage: number;
-  /** SHM: base names of the three rings. SOCKET: path of the control file, base name of the sockets, nothing. */
+  /** SHM: the base names of the three rings. SOCKET: the path of the control file, the base name of the sockets, and an empty string. */
   readonly request: string;
   readonly response: string;
   readonly event: string;
@@ -31,7 +31,7 @@ export function writeConnectionRequest(maxMessage: number): Uint8Array {
   return bytes;
 }
 
-/** The wished longest message in bytes, or undefined if this is no connection request. */
+/** The requested maximum message size in bytes; undefined if this is not a connection request. */
 export function readConnectionRequest(bytes: Uint8Array): number | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (bytes.length !== CONNECTION_REQUEST_BYTES || view.getInt32(0, true) !== AUTHENTICATE) return undefined;
@@ -53,7 +53,7 @@ export function writeConnectionResponse(response: ConnectionResponse): Uint8Arra
   return bytes;
 }
 
-/** Undefined if this is no connection response. */
+/** Undefined if this is not a connection response. */
 export function readConnectionResponse(bytes: Uint8Array): ConnectionResponse | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (bytes.length !== CONNECTION_RESPONSE_BYTES || view.getInt32(0, true) !== AUTHENTICATE) return undefined;

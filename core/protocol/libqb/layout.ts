@@ -1,4 +1,4 @@
-/** Sizes and places in libqb's shared memory: bytes, little-endian. */
+/** Sizes and offsets in libqb's shared memory, in bytes; values are little-endian. */
 
 /** A ring is this much longer than the longest message, before it is rounded up to pages. */
 const RING_SPARE_BYTES = 13;
@@ -8,7 +8,7 @@ export function ringBytes(maxMessage: number, pageBytes: number): number {
   return Math.ceil((maxMessage + RING_SPARE_BYTES) / pageBytes) * pageBytes;
 }
 
-/** Of the `-header` file as the server makes it, user data included; a client cuts two of the three to HEADER_BYTES. */
+/** The size of the `-header` file as the server creates it, user data included. A client truncates two of the three to HEADER_BYTES. */
 export const HEADER_FILE_BYTES = 8252;
 export const HEADER_BYTES = 8248;
 
@@ -17,18 +17,18 @@ export const DATA_PATH_AT = 4108;
 export const PATH_BYTES = 4096;
 export const SEMAPHORE_AT = 8208;
 
-/** Places in the header as 32-bit words. */
+/** Offsets in the header, in 32-bit words. */
 export const HeaderWord = {
   WRITE: 0,
   READ: 1,
   SIZE: 2,
   REFERENCES: 8204 / 4,
   SEMAPHORE: SEMAPHORE_AT / 4,
-  /** Request ring only: may the client send? */
+  /** Request ring only: whether the client may send. */
   FLOW_CONTROL: 8240 / 4,
 } as const;
 
-/** What the second word of a chunk says of it. */
+/** The state of a chunk, in its second word. */
 export const Magic = {
   ALLOCATED: 0xa110ced0 | 0,
   COMPLETE: 0xa1a1a1a1 | 0,

@@ -13,18 +13,18 @@ import {
 } from './layout.js';
 import type { RingMemory } from './ring.js';
 
-/** What the server gives a ring that it writes itself at first, and writes at once later. */
+/** The initial allocation of a ring that the server writes, and the size of each later write that extends it. */
 const FIRST_BYTES = 64 * 1024;
 const ZEROS = new Uint8Array(FIRST_BYTES);
 
-/** Who makes a ring for whom, and who writes it. */
+/** The size, owner and direction of a new ring. */
 export interface RingCreation {
   readonly maxMessage: number;
   readonly uid: number;
   readonly gid: number;
   /**
-   * The client writes the ring: all of it has memory from the start, because a program that writes where none is left is ended. A
-   * ring that the server writes gets it as it is needed: most clients hear little.
+   * The client writes the ring, so it is fully allocated at once: a process that touches unallocatable shared memory is killed. A ring
+   * that the server writes is allocated on demand, because most clients receive little.
    */
   readonly forClientsMessages: boolean;
 }
@@ -45,7 +45,7 @@ export class RingFiles implements RingMemory {
     this.backed = backed;
   }
 
-  /** The server's side: makes both files for the client to own. Throws the system's Error; nothing is left behind then. */
+  /** The server's side: creates both files, owned by the client. On failure it removes them and throws the system's Error. */
   static create(native: NativeAddon, base: string, creation: RingCreation): RingFiles {
     const { maxMessage, uid, gid, forClientsMessages } = creation;
     const bytes = ringBytes(maxMessage, native.pageBytes);
@@ -66,8 +66,8 @@ export class RingFiles implements RingMemory {
   }
 
   /**
-   * The client's side: maps what the server made. `bytes` of the ring follow from `maxMessage`, and the data's path from
-   * the base name, whatever the header says. Throws the system's Error.
+   * The client's side: maps the server's files. The ring's size is derived from `maxMessage` and the data's path from the base name;
+   * the header is not trusted for either. Throws the system's Error.
    */
   static open(native: NativeAddon, base: string, maxMessage: number, withFlowControl: boolean): RingFiles {
     const bytes = ringBytes(maxMessage, native.pageBytes);
@@ -91,12 +91,12 @@ export class RingFiles implements RingMemory {
     return this.dataMemory.buffer;
   }
 
-  /** The client has opened the ring. Its library gives all of it memory then, which is not needed yet. */
+  /** Frees the memory that is not needed yet: libqb allocates the whole ring when the client opens it. */
   trim(): void {
     if (this.backed < this.data.byteLength) this.dataMemory.discard(this.backed);
   }
 
-  /** Writes zeros: the system has them kept, or says that it cannot. */
+  /** Allocates memory by writing zeros, so that a shortage is an error and not a SIGBUS. */
   back(end: number): number {
     const upTo = Math.min(Math.max(end, 2 * this.backed), this.data.byteLength);
     let file: number | undefined;
@@ -105,7 +105,7 @@ export class RingFiles implements RingMemory {
       while (this.backed < upTo)
         this.backed += writeSync(file, ZEROS, 0, Math.min(upTo - this.backed, ZEROS.length), this.backed);
     } catch (error) {
-      // Without memory its client waits. A file that was removed is still mapped: it gets memory where it is touched, or is `faulted`.
+      // Without memory the client waits. A removed file is still mapped: it is allocated on access, or becomes `faulted`.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') this.backed = this.data.byteLength;
     }
     if (file !== undefined) closeSync(file);
@@ -116,13 +116,13 @@ export class RingFiles implements RingMemory {
     return { memory: this.headerMemory, offset: SEMAPHORE_AT };
   }
 
-  /** The other side made a file shorter than it was. */
+  /** The peer has truncated a file. */
   get faulted(): boolean {
     const { sharedMemoryFaults } = this.native;
     return sharedMemoryFaults[this.headerMemory.place] !== 0 || sharedMemoryFaults[this.dataMemory.place] !== 0;
   }
 
-  /** May the client send? A FlowControl value; in the request ring only. */
+  /** Whether the client may send, as a FlowControl value; only in the request ring. */
   get flowControl(): number {
     return Atomics.load(this.words, HeaderWord.FLOW_CONTROL);
   }
@@ -131,7 +131,7 @@ export class RingFiles implements RingMemory {
     Atomics.store(this.words, HeaderWord.FLOW_CONTROL, value);
   }
 
-  /** Removes the files, if this side made them, and unmaps them. */
+  /** Removes the files, if this side created them, and unmaps them. */
   close(): void {
     removeFiles(this.paths);
     Atomics.sub(this.words, HeaderWord.REFERENCES, 1);
@@ -160,7 +160,7 @@ function removeFiles(paths: readonly string[]): void {
     try {
       unlinkSync(path);
     } catch {
-      // The client may have removed it; what is left is found with the directory.
+      // The client may have removed it. Leftovers are removed with the directory.
     }
   }
 }

@@ -4,25 +4,25 @@ import { CHUNK_HEADER_WORDS, CHUNK_ROOM_BYTES, HeaderWord, Magic } from './layou
 export interface RingMemory {
   /** The header file. */
   readonly header: ArrayBuffer;
-  /** The data. Its length is that of whoever made the ring, never from shared memory. */
+  /** The data. Its length is the one known at creation, and is never read from shared memory. */
   readonly data: ArrayBuffer;
-  /** Bytes of the data from its start that have memory; all if missing. */
+  /** The number of leading data bytes that are allocated; all if missing. */
   readonly backed?: number;
-  /** Gives more of them memory, up to `end` at least if there is any. Returns how many bytes from the start have some. */
+  /** Allocates at least up to `end`, if memory is available. Returns the number of leading bytes that are allocated. */
   back?(end: number): number;
 }
 
 /** Up to this length a part is copied byte by byte: that is cheaper than a call of TypedArray.set. */
 const SHORT_PART_BYTES = 24;
-/** What joins a message begins at a multiple of this, counted from the message's start. */
+/** Data appended to a message begins at a multiple of this, counted from the message's start. */
 export const JOINT_BYTES = 8;
-/** Where a message has its own length, in words from its start. */
+/** The offset of a message's length field, in words. */
 const MESSAGE_SIZE_WORD = 2;
 
 /** What `RingReader.peek` returns instead of a length. */
 export const BAD_CHUNK = -1;
 
-/** Views of a ring's memory, and what both sides do alike. The peer can write any of it at any time. */
+/** Views of a ring's memory, and the code common to reader and writer. The peer can write any of the memory at any time. */
 abstract class Ring {
   protected readonly ring: Uint8Array;
   protected readonly header: Int32Array;
@@ -52,18 +52,18 @@ abstract class Ring {
 }
 
 /**
- * The side of a ring that writes chunks. It keeps its own write pointer; of the shared words it reads the peer's read
- * pointer only, which is checked.
+ * The writing side of a ring. It keeps its own write pointer. The only shared word that it reads is the peer's read pointer, which it
+ * validates.
  */
 export class RingWriter extends Ring {
-  /** The peer put a read pointer where none can be. */
+  /** The peer has stored an invalid read pointer. */
   broken = false;
   private at = 0;
-  /** Bytes from `at` on that were free when the peer's read pointer was last looked at: it only ever makes more. */
+  /** The free bytes after `at` when the peer's read pointer was last read. The peer can only increase them. */
   private known = 0;
-  /** Bytes from the start that the peer may touch: where there is no memory it would be ended. */
+  /** The allocated leading bytes. The peer could be killed if it touched others. */
   private backed: number;
-  /** The message written last: where, how long, and its head if others may join it. */
+  /** The last message written: its offset, its length, and its header if data may be appended to it. */
   private last = 0;
   private lastLength = 0;
   private lastHead: Uint8Array | undefined;
@@ -85,15 +85,15 @@ export class RingWriter extends Ring {
       this.broken = true;
       return 0;
     }
-    // Room is always left, so equal pointers mean an empty ring.
+    // A gap is always left, so equal pointers mean an empty ring.
     if (this.at === reader) return this.size * 4;
     const ahead = reader > this.at ? reader - this.at : reader - this.at + this.size;
     return (ahead - 1) * 4;
   }
 
   /**
-   * Writes one message; false, and nothing is changed, if there is no room. The semaphore is the caller's to post: what is written here is
-   * there for whoever takes a unit of it, and for nobody before. Others may `join` a message whose first part is its head alone, if `joined`.
+   * Writes one message; returns false, and changes nothing, if there is no room. The caller posts the semaphore, which publishes the
+   * message. With `joined`, the first part is the header alone, and `join` may append to the message.
    */
   write(parts: readonly Uint8Array[], joined = false): boolean {
     let length = 0;
@@ -116,8 +116,8 @@ export class RingWriter extends Ring {
   }
 
   /**
-   * Puts what follows the head of a message behind the message written last, which grows to `most` bytes at most. Its semaphore may not have been
-   * posted yet. False, and nothing is changed: that one has another head or takes no others, or there is no room.
+   * Appends the parts after the header to the last message, up to a total of `limit` bytes. That message's semaphore must not have
+   * been posted yet. Returns false, and changes nothing, if it has another header, is not joinable, or there is no room.
    */
   join(parts: readonly Uint8Array[], most: number): boolean {
     if (parts[0] !== this.lastHead) return false;
@@ -139,7 +139,7 @@ export class RingWriter extends Ring {
     return true;
   }
 
-  /** Whether a message of `length` bytes at word `at` has memory, which it is given if there is any. */
+  /** Allocates memory for a message of `length` bytes at word `at`. Returns false if none is available. */
   private hasMemory(at: number, length: number): boolean {
     const end = Math.min(4 * (at + CHUNK_HEADER_WORDS) + length, 4 * this.size);
     return end <= this.backed || end <= (this.backed = this.memory.back!(end));
@@ -148,12 +148,12 @@ export class RingWriter extends Ring {
   private hasRoom(bytes: number): boolean {
     if (this.known >= bytes) return true;
     const free = this.free();
-    // Of an empty ring a word stays free.
+    // One word of an empty ring stays free.
     this.known = Math.min(free, 4 * (this.size - 1));
     return free >= bytes;
   }
 
-  /** Copies a part to byte `to`, and what is over to the ring's start. Returns where the next one goes. */
+  /** Copies a part to byte `to`, wrapping around at the ring's end. Returns the offset for the next part. */
   private put(part: Uint8Array, to: number): number {
     const { ring } = this;
     const { length } = part;
@@ -169,14 +169,14 @@ export class RingWriter extends Ring {
   }
 }
 
-/** A message that crosses the end of its ring, in one piece. */
+/** A contiguous copy of a message that wraps around the end of its ring. */
 interface Joined {
   readonly bytes: Uint8Array;
   readonly data: DataView;
 }
 
 const empty = newJoined(0);
-/** Memory for such messages that is not in use: rings are long, so that one will do. */
+/** An idle buffer for such messages. Rings are long, so one is enough. */
 let spare = empty;
 
 function newJoined(most: number): Joined {
@@ -190,16 +190,16 @@ function takeJoined(most: number): Joined {
   return one.bytes.length >= most ? one : newJoined(most);
 }
 
-/** The side of a ring that takes chunks. It keeps its own read pointer and reads no other shared word than a chunk's two. */
+/** The reading side of a ring. It keeps its own read pointer, and reads only a chunk's two header words from shared memory. */
 export class RingReader extends Ring {
-  /** What `peek` shows: the memory it is in, a view of all of that, where it begins there, and its length. */
+  /** The message selected by `peek`: its memory, a view of all that memory, its offset and its length. */
   bytes: Uint8Array = empty.bytes;
   data: DataView = empty.data;
   offset = 0;
   length = 0;
   private readonly whole: DataView;
   private at = 0;
-  /** Units of the semaphore that were taken for messages which nobody has asked for yet. */
+  /** Semaphore units already taken for messages that have not been read yet. */
   private taken = 0;
 
   constructor(memory: RingMemory) {
@@ -208,12 +208,12 @@ export class RingReader extends Ring {
     this.data = this.whole = new DataView(memory.data);
   }
 
-  /** How many messages the peer says are there. */
+  /** The number of pending messages, according to the peer. */
   get waiting(): number {
     return this.taken + Math.max(0, Atomics.load(this.header, HeaderWord.SEMAPHORE));
   }
 
-  /** Whether a peer that writes no more has left a message, whoever has its unit of the semaphore. */
+  /** Whether a peer that has stopped writing has left a message, regardless of the semaphore. */
   get hasUnread(): boolean {
     const { header, words, at } = this;
     return Atomics.load(header, HeaderWord.WRITE) !== at && Atomics.load(words, this.magicAt(at)) === Magic.COMPLETE;
@@ -231,8 +231,8 @@ export class RingReader extends Ring {
   }
 
   /**
-   * Shows the next message, for which a unit has been taken: its length, with `offset` and `length` set, or BAD_CHUNK if
-   * there is no complete chunk of up to `most` bytes.
+   * Selects the next message, for which a semaphore unit has been taken. Returns its length and sets `offset` and `length`, or returns
+   * BAD_CHUNK if there is no complete chunk of up to `limit` bytes.
    */
   peek(most: number): number {
     const { at, words } = this;
@@ -245,7 +245,7 @@ export class RingReader extends Ring {
     return length;
   }
 
-  /** Gives the space of the message that `peek` showed back to the writer. */
+  /** Returns the space of the message selected by `peek` to the writer. */
   reclaim(): void {
     const { at, words } = this;
     if (this.bytes !== this.ring) this.part();

@@ -3,18 +3,18 @@ import type { NativeIpcPoller } from '../../platform/native-ipc.js';
 
 const SETTLED = Promise.resolve();
 
-/** When the peers are woken for what a batch has written. */
+/** The policy for waking peers after a batch of writes. */
 export interface WakeupTime {
-  /** Has `flush` called when the batch is over. */
+  /** Schedules `flush` for the end of the batch. */
   readonly soon: (flush: () => void) => void;
-  /** One peer is not left waiting for more messages than this. */
+  /** A peer is woken at the latest after this many messages. */
   readonly most: number;
 }
 
-/** After what woke this process has been handled to its end, which may be many messages. A tick of Node's costs more. */
+/** Flushes after the current I/O event, which may carry many messages. A microtask is cheaper than process.nextTick. */
 const AFTER_THE_EVENT: WakeupTime = { soon: (flush) => void SETTLED.then(flush), most: Infinity };
 
-/** What one peer has to be woken with and is not yet. */
+/** The pending wake-ups of one peer. */
 export class PeerWakeup {
   semaphorePosts = 0;
   socketBytes = 0;
@@ -25,8 +25,8 @@ export class PeerWakeup {
 }
 
 /**
- * Collects what clients have to be woken for and wakes them at the end of the batch, in one native call: their semaphores
- * are posted and a byte an event is sent, all of a client's in one piece.
+ * Collects wake-ups and performs them at the end of the batch, in one native call. Semaphores are posted, and one byte per event is
+ * sent, with one send per client.
  */
 export class Wakeups {
   private readonly listed: PeerWakeup[] = [];
@@ -51,7 +51,7 @@ export class Wakeups {
     if (peer.socketBytes >= this.time.most) this.flush();
   }
 
-  /** Wakes now whoever has to be woken. */
+  /** Performs all pending wake-ups now. */
   readonly flush = (): void => {
     this.armed = false;
     const { bells } = this.poller;
