@@ -8,13 +8,13 @@ export const RingFn = { RING_RE_ENABLE: 0, KILL_NODE: 1, SHUTDOWN: 2, RELOAD: 3,
 export const Size = { SOURCE: 32, KILL_NODE: 288, SHUTDOWN: 16, CRYPTO_RECONFIGURE: 24 } as const;
 
 /** The size of the reason field in KILL NODE. */
-export const REASON_ROOM = 256;
+export const REASON_BYTES = 256;
 
 const encoder = new TextEncoder();
 
 /** Body of KILL NODE. A long reason is truncated; its length includes the terminating zero byte, as in Corosync. */
 export function killNodeBody(nodeId: number, reason: string): Uint8Array {
-  const bytes = encoder.encode(reason).subarray(0, REASON_ROOM - 2);
+  const bytes = encoder.encode(reason).subarray(0, REASON_BYTES - 2);
   return ringMessage(Size.KILL_NODE)
     .u32(16, nodeId)
     .u8(24, bytes.length + 1)

@@ -6,8 +6,8 @@ import type { MessageView } from '../base/message-view.js';
 import type { EventReader, ServiceConnection } from './service-connection.js';
 
 /** The high and low watermarks of queued bytes: `send` rejects messages at the first, and accepts them again at the second. */
-const WAITING_BYTES = 4 * 1024 * 1024;
-const WAITING_LESS = WAITING_BYTES / 2;
+const HIGH_WATERMARK = 4 * 1024 * 1024;
+const LOW_WATERMARK = HIGH_WATERMARK / 2;
 
 /** The transport of a connection to a service. */
 export interface Wire {
@@ -19,7 +19,7 @@ export interface Wire {
   /** See `ServiceConnection.sendEntry`. */
   writeEntry?(parts: readonly Uint8Array[]): boolean;
   /** The maximum message size in bytes; unlimited if missing. */
-  readonly most?: number;
+  readonly maxBytes?: number;
   close(): void;
   /** Holds events back in the wire. A wire that cannot do that omits this method. */
   pauseEvents?(): void;
@@ -45,7 +45,7 @@ export class ClientConnection implements ServiceConnection {
   private readonly slab = new Slab();
   /** The queue has reached the high watermark. */
   private full = false;
-  private underWay: Waiting | undefined;
+  private outstanding: Waiting | undefined;
   private wireFull = false;
   /** The promise shared by all callers that wait for the wire. */
   private goingOut: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined;
@@ -86,7 +86,7 @@ export class ClientConnection implements ServiceConnection {
     if (this.full) {
       throw new CsError('ERR_TRY_AGAIN', `too much waits to be sent to service ${this.service}; await writable()`);
     }
-    if (this.waiting.length === 0 && this.underWay === undefined && !this.wireFull && this.wire !== undefined) {
+    if (this.waiting.length === 0 && this.outstanding === undefined && !this.wireFull && this.wire !== undefined) {
       this.wireFull = !this.wire.write(message, false);
       return;
     }
@@ -95,7 +95,8 @@ export class ClientConnection implements ServiceConnection {
 
   sendEntry(parts: readonly Uint8Array[]): boolean {
     const { wire } = this;
-    const isFree = this.waiting.length === 0 && this.underWay === undefined && !this.wireFull && this.end === undefined;
+    const isFree =
+      this.waiting.length === 0 && this.outstanding === undefined && !this.wireFull && this.end === undefined;
     return isFree && wire?.writeEntry?.(parts) === true;
   }
 
@@ -149,12 +150,12 @@ export class ClientConnection implements ServiceConnection {
 
   /** The response to the outstanding request has arrived. The connection takes ownership of the bytes. */
   responded(response: Uint8Array): void {
-    const request = this.underWay;
+    const request = this.outstanding;
     if (request === undefined) {
       this.ended(new CsError('ERR_MESSAGE_ERROR', `service ${this.service} answered without being asked; report this`));
       return;
     }
-    this.underWay = undefined;
+    this.outstanding = undefined;
     request.resolve!(response);
     this.pump();
   }
@@ -209,32 +210,32 @@ export class ClientConnection implements ServiceConnection {
   }
 
   private tooBig({ length }: Uint8Array): CsError | undefined {
-    const most = this.wire?.most ?? Infinity;
-    if (length <= most) return undefined;
+    const maxBytes = this.wire?.maxBytes ?? Infinity;
+    if (length <= maxBytes) return undefined;
     return new CsError(
       'ERR_TOO_BIG',
-      `a message of ${length} bytes is longer than the ${most} that ${this.service} takes`,
+      `a message of ${length} bytes is longer than the ${maxBytes} that ${this.service} takes`,
     );
   }
 
   private enqueue(item: Waiting): void {
     this.waiting.push(item);
     this.waitingBytes += item.message.length;
-    if (this.waitingBytes >= WAITING_BYTES) this.full = true;
+    if (this.waitingBytes >= HIGH_WATERMARK) this.full = true;
     this.pump();
   }
 
   private pump(): void {
     let taken = 0;
-    while (this.wire !== undefined && this.underWay === undefined && !this.wireFull && taken < this.waiting.length) {
+    while (this.wire !== undefined && this.outstanding === undefined && !this.wireFull && taken < this.waiting.length) {
       const item = this.waiting[taken++]!;
       this.waitingBytes -= item.message.length;
-      if (item.resolve !== undefined) this.underWay = item;
+      if (item.resolve !== undefined) this.outstanding = item;
       this.wireFull = !this.wire.write(item.message, item.resolve !== undefined);
     }
     if (taken > 0) this.waiting.splice(0, taken);
     // Hysteresis: each rejected `send` costs more than many messages.
-    if (this.waitingBytes <= WAITING_LESS) this.full = false;
+    if (this.waitingBytes <= LOW_WATERMARK) this.full = false;
     if (!this.full && this.writableWaiters.length > 0)
       for (const waiter of this.writableWaiters.splice(0)) waiter.resolve();
   }
@@ -243,8 +244,8 @@ export class ClientConnection implements ServiceConnection {
     if (this.end !== undefined) return;
     this.end = { reason };
     const error = this.closedError();
-    this.underWay?.reject(error);
-    this.underWay = undefined;
+    this.outstanding?.reject(error);
+    this.outstanding = undefined;
     for (const item of this.waiting.splice(0)) item.reject(error);
     for (const waiter of this.writableWaiters.splice(0)) waiter.reject(error);
     this.settleGoingOut();

@@ -127,7 +127,7 @@ export function entryData(list: MessageView, at: number): Uint8Array {
 }
 
 /** The offset of the entry after the one at `at`, or the end of the list. */
-export function entryBehind(list: MessageView, at: number): number {
+export function nextEntry(list: MessageView, at: number): number {
   return aligned(at + Size.ENTRY + list.u32(at));
 }
 

@@ -66,4 +66,4 @@ export interface PluginStatus {
 }
 
 /** Beyond this many consecutive failed attempts to form a ring a node counts as isolated (Corosync's MAX_NO_CONT_GATHER). */
-export const DEAF_AFTER = 3;
+export const MAX_CONTINUOUS_GATHER = 3;

@@ -1,5 +1,5 @@
 import { duration } from '../base/duration.js';
-import { DEAF_AFTER } from './node-status.js';
+import { MAX_CONTINUOUS_GATHER } from './node-status.js';
 import { quorumPluginOf } from './overview.js';
 import type { Overview } from './overview.js';
 
@@ -33,7 +33,7 @@ function stateWarnings({ status, continuousGather, storeFailure }: Overview): st
   }
   if (status.state === 'waiting') warnings.push('the network interface of this node is down: bring it up');
   else if (status.state !== 'operational') warnings.push(`the node is in state ${status.state}: it serves nobody now`);
-  if (continuousGather > DEAF_AFTER) {
+  if (continuousGather > MAX_CONTINUOUS_GATHER) {
     warnings.push(
       `${continuousGather} attempts in a row to form a ring have failed: look for a firewall, or a wrong key or address`,
     );
@@ -101,13 +101,13 @@ function memberWarnings(overview: Overview): string[] {
   const missing = nodes
     .filter((node) => !node.member && !node.local && !running.includes(node))
     .map(({ nodeId, name }) => (name ? `${nodeId} (${name})` : nodeId));
-  const strangers = nodes.filter(({ member, addresses }) => member && addresses.length === 0);
+  const unlisted = nodes.filter(({ member, addresses }) => member && addresses.length === 0);
   const warnings: string[] = [];
   if (missing.length > 0 && status.ringId !== undefined) {
     warnings.push(`not on this ring: node ${missing.join(', ')}; see there whether choraled or corosync runs`);
   }
-  if (strangers.length > 0) {
-    const ids = strangers.map(({ nodeId }) => nodeId).join(', ');
+  if (unlisted.length > 0) {
+    const ids = unlisted.map(({ nodeId }) => nodeId).join(', ');
     warnings.push(`on the ring and not in the nodelist: node ${ids}; make the files equal and reload`);
   }
   if (lastChange !== undefined && lastChange.count > 1 && nowMs - lastChange.timeMs < RECENT_MS) {

@@ -6,7 +6,7 @@ import { mkdirSync, statSync } from 'node:fs';
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** `sockaddr_un` holds 108 bytes with the closing zero. */
-const LONGEST_PATH = 107;
+const MAX_PATH_BYTES = 107;
 
 /**
  * The control socket of a node on this host, from which its other sockets' names are derived: RUNDIR/NAME.sock. The run directory is
@@ -67,9 +67,9 @@ export function checkDirectory(path: string): void {
 }
 
 function checkLength(path: string): void {
-  if (Buffer.byteLength(path) <= LONGEST_PATH) return;
+  if (Buffer.byteLength(path) <= MAX_PATH_BYTES) return;
   throw new Error(
-    `the socket path ${path} has ${Buffer.byteLength(path)} bytes, ${LONGEST_PATH} are the most: ` +
+    `the socket path ${path} has ${Buffer.byteLength(path)} bytes, ${MAX_PATH_BYTES} are the most: ` +
       'set CHORALE_RUN_DIR to a shorter directory.',
   );
 }

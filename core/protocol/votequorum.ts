@@ -31,7 +31,7 @@ export const QdeviceOperation = { UNREGISTER: 0, REGISTER: 1 } as const;
 /** The node id of the quorum device. */
 export const QDEVICE_NODE_ID = 0;
 /** The size of a device's name field, its zero byte included. */
-export const QDEVICE_NAME_ROOM = 255;
+export const QDEVICE_NAME_BYTES = 255;
 
 /** Sizes of the messages. */
 export const Size = { NODEINFO: 32, RECONFIGURE: 32, QDEVICE_REG: 280, QDEVICE_RECONFIGURE: 528 } as const;
@@ -55,11 +55,11 @@ export function reconfigureBody(parameter: number, nodeId: number, value: number
 export function qdeviceRegBody(operation: number, name: string): Uint8Array {
   return ringMessage(Size.QDEVICE_REG)
     .u32(16, operation)
-    .text(20, name, QDEVICE_NAME_ROOM - 1).body;
+    .text(20, name, QDEVICE_NAME_BYTES - 1).body;
 }
 
 export function qdeviceReconfigureBody(oldName: string, newName: string): Uint8Array {
   return ringMessage(Size.QDEVICE_RECONFIGURE)
-    .text(16, oldName, QDEVICE_NAME_ROOM - 1)
-    .text(271, newName, QDEVICE_NAME_ROOM - 1).body;
+    .text(16, oldName, QDEVICE_NAME_BYTES - 1)
+    .text(271, newName, QDEVICE_NAME_BYTES - 1).body;
 }

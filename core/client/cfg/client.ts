@@ -5,7 +5,7 @@ import { request, textAt } from '../../protocol/packet.js';
 import { ServiceClient } from '../service-client.js';
 import type { CallOptions } from '../service-client.js';
 import { addressText } from './address-text.js';
-import { REASON_ROOM } from '../../protocol/cfg.js';
+import { REASON_BYTES } from '../../protocol/cfg.js';
 
 /** How a node is to shut down. */
 export type ShutdownKind =
@@ -127,7 +127,7 @@ export class CfgClient extends ServiceClient<CfgEvent> {
    * Rejects with ERR_NOT_EXIST if the node is no member.
    */
   async killNode(nodeId: number, reason: string, options?: CallOptions): Promise<void> {
-    const text = encoder.encode(reason).subarray(0, REASON_ROOM - 1);
+    const text = encoder.encode(reason).subarray(0, REASON_BYTES - 1);
     const message = request(RequestId.KILL_NODE, 288).u32(16, nodeId).u16(24, text.length).put(26, text);
     await this.ask(message.bytes, `kill node ${nodeId}`, options);
   }

@@ -11,7 +11,7 @@ export type SocketListener = (ready: number) => void;
  * A program that awaits each of its multicasts sends the next one before the promises of this turn are done: all travel together. So does the
  * daemon begin with the first ones while a long turn goes on.
  */
-const ONCE_A_TURN: WakeupTime = { soon: (flush) => process.nextTick(flush), most: 64 };
+const ONCE_A_TURN: WakeupTime = { soon: (flush) => process.nextTick(flush), maxBatch: 64 };
 
 /**
  * The one poller of all connections of this process to daemons. It runs, and keeps the process alive, while there is a

@@ -114,7 +114,7 @@ export class ShmWire extends LibqbWire {
   protected takeEvent(): Look {
     const { eventReader: reader, connection } = this;
     if (!reader.tryWait()) return Look.NOTHING;
-    if (reader.peek(this.most) === BAD_CHUNK) return Look.BROKEN;
+    if (reader.peek(this.maxBytes) === BAD_CHUNK) return Look.BROKEN;
     const kept = connection.read(this.view.set(reader.bytes, reader.data, reader.offset, reader.length, true));
     const copy = kept === undefined ? this.slab.copy(reader.bytes, reader.offset, reader.length) : undefined;
     // Whoever is told may end the connection, and with it the memory.
@@ -157,7 +157,7 @@ export class ShmWire extends LibqbWire {
   }
 
   private take(reader: RingReader): Uint8Array | undefined {
-    if (reader.peek(this.most) === BAD_CHUNK) return undefined;
+    if (reader.peek(this.maxBytes) === BAD_CHUNK) return undefined;
     const { bytes, offset, length } = reader;
     const message = this.slab.copy(bytes, offset, length);
     reader.reclaim();

@@ -29,7 +29,7 @@ export abstract class LibqbWire implements Wire {
 
   constructor(
     protected readonly connection: ClientConnection,
-    readonly most: number,
+    readonly maxBytes: number,
   ) {}
 
   write(message: Uint8Array, answered: boolean): boolean {

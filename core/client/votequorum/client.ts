@@ -6,7 +6,7 @@ import { request, ringIdAt, textAt, u32sAt } from '../../protocol/packet.js';
 import type { Packet } from '../../protocol/packet.js';
 import { ServiceClient, trackFlags, trackHints } from '../service-client.js';
 import type { CallOptions, TrackOptions } from '../service-client.js';
-import { QDEVICE_NAME_ROOM, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
+import { QDEVICE_NAME_BYTES, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 
 /** A node as votequorum knows it. */
 export type VotequorumNodeState = 'member' | 'dead' | 'leaving';
@@ -195,7 +195,7 @@ export class VotequorumQdevice implements AsyncDisposable {
 
   /** The device has another name from now on, on every node. */
   async rename(name: string): Promise<void> {
-    const message = withName(RequestId.QDEVICE_UPDATE, 528, this.currentName).text(271, name, QDEVICE_NAME_ROOM - 1);
+    const message = withName(RequestId.QDEVICE_UPDATE, 528, this.currentName).text(271, name, QDEVICE_NAME_BYTES - 1);
     await this.ask(message.bytes, 'rename the device');
     this.currentName = name;
   }
@@ -213,13 +213,13 @@ export class VotequorumQdevice implements AsyncDisposable {
 
 function withName(id: number, size: number, name: string): Packet {
   const bytes = new TextEncoder().encode(name).length;
-  if (bytes >= QDEVICE_NAME_ROOM) {
+  if (bytes >= QDEVICE_NAME_BYTES) {
     throw new CsError(
       'ERR_NAME_TOO_LONG',
-      `the device's name has ${bytes} bytes: use at most ${QDEVICE_NAME_ROOM - 1}.`,
+      `the device's name has ${bytes} bytes: use at most ${QDEVICE_NAME_BYTES - 1}.`,
     );
   }
-  return request(id, size).text(16, name, QDEVICE_NAME_ROOM - 1);
+  return request(id, size).text(16, name, QDEVICE_NAME_BYTES - 1);
 }
 
 function stateOf(state: number): VotequorumNodeState {
@@ -260,7 +260,7 @@ function readInfo(answer: MessageView): VotequorumInfo {
     allowDownscale: has(InfoFlag.ALLOW_DOWNSCALE),
     qdevice: has(InfoFlag.QDEVICE_REGISTERED)
       ? {
-          name: textAt(answer, 60, QDEVICE_NAME_ROOM),
+          name: textAt(answer, 60, QDEVICE_NAME_BYTES),
           votes: answer.u32(56),
           alive: has(InfoFlag.QDEVICE_ALIVE),
           castsVote: has(InfoFlag.QDEVICE_CAST_VOTE),

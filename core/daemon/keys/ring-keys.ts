@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { ChoraleNode } from '../../node/node.js';
-import { DEAF_AFTER } from '../../protocol/node-status.js';
+import { MAX_CONTINUOUS_GATHER } from '../../protocol/node-status.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { StatisticsMap } from '../../services/cmap/index.js';
 import type { RingStatistics } from '../../totem/srp/statistics.js';
@@ -60,7 +60,7 @@ export class RingKeys {
     srp('time_since_token_last_received', sinceToken, ValueType.U64);
     srp('continuous_gather', () => ring().continuousGather);
     srp('continuous_sendmsg_failures', () => this.failuresSinceToken());
-    srp('firewall_enabled_or_nic_failure', () => Number(ring().continuousGather > DEAF_AFTER), ValueType.U8);
+    srp('firewall_enabled_or_nic_failure', () => Number(ring().continuousGather > MAX_CONTINUOUS_GATHER), ValueType.U8);
     srp('mtt_rx_token', () => ring().rotationMs);
     srp('avg_token_workload', () => ring().workloadMs);
     srp('avg_backlog_calc', () => ring().backlog);

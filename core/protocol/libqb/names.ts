@@ -7,7 +7,7 @@ const FORCE_FILESYSTEM = '/etc/libqb/force-filesystem-sockets';
 /** Debian's SOCKETDIR. */
 const SOCKET_DIRECTORY = '/tmp';
 /** The run directory of the default daemon, which clients find by its services' names. */
-const USUAL_RUN_DIRECTORY = '/run/chorale';
+const DEFAULT_RUN_DIRECTORY = '/run/chorale';
 
 /** The settings that determine the names of a daemon's sockets. */
 export interface SocketNaming {
@@ -31,7 +31,7 @@ export function socketName(service: string, naming: SocketNaming = {}): string {
   if (service === 'control') return path;
   const directory = dirname(path);
   const runName = basename(path, '.sock');
-  if (directory !== USUAL_RUN_DIRECTORY && directory !== ownRunDirectory())
+  if (directory !== DEFAULT_RUN_DIRECTORY && directory !== ownRunDirectory())
     return join(directory, `${runName}.${service}`);
   const instance = runName.replace(/^choraled-?/, '');
   const name = instance === '' ? service : `${instance}.${service}`;

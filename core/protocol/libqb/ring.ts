@@ -15,7 +15,7 @@ export interface RingMemory {
 /** Up to this length a part is copied byte by byte: that is cheaper than a call of TypedArray.set. */
 const SHORT_PART_BYTES = 24;
 /** Data appended to a message begins at a multiple of this, counted from the message's start. */
-export const JOINT_BYTES = 8;
+export const JOIN_ALIGNMENT = 8;
 /** The offset of a message's length field, in words. */
 const MESSAGE_SIZE_WORD = 2;
 
@@ -74,7 +74,7 @@ export class RingWriter extends Ring {
   }
 
   /** Longest message that an empty ring has room for. */
-  get most(): number {
+  get maxBytes(): number {
     return this.size * 4 - CHUNK_ROOM_BYTES;
   }
 
@@ -119,13 +119,13 @@ export class RingWriter extends Ring {
    * Appends the parts after the header to the last message, up to a total of `limit` bytes. That message's semaphore must not have
    * been posted yet. Returns false, and changes nothing, if it has another header, is not joinable, or there is no room.
    */
-  join(parts: readonly Uint8Array[], most: number): boolean {
+  join(parts: readonly Uint8Array[], limit: number): boolean {
     if (parts[0] !== this.lastHead) return false;
     const { last, lastLength, words } = this;
-    const start = (lastLength + JOINT_BYTES - 1) & -JOINT_BYTES;
+    const start = (lastLength + JOIN_ALIGNMENT - 1) & -JOIN_ALIGNMENT;
     let length = start;
     for (let i = 1; i < parts.length; i++) length += parts[i]!.length;
-    if (length > most) return false;
+    if (length > limit) return false;
     const more = 4 * (((length + 3) >>> 2) - ((lastLength + 3) >>> 2));
     if (!this.hasRoom(more + CHUNK_ROOM_BYTES) || !this.hasMemory(last, length)) return false;
     let to = (4 * (last + CHUNK_HEADER_WORDS) + start) % this.ring.length;
@@ -179,15 +179,15 @@ const empty = newJoined(0);
 /** An idle buffer for such messages. Rings are long, so one is enough. */
 let spare = empty;
 
-function newJoined(most: number): Joined {
-  const bytes = new Uint8Array(most);
+function newJoined(limit: number): Joined {
+  const bytes = new Uint8Array(limit);
   return { bytes, data: new DataView(bytes.buffer) };
 }
 
-function takeJoined(most: number): Joined {
+function takeJoined(limit: number): Joined {
   const one = spare;
   spare = empty;
-  return one.bytes.length >= most ? one : newJoined(most);
+  return one.bytes.length >= limit ? one : newJoined(limit);
 }
 
 /** The reading side of a ring. It keeps its own read pointer, and reads only a chunk's two header words from shared memory. */
@@ -234,14 +234,14 @@ export class RingReader extends Ring {
    * Selects the next message, for which a semaphore unit has been taken. Returns its length and sets `offset` and `length`, or returns
    * BAD_CHUNK if there is no complete chunk of up to `limit` bytes.
    */
-  peek(most: number): number {
+  peek(limit: number): number {
     const { at, words } = this;
     if (Atomics.load(words, this.magicAt(at)) !== Magic.COMPLETE) return BAD_CHUNK;
     const length = Atomics.load(words, at);
-    if (length < 0 || length > most || length > this.size * 4 - CHUNK_ROOM_BYTES) return BAD_CHUNK;
+    if (length < 0 || length > limit || length > this.size * 4 - CHUNK_ROOM_BYTES) return BAD_CHUNK;
     this.offset = ((at + CHUNK_HEADER_WORDS) % this.size) * 4;
     this.length = length;
-    if (this.offset + length > this.ring.length) this.join(most);
+    if (this.offset + length > this.ring.length) this.join(limit);
     return length;
   }
 
@@ -255,9 +255,9 @@ export class RingReader extends Ring {
     Atomics.store(this.header, HeaderWord.READ, this.at);
   }
 
-  private join(most: number): void {
+  private join(limit: number): void {
     const { ring, offset, length } = this;
-    const { bytes, data } = takeJoined(most);
+    const { bytes, data } = takeJoined(limit);
     bytes.set(ring.subarray(offset));
     bytes.set(ring.subarray(0, offset + length - ring.length), ring.length - offset);
     this.bytes = bytes;

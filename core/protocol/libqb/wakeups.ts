@@ -8,11 +8,11 @@ export interface WakeupTime {
   /** Schedules `flush` for the end of the batch. */
   readonly soon: (flush: () => void) => void;
   /** A peer is woken at the latest after this many messages. */
-  readonly most: number;
+  readonly maxBatch: number;
 }
 
 /** Flushes after the current I/O event, which may carry many messages. A microtask is cheaper than process.nextTick. */
-const AFTER_THE_EVENT: WakeupTime = { soon: (flush) => void SETTLED.then(flush), most: Infinity };
+const AFTER_THE_EVENT: WakeupTime = { soon: (flush) => void SETTLED.then(flush), maxBatch: Infinity };
 
 /** The pending wake-ups of one peer. */
 export class PeerWakeup {
@@ -48,14 +48,14 @@ export class Wakeups {
   sendByte(peer: PeerWakeup): void {
     peer.socketBytes++;
     this.list(peer);
-    if (peer.socketBytes >= this.time.most) this.flush();
+    if (peer.socketBytes >= this.time.maxBatch) this.flush();
   }
 
   /** Performs all pending wake-ups now. */
   readonly flush = (): void => {
     this.armed = false;
     const { bells } = this.poller;
-    const most = bells.length / BELL_FIELDS;
+    const maxRows = bells.length / BELL_FIELDS;
     let rows = 0;
     for (let i = 0; i < this.count; i++) {
       const peer = this.listed[i]!;
@@ -65,7 +65,7 @@ export class Wakeups {
       bells[at + 2] = peer.socketBytes;
       peer.semaphorePosts = peer.socketBytes = 0;
       peer.listed = false;
-      if (++rows === most) {
+      if (++rows === maxRows) {
         this.poller.ring(rows);
         rows = 0;
       }

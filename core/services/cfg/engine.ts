@@ -13,7 +13,7 @@ import type { NextConfiguration, NodeControl, ReloadOrder } from './control.js';
 import type { CfgEffects, CfgNetwork, NextKeys } from './effects.js';
 import { KeyRotation } from './key-rotation.js';
 import { KeyIds } from './key-store.js';
-import { keyPhaseBody, keyReportOf, REASON_ROOM, RingFn, Size } from '../../protocol/cfg.js';
+import { keyPhaseBody, keyReportOf, REASON_BYTES, RingFn, Size } from '../../protocol/cfg.js';
 import { CfgRequests, FLOW_CONTROLLED, ResponseId } from './requests.js';
 
 /** What the engine needs from its surroundings. */
@@ -115,7 +115,7 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   private killed(message: MessageView, sender: number): void {
     const { ring, logger, effects } = this.dependencies;
     const nodeId = message.u32(16);
-    const reason = textAt(message, 32, Math.min(message.u16(24), REASON_ROOM));
+    const reason = textAt(message, 32, Math.min(message.u16(24), REASON_BYTES));
     if (nodeId !== ring.nodeId) return;
     const text = `Killed by node ${sender} : ${reason}`;
     logger.log('notice', text);

@@ -6,7 +6,7 @@ import type { Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/outbox.js';
 import { event, response, textAt } from '../../protocol/packet.js';
 import type { CfgDependencies } from './engine.js';
-import { killNodeBody, REASON_ROOM, reloadBody, RingFn, shutdownBody } from '../../protocol/cfg.js';
+import { killNodeBody, REASON_BYTES, reloadBody, RingFn, shutdownBody } from '../../protocol/cfg.js';
 import { ShutdownFlag, ShutdownQuestion } from './shutdown-question.js';
 import type { Outcome } from './shutdown-question.js';
 
@@ -107,7 +107,7 @@ export class CfgRequests {
   private killNode(request: MessageView): number {
     if (this.dependencies.network.isElsewhere === true) return ERR_ACCESS;
     const nodeId = request.u32(16);
-    const reason = textAt(request, 26, Math.min(request.u16(24), REASON_ROOM));
+    const reason = textAt(request, 26, Math.min(request.u16(24), REASON_BYTES));
     if (this.dependencies.map.string(`runtime.members.${nodeId}.status`) !== 'joined') return ERR_NOT_EXIST;
     this.outbox.send(RingFn.KILL_NODE, killNodeBody(nodeId, reason));
     return OK;

@@ -9,7 +9,7 @@ import { ringHandlers, Refusals } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
 import { event } from '../../protocol/packet.js';
 import {
-  entryBehind,
+  nextEntry,
   entryData,
   nameAt,
   processBody,
@@ -268,7 +268,7 @@ export class CpgEngine implements ServiceEngine {
   }
 
   private deliverEach({ client }: Session, group: Group, sender: number, pid: number, message: MessageView): void {
-    for (let at: number = Size.MCAST; at < message.length; at = entryBehind(message, at)) {
+    for (let at: number = Size.MCAST; at < message.length; at = nextEntry(message, at)) {
       client.event(this.deliveryEvent(group, sender, pid, entryData(message, at)));
     }
   }
@@ -324,7 +324,7 @@ export class CpgEngine implements ServiceEngine {
     const group = this.followedGroup(message, nodeId);
     if (group === undefined) return;
     const pid = message.u32(160);
-    for (let at: number = Size.MCAST; at < message.length; at = entryBehind(message, at)) {
+    for (let at: number = Size.MCAST; at < message.length; at = nextEntry(message, at)) {
       this.outside!.delivered({ group, nodeId, pid, mark: NO_MARK, data: entryData(message, at) });
     }
   }

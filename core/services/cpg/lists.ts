@@ -2,7 +2,7 @@ import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
-import { aligned, entryBehind, entryData, RingFn, Size } from '../../protocol/cpg.js';
+import { aligned, nextEntry, entryData, RingFn, Size } from '../../protocol/cpg.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { Session } from './sessions.js';
 
@@ -59,7 +59,7 @@ export class Lists {
       this.all[1] = request.subarray(at, length);
       return this.send(session, this.all, length, guarantee);
     }
-    for (; at < request.length; at = entryBehind(request, at)) {
+    for (; at < request.length; at = nextEntry(request, at)) {
       if (this.multicast(session, entryData(request, at), guarantee)) continue;
       session.listDone = at;
       return false;
@@ -95,7 +95,7 @@ export class Lists {
   /** Sends the messages of a list one by one. */
   private sendAgain(session: Session, list: MessageView): void {
     const guarantee = list.u32(156) as Guarantee;
-    for (let at: number = Size.MCAST; at < list.length; at = entryBehind(list, at)) {
+    for (let at: number = Size.MCAST; at < list.length; at = nextEntry(list, at)) {
       const data = entryData(list, at);
       const head = session.multicastHead(data.length);
       const body = new Uint8Array(head.length + data.length);
@@ -135,7 +135,7 @@ export class Lists {
 
 /** Throws MalformedMessage if what follows `from` is no list. */
 export function checkList(message: MessageView, from: number): void {
-  for (let at = from; at < message.length; at = entryBehind(message, at)) {
+  for (let at = from; at < message.length; at = nextEntry(message, at)) {
     const length = message.u32(at);
     const left = message.length - at - Size.ENTRY;
     if (length > left) throw new MalformedMessage(`a list has a message of ${length} bytes where ${left} are left`);

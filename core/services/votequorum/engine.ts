@@ -22,7 +22,7 @@ import {
   NodeFlag,
   nodeInfoBody,
   NodeState,
-  QDEVICE_NAME_ROOM,
+  QDEVICE_NAME_BYTES,
   QDEVICE_NODE_ID,
   QdeviceOperation,
   qdeviceRegBody,
@@ -375,7 +375,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   private qdeviceReg(message: MessageView, sender: number): void {
     const { qdevice } = this;
     const operation = message.u32(16);
-    const name = textAt(message, 20, QDEVICE_NAME_ROOM);
+    const name = textAt(message, 20, QDEVICE_NAME_BYTES);
     if (operation === QdeviceOperation.UNREGISTER) {
       const inUse = this.electorate.present.some((node) => (node.flags & NodeFlag.QDEVICE_REGISTERED) !== 0);
       if (!inUse) qdevice.name = '';
@@ -400,8 +400,8 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   }
 
   private qdeviceRenamed(message: MessageView): void {
-    const oldName = textAt(message, 16, QDEVICE_NAME_ROOM);
-    const newName = textAt(message, 16 + QDEVICE_NAME_ROOM, QDEVICE_NAME_ROOM);
+    const oldName = textAt(message, 16, QDEVICE_NAME_BYTES);
+    const newName = textAt(message, 16 + QDEVICE_NAME_BYTES, QDEVICE_NAME_BYTES);
     if (this.qdevice.name === oldName) this.qdevice.name = newName;
   }
 

@@ -9,7 +9,7 @@ import type { NodeRecord } from './electorate.js';
 import type { VotequorumEngine } from './engine.js';
 import {
   NodeFlag,
-  QDEVICE_NAME_ROOM,
+  QDEVICE_NAME_BYTES,
   QDEVICE_NODE_ID,
   QdeviceOperation,
   qdeviceReconfigureBody,
@@ -71,7 +71,7 @@ export function infoMessage(
   return response(ResponseId.GET_INFO, OK, 320)
     .u32s(24, [nodeId, state, votes, expectedVotes])
     .u32s(40, [highest, total, needed, flags, deviceVotes])
-    .text(60, deviceName, QDEVICE_NAME_ROOM - 1).bytes;
+    .text(60, deviceName, QDEVICE_NAME_BYTES - 1).bytes;
 }
 
 /** What clients may ask votequorum for, by request id. */
@@ -93,7 +93,7 @@ export class VotequorumRequests {
     const withName =
       (handle: (name: string, request: MessageView) => number): RequestHandler =>
       (client, request) => {
-        const name = textAt(request, 16, QDEVICE_NAME_ROOM);
+        const name = textAt(request, 16, QDEVICE_NAME_BYTES);
         client.respond([response(ResponseId.STATUS, handle(name, request)).bytes]);
       };
     this.handlers = requestHandlers(refusals, [
@@ -105,10 +105,14 @@ export class VotequorumRequests {
       [
         272,
         ResponseId.STATUS,
-        status((request, client) => this.register(client, textAt(request, 16, QDEVICE_NAME_ROOM))),
+        status((request, client) => this.register(client, textAt(request, 16, QDEVICE_NAME_BYTES))),
       ],
       [272, ResponseId.STATUS, withName((name) => this.unregister(name))],
-      [528, ResponseId.STATUS, withName((name, request) => this.rename(name, textAt(request, 271, QDEVICE_NAME_ROOM)))],
+      [
+        528,
+        ResponseId.STATUS,
+        withName((name, request) => this.rename(name, textAt(request, 271, QDEVICE_NAME_BYTES))),
+      ],
       [296, ResponseId.STATUS, withName((name, request) => this.poll(name, request))],
       [280, ResponseId.STATUS, withName((name, request) => this.masterWins(name, request.u32(272) !== 0))],
     ]);

@@ -59,7 +59,7 @@ describe('libqb ring (captures/shm-rings.txt)', () => {
   it('takes a chunk only with 12 bytes to spare', () => {
     const ring = plainRing(4096);
     const writer = new RingWriter(ring);
-    expect(writer.most).to.equal(4084);
+    expect(writer.maxBytes).to.equal(4084);
     expect(writer.write([new Uint8Array(4085)])).to.equal(false);
     expect(writer.write([new Uint8Array(4084)])).to.equal(true);
     expect(writer.write([new Uint8Array(0)])).to.equal(false);
