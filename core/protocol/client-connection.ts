@@ -84,7 +84,7 @@ export class ClientConnection implements ServiceConnection {
     const tooBig = this.tooBig(message);
     if (tooBig) throw tooBig;
     if (this.full) {
-      throw new CsError('ERR_TRY_AGAIN', `too much waits to be sent to service ${this.service}; await writable()`);
+      throw new CsError('ERR_TRY_AGAIN', `the send queue to service ${this.service} is full; await writable()`);
     }
     if (this.waiting.length === 0 && this.outstanding === undefined && !this.wireFull && this.wire !== undefined) {
       this.wireFull = !this.wire.write(message, false);
@@ -152,7 +152,9 @@ export class ClientConnection implements ServiceConnection {
   responded(response: Uint8Array): void {
     const request = this.outstanding;
     if (request === undefined) {
-      this.ended(new CsError('ERR_MESSAGE_ERROR', `service ${this.service} answered without being asked; report this`));
+      this.ended(
+        new CsError('ERR_MESSAGE_ERROR', `service ${this.service} sent a response without a request; report this`),
+      );
       return;
     }
     this.outstanding = undefined;
@@ -214,7 +216,7 @@ export class ClientConnection implements ServiceConnection {
     if (length <= maxBytes) return undefined;
     return new CsError(
       'ERR_TOO_BIG',
-      `a message of ${length} bytes is longer than the ${maxBytes} that ${this.service} takes`,
+      `a message of ${length} bytes is longer than the ${maxBytes} that ${this.service} accepts`,
     );
   }
 

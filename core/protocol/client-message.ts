@@ -38,7 +38,7 @@ export function messageId(message: Uint8Array): number {
 /** The body of a response or event, in place. Throws a CsError, whose text begins with `what`, if the response has an error code. */
 export function responseBody(message: Uint8Array, what: string): Uint8Array {
   if (message.length < RESPONSE_HEADER) {
-    throw new CsError('ERR_MESSAGE_ERROR', `${what}: an answer of ${message.length} bytes came; report this`);
+    throw new CsError('ERR_MESSAGE_ERROR', `${what}: the response has only ${message.length} bytes; report this`);
   }
   const error = new DataView(message.buffer, message.byteOffset, message.byteLength).getInt32(16, true);
   if (error !== CsErrorCode.OK) throw new CsError(error, `${what}: ${ADVICE.get(error) ?? "see the daemon's log"}`);
@@ -46,7 +46,7 @@ export function responseBody(message: Uint8Array, what: string): Uint8Array {
 }
 
 const ADVICE = new Map<number, string>([
-  [CsErrorCode.ERR_TRY_AGAIN, 'the node is busy with a change of the membership or with other messages; try again'],
+  [CsErrorCode.ERR_TRY_AGAIN, 'the node is busy with a membership change or with other messages; try again'],
   [CsErrorCode.ERR_INVALID_PARAM, 'the service did not understand the request; client and daemon have to match'],
   [CsErrorCode.ERR_LIBRARY, "the service has failed; see the daemon's log"],
 ]);

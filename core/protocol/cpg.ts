@@ -141,7 +141,8 @@ export interface Address {
 /** The name field at `at`, checked: a copy of its bytes. */
 export function nameAt(message: MessageView, at: number): Uint8Array {
   const length = message.u32(at);
-  if (length > NAME_LIMIT) throw new MalformedMessage(`a group's name has ${length} bytes, ${NAME_LIMIT} are its most`);
+  if (length > NAME_LIMIT)
+    throw new MalformedMessage(`a group's name has ${length} bytes, the maximum is ${NAME_LIMIT}`);
   message.u8(at + NAME_BYTES - 1);
   return message.copy(at + 8, length);
 }

@@ -28,14 +28,15 @@ function stateWarnings({ status, continuousGather, storeFailure }: Overview): st
   const warnings: string[] = [];
   if (storeFailure !== undefined) {
     warnings.push(
-      `the state directory takes nothing: ${storeFailure}; free, mount or mend the disk of system.state_dir`,
+      `cannot write to the state directory: ${storeFailure}; free, mount or repair the disk of system.state_dir`,
     );
   }
   if (status.state === 'waiting') warnings.push('the network interface of this node is down: bring it up');
-  else if (status.state !== 'operational') warnings.push(`the node is in state ${status.state}: it serves nobody now`);
+  else if (status.state !== 'operational')
+    warnings.push(`the node is in state ${status.state}: it is not serving clients`);
   if (continuousGather > MAX_CONTINUOUS_GATHER) {
     warnings.push(
-      `${continuousGather} attempts in a row to form a ring have failed: look for a firewall, or a wrong key or address`,
+      `${continuousGather} attempts in a row to form a ring have failed: check for a firewall, or a wrong key or address`,
     );
   }
   return warnings;
@@ -43,7 +44,9 @@ function stateWarnings({ status, continuousGather, storeFailure }: Overview): st
 
 function parentWarnings({ parent }: Overview): string[] {
   if (parent === undefined || parent.state === 'live') return [];
-  return ['this satellite has no parent now: see its log, and whether a ring node of satellite.parents can be reached'];
+  return [
+    'this satellite has no parent now: see its log, and check whether a ring node of satellite.parents can be reached',
+  ];
 }
 
 function quorumWarnings({ quorum }: Overview): string[] {
@@ -104,11 +107,13 @@ function memberWarnings(overview: Overview): string[] {
   const unlisted = nodes.filter(({ member, addresses }) => member && addresses.length === 0);
   const warnings: string[] = [];
   if (missing.length > 0 && status.ringId !== undefined) {
-    warnings.push(`not on this ring: node ${missing.join(', ')}; see there whether choraled or corosync runs`);
+    warnings.push(`not on this ring: node ${missing.join(', ')}; check whether choraled or corosync runs there`);
   }
   if (unlisted.length > 0) {
     const ids = unlisted.map(({ nodeId }) => nodeId).join(', ');
-    warnings.push(`on the ring and not in the nodelist: node ${ids}; make the files equal and reload`);
+    warnings.push(
+      `on the ring and not in the nodelist: node ${ids}; make the nodelist the same on all nodes and reload`,
+    );
   }
   if (lastChange !== undefined && lastChange.count > 1 && nowMs - lastChange.timeMs < RECENT_MS) {
     const { joined, left, timeMs } = lastChange;
@@ -116,7 +121,7 @@ function memberWarnings(overview: Overview): string[] {
     if (left.length > 0) warnings.push(`node ${left.join(', ')} left ${ago}`);
     else if (joined.length === 0) {
       warnings.push(
-        `the ring broke ${ago} and formed again with the same members: a node had no processor time, or frames were lost`,
+        `the ring broke ${ago} and formed again with the same members: a node was starved of CPU time, or frames were lost`,
       );
     }
   }
@@ -131,7 +136,7 @@ function linkWarnings(links: Overview['links']): string[] {
     const lost = hosts.filter(({ nodeId, up }) => !up && isReached(nodeId)).map(({ nodeId }) => nodeId);
     if (lost.length === 0) return [];
     return [
-      `link ${link} to node ${lost.join(', ')} is down, and others carry the ring: see its cables, switch and firewalls`,
+      `link ${link} to node ${lost.join(', ')} is down, and the ring uses other links: check its cables, switch and firewalls`,
     ];
   });
 }
@@ -142,7 +147,7 @@ function networkWarnings({ status, tokenTimeoutMs, links }: Overview): string[] 
   if (status.rates.retransmitted >= 1) {
     const rate = Math.round(status.rates.retransmitted);
     warnings.push(
-      `${rate} frames a second are sent again: frames are lost; see the network, or lower totem.window_size`,
+      `${rate} frames per second are retransmitted: there is packet loss; check the network, or lower totem.window_size`,
     );
   }
   if (status.rotationMs > tokenTimeoutMs * SLOW_ROTATION) {
@@ -178,7 +183,7 @@ function serviceWarnings({ status, logLinesLost, logFailure }: Overview): string
   }
   const lost = logLinesLost === 1 ? '1 log line was lost' : `${logLinesLost} log lines were lost`;
   if (logFailure !== undefined) warnings.push(`${lost}: ${logFailure}`);
-  else if (logLinesLost > 0) warnings.push(`${lost}: a target of the log was too slow, or did not work for a while`);
+  else if (logLinesLost > 0) warnings.push(`${lost}: a log target was too slow, or did not work for a while`);
   return warnings;
 }
 

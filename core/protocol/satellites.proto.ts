@@ -144,7 +144,7 @@ function readSpeechRecord(reader: protobuf.Reader, length: number): SpeechRecord
 
 /** A chunk of the state, in synchronization. */
 export interface SatelliteRecords {
-  /** Identifies the timeout settings for satellites. */
+  /** The stamp of the last expiry timer that was started. */
   stamp: number;
   satellites: SatelliteRecord[];
   speeches: SpeechRecord[];

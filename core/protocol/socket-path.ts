@@ -53,8 +53,8 @@ export function prepareDirectory(path: string): void {
       return;
     }
     throw new Error(
-      `the directory of the clients' socket cannot be made: ${(error as Error).message}. ` +
-        'Make it, or set CHORALE_RUN_DIR to one that this user can write to.',
+      `the directory of the clients' socket cannot be created: ${(error as Error).message}. ` +
+        'Create it, or set CHORALE_RUN_DIR to one that this user can write to.',
       { cause: error },
     );
   }
@@ -69,7 +69,7 @@ export function checkDirectory(path: string): void {
 function checkLength(path: string): void {
   if (Buffer.byteLength(path) <= MAX_PATH_BYTES) return;
   throw new Error(
-    `the socket path ${path} has ${Buffer.byteLength(path)} bytes, ${MAX_PATH_BYTES} are the most: ` +
+    `the socket path ${path} has ${Buffer.byteLength(path)} bytes, the maximum is ${MAX_PATH_BYTES}: ` +
       'set CHORALE_RUN_DIR to a shorter directory.',
   );
 }

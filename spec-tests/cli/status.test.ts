@@ -155,6 +155,6 @@ describe('cli: what is worth attention', () => {
     expect(text).to.match(/encryption +aes256\/sha256/);
     expect(text).to.match(/1 +in use, 0\.12 ms, 1397 bytes a packet +up, 0\.12 ms/);
     expect(text).to.match(/3 +down +in use/);
-    expect(text).to.contain('! link 0 to node 3 is down, and others carry the ring');
+    expect(text).to.contain('! link 0 to node 3 is down, and the ring uses other links');
   });
 });

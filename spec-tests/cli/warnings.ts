@@ -73,7 +73,7 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
   [
     'retransmits',
     withStatus({ rates: { sent: 0, delivered: 0, retransmitted: 5, tokens: 1 } }),
-    /5 frames a second are sent again/,
+    /5 frames per second are retransmitted/,
   ],
   ['a crash loop', withApplication({ crashLooping: ['safComp=web'] }), /crash loop of safComp=web/],
   ['a failed component', withApplication({ failed: ['safComp=web'] }), /cannot start or stop safComp=web/],
@@ -90,12 +90,16 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     /round trip to node 3 is 110 ms, too long for leases of 300 ms: write host_timeout: 500 /,
   ],
   ['a failed service', withStatus({ services: [failed] }), /chorale plugin restart cpg/],
-  ['lost log lines', overview({ logLinesLost: 7 }), /7 log lines were lost: a target of the log was too slow/],
+  ['lost log lines', overview({ logLinesLost: 7 }), /7 log lines were lost: a log target was too slow/],
   [
     'a log that cannot be written',
     overview({ logLinesLost: 7, logFailure: 'there is no /dev/log; start one' }),
     /7 log lines were lost: there is no \/dev\/log; start one$/,
   ],
-  ['a disk that takes nothing', overview({ storeFailure: 'ENOSPC' }), /state directory takes nothing: ENOSPC; free/],
+  [
+    'a disk that takes nothing',
+    overview({ storeFailure: 'ENOSPC' }),
+    /cannot write to the state directory: ENOSPC; free/,
+  ],
   ['a client that does not read', overview({ clients: [{ ...client(1, 'g', 1, 1), queued: 5000 }] }), /process 1001/],
 ];

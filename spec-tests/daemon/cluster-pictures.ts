@@ -75,7 +75,7 @@ export function clusterPicture(changes: Partial<ClusterPicture['overview']> = {}
       { nodeId: 4, link: 1, isUp: false, timeMs: START + 50 * MINUTE },
       { nodeId: 3, link: 1, isUp: false, timeMs: START + 62 * MINUTE - 4000 },
     ],
-    warnings: ['not on this ring: node 3 (berlin-3); see there whether choraled or corosync runs'],
+    warnings: ['not on this ring: node 3 (berlin-3); check whether choraled or corosync runs there'],
     plainMembers: [4],
     locks: { entries: { printer: { open: 2, granted: ['1.1.4#7 EX'], waiting: ['2.1.9#8 EX'] } }, more: false },
     checkpoints: { entries: { tickets: { open: 3, sections: 12, bytes: 48_000 } }, more: false },

@@ -17,7 +17,7 @@ describe("the path of a daemon's socket", () => {
     try {
       prepareDirectory(join(directory, 'run', 'node.sock'));
       expect(statSync(join(directory, 'run')).mode & 0o777).to.equal(0o700);
-      expect(() => prepareDirectory(`${'/long'.repeat(30)}/node.sock`)).to.throw(/107 are the most.*CHORALE_RUN_DIR/);
+      expect(() => prepareDirectory(`${'/long'.repeat(30)}/node.sock`)).to.throw(/the maximum is 107.*CHORALE_RUN_DIR/);
       writeFileSync(join(directory, 'file'), '');
       expect(() => prepareDirectory(join(directory, 'file', 'run', 'node.sock'))).to.throw(/CHORALE_RUN_DIR/);
     } finally {

@@ -14,7 +14,7 @@ const decoder = new TextDecoder();
 export function nameBytes(name: SaName | null | undefined, tooLong: SaErrorName = 'ERR_INVALID_PARAM'): Uint8Array {
   const bytes = new Uint8Array(toBytes(name, 'a name', SaError));
   if (bytes.length > SA_MAX_NAME_LENGTH) {
-    throw new SaError(tooLong, `the name has ${bytes.length} bytes, ${SA_MAX_NAME_LENGTH} are the most`);
+    throw new SaError(tooLong, `the name has ${bytes.length} bytes, the maximum is ${SA_MAX_NAME_LENGTH}`);
   }
   return bytes;
 }

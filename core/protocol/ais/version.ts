@@ -13,7 +13,7 @@ export const A_01_01: SaVersion = { releaseCode: 'A', majorVersion: 1, minorVers
 /** ERR_VERSION, with the version that the library supports: retry with `supported`. */
 export class SaVersionError extends SaError {
   constructor(readonly supported: SaVersion) {
-    super('ERR_VERSION', `this library serves ${formatVersion(supported)}; initialize with that`);
+    super('ERR_VERSION', `this library supports ${formatVersion(supported)}; initialize with that`);
   }
 }
 
