@@ -12,7 +12,7 @@ export const INTERFACE_DIRECTIVES = [
     type: 'u8',
     max: 7,
     default: '0',
-    meaning: 'Which link the section is about, 0 to 7; only knet has others than 0. Not stored in cmap.',
+    meaning: 'The link that this section configures. Only knet has links other than 0. Not stored in cmap.',
     ...supported,
   },
   {
@@ -38,7 +38,7 @@ export const INTERFACE_DIRECTIVES = [
     lenient: true,
     field: 'broadcast',
     value: false,
-    meaning: 'udp: frames go to 255.255.255.255 instead of a multicast address.',
+    meaning: 'udp: broadcast to 255.255.255.255 instead of using multicast.',
     ...supported,
   },
   {
@@ -47,9 +47,9 @@ export const INTERFACE_DIRECTIVES = [
     zeroIsDefault: true,
     field: 'mcastPort',
     value: 5405,
-    default: '5405; with knet one more for each link',
+    default: '5405; with knet, plus the link number',
     meaning:
-      'UDP port, the same on every node; udp also uses the port below it. Clusters on one network need ports two apart. 0 stands for the default.',
+      'UDP and TCP port of the link, the same on every node. udp also uses the port below it, so clusters on one network need ports at least two apart. 0 means the default.',
     ...supported,
   },
   {
@@ -57,7 +57,7 @@ export const INTERFACE_DIRECTIVES = [
     type: 'u8',
     field: 'ttl',
     value: 1,
-    meaning: 'udp: hops a multicast may make. With any other transport only 1 is allowed.',
+    meaning: 'udp: time to live of multicast packets. Other transports allow only 1.',
     ...supported,
   },
   {
@@ -67,7 +67,7 @@ export const INTERFACE_DIRECTIVES = [
     field: 'priority',
     value: 1,
     meaning:
-      'Of the links that are up, `passive` uses the one with the highest; 0 stands for 1. Above 1 it is an error without knet.',
+      'In `passive` mode, the working link with the highest priority is used; 0 means 1. Values above 1 require knet.',
     ...knet,
   },
   {
@@ -82,22 +82,22 @@ export const INTERFACE_DIRECTIVES = [
     path: 'totem.interface.knet_ping_timeout',
     field: 'pingTimeoutMs',
     value: 0,
-    default: 'token time-out / knet_pong_count',
-    meaning: 'Milliseconds without an answer after which the link is down; some more just after it came up.',
+    default: 'token timeout / knet_pong_count',
+    meaning: 'Milliseconds without a heartbeat reply until the link is down; longer just after it has come up.',
     ...count,
   },
   {
     path: 'totem.interface.knet_ping_precision',
     field: 'pingPrecision',
     value: 2048,
-    meaning: 'Answers over which the latency is averaged.',
+    meaning: 'Number of heartbeat replies over which the latency is averaged.',
     ...count,
   },
   {
     path: 'totem.interface.knet_pong_count',
     field: 'pongCount',
     value: 2,
-    meaning: 'Answers that come before the one that brings the link up.',
+    meaning: 'Heartbeat replies that must precede the one that brings the link up.',
     ...count,
   },
   {
@@ -106,7 +106,7 @@ export const INTERFACE_DIRECTIVES = [
     values: ['udp', 'sctp'],
     default: 'udp',
     refusedValues: { sctp: 'links run over UDP only; write "knet_transport: udp" on every node, or remove the line' },
-    meaning: 'What carries the link.',
+    meaning: 'Transport protocol of the link.',
     ...knet,
   },
   {
@@ -121,7 +121,7 @@ export const INTERFACE_DIRECTIVES = [
     path: 'totem.interface.member.memberaddr',
     type: 'str',
     default: '-',
-    meaning: 'A member, before there were nodelists.',
+    meaning: 'Obsolete way to list a member.',
     status: 'ignored',
     note: 'The nodelist says who the members are; remove the member sections.',
   },

@@ -21,7 +21,7 @@ export const LOG_TARGETS = [
     values: SWITCH,
     field: 'toStderr',
     value: true,
-    meaning: 'Lines go to standard error.',
+    meaning: 'Log to standard error.',
     ...supported,
   },
   {
@@ -29,7 +29,7 @@ export const LOG_TARGETS = [
     values: SWITCH,
     field: 'toSyslog',
     value: true,
-    meaning: 'Lines go to the system log.',
+    meaning: 'Log to syslog.',
     ...supported,
   },
   {
@@ -37,14 +37,14 @@ export const LOG_TARGETS = [
     values: SWITCH,
     field: 'toLogfile',
     value: false,
-    meaning: 'Lines go to the file `logfile` names.',
+    meaning: 'Log to `logfile`.',
     ...supported,
   },
   {
     path: 'to_file',
     values: SWITCH,
     default: 'no',
-    meaning: 'The old name of `to_logfile`, which wins over it.',
+    meaning: 'Obsolete name of `to_logfile`, which takes precedence.',
     replacedBy: 'to_logfile',
     ...supported,
   },
@@ -52,7 +52,7 @@ export const LOG_TARGETS = [
     path: 'logfile',
     default: 'none',
     meaning:
-      'Path of the log file; it must be writable at the start. After a rotation, SIGHUP or `corosync-cfgtool -L` opens it anew.',
+      'Path of the log file, which must be writable at startup. SIGHUP or `chorale cfg reopen-logs` reopens it after log rotation.',
     ...supported,
   },
   {
@@ -61,7 +61,7 @@ export const LOG_TARGETS = [
     anyCase: true,
     field: 'logfilePriority',
     value: 'info',
-    meaning: 'Least severe lines that go to the log file and to standard error; without effect while debug is on.',
+    meaning: 'Minimum severity for the log file and standard error; ignored while `debug` is on.',
     ...supported,
   },
   {
@@ -70,7 +70,7 @@ export const LOG_TARGETS = [
     anyCase: true,
     field: 'syslogPriority',
     value: 'info',
-    meaning: 'Least severe lines that go to the system log; without effect while debug is on.',
+    meaning: 'Minimum severity for syslog; ignored while `debug` is on.',
     ...supported,
   },
   {
@@ -78,7 +78,7 @@ export const LOG_TARGETS = [
     values: PRIORITIES,
     anyCase: true,
     default: 'info',
-    meaning: 'The old name of `syslog_priority`, which wins over it.',
+    meaning: 'Obsolete name of `syslog_priority`, which takes precedence.',
     replacedBy: 'syslog_priority',
     ...supported,
   },
@@ -87,7 +87,7 @@ export const LOG_TARGETS = [
     values: FACILITIES,
     field: 'syslogFacility',
     value: 'daemon',
-    meaning: 'Facility of lines in the system log.',
+    meaning: 'The syslog facility.',
     ...supported,
   },
   {
@@ -95,7 +95,8 @@ export const LOG_TARGETS = [
     values: ['on', 'off', 'trace'],
     field: 'debug',
     value: 'off',
-    meaning: 'on logs debug lines to every target, trace everything; both are far too much for a busy cluster.',
+    meaning:
+      '`on` logs debug lines to every target, and `trace` logs everything. Both are too verbose for a busy cluster.',
     ...supported,
   },
 ] as const satisfies readonly Directive[];
@@ -111,7 +112,7 @@ export const LOG_FORMAT = [
     values: ['on', 'off', 'hires'],
     field: 'timestamp',
     value: 'hires',
-    meaning: 'Time before each line: none, seconds or milliseconds. Not in the system log, which has its own.',
+    meaning: 'Timestamp of each line: none, seconds or milliseconds. Syslog adds its own.',
     ...supported,
   },
   {
@@ -140,7 +141,7 @@ export const LOG_FORMAT = [
     type: 'str',
     field: 'blackbox',
     value: true,
-    meaning: 'The last log lines, debug lines included, are kept in memory for `chorale blackbox`.',
+    meaning: 'Keep the last log lines, including debug lines, in memory for `chorale log` and `chorale blackbox`.',
     status: 'supported',
   },
 ] as const satisfies readonly Directive[];
@@ -154,7 +155,7 @@ export const LOGGING_DIRECTIVES: readonly Directive[] = [
     form: 'name',
     default: 'none; required',
     meaning:
-      'The subsystem the section is about: MAIN, SERV, TOTEM, QB (clients), SYNC, QUORUM, VOTEQ, CMAP, CFG, CPG, MON, WD, PLOAD, or a plugin.',
+      'The subsystem to configure: MAIN, SERV, TOTEM, QB (clients), SYNC, QUORUM, VOTEQ, CMAP, CFG, CPG, MON, WD, PLOAD, or a plugin.',
     ...supported,
   },
   ...under(
@@ -167,7 +168,7 @@ export const LOGGING_DIRECTIVES: readonly Directive[] = [
   {
     path: 'logging.logging_daemon.name',
     default: 'none; required',
-    meaning: 'The daemon the section is about: `corosync` stands for this one, others read theirs from cmap.',
+    meaning: 'The daemon to configure. `corosync` means this one; others read their settings from cmap.',
     ...supported,
   },
   {

@@ -11,21 +11,21 @@ export const SATELLITES_DIRECTIVES = [
     type: 'str',
     default: 'none; required',
     meaning:
-      "Chorale's own, as the whole section: ring nodes with it take satellites (satellites.md). The file of the key that the satellites' keys are made from, the same on every ring node.",
+      'File with the master key from which satellite keys are derived, the same on every ring node. This section makes the node accept satellites; see docs/operating/satellites.md.',
     ...own,
   },
   {
     path: 'satellites.nodeids',
     type: 'str',
     default: 'none; required',
-    meaning: 'Node ids that satellites may have, such as `1000-99999`; numbers and ranges, separated by blanks.',
+    meaning: 'Node ids that satellites may use: numbers and ranges such as `1000-99999`, separated by spaces.',
     ...own,
   },
   {
     path: 'satellites.refuse',
     type: 'str',
     default: 'none',
-    meaning: 'Satellites that are cut off and not taken any more: node ids, written as in `nodeids`.',
+    meaning: 'Revoked satellites, which are disconnected and refused; written as in `nodeids`.',
     ...own,
   },
   {
@@ -35,7 +35,7 @@ export const SATELLITES_DIRECTIVES = [
     max: 10_000,
     field: 'limit',
     value: 1000,
-    meaning: 'Satellites of this node at most. Those that lose another parent are taken up to a fifth beyond it.',
+    meaning: 'Maximum number of satellites on this node. Those that lose another parent may exceed it by 20 percent.',
     ...own,
   },
   {
@@ -43,7 +43,7 @@ export const SATELLITES_DIRECTIVES = [
     type: 'str',
     form: 'address',
     default: "the node's address on the ring",
-    meaning: 'Address at which this node waits for satellites.',
+    meaning: 'Address on which this node listens for satellites.',
     ...atStart,
   },
   {
@@ -52,7 +52,7 @@ export const SATELLITES_DIRECTIVES = [
     min: 1,
     field: 'port',
     value: 5420,
-    meaning: "TCP port at which this node waits for satellites; another one than the ring's.",
+    meaning: "TCP port for satellites; must differ from the ring's port.",
     ...atStart,
   },
   {
@@ -63,14 +63,14 @@ export const SATELLITES_DIRECTIVES = [
     field: 'beatMs',
     value: 1000,
     meaning:
-      'Milliseconds between two signs of life on a link, in both directions. After three without any it is given up.',
+      'Heartbeat interval of a satellite link in milliseconds. The link is closed after three missed heartbeats.',
     ...own,
   },
   {
     path: 'satellites.lease',
     type: 'u32',
-    default: '3 times the token time-out',
-    meaning: 'Milliseconds for which a satellite that hears nothing from a quorate parent may still count on quorum.',
+    default: '3 times the token timeout',
+    meaning: 'Milliseconds for which a satellite stays quorate without contact with a quorate parent.',
     ...own,
   },
   {
@@ -78,7 +78,7 @@ export const SATELLITES_DIRECTIVES = [
     type: 'u32',
     default: '1.5 times `lease`',
     meaning:
-      'Milliseconds until the cluster gives up a satellite that it does not hear. At least 1.5 times `lease`, so that its programs know first.',
+      'Milliseconds of silence until the cluster declares a satellite gone. At least 1.5 times `lease`, so that the satellite loses quorum first.',
     ...own,
   },
   {
@@ -88,8 +88,7 @@ export const SATELLITES_DIRECTIVES = [
     max: 256,
     field: 'tailMiB',
     value: 64,
-    meaning:
-      'MiB of what process groups went through last that this node keeps: satellites that come from another parent, or are slow, read it there.',
+    meaning: 'MiB of recent group messages that this node retains for satellites that are slow or change parents.',
     ...atStart,
   },
 ] as const satisfies readonly Directive[];
@@ -103,14 +102,14 @@ export const SATELLITE_DIRECTIVES = [
     max: 2_147_483_647,
     default: 'none; required',
     meaning:
-      "Chorale's own, as the whole section: the node is no member of the ring but a satellite (satellites.md), with this node id.",
+      'Node id of this satellite. This section makes the node a satellite instead of a ring member; see docs/operating/satellites.md.',
     ...atStart,
   },
   {
     path: 'satellite.keyfile',
     type: 'str',
     default: 'none; required',
-    meaning: "File of this satellite's own key, made with `chorale keygen --satellites`.",
+    meaning: "File with this satellite's key, from `chorale keygen --satellites`.",
     ...atStart,
   },
   {
@@ -118,7 +117,7 @@ export const SATELLITE_DIRECTIVES = [
     type: 'str',
     default: 'none; required',
     meaning:
-      'Ring nodes to begin with, separated by blanks: `ADDRESS`, or `ADDRESS:PORT` where the port is not 5420. One that answers tells of the others.',
+      'Ring nodes to contact first, separated by spaces: `ADDRESS`, or `ADDRESS:PORT` if the port is not 5420. The first that responds announces the others.',
     ...own,
   },
   {
@@ -134,8 +133,7 @@ export const SATELLITE_DIRECTIVES = [
     type: 'str',
     values: YES_NO,
     default: 'no',
-    meaning:
-      'Take the first of `parents` that there is, for instance the nearest; else the one with the fewest satellites is taken.',
+    meaning: 'Attach to the first available node of `parents`, instead of the one with the fewest satellites.',
     ...own,
   },
 ] as const satisfies readonly Directive[];

@@ -12,7 +12,7 @@ export const SYSTEM_DIRECTIVES = [
     field: 'qbIpcType',
     value: 'native',
     default: 'native, which is shm',
-    meaning: 'How clients talk to the daemon.',
+    meaning: 'IPC mechanism for clients.',
     ...supported,
   },
   {
@@ -21,8 +21,7 @@ export const SYSTEM_DIRECTIVES = [
     min: 1048576,
     field: 'ipcQueueBytes',
     value: 67108864,
-    meaning:
-      "Chorale's own: bytes that may wait in the daemon for one client that does not read; one more and it is disconnected.",
+    meaning: 'Maximum bytes queued for one client that does not read; beyond that it is disconnected.',
     own: true,
     ...supported,
   },
@@ -32,7 +31,7 @@ export const SYSTEM_DIRECTIVES = [
     min: 1048576,
     field: 'ipcAllQueuesBytes',
     value: 268435456,
-    meaning: "Chorale's own: the same for all clients together; then the one with most waiting for it is disconnected.",
+    meaning: 'Maximum bytes queued for all clients; beyond that the client with the longest queue is disconnected.',
     own: true,
     ...supported,
   },
@@ -42,7 +41,7 @@ export const SYSTEM_DIRECTIVES = [
     values: YES_NO,
     field: 'schedRr',
     value: true,
-    meaning: 'Run with real-time priority. Without it any busy process can delay the token past its time-out.',
+    meaning: 'Run with real-time priority. Without it, a busy process can delay the token past its timeout.',
     ...supported,
   },
   {
@@ -61,8 +60,7 @@ export const SYSTEM_DIRECTIVES = [
     values: YES_NO,
     field: 'rehearsal',
     value: true,
-    meaning:
-      "Chorale's own: before the node joins, messages go round a ring of three nodes inside the daemon, on the loopback interface, so that its code is compiled (about 0.7 s). Without it the first thousands of messages are slow.",
+    meaning: 'Run a JIT warm-up of about 0.7 s before joining. Without it the first few thousand messages are slow.',
     own: true,
     ...supported,
   },
@@ -73,7 +71,7 @@ export const SYSTEM_DIRECTIVES = [
     field: 'busyPoll',
     value: 4000,
     meaning:
-      "Chorale's own: microseconds for which this node looks for the next message or token, where one is about to come, instead of sleeping; 0 always sleeps. It leaves the processor to whoever needs it. See performance.md.",
+      'Microseconds of busy polling for the next frame while the ring has traffic; 0 disables it. See docs/operating/tuning.md.',
     own: true,
     ...supported,
   },
@@ -83,7 +81,7 @@ export const SYSTEM_DIRECTIVES = [
     values: ['yes', 'no', 'auto'],
     field: 'moveToRootCgroup',
     value: 'auto',
-    meaning: 'Leave the own cgroup where it forbids real-time priority; auto tries without first.',
+    meaning: 'Move to the root cgroup to get real-time priority; `auto` does so only if that is needed.',
     ...supported,
   },
   {
@@ -91,7 +89,7 @@ export const SYSTEM_DIRECTIVES = [
     type: 'str',
     values: YES_NO,
     default: 'no',
-    meaning: 'Go on where knet may not use privileged operations.',
+    meaning: 'Continue if knet may not use privileged operations.',
     status: 'ignored',
     note: 'Links need no privileges here.',
   },
@@ -113,7 +111,7 @@ export const SYSTEM_DIRECTIVES = [
 
     default: 'none',
     meaning:
-      "Chorale's own: names one of several nodes on this host. It gets run files and a state directory of its own, and the node of that name in the nodelist is the local one.",
+      'Name of this node, where several run on one host. It selects the nodelist entry of that name, and separate run files and state directory.',
     own: true,
     ...supported,
   },
@@ -124,7 +122,7 @@ export const SYSTEM_DIRECTIVES = [
     field: 'clusterMap',
     value: true,
     meaning:
-      "Chorale's own: cmap's keys that begin with `cluster.` are the same on all nodes. With `no` they are this node's own; say the same on all nodes. See cluster-map.md.",
+      'Replicate the cmap keys under `cluster.` to all nodes. Must be the same on every node. See docs/programming/cluster-map.md.',
     own: true,
     ...supported,
   },
@@ -133,7 +131,7 @@ export const SYSTEM_DIRECTIVES = [
     type: 'str',
     default: 'no',
     meaning:
-      "Chorale's own: records what this node is told, with the contents of all messages, so that `chorale replay` can repeat it. `yes`: in `flight-recorder` in the state directory; or the file's path. See recorder.md.",
+      'Record all inputs of this node, including message contents, for `chorale replay`: `yes` for `flight-recorder` in the state directory, or a path. See docs/internals/recorder.md.',
     own: true,
     ...supported,
   },
@@ -145,7 +143,7 @@ export const SYSTEM_DIRECTIVES = [
     field: 'recordingBytes',
     value: 67108864,
     meaning:
-      "Chorale's own: most bytes of a recording, which ends when it has them. The one before is kept, so twice as many may be used.",
+      'Size in bytes at which recording stops. The previous recording is kept, so the disk usage can be twice this.',
     own: true,
     ...supported,
   },
@@ -154,7 +152,7 @@ export const SYSTEM_DIRECTIVES = [
     type: 'str',
     default: 'none: off',
     meaning:
-      "Chorale's own: address and port, `127.0.0.1:9165` say, of metrics, health and a page that shows the cluster. Where other machines reach it, `http_token_file` or `http_ca_file` has to keep them out. See monitoring.md.",
+      'Address and port for metrics, health checks and the status page, such as `127.0.0.1:9165`. A non-loopback address requires `http_token_file` or `http_ca_file`. See docs/operating/monitoring.md.',
     own: true,
     ...supported,
   },
@@ -163,8 +161,7 @@ export const SYSTEM_DIRECTIVES = [
     type: 'str',
     form: 'name',
     default: 'none',
-    meaning:
-      "Chorale's own: file with the word, of 16 characters or more, that who asks `http` has to know. It allows reading only.",
+    meaning: 'File with the bearer token for read access, at least 16 characters.',
     own: true,
     ...supported,
   },
@@ -173,8 +170,7 @@ export const SYSTEM_DIRECTIVES = [
     type: 'str',
     form: 'name',
     default: 'none: no operations',
-    meaning:
-      "Chorale's own: file with a second token, which also allows the page's operations. Requires `http_token_file`.",
+    meaning: 'File with a second token, which also allows operations. Requires `http_token_file`.',
     own: true,
     ...supported,
   },
@@ -183,7 +179,7 @@ export const SYSTEM_DIRECTIVES = [
     type: 'str',
     form: 'name',
     default: 'none: not encrypted',
-    meaning: "Chorale's own: PEM file with this node's certificate for `http`, which speaks HTTPS then.",
+    meaning: 'PEM file with the server certificate; enables HTTPS.',
     own: true,
     ...supported,
   },
@@ -192,7 +188,7 @@ export const SYSTEM_DIRECTIVES = [
     type: 'str',
     form: 'name',
     default: 'none',
-    meaning: "Chorale's own: PEM file with the key of `http_cert_file`.",
+    meaning: 'PEM file with the private key of `http_cert_file`.',
     own: true,
     ...supported,
   },
@@ -200,9 +196,8 @@ export const SYSTEM_DIRECTIVES = [
     path: 'system.http_ca_file',
     type: 'str',
     form: 'name',
-    default: 'none: no client needs a certificate',
-    meaning:
-      "Chorale's own: PEM file with the authority that has to have signed the certificates of those who ask `http`.",
+    default: 'none: no client certificates',
+    meaning: 'PEM file with the certificate authority that must have signed client certificates.',
     own: true,
     ...supported,
   },

@@ -17,7 +17,7 @@ const rrp = {
   status: 'ignored',
   note: NO_RRP,
   default: '-',
-  meaning: 'A setting of redundant rings.',
+  meaning: 'An RRP setting; use knet links instead.',
 } as const;
 
 /** The `totem` section. */
@@ -39,7 +39,7 @@ export const TOTEM_DIRECTIVES = [
     values: ['knet', 'udpu', 'udp', 'iba', 'verbs'],
     value: 'knet',
     meaning:
-      'What carries frames: `knet` over up to eight links, encrypted if wanted; `udpu` to each node, `udp` by multicast or broadcast; `iba` (or `verbs`) over InfiniBand and RoCE (docs/operating/infiniband.md). The same on every node.',
+      '`knet`: up to eight links, optionally encrypted. `udpu`: UDP unicast. `udp`: multicast or broadcast. `iba` or `verbs`: InfiniBand and RoCE. Must be the same on every node.',
     ...identity,
   },
   {
@@ -49,7 +49,7 @@ export const TOTEM_DIRECTIVES = [
     value: '',
     default: 'empty',
     meaning:
-      'Names the cluster; with udp the multicast address comes from it. Two clusters of one name on one network disturb each other.',
+      'Name of the cluster. With udp it determines the multicast address, so clusters on one network need different names.',
     ...identity,
   },
   {
@@ -57,8 +57,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'configVersion',
     type: 'u64',
     default: '0',
-    meaning:
-      'Number of this version of the file. A node that joins with a lower one than the highest of the others ends; 0 takes no part.',
+    meaning: 'Version of this file. A joining node exits if another member has a higher one; 0 disables the check.',
     ...supported,
   },
   {
@@ -67,7 +66,7 @@ export const TOTEM_DIRECTIVES = [
     type: 'str',
     values: ['ipv4', 'ipv6', 'ipv6-4', 'ipv4-6'],
     default: '`ipv4` with udp, else `ipv6-4`',
-    meaning: 'Address family taken from name resolution: one only, or the first named if the name has both.',
+    meaning: 'Address family for name resolution: only one, or both in this order of preference.',
     ...identity,
   },
   {
@@ -78,7 +77,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'tokenMs',
     value: 3000,
     meaning:
-      'Milliseconds until a missing token means a lost node. Too short throws busy nodes out, too long notices dead ones late. At least 30 with the coefficient.',
+      'Token timeout in milliseconds. Too short a value drops busy nodes, and too long a value delays failure detection. At least 30, including the coefficient.',
   },
   {
     path: 'totem.token_coefficient',
@@ -92,7 +91,7 @@ export const TOTEM_DIRECTIVES = [
     max: 100,
     field: 'tokenWarningPercent',
     value: 75,
-    meaning: 'Percent of the token time-out after which a missing token is logged; 0 = never.',
+    meaning: 'Percentage of the token timeout after which a late token is logged; 0 disables this.',
     ...tuning,
   },
   {
@@ -100,8 +99,7 @@ export const TOTEM_DIRECTIVES = [
     ...count,
     field: 'tokenRetransmitsBeforeLoss',
     value: 4,
-    meaning:
-      'How often a token is sent again before it counts as lost; `token_retransmit` and `hold` are computed from it.',
+    meaning: 'Token retransmits before the token counts as lost; determines `token_retransmit` and `hold`.',
   },
   {
     path: 'totem.token_retransmit',
@@ -109,8 +107,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'tokenRetransmitMs',
     value: 0,
     default: 'token / (token_retransmits_before_loss_const + 0.2)',
-    meaning:
-      'Milliseconds after which a token is sent again. Too short adds traffic, too long leaves no second chance.',
+    meaning: 'Milliseconds until a token is retransmitted.',
   },
   {
     path: 'totem.hold',
@@ -120,7 +117,7 @@ export const TOTEM_DIRECTIVES = [
     value: 0,
     default: '0.8 * token_retransmit - 10',
     meaning:
-      'Milliseconds the representative holds the token of an idle ring. Too short burns CPU, too long causes retransmits.',
+      'Milliseconds for which the representative holds the token of an idle ring. Too short a value wastes CPU time, and too long a value causes retransmits.',
   },
   {
     path: 'totem.join',
@@ -134,7 +131,7 @@ export const TOTEM_DIRECTIVES = [
     max: 2147483647,
     field: 'sendJoinMs',
     value: 0,
-    meaning: 'A join is delayed by a random time up to this many milliseconds; 80 spreads the burst of 128 nodes.',
+    meaning: 'Maximum random delay of a join message, in milliseconds; 80 suits 128 nodes.',
     ...tuning,
   },
   {
@@ -144,7 +141,7 @@ export const TOTEM_DIRECTIVES = [
     value: 0,
     default: '1.2 * token',
     meaning:
-      'Milliseconds to wait for all to agree on a membership; not below `join`. Below 1.2 * token rings of three and more break again at once.',
+      'Milliseconds to wait for agreement on a new membership; at least `join`. Below 1.2 * token, rings of three or more nodes break again at once.',
   },
   {
     path: 'totem.host_timeout',
@@ -154,7 +151,7 @@ export const TOTEM_DIRECTIVES = [
     default: 'not set',
     own: true,
     meaning:
-      'Milliseconds of silence after which the others go on without a node, which has given up by then (leases); 200 or more. Not set: `token` and `consensus` decide, and a killed daemon is noticed at once. 0: they decide for killed daemons too. See docs/concepts/failure-detection.md.',
+      'Enables leases for fast failover: milliseconds of silence until a node is excluded, at least 200. If not set, `token` and `consensus` apply, and a killed daemon is detected at once; 0 disables that detection too. See docs/concepts/failure-detection.md.',
     ...tuning,
   },
   {
@@ -162,14 +159,14 @@ export const TOTEM_DIRECTIVES = [
     ...timer,
     field: 'mergeMs',
     value: 200,
-    meaning: 'Milliseconds between searches for another ring to merge with when the ring is idle.',
+    meaning: 'Milliseconds between checks for another ring to merge with, while the ring is idle.',
   },
   {
     path: 'totem.downcheck',
     ...timer,
     field: 'downcheckMs',
     value: 1000,
-    meaning: 'Milliseconds between looks at a network interface that is down.',
+    meaning: 'Milliseconds between checks of a network interface that is down.',
   },
   {
     path: 'totem.fail_recv_const',
@@ -190,7 +187,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'heartbeatFailuresAllowed',
     value: 0,
     meaning:
-      'Heartbeats that may be missing before the token counts as lost; 0 = no heartbeat. Wrong alarms on lossy networks.',
+      'Missed heartbeats before the token counts as lost; 0 disables heartbeats. Causes false alarms on lossy networks.',
     ...tuning,
   },
   {
@@ -198,7 +195,7 @@ export const TOTEM_DIRECTIVES = [
     ...timer,
     field: 'maxNetworkDelayMs',
     value: 50,
-    meaning: 'With the heartbeat: milliseconds a packet takes at worst.',
+    meaning: 'Worst-case packet delay in milliseconds, for heartbeats.',
   },
   {
     path: 'totem.window_size',
@@ -206,21 +203,21 @@ export const TOTEM_DIRECTIVES = [
     field: 'windowSize',
     value: 50,
     meaning:
-      'Most messages of all nodes in one token rotation. More than 256000 / netmtu can overflow receive buffers: retransmit lists show it.',
+      'Maximum messages of all nodes in one token rotation. More than 256000 / netmtu can overflow receive buffers. If set, it also limits the negotiated window.',
   },
   {
     path: 'totem.max_messages',
     ...count,
     field: 'maxMessages',
     value: 17,
-    meaning: 'Most messages a node sends at one token visit. More than 256000 / netmtu can overflow send buffers.',
+    meaning: 'Maximum messages of one node in one token visit. More than 256000 / netmtu can overflow send buffers.',
   },
   {
     path: 'totem.miss_count_const',
     ...count,
     field: 'missCountConst',
     value: 5,
-    meaning: 'Token visits a gap may last before its message is asked for again.',
+    meaning: 'Token visits before a missing message is requested for retransmission.',
   },
   {
     path: 'totem.netmtu',
@@ -231,7 +228,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'netMtu',
     value: 1500,
     meaning:
-      'Bytes of a frame, 90 of them headers. Above what every card and switch carries, large frames are lost for ever. With iba the card lowers it to its packets.',
+      "Maximum frame size in bytes, including 90 bytes of headers. Larger frames than the network's MTU are lost. With iba it is lowered to the RDMA MTU.",
     ...identity,
   },
   {
@@ -242,7 +239,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'blockUnlistedIps',
     value: true,
     meaning:
-      'Datagrams from addresses outside the nodelist are dropped. Off, a node with an old file can break the ring.',
+      'Drop packets from addresses outside the nodelist. Without this, a node with an outdated file can disrupt the ring.',
     change: 'followed',
     ...supported,
   },
@@ -284,7 +281,7 @@ export const TOTEM_DIRECTIVES = [
     type: 'str',
     values: ['nss', 'openssl', 'gcrypt'],
     default: 'nss',
-    meaning: 'The library that Corosync encrypts with. All make the same packets, so that Chorale takes any.',
+    meaning: "Corosync's crypto library. All produce the same packets, so Chorale accepts any.",
     ...knet,
   },
   {
@@ -294,7 +291,7 @@ export const TOTEM_DIRECTIVES = [
     values: ['none', 'aes256', 'aes192', 'aes128', 'aes256-gcm', 'chacha20-poly1305'],
     value: 'none',
     meaning:
-      'How packets are encrypted, the same on every node. Those of Corosync need knet and a `crypto_hash`; `aes256-gcm` and `chacha20-poly1305` are for rings of Chorale nodes, on every transport, and refuse recorded packets too.',
+      "Encryption cipher, the same on every node. Corosync's ciphers need knet and a `crypto_hash`. `aes256-gcm` and `chacha20-poly1305` need a ring of Chorale nodes, work on every transport, and have replay protection.",
     ...supported,
   },
   {
@@ -303,7 +300,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'cryptoHash',
     values: ['none', 'md5', 'sha1', 'sha256', 'sha384', 'sha512'],
     value: 'none',
-    meaning: 'How packets are authenticated, the same on every node.',
+    meaning: 'HMAC algorithm, the same on every node.',
     ...knet,
   },
   {
@@ -313,21 +310,21 @@ export const TOTEM_DIRECTIVES = [
     lenient: true,
     default: 'off',
     meaning:
-      '`on` stands for crypto_cipher aes256 and crypto_hash sha256 where these are not set. Write it out in a mixed ring: the development version of Corosync defaults to `on`.',
+      '`on` defaults crypto_cipher to aes256 and crypto_hash to sha256. Set it explicitly in a mixed ring, because the development version of Corosync defaults to `on`.',
     ...supported,
   },
   {
     path: 'totem.keyfile',
     type: 'str',
     default: '/etc/corosync/authkey',
-    meaning: 'File of the shared key, 128 to 4096 bytes, as `chorale keygen` or corosync-keygen makes it.',
+    meaning: 'File with the cluster key, 128 to 4096 bytes, from `chorale keygen` or corosync-keygen.',
     ...supported,
   },
   {
     path: 'totem.key',
     type: 'str',
     default: '-',
-    meaning: 'The shared key itself, 127 characters or more; a `keyfile` goes before it.',
+    meaning: 'The cluster key as text, at least 127 characters; `keyfile` takes precedence.',
     secret: true,
     ...supported,
   },
@@ -338,8 +335,7 @@ export const TOTEM_DIRECTIVES = [
     values: ['passive', 'active', 'rr'],
     value: 'passive',
     change: 'next start',
-    meaning:
-      'How several links are used: `passive` the one with the highest priority, `active` all at once, `rr` one after the other.',
+    meaning: '`passive` uses the link with the highest priority, `active` all links, and `rr` each in turn.',
     ...knet,
   },
   {
@@ -348,7 +344,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'knetPmtudIntervalS',
     value: 30,
     zeroIsDefault: true,
-    meaning: 'Seconds between searches for a longer packet size.',
+    meaning: 'Seconds between path MTU discoveries.',
     ...followedKnet,
   },
   {
@@ -357,8 +353,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'knetMtu',
     max: 65_535,
     value: 0,
-    meaning:
-      'Bytes of the IP packets that links are used with; 0 = searched for. Above what the network carries, messages are lost.',
+    meaning: "Fixed MTU of the links in bytes; 0 uses path MTU discovery. Above the network's MTU, messages are lost.",
     ...followedKnet,
   },
   {
@@ -367,7 +362,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'knetCompressionModel',
     values: ['none', 'zlib', 'lz4', 'lz4hc', 'lzo2', 'lzma', 'bzip2', 'zstd'],
     value: 'none',
-    meaning: 'How messages are compressed. The other nodes need the library too, and no setting.',
+    meaning: 'Compression algorithm. The other nodes need its library, but not this setting.',
     ...followedKnet,
   },
   {
@@ -375,7 +370,7 @@ export const TOTEM_DIRECTIVES = [
     type: 'u32',
     field: 'knetCompressionThreshold',
     value: 0,
-    meaning: 'Bytes up to which messages are not compressed; 0 = 100.',
+    meaning: 'Messages up to this size in bytes are not compressed; 0 means 100.',
     ...followedKnet,
   },
   {
@@ -383,14 +378,14 @@ export const TOTEM_DIRECTIVES = [
     type: 'i32',
     field: 'knetCompressionLevel',
     value: 0,
-    meaning: "Effort of compression, in the library's own numbers; 0 = its default.",
+    meaning: "Compression level, on the library's scale; 0 means its default.",
     ...followedKnet,
   },
   {
     path: 'totem.nodeid',
     type: 'u32',
     default: '-',
-    meaning: 'An old place of the node id.',
+    meaning: 'Obsolete location of the node id.',
     status: 'ignored',
     note: 'The node id comes from the nodelist; set "nodeid" there.',
   },
