@@ -28,7 +28,9 @@ describe('the npm package', () => {
 
   it('contains the reference of every service and the examples, without their tests', () => {
     const services = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr', 'amf'].map((name) => `docs/programming/${name}.md`);
-    const examples = readdirSync(join(ROOT, 'examples')).map((name) => `examples/${name}/README.md`);
+    const examples = readdirSync(join(ROOT, 'examples'), { withFileTypes: true })
+      .filter((entry) => entry.isDirectory())
+      .map(({ name }) => `examples/${name}/README.md`);
     expect(files).to.include.members([...services, ...examples, 'examples/counter/engine.ts']);
     expect(files.filter((file) => file.includes('.test.'))).to.deep.equal([]);
   });

@@ -8,21 +8,22 @@ import { WARNED } from '../cli/warnings.js';
 const ROOT = resolve(import.meta.dirname, '../..');
 const PAGE = readFileSync(join(ROOT, 'docs/operating/warnings.md'), 'utf8');
 const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => heading!);
-/** Where the texts of warnings are; the last has what a ring says of its own trouble. */
+/** The files with warning texts; the last has those that the ring reports. */
 const SOURCES = [
   'core/protocol/node-warnings.ts',
   'plugins/amf/warnings.ts',
+  'core/monitoring/overview/plugin-views.ts',
   'core/totem/srp/receive-stall.ts',
 ];
 
-/** What is fixed in a text, without single words. */
+/** The constant phrases of a text, ignoring single words. */
 const partsOf = (text: string): string[] =>
   text
     .split(/…|[:;] /)
     .map((part) => part.trim())
     .filter((part) => /\w \w/.test(part));
 
-/** The same of all texts in a source. */
+/** The constant phrases of all strings in a source file. */
 function textsOf(file: string): string[] {
   const texts: string[] = [];
   const visit = (node: ts.Node): void => {
@@ -59,7 +60,7 @@ describe('docs/operating/warnings.md', () => {
         const pattern = heading.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll('…', '.+');
         return new RegExp(`^${pattern}$`).test(warning!);
       });
-      // What a ring says of itself is any text here.
+      // The fixture's ring trouble is an arbitrary text.
       expect(fitting, warning).to.have.length(seen.status.trouble === undefined ? 1 : 0);
     });
   }

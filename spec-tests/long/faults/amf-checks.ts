@@ -3,7 +3,7 @@ import type { Bounds, Copy, History } from './history.js';
 import { overlap, pairs, runningMs, withoutPauses } from './spans.js';
 
 /**
- * Two copies of the application run at a time only in the windows that plugins/amf/README.md admits: while both sides of a partition
+ * Two copies of the application run at a time only in the windows that docs/programming/amf.md admits: while both sides of a partition
  * may be quorate, around a frozen host, and, without leases, while a daemon is stopped. On one node they never do.
  */
 export function twoCopies(history: History, { overlapMs, wakingMs, hasLeases }: Bounds): string[] {
