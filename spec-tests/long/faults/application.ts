@@ -8,6 +8,9 @@ const COMPONENT = fileURLToPath(new URL('../../../dist/spec-tests/long/faults/co
 /** An application that AMF keeps running on one node at a time, observed through the heartbeats that it writes. */
 export class Application {
   private readonly file: string;
+  private readonly byPid = new Map<number, Copy>();
+  /** Of the file, whole lines only. */
+  private bytesRead = 0;
 
   constructor(lab: Lab) {
     this.file = lab.file('heartbeats');
@@ -19,8 +22,9 @@ export class Application {
 
   /** Every process that has run, in the order of their last heartbeats. */
   get copies(): Copy[] {
-    const copies = new Map<number, Copy>();
-    for (const line of readFileSync(this.file, 'utf8').split('\n').slice(0, -1)) {
+    const copies = this.byPid;
+    for (const line of readFileSync(this.file).toString('latin1', this.bytesRead).split('\n').slice(0, -1)) {
+      this.bytesRead += line.length + 1;
       const [node, pid, at] = line.split(' ').map(Number) as [number, number, number];
       copies.set(pid, { node, pid, from: copies.get(pid)?.from ?? at, to: at });
     }

@@ -90,7 +90,8 @@ export class FaultyCluster {
       case 'kill component':
         return this.killComponent();
       case 'rotate key':
-        return this.rotateKey(fault.node);
+        this.lab.makeKey();
+        return this.reload(fault.node);
       default:
         return this.network.begin(fault);
     }
@@ -116,6 +117,16 @@ export class FaultyCluster {
       default:
         return this.network.end(fault);
     }
+  }
+
+  /** Reloads the configuration of a node's ring. Tries again until the node has confirmed it. */
+  async reload(host: number): Promise<void> {
+    const reload = async (): Promise<true> => {
+      await using cfg = await openCfg({ path: this.daemon(host).socket });
+      await cfg.reload();
+      return true;
+    };
+    await eventually(`a reload on node ${host}`, () => reload().catch(() => false));
   }
 
   /** Resolves when any node installs a ring, or after `maxMs`. */
@@ -178,15 +189,5 @@ export class FaultyCluster {
     // The process may have ended, and its pid may be another one's by now.
     const isRunning = this.processesOf(copy.node).some((root) => [...processTree(root)].includes(copy.pid));
     if (isRunning) signalIfAlive(copy.pid, 'SIGKILL');
-  }
-
-  private async rotateKey(host: number): Promise<void> {
-    this.lab.makeKey();
-    const reload = async (): Promise<true> => {
-      await using cfg = await openCfg({ path: this.daemon(host).socket });
-      await cfg.reload();
-      return true;
-    };
-    await eventually(`a reload on node ${host}`, () => reload().catch(() => false));
   }
 }

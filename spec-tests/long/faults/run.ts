@@ -58,14 +58,22 @@ export class Run {
     const from = now();
     const { fileKey } = cluster;
     let keys: NodeKeys[] = [];
+    let hasReloaded = false;
     const hasRecovered = await this.reached(async () => {
       await this.restartCrashed();
       if (!cluster.clients.every((client) => client.isKilled || client.isServedSince(from))) return false;
       const views = await Promise.all(cluster.ringDaemons.map(overviewOf));
       keys = views.map((view, i) => ({ ...view.keys!, node: i + 1 }));
+      if (!views.every(({ status }) => status.state === 'operational' && status.members.length === views.length))
+        return false;
+      // A member that was away during the reload holds the rotation up, and the manual has the operator reload again.
+      if (!hasReloaded && views.some((view) => view.keys!.wanted !== fileKey)) {
+        hasReloaded = true;
+        this.note('reload for a member that lacks the new key');
+        await cluster.reload(1);
+      }
       return (
         keys.every(({ sending, accepted }) => sending === fileKey && accepted.length === 1) &&
-        views.every(({ status }) => status.state === 'operational' && status.members.length === views.length) &&
         views.every(({ links }) => links.every((link) => link.hosts.every(({ up }) => up))) &&
         cluster.application.copies.some(({ to }) => to >= from)
       );
