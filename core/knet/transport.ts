@@ -107,6 +107,9 @@ export class KnetTransport implements Transport {
   private seq: number;
   /** Messages sent; in `rr` mode the next one takes the next link. */
   private turn = 0;
+  /** Where `unicast` has written a target into the caller's frame (-1: nowhere), and the value that `flush` puts back. */
+  private targetAt = -1;
+  private overwritten = 0;
   private closed = false;
 
   constructor(
@@ -175,13 +178,19 @@ export class KnetTransport implements Transport {
       this.counts.sendNoPeer++;
       return false;
     }
-    this.frames.view.setUint32(this.frames.offsetOf(frame) + TARGET_AT, nodeId, true);
+    if (this.targetAt >= 0) this.flush();
+    this.targetAt = this.frames.offsetOf(frame) + TARGET_AT;
+    this.overwritten = this.frames.view.getInt32(this.targetAt, true);
+    this.frames.view.setUint32(this.targetAt, nodeId, true);
     this.send(frame, length, host);
     return true;
   }
 
   flush(): void {
     for (const link of this.links.own) link.socket.flush();
+    // The ring resends its token from the same frame, and a replay must see the same bytes without this transport.
+    if (this.targetAt >= 0) this.frames.view.setInt32(this.targetAt, this.overwritten, true);
+    this.targetAt = -1;
     while (this.compressed.length > 0) this.frames.release(this.compressed.pop()!);
     this.loop.schedule();
   }

@@ -69,6 +69,10 @@ describe('encrypted daemons on knet', function () {
     await Promise.all([one, two].map(({ log }, i) => log.find(/complete, now/, from[i])));
     expect((await status(1)).lastChange!.count).to.equal(joined.lastChange!.count);
 
+    // The recording must hold a token that was sent twice.
+    const before = one.log.all.length;
+    two.child.kill('SIGSTOP');
+    await one.log.find(/Token has not been received/, before).finally(() => two.child.kill('SIGCONT'));
     one.child.kill('SIGUSR2');
     await one.log.find(/State of service cmap.*totem\.key/);
     one.child.kill('SIGTERM');
@@ -77,7 +81,7 @@ describe('encrypted daemons on knet', function () {
     for (const text of [one.log.text, readFileSync(recording, 'latin1')]) {
       for (const letter of 'abcd') expect(text.includes(keyOf(letter)), `key ${letter}`).to.equal(false);
     }
-    const replayed = await cluster.command(1, 'replay', recording);
+    const replayed = await cluster.command(1, 'replay', '--verify', recording);
     expect(replayed.code, replayed.stderr).to.equal(0);
   });
 });

@@ -20,6 +20,17 @@ function changes(link: LinkHealth, from: number, answers: boolean): number {
   return Infinity;
 }
 
+describe('knet: a frame for one node', () => {
+  it('is unchanged after the flush, so that a resent token has the same digest in a recording and its replay', () => {
+    const { node, frames } = listener();
+    const frame = frames.allocate(64);
+    const bytes = frames.bytes.subarray(frames.offsetOf(frame), frames.offsetOf(frame) + 64).fill(7);
+    for (const nodeId of [2, 3]) node.unicast(frame, 64, nodeId);
+    node.flush();
+    expect([...bytes]).to.deep.equal(Array(64).fill(7));
+  });
+});
+
 describe('knet: the state of a link', () => {
   it('is up with the third answer, as soon as that can be there', () => {
     expect(changes(new LinkHealth(TIMING), 0, true)).to.equal(2 * TICK_MS);
