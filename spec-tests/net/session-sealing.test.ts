@@ -34,17 +34,37 @@ class Life {
 
 const sessionOf = (packet: Uint8Array): Buffer => Buffer.from(packet.subarray(0, 8));
 
-/** The packet that the sender of `packet` encrypts with this counter. */
-function laterPacket(cipher: string, packet: Uint8Array, counter: number): Uint8Array {
-  const header = Buffer.concat([sessionOf(packet), Buffer.alloc(8)]);
+/** Encrypts as 4eb924b does: a kind, and a counter of 56 bits. */
+function encrypt(cipher: string, session: Buffer, kind: number, counter: number, text: Buffer): Uint8Array {
+  const header = Buffer.concat([session, Buffer.alloc(8)]);
+  header[8] = kind;
   header.writeUInt32BE(counter, 12);
-  const key = createHmac('sha256', KEY).update('chorale session 1').update(sessionOf(packet)).digest();
-  const nonce = Buffer.concat([Buffer.alloc(4), header.subarray(8)]);
-  const name = cipher === 'aes256-gcm' ? 'aes-256-gcm' : cipher;
-  const encryption = createCipheriv(name as 'aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
-  encryption.setAAD(header, { plaintextLength: 5 });
-  return Buffer.concat([header, encryption.update('later'), encryption.final(), encryption.getAuthTag()]);
+  const encryption = createCipheriv(...cipherArguments(cipher, header));
+  encryption.setAAD(header, { plaintextLength: text.length });
+  return Buffer.concat([header, encryption.update(text), encryption.final(), encryption.getAuthTag()]);
 }
+
+function decrypt(cipher: string, packet: Uint8Array): Buffer {
+  const header = Buffer.from(packet.subarray(0, HEADER_BYTES));
+  const decipher = createDecipheriv(...cipherArguments(cipher, header));
+  decipher.setAAD(header, { plaintextLength: packet.length - HEADER_BYTES - TAG_BYTES });
+  decipher.setAuthTag(packet.subarray(-TAG_BYTES));
+  return Buffer.concat([decipher.update(packet.subarray(HEADER_BYTES, -TAG_BYTES)), decipher.final()]);
+}
+
+function cipherArguments(cipher: string, header: Buffer) {
+  const key = createHmac('sha256', KEY).update('chorale session 1').update(sessionOf(header)).digest();
+  const nonce = Buffer.concat([Buffer.alloc(4), header.subarray(8)]);
+  const name = (cipher === 'aes256-gcm' ? 'aes-256-gcm' : cipher) as 'aes-256-gcm';
+  return [name, key, nonce, { authTagLength: TAG_BYTES }] as const;
+}
+
+/** The packet that the sender of `packet` encrypts with this counter. */
+const laterPacket = (cipher: string, packet: Uint8Array, counter: number): Uint8Array =>
+  encrypt(cipher, sessionOf(packet), 0, counter, Buffer.from('later'));
+
+/** The 28 bits of a nonce in front of the counter. */
+const prefixOf = (packet: Uint8Array): number => Buffer.from(packet).readUInt32BE(8) >>> 4;
 
 for (const cipher of CIPHERS) {
   describe(`net: packets sealed with ${cipher} (docs/operating/encryption.md)`, () => {
@@ -105,6 +125,44 @@ for (const cipher of CIPHERS) {
       expect(sessionOf(a.say('x'))).to.not.deep.equal(sessionOf(first));
     });
 
+    it('have a random part in each nonce once a peer reads it, so that a restored snapshot repeats none', () => {
+      const [a, b] = [new Life(cipher), new Life(cipher)];
+      expect(prefixOf(a.say('alone'))).to.equal(0);
+      a.hear(b.say('proof'), b);
+      b.hear(a.say('proof'), a);
+      const packets = Array.from({ length: 100 }, () => a.say('x'));
+      expect(new Set(packets.map(prefixOf)).size).to.be.above(95);
+      for (const packet of [...packets, ...packets]) b.hear(packet, a);
+      expect(b.got).to.have.length(100);
+    });
+
+    it('have no random part after a node of 4eb924b has answered, also with the next key', () => {
+      const [a, b] = [new Life(cipher), new Life(cipher)];
+      a.hear(b.say('proof'), b);
+      const old = Buffer.from('4eb924b!');
+      const replyTo = (packet: Uint8Array): Uint8Array | undefined => {
+        let reply: Uint8Array | undefined;
+        a.sealer.open(packet, (bytes) => (reply = bytes));
+        return reply;
+      };
+      const question = replyTo(encrypt(cipher, old, 0, 1, Buffer.from('hello')))!;
+      expect(question[8], 'kind').to.equal(1);
+      const challenge = decrypt(cipher, question).subarray(8);
+      const own = sessionOf(question);
+      replyTo(encrypt(cipher, old, 2, 2, Buffer.concat([own, challenge])));
+      expect(a.sealer.open(encrypt(cipher, old, 0, 3, Buffer.from('data')))).to.deep.equal(Buffer.from('data'));
+      const answer = replyTo(encrypt(cipher, old, 1, 4, Buffer.concat([own, Buffer.from('12345678')])))!;
+      expect([answer[8], decrypt(cipher, answer).toString()]).to.deep.equal([2, '4eb924b!12345678']);
+      expect(prefixOf(a.say('x'))).to.equal(0);
+
+      for (const { sealer } of [a, b]) {
+        sealer.set(1, { cipher, hash: 'none', key: new Uint8Array(128).fill(6) });
+        sealer.sendWith(1);
+      }
+      a.hear(b.say('proof'), b);
+      expect(prefixOf(a.say('x'))).to.equal(0);
+    });
+
     it('come in a new session after a gap in the wall clock', async () => {
       const a = new Life(cipher);
       a.sealer.setMaxGap(60_000);
@@ -134,16 +192,8 @@ for (const cipher of CIPHERS) {
 
     it('have the bytes that are described', () => {
       const packet = Buffer.from(new Life(cipher).say('text'));
-      const [session, count] = [packet.subarray(0, 8), packet.subarray(8, 16)];
-      expect(count.toString('hex')).to.equal('0000000000000001');
-      const key = createHmac('sha256', KEY).update('chorale session 1').update(session).digest();
-      const nonce = Buffer.concat([Buffer.alloc(4), count]);
-      const name = cipher === 'aes256-gcm' ? 'aes-256-gcm' : 'chacha20-poly1305';
-      const decipher = createDecipheriv(name as 'aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
-      decipher.setAAD(packet.subarray(0, HEADER_BYTES), { plaintextLength: 4 });
-      decipher.setAuthTag(packet.subarray(-TAG_BYTES));
-      const text = decipher.update(packet.subarray(HEADER_BYTES, -TAG_BYTES));
-      expect(Buffer.concat([text, decipher.final()]).toString()).to.equal('text');
+      expect(packet.toString('hex', 8, 16)).to.equal('0000000000000001');
+      expect(decrypt(cipher, packet).toString()).to.equal('text');
     });
 
     it('of endlessly many senders cost a bounded amount of memory', () => {

@@ -26,11 +26,11 @@ Napi::Uint8Array BytesArgument(Napi::Value value) {
   return value.As<Napi::Uint8Array>();
 }
 
-std::unique_ptr<Sealing> MakeSealing(Napi::Object options, Napi::Value secret) {
+std::unique_ptr<Sealing> MakeSealing(Napi::Object options, Napi::Value secret, const Keys& keys) {
   const Napi::Uint8Array key = BytesArgument(secret);
   std::string error;
   const SealingOptions given = {options.Get("cipher").ToString(), options.Get("hash").ToString(), key.Data(),
-                                key.ByteLength()};
+                                key.ByteLength(), keys.saltSupport()};
   auto sealing = MakeSessionSealing(given, &error);
   if (!sealing && error.empty()) sealing = MakeKnetSealing(given, &error);
   if (!sealing) throw Napi::Error::New(options.Env(), error);
@@ -126,8 +126,8 @@ void SealerObject::Set(const Napi::CallbackInfo& info) {
   if (!info[1].IsObject()) throw Napi::TypeError::New(info.Env(), "set(place, { cipher, hash, key }) takes an object.");
   const auto options = info[1].As<Napi::Object>();
   const Napi::Value legacyKey = options.Get("legacyKey");
-  auto standard = MakeSealing(options, options.Get("key"));
-  keys_->Set(place, std::move(standard), legacyKey.IsUndefined() ? nullptr : MakeSealing(options, legacyKey));
+  auto standard = MakeSealing(options, options.Get("key"), *keys_);
+  keys_->Set(place, std::move(standard), legacyKey.IsUndefined() ? nullptr : MakeSealing(options, legacyKey, *keys_));
 }
 
 void SealerObject::Forget(const Napi::CallbackInfo& info) { keys_->Set(PlaceArgument(info[0]), nullptr, nullptr); }

@@ -37,6 +37,7 @@ class Keys {
   /** Sessions are renewed when the wall clock has moved by more than this between two packets; 0: never. */
   void SetMaxGap(int64_t milliseconds) { maxGapMs_ = milliseconds; }
   uint32_t TakeRenewals();
+  const std::shared_ptr<SaltSupport>& saltSupport() const { return saltSupport_; }
 
  private:
   struct Place {
@@ -55,6 +56,7 @@ class Keys {
   int64_t maxGapMs_ = 0;
   int64_t lastPacketMs_ = 0;
   bool acceptsClear_ = true;
+  const std::shared_ptr<SaltSupport> saltSupport_ = std::make_shared<SaltSupport>(SaltSupport::kUnknown);
 };
 
 /** The JavaScript side of keys: NativeSealer in core/platform/native.ts. */

@@ -48,12 +48,17 @@ class Sealing {
   virtual uint32_t TakeRenewals() { return 0; }
 };
 
+/** Whether the peers read nonces with a random part. */
+enum class SaltSupport { kUnknown, kAll, kNotAll };
+
 /** Names as totem.crypto_cipher and totem.crypto_hash have them. */
 struct SealingOptions {
   std::string cipher;
   std::string hash;
   const uint8_t* key;
   size_t keyBytes;
+  /** Shared by all keys of a node, because a peer may not send anything with a new key for a long time. */
+  std::shared_ptr<SaltSupport> saltSupport = std::make_shared<SaltSupport>(SaltSupport::kUnknown);
 };
 
 /** Kronosnet's own format: AES-CBC, then HMAC over all of it. Null with `error` set if it cannot be. */

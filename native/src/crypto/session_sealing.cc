@@ -25,7 +25,15 @@ constexpr size_t kNonce = 12;
 constexpr size_t kProof = 16;
 /** A rollback report: a session, its highest counter so far, and a zero byte. It is a question that earlier versions ignore. */
 constexpr size_t kReport = kProof + 1;
-constexpr uint64_t kCounterMost = (uint64_t{1} << 56) - 1;
+/** The bits between the kind and the counter are the salt: random, so that a restored snapshot does not repeat its nonces. */
+constexpr int kCounterBits = 36;
+constexpr uint64_t kCounterMost = (uint64_t{1} << kCounterBits) - 1;
+/** 4eb924b has no salt, and counts in all bits behind the kind. */
+constexpr uint64_t kUnsaltedCounterMask = (uint64_t{1} << 56) - 1;
+/** The seed of the salts is drawn again after so long, in nanoseconds. */
+constexpr uint64_t kSeedLifetime = 1'000'000;
+/** A challenge that begins with these bytes asks for a kSaltedAnswer. 4eb924b returns it in a kAnswer, like any other. */
+constexpr uint8_t kSaltOffer[] = {'s', 'a', 'l', 't'};
 /** Packets of one session may come out of order by so much. */
 constexpr size_t kWindow = 16384;
 constexpr size_t kSessionsMost = 4096;
@@ -33,7 +41,8 @@ constexpr size_t kSessionsMost = 4096;
 constexpr uint64_t kAskAgain = 50'000'000;
 constexpr char kPurpose[] = "chorale session 1";
 
-enum Kind : uint8_t { kPacket = 0, kQuestion = 1, kAnswer = 2 };
+/** The other seven bits of kSaltedPacket are salt too. */
+enum Kind : uint8_t { kPacket = 0, kQuestion = 1, kAnswer = 2, kSaltedAnswer = 3, kSaltedPacket = 0x80 };
 
 /** OpenSSL's numbers of what is asked of a cipher that authenticates (EVP_CTRL_AEAD_*). */
 constexpr int kGetTag = 0x10;
@@ -113,7 +122,8 @@ struct Session {
 
 class SessionSealing : public Sealing {
  public:
-  SessionSealing(const OpenSsl& ssl, const char* cipher, const SealingOptions& options) : ssl_(ssl) {
+  SessionSealing(const OpenSsl& ssl, const char* cipher, const SealingOptions& options)
+      : ssl_(ssl), saltSupport_(options.saltSupport) {
     cipher_ = ssl.EVP_CIPHER_fetch(nullptr, cipher, nullptr);
     void* hmac = ssl.EVP_MAC_fetch(nullptr, "HMAC", nullptr);
     if (hmac != nullptr) derivation_ = ssl.EVP_MAC_CTX_new(hmac);
@@ -135,7 +145,9 @@ class SessionSealing : public Sealing {
 
   size_t Overhead() const override { return kHeader + kTag; }
 
-  size_t Seal(const iovec* parts, size_t count, uint8_t* out) override { return SealAs(kPacket, parts, count, out); }
+  size_t Seal(const iovec* parts, size_t count, uint8_t* out) override {
+    return SealAs(*saltSupport_ == SaltSupport::kAll ? kSaltedPacket : kPacket, parts, count, out);
+  }
 
   int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) override {
     if (bytes <= kHeader + kTag) return kForeign;
@@ -182,9 +194,11 @@ class SessionSealing : public Sealing {
   int Judge(Session* session, const SessionId& id, const uint8_t* in, const uint8_t* packet, int bytes, Reply* reply) {
     const bool namesUs = bytes >= static_cast<int>(kProof) && std::equal(own_.begin(), own_.end(), packet);
     const bool isForUs = namesUs && bytes == kProof;
-    const uint64_t counter = NumberOf(in + kSession) & kCounterMost;
-    switch (in[kSession]) {
+    const uint8_t kind = std::min<uint8_t>(in[kSession], kSaltedPacket);
+    const uint64_t counter = NumberOf(in + kSession) & (kind >= kSaltedAnswer ? kCounterMost : kUnsaltedCounterMask);
+    switch (kind) {
       case kPacket:
+      case kSaltedPacket:
         if (!session->isProven) {
           Ask(session, id, reply);
           return kNothing;
@@ -193,16 +207,23 @@ class SessionSealing : public Sealing {
         ReportRepeat(session, id, reply);
         return kRepeated;
       case kQuestion:
-        if (isForUs) SealProof(kAnswer, id, packet + kSession, reply);
+        if (isForUs) {
+          const bool offersSalt = std::equal(std::begin(kSaltOffer), std::end(kSaltOffer), packet + kSession);
+          SealProof(offersSalt ? kSaltedAnswer : kAnswer, id, packet + kSession, reply);
+        }
         // A peer has seen a counter that this node has not reached. A replayed report can never say that.
         if (namesUs && bytes == kReport && NumberOf(packet + kSession) > counter_) Renew();
         return kNothing;
       case kAnswer:
+      case kSaltedAnswer:
         if (isForUs && !session->isProven && session->askedAt != 0 &&
             std::equal(session->question.begin(), session->question.end(), packet + kSession)) {
           session->isProven = true;
           // Only what was sent after the answer is known not to be a replay.
           session->window.StartAfter(counter);
+          // An old peer may be silent towards this node for any length of time, so it is never forgotten.
+          if (kind == kAnswer) *saltSupport_ = SaltSupport::kNotAll;
+          else if (*saltSupport_ == SaltSupport::kUnknown) *saltSupport_ = SaltSupport::kAll;
         }
         return kNothing;
       default:
@@ -214,6 +235,7 @@ class SessionSealing : public Sealing {
   void Ask(Session* session, const SessionId& id, Reply* reply) {
     if (session->askedAt != 0 && session->usedAt - session->askedAt < kAskAgain) return;
     if (session->askedAt == 0 && !Draw(&session->question)) return;
+    std::copy(std::begin(kSaltOffer), std::end(kSaltOffer), session->question.begin());
     session->askedAt = session->usedAt;
     SealProof(kQuestion, id, session->question.data(), reply);
   }
@@ -241,7 +263,10 @@ class SessionSealing : public Sealing {
   size_t SealAs(Kind kind, const iovec* parts, size_t count, uint8_t* out) {
     if (counter_ == kCounterMost && !StartSession()) return 0;
     std::copy(own_.begin(), own_.end(), out);
-    WriteNumber(uint64_t{kind} << 56 | ++counter_, out + kSession);
+    // 4eb924b ignores the counters of questions and answers, so those always have a salt.
+    const uint64_t saltBits = kind == kSaltedPacket ? UINT64_MAX >> 1 : kUnsaltedCounterMask;
+    const uint64_t salt = kind == kPacket ? 0 : NextSalt() & saltBits & ~kCounterMost;
+    WriteNumber(uint64_t{kind} << 56 | salt | ++counter_, out + kSession);
     uint8_t nonce[kNonce];
     MakeNonce(out, nonce);
     int written = 0;
@@ -260,6 +285,16 @@ class SessionSealing : public Sealing {
     return at + kTag;
   }
 
+  /**
+   * The high bits differ between two resumes of one snapshot unless both have the same seed and encrypt in the same nanosecond. A system
+   * call for each packet would cost as much as its encryption.
+   */
+  uint64_t NextSalt() {
+    const uint64_t now = Now();
+    if (now - seededAt_ > kSeedLifetime && Draw(&seed_)) seededAt_ = now;
+    return (NumberOf(seed_.data()) ^ now) * 0x9e3779b97f4a7c15;
+  }
+
   int Decrypt(Session& session, const uint8_t* in, size_t bytes, uint8_t* out) {
     uint8_t nonce[kNonce];
     MakeNonce(in, nonce);
@@ -275,7 +310,7 @@ class SessionSealing : public Sealing {
     return isWhole ? written + rest : -1;
   }
 
-  /** Kind and counter: no session uses one twice. */
+  /** Kind, salt and counter: no session uses a counter twice. */
   static void MakeNonce(const uint8_t* header, uint8_t* nonce) {
     std::fill_n(nonce, kNonce - 8, 0);
     std::copy_n(header + kSession, 8, nonce + kNonce - 8);
@@ -315,6 +350,9 @@ class SessionSealing : public Sealing {
   static void Wipe(uint8_t* data, size_t bytes) { explicit_bzero(data, bytes); }
 
   const OpenSsl& ssl_;
+  const std::shared_ptr<SaltSupport> saltSupport_;
+  std::array<uint8_t, 8> seed_{};
+  uint64_t seededAt_ = 0;
   void* cipher_ = nullptr;
   void* derivation_ = nullptr;
   void* encryption_ = nullptr;
