@@ -57,6 +57,21 @@ describe('the server of satellites', () => {
     expect([...keys.keys()].filter((name) => name.startsWith('totem.'))).to.deep.equal(['totem.d']);
   });
 
+  it('changes the key of its feed for a new link, so that a restored snapshot does not go on with used nonces', () => {
+    const world = new World();
+    const parent = world.parent(1);
+    const feedKey = (): Uint8Array => parent.server['feed']['sealer'].key;
+    const first = world.satellite(1001, [1]);
+    world.run(1500);
+    const before = feedKey();
+    const second = world.satellite(1002, [1]);
+    world.run(500);
+    expect(feedKey()).to.not.deep.equal(before);
+    parent.order({ kind: 'keys', anew: false, news: [key('totem.a', '1')] });
+    world.run(50);
+    expect([first, second].map(({ keys }) => keys.has('totem.a'))).to.deep.equal([true, true]);
+  });
+
   it('carries values of any size and thousands of keys in frames of a bounded size', () => {
     const world = new World();
     const parent = world.parent(1);

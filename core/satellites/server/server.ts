@@ -84,6 +84,7 @@ export class SatelliteServer {
   private readonly look: Timer;
   private readonly moving: Timer;
   private readonly rekey: Timer;
+  private keyChangedAt = -Infinity;
   private readonly again: Timer;
 
   constructor(private readonly options: ServerOptions) {
@@ -256,6 +257,8 @@ export class SatelliteServer {
     if (before !== undefined) this.forget(before);
     this.sessions.set(link.nodeId, session);
     session.heardAt = this.options.clock.now();
+    // A restored snapshot breaks all links but keeps the feed's key, whose next nonces have been used already.
+    if (session.heardAt - this.keyChangedAt >= this.times.beatMs) this.changeKey();
     this.options.report({ kind: 'attach', link, name, address: stream.address, resumes: session.resumes });
     this.tellAll(session);
     this.read(session, frame);
@@ -463,6 +466,7 @@ export class SatelliteServer {
 
   private changeKey(): void {
     this.rekey.start(REKEY_MS);
+    this.keyChangedAt = this.options.clock.now();
     this.feed.rekey();
   }
 
