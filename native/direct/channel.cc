@@ -222,6 +222,12 @@ Sent Channel::Send(uint32_t node, uint64_t tag, const uint8_t* bytes, size_t len
   return Sent::kOk;
 }
 
+void Channel::ReportNotSent(uint32_t node, uint64_t tag) {
+  const std::lock_guard<std::mutex> guard(lock_);
+  told_.push({Event::kNotSent, node, tag, {}});
+  Ring();
+}
+
 void Channel::Pause(bool isPaused) {
   const std::lock_guard<std::mutex> guard(lock_);
   isPaused_ = isPaused;

@@ -18,10 +18,10 @@ namespace chorale::direct {
 
 /** What a program is told. */
 struct Event {
-  enum Kind : uint32_t { kMessage = 1, kDelivered, kFailed, kJoined, kLeft, kWritable };
+  enum Kind : uint32_t { kMessage = 1, kDelivered, kFailed, kJoined, kLeft, kWritable, kNotSent };
   Kind kind;
   uint32_t node;
-  /** Of `kDelivered` and `kFailed`: what the program gave to `Send`. */
+  /** Of `kDelivered`, `kFailed` and `kNotSent`: what the program gave to `Send`. */
   uint64_t tag;
   std::vector<uint8_t> bytes;
 };
@@ -66,6 +66,8 @@ class Channel : private Receiver, private Listener {
   bool UsesCard(uint32_t node);
   /** It leaves at once, or with `more` at the next call without. `kFull`: try again after `kWritable`. */
   Sent Send(uint32_t node, uint64_t tag, const uint8_t* bytes, size_t length, bool more);
+  /** Queues a `kNotSent` behind the results of earlier messages, for a caller that reports its own failures in order with those. */
+  void ReportNotSent(uint32_t node, uint64_t tag);
   /** While it is paused the program is told of no messages, nor who comes and goes: senders wait when enough has gathered. */
   void Pause(bool isPaused);
   /** Sends what `more` has held back. */

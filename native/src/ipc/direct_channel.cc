@@ -174,11 +174,7 @@ bool DirectChannel::IsNext() {
 int DirectChannel::Collect() {
   int count = 0;
   inboxUsed_ = 0;
-  for (; count < kEventsMost && !failed_.empty(); count++) {
-    Event event = failed_.pop();
-    Add(&event, count);
-  }
-  if (isKept_ && count < kEventsMost) isKept_ = !Add(&event_, count++);
+  if (isKept_) isKept_ = !Add(&event_, count++);
   while (count < kEventsMost && !isKept_ && (count == 0 ? channel_->Next(&event_) : channel_->Take(&event_))) {
     const Event::Kind kind = event_.kind;
     const uint32_t node = event_.node;
@@ -186,6 +182,7 @@ int DirectChannel::Collect() {
       SendWaiting(node);
       continue;
     }
+    if (kind == Event::kNotSent) event_.kind = Event::kFailed;
     isKept_ = !Add(&event_, count);
     if (!isKept_) count++;
     // A stream that was broken is broken for all that follows.
@@ -220,7 +217,6 @@ void DirectChannel::SendAll() {
     SendOne(static_cast<uint32_t>(entry[0]), static_cast<uint32_t>(entry[1]), outbox_ + offset, length);
   }
   channel_->Flush();
-  if (!failed_.empty()) channel_->Remind();
 }
 
 void DirectChannel::SendOne(uint32_t node, uint64_t tag, const uint8_t* bytes, size_t length) {
@@ -228,7 +224,7 @@ void DirectChannel::SendOne(uint32_t node, uint64_t tag, const uint8_t* bytes, s
   const bool isBehind = before != waiting_.end() && !before->second.empty();
   const Sent sent = isBehind ? Sent::kFull : channel_->Send(node, tag, bytes, length, true);
   if (sent == Sent::kFull) waiting_[node].push({tag, {bytes, bytes + length}});
-  else if (sent != Sent::kOk) failed_.push({Event::kFailed, node, tag, {}});
+  else if (sent != Sent::kOk) channel_->ReportNotSent(node, tag);
 }
 
 void DirectChannel::SendWaiting(uint32_t node) {
@@ -237,7 +233,7 @@ void DirectChannel::SendWaiting(uint32_t node) {
     const Waiting& next = queue.front();
     const Sent sent = channel_->Send(node, next.tag, next.bytes.data(), next.bytes.size(), true);
     if (sent == Sent::kFull) return;
-    if (sent != Sent::kOk) failed_.push({Event::kFailed, node, next.tag, {}});
+    if (sent != Sent::kOk) channel_->ReportNotSent(node, next.tag);
     queue.pop();
   }
 }
@@ -245,7 +241,7 @@ void DirectChannel::SendWaiting(uint32_t node) {
 void DirectChannel::FailWaiting(uint32_t node) {
   const auto found = waiting_.find(node);
   if (found == waiting_.end()) return;
-  while (!found->second.empty()) failed_.push({Event::kFailed, node, found->second.pop().tag, {}});
+  while (!found->second.empty()) channel_->ReportNotSent(node, found->second.pop().tag);
 }
 
 }  // namespace chorale

@@ -54,8 +54,6 @@ class DirectChannel : public Napi::ObjectWrap<DirectChannel> {
   uv_loop_t* loop_ = nullptr;
   Napi::FunctionReference onEvents_;
   std::map<uint32_t, direct::Queue<Waiting>> waiting_;
-  /** What was not sent, and is told with the next events. */
-  direct::Queue<direct::Event> failed_;
   direct::Event event_ = {};
   /** An event that had no room in the last batch. */
   bool isKept_ = false;
