@@ -62,7 +62,7 @@ export class VerbsCarrier implements Carrier {
     const attempts = bindAttempts === undefined ? {} : { bindAttempts };
     const socket = await UdpLinkSocket.bind({ link: 0, localAddress, port, arena, sealer, ...attempts });
     this.socket = socket;
-    const reach: NativeVerbsEndpoints['reach'] = (number, place) => this.endpoints.reach(number, place);
+    const reach: NativeVerbsEndpoints['reach'] = (...given) => this.endpoints.reach(...given);
     this.neighbours = new VerbsNeighbours({ nodeId, socket, frames, clock: nodeClock, log, reach });
     this.openDevice();
     return { multicast: 0, unicast: 0 };

@@ -38,7 +38,7 @@ interface Dependencies {
   readonly clock: Clock;
   readonly log: Logger;
   /** Called for each handshake from a neighbour. */
-  reach(number: number, place: VerbsPlace): void;
+  reach(number: number, place: VerbsPlace, isNewIncarnation: boolean): void;
 }
 
 /**
@@ -145,7 +145,7 @@ export class VerbsNeighbours {
     neighbour.incarnation = handshake.incarnation;
     neighbour.knowsUs = handshake.acknowledged === this.own?.incarnation;
     neighbour.wasWarned = false;
-    this.dependencies.reach(neighbour.number, handshake.place);
+    this.dependencies.reach(neighbour.number, handshake.place, isNew);
     // The neighbour repeats its handshake until it is answered.
     if (isNew || !neighbour.knowsUs) this.sendHandshake(neighbour);
   }

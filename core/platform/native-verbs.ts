@@ -63,7 +63,7 @@ export interface NativeVerbsEndpoints {
   /** The peer numbers to accept packets from, and to send multicasts to in this order. */
   setPeers(numbers: readonly number[]): void;
   /** Sets a peer's address. Call it at every handshake: an unchanged address costs nothing, and a failed resolution is retried. */
-  reach(number: number, place: VerbsPlace): void;
+  reach(number: number, place: VerbsPlace, isNewIncarnation: boolean): void;
   start(pollMicroseconds?: number): void;
   flush(count: number): void;
   discardPending(): number;

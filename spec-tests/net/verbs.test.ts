@@ -265,6 +265,26 @@ describe('net: transport iba', () => {
       for (const frame of came) expect(Buffer.compare(frame, patterned(frame.length))).to.equal(0);
     });
 
+    it('reaches a node at once that returns with another MAC address', async () => {
+      const port = freshPort();
+      const [a, b] = await start(2, { port });
+      await untilAllHear([a!, b!]);
+      b!.transport.close();
+      card.tell('neighbours change');
+      const peers = ADDRESSES.slice(0, 2).map((address, i) => ({ nodeId: i + 1, address }));
+      const options = { ...plain(port), transport: 'iba', nodeId: 2, localAddress: ADDRESSES[1]!, peers } as const;
+      const began = performance.now();
+      await untilAllHear([a!, await startNode(options)]);
+      expect(performance.now() - began, 'before the handle has aged').to.be.below(1500);
+    });
+
+    it('reaches a running node again whose MAC address has changed', async () => {
+      const nodes = await start(2);
+      await untilAllHear(nodes);
+      card.tell('neighbours change');
+      await untilAllHear(nodes);
+    });
+
     it('does not stand still while the card looks for a node that is not there', async () => {
       card.tell(`absent ${ADDRESSES[1]}`);
       let longest = 0;

@@ -43,6 +43,7 @@ VerbsEndpoints::VerbsEndpoints(const Napi::CallbackInfo& info) : Napi::ObjectWra
   Napi::Env env = info.Env();
   if (info.Length() != 2 || !info[1].IsFunction())
     throw Napi::TypeError::New(env, "VerbsEndpoints(arena, onReceive) takes an Arena and a function.");
+  if (napi_get_uv_event_loop(env, &loop_) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
   arena_ = ArenaObject::From(info[0]);
   isPosted_.resize(arena_->slots);
   scrap_ = Mapping::Create(kScrap);
@@ -130,7 +131,6 @@ void VerbsEndpoints::Detach() {
 void VerbsEndpoints::Start(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
   if (isStarted_ || isClosed_) throw Napi::Error::New(env, "The endpoints are started once.");
-  if (napi_get_uv_event_loop(env, &loop_) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
   const uint32_t pollMicroseconds = info[0].IsNumber() ? info[0].As<Napi::Number>().Uint32Value() : 0;
   busyPoll_ = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
   isStarted_ = true;

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "../udp/arena.h"
@@ -60,6 +61,7 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout 
   class Search;
   void LookFor(VerbsPeer* peer);
   void Found(uint32_t number, const std::shared_ptr<VerbsDevice>& device, const VerbsPlace& place, verbs::AddressHandle* address);
+  void Retire(VerbsPeer* peer);
   void Forget(std::unique_ptr<VerbsPeer> peer);
   void ForgetAddresses(const VerbsDevice& device);
 
@@ -135,8 +137,8 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout 
   std::array<std::unique_ptr<VerbsPeer>, kPeersMost> peers_;
   /** Those who get multicasts, in the order in which they are sent to. */
   std::vector<VerbsPeer*> order_;
-  /** Something that was sent there may be under way. */
-  std::vector<verbs::AddressHandle*> oldAddresses_;
+  /** Handles that the card may use until it has done the request with this number; oldest first. */
+  std::vector<std::pair<verbs::AddressHandle*, uint64_t>> oldAddresses_;
 
   // Views of `shared_`.
   int32_t* frames_ = nullptr;

@@ -49,6 +49,8 @@ struct VerbsPeer {
   bool isLookedFor = false;
   /** When it was asked last, in nanoseconds; 0: it may be asked at once. */
   uint64_t askedAt = 0;
+  /** From this time of the event loop on, in milliseconds, the next send replaces `address`. */
+  uint64_t refreshAt = 0;
   /** The pieces of a frame that have come so far; frame -1 if there are none. */
   struct {
     int32_t frame = -1;

@@ -9,6 +9,13 @@ namespace {
 
 /** Nanoseconds. */
 constexpr uint64_t kAskAgain = 100'000'000;
+/**
+ * Milliseconds. A RoCE card copies the MAC address of the peer or gateway into a handle, and nothing reports that it has changed. The
+ * peer need not even fall silent, because its own handles stay valid. So a handle that is in use is replaced at this age.
+ */
+constexpr uint64_t kHandleLifetime = 2000;
+/** The same after a failed search: one for a dead host occupies a thread of the pool for a second. */
+constexpr uint64_t kHandleLifetimeAfterFailure = 30'000;
 
 uint32_t NumberArgument(Napi::Value value) {
   const uint32_t number = value.IsNumber() ? value.As<Napi::Number>().Uint32Value() : UINT32_MAX;
@@ -81,27 +88,28 @@ void VerbsEndpoints::SetPeers(const Napi::CallbackInfo& info) {
   }
 }
 
-/** `reach(number, place)`: what a node has said of itself. Said again it costs nothing, and what was not found is looked for anew. */
+/** `reach(number, place, isNewIncarnation)`: what a node has said of itself. Said again it costs nothing, and what was not found is looked for anew. */
 void VerbsEndpoints::Reach(const Napi::CallbackInfo& info) {
   const uint32_t number = NumberArgument(info[0]);
   const VerbsPlace place = PlaceArgument(info[1]);
   VerbsPeer* peer = peers_[number].get();
   if (peer == nullptr) throw Napi::RangeError::New(info.Env(), "There is no such node.");
-  if (peer->address != nullptr && !IsSameWay(peer->place, place)) {
-    oldAddresses_.push_back(peer->address);
-    peer->address = nullptr;
-  }
+  if (!IsSameWay(peer->place, place)) Retire(peer);
+  // It may be another card or host under the old address.
+  if (info[2].ToBoolean()) peer->refreshAt = 0;
   peer->place = place;
   LookFor(peer);
 }
 
-/** Nothing if it is known, or was asked for a moment ago: a host that does not answer is tried again with what is sent to it. */
+/** Nothing if its handle is recent, or was asked for a moment ago: a host that does not answer is tried again with what is sent to it. */
 void VerbsEndpoints::LookFor(VerbsPeer* peer) {
-  if (!queues_ || peer->address != nullptr || peer->isLookedFor || peer->place.packet == 0) return;
+  if (peer->address != nullptr && uv_now(loop_) < peer->refreshAt) return;
+  if (!queues_ || peer->isLookedFor || peer->place.packet == 0) return;
   const uint64_t now = uv_hrtime();
   if (peer->askedAt != 0 && now - peer->askedAt < kAskAgain) return;
   peer->askedAt = now;
   peer->isLookedFor = true;
+  peer->refreshAt = uv_now(loop_) + kHandleLifetime;
   (new Search(this, peer->number, peer->place))->Queue();
 }
 
@@ -109,12 +117,16 @@ void VerbsEndpoints::Found(uint32_t number, const std::shared_ptr<VerbsDevice>& 
                            verbs::AddressHandle* address) {
   VerbsPeer* peer = peers_[number].get();
   if (peer != nullptr) peer->isLookedFor = false;
-  const bool isWanted = peer != nullptr && peer->address == nullptr && queues_ && queues_->sharedDevice() == device;
+  const bool isWanted = peer != nullptr && queues_ && queues_->sharedDevice() == device;
   if (isWanted && address != nullptr && IsSameWay(peer->place, place)) {
+    Retire(peer);
     peer->address = address;
     return;
   }
-  if (address == nullptr) return;
+  if (address == nullptr) {
+    if (isWanted && peer->refreshAt != 0) peer->refreshAt = uv_now(loop_) + kHandleLifetimeAfterFailure;
+    return;
+  }
   device->library().freeAddress(address);
   // It has moved meanwhile, or the device has.
   if (peer == nullptr) return;
@@ -122,20 +134,30 @@ void VerbsEndpoints::Found(uint32_t number, const std::shared_ptr<VerbsDevice>& 
   LookFor(peer);
 }
 
+/** Takes a peer's handle out of use, and frees the earlier ones that the card has finished with. */
+void VerbsEndpoints::Retire(VerbsPeer* peer) {
+  if (peer->address == nullptr) return;
+  oldAddresses_.emplace_back(std::exchange(peer->address, nullptr), sent_);
+  TakeSent();
+  if (!isWorking()) return;
+  auto old = oldAddresses_.begin();
+  for (; old != oldAddresses_.end() && old->second <= done_; ++old) queues_->device().library().freeAddress(old->first);
+  oldAddresses_.erase(oldAddresses_.begin(), old);
+}
+
 void VerbsEndpoints::Forget(std::unique_ptr<VerbsPeer> peer) {
   ForgetPieces(peer.get());
-  if (peer->address != nullptr) oldAddresses_.push_back(peer->address);
+  Retire(peer.get());
 }
 
 /** They belong to a device, on which no queue sends there any more. */
 void VerbsEndpoints::ForgetAddresses(const VerbsDevice& device) {
   for (auto& peer : peers_) {
-    if (peer) peer->askedAt = 0;
-    if (!peer || peer->address == nullptr) continue;
-    oldAddresses_.push_back(peer->address);
-    peer->address = nullptr;
+    if (!peer) continue;
+    peer->askedAt = 0;
+    Retire(peer.get());
   }
-  for (verbs::AddressHandle* address : oldAddresses_) device.library().freeAddress(address);
+  for (const auto& old : oldAddresses_) device.library().freeAddress(old.first);
   oldAddresses_.clear();
 }
 

@@ -100,10 +100,8 @@ void VerbsEndpoints::SendAll(uint32_t count) {
 }
 
 void VerbsEndpoints::Queue(Outgoing* outgoing, VerbsPeer* peer) {
-  if (peer->address == nullptr) {
-    LookFor(peer);
-    return Count(kSendPeerUnknown);
-  }
+  LookFor(peer);
+  if (peer->address == nullptr) return Count(kSendPeerUnknown);
   const uint32_t most = std::min(peer->place.packet, queues_->device().port().mtu);
   const uint32_t pieces = (outgoing->length + most - 1) / most;
   if (pieces > Piece::kMost) return Count(kSendTooLong);

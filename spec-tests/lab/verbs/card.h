@@ -50,6 +50,8 @@ struct region {
 struct address {
   struct ibv_ah ah;
   union ibv_gid from, to;
+  /* `wishes.neighbours` when it was made: a card copies the MAC address into the handle. */
+  unsigned neighbours;
 };
 
 struct channel {
@@ -67,6 +69,7 @@ struct request {
   uint32_t length;
   uint32_t queue_pair, key;
   union ibv_gid from, to;
+  unsigned neighbours;
   /* Reliable connections: its first packet's number, once it is to be sent. */
   uint32_t first;
   bool is_numbered;
@@ -163,6 +166,8 @@ extern struct wishes {
   enum ibv_mtu mtu;
   uint64_t memory_limit;
   unsigned loss;
+  /* How often the MAC addresses of all hosts have changed. */
+  unsigned neighbours;
 } wishes;
 int open_control(void);
 void read_control(void);

@@ -76,6 +76,7 @@ static bool obey(const char *line) {
   else if (IS("sends", "go")) wishes.holds_sends = false;
   else if (IS("queues", "break")) break_queues();
   else if (IS("queues", "overflow")) overflow_queues();
+  else if (IS("neighbours", "change")) wishes.neighbours++;
   else if (IS("errors", "sqe")) wishes.ends_in_sqe = true;
   else if (IS("errors", "err")) wishes.ends_in_sqe = false;
   else if (strcmp(verb, "mtu") == 0) wishes.mtu = (enum ibv_mtu)(ffs(atoi(what)) - 8);

@@ -14,7 +14,7 @@ static enum ibv_wc_status send_datagram(struct queue_pair *pair, uint64_t place)
     if (bytes == NULL && sges[i].length > 0) return IBV_WC_LOC_PROT_ERR;
     parts[i] = (struct iovec){bytes, sges[i].length};
   }
-  if (wishes.is_dark) return IBV_WC_SUCCESS;
+  if (wishes.is_dark || request->neighbours != wishes.neighbours) return IBV_WC_SUCCESS;
   if (!has_port()) return IBV_WC_LOC_QP_OP_ERR;
   struct packet packet = {
       .magic = MAGIC,

@@ -71,7 +71,7 @@ struct ibv_ah *ibv_create_ah(struct ibv_pd *pd, struct ibv_ah_attr *attributes) 
   lock_card();
   const struct ibv_gid_entry *from = attributes->is_global && attributes->port_num == PORT ? gid_at(attributes->grh.sgid_index) : NULL;
   bool is_missing = is_absent(&attributes->grh.dgid);
-  if (from != NULL) *address = (struct address){{pd->context, pd, 0}, from->gid, attributes->grh.dgid};
+  if (from != NULL) *address = (struct address){{pd->context, pd, 0}, from->gid, attributes->grh.dgid, wishes.neighbours};
   unlock_card();
   if (is_missing) usleep(1000000);
   if (from != NULL && !is_missing) return &address->ah;
