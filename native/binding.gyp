@@ -33,6 +33,7 @@
           'src/ipc/ipc_waiter.cc',
           'src/crypto/knet_sealing.cc',
           'src/udp/lease_socket.cc',
+          'src/udp/tcp_socket.cc',
           'src/ipc/mapping.cc',
           'src/process/memory_lock.cc',
           'src/process/memory_release.cc',

@@ -65,12 +65,12 @@ function readNumber(directive: Directive, raw: RawKey, path: string, report: Rep
   const entry = (value: bigint): CmapEntry =>
     type === 'u64' ? { path, type, value } : { path, type, value: Number(value) };
 
-  const written = directive.parse?.(raw.value) ?? parseInteger(raw.value);
+  const parse = directive.parse ?? parseInteger;
+  const written = parse(raw.value);
   if (usable(written)) return entry(written);
   const { text, habits } = bareValue(raw.value, false);
-  const meant =
-    written ?? directive.parse?.(text) ?? parseInteger(text) ?? meantNumber(text.normalize('NFKC'), directive);
-  if (usable(meant) && habits.length === 1 && habits[0] === 'invisible' && parseInteger(text) === meant) {
+  const meant = written ?? parse(text) ?? meantNumber(text.normalize('NFKC'), directive);
+  if (usable(meant) && habits.length === 1 && habits[0] === 'invisible' && parse(text) === meant) {
     report.leaveOut(raw, unseenIn(raw.value)!);
     return entry(meant);
   }

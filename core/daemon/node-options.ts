@@ -68,7 +68,11 @@ export function witnessOptionsOf(
 ): FailureDetectorOptions {
   const links = totem.links ?? [{ ...totem.interface, link: 0 }];
   return {
-    links: links.map(({ bindAddress, mcastPort }) => ({ localAddress: bindAddress, port: mcastPort })),
+    links: links.map(({ bindAddress, mcastPort }) => ({
+      localAddress: bindAddress,
+      port: mcastPort,
+      dscp: totem.ipDscp,
+    })),
     peers: [...nodes, ...strangers]
       .filter(({ nodeId }) => nodeId !== localNode.nodeId)
       .map(({ nodeId, address, addresses = [address] }: Peer & Pick<NodeConfig, 'addresses'>) => ({

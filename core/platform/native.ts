@@ -196,6 +196,10 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   readonly Sealer: new () => NativeSealer;
   /** The descriptor of a second socket on the port of one of the ring's, which receives the lease packets and nothing else. */
   openLeaseSocket(options: NativeSocketOptions): number;
+  /** The descriptor of a TCP socket that is neither bound nor connected. */
+  openTcpSocket(isIPv6: boolean): number;
+  /** Sets IP_TOS or IPV6_TCLASS. */
+  setTypeOfService(fd: number, typeOfService: number): void;
   readonly counterNames: readonly string[];
   /**
    * Compresses bytes from one offset of the frame memory to another, with one of Kronosnet's methods. Returns the compressed length,

@@ -7,6 +7,7 @@
 #include "udp/interface_of.h"
 #include "ipc/ipc_poller.h"
 #include "udp/lease_socket.h"
+#include "udp/tcp_socket.h"
 #include "process/process.h"
 #include "crypto/sealer.h"
 #include "ipc/shared_memory.h"
@@ -27,6 +28,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   chorale::DefineProcess(env, exports);
   chorale::DefineCompression(env, exports);
   exports.Set("openLeaseSocket", Napi::Function::New(env, chorale::OpenLeaseSocket, "openLeaseSocket"));
+  chorale::DefineTcpSockets(env, exports);
   chorale::DirectChannel::Define(env, exports);
   chorale::VerbsDeviceObject::Define(env, exports);
   chorale::VerbsEndpoints::Define(env, exports);

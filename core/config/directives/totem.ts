@@ -273,7 +273,7 @@ export const TOTEM_DIRECTIVES = [
     field: 'ipDscp',
     value: 0,
     meaning:
-      "DSCP of the ring's UDP packets: 0 to 63, cs0 to cs7, af11 to af43, or ef. With 0, knet marks its packets as low delay. Corosync has it since 3.1.10.",
+      "DSCP of the ring's packets, including leases and liveness connections: 0 to 63, cs0 to cs7, af11 to af43, or ef. With 0, knet marks its packets as low delay. Corosync has it since 3.1.10.",
     ...identity,
   },
   {

@@ -65,7 +65,7 @@ export class LeaseSockets {
     socket.send(encodePacket(message, this.keys[0]!), port, address.target, ignore);
   }
 
-  private open({ localAddress: address, port }: FailureDetectorLink, name: string): Link | undefined {
+  private open({ localAddress: address, port, dscp }: FailureDetectorLink, name: string): Link | undefined {
     try {
       const fd = loadNative().openLeaseSocket({
         address,
@@ -73,7 +73,7 @@ export class LeaseSockets {
         scopeOf: address,
         role: 'data',
         priority: SOCKET_PRIORITY,
-        typeOfService: LOW_DELAY,
+        typeOfService: dscp ? dscp << 2 : LOW_DELAY,
         freeBind: true,
         // GRO looks a flow's socket up by hash, not by content: without this the ring's frames would lose it.
         coalesce: true,

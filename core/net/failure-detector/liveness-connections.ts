@@ -1,5 +1,6 @@
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
+import { mark, markedSocket } from './marked-sockets.js';
 import { canonicalAddress, withScope } from './options.js';
 import type { FailureDetectorLink } from './options.js';
 
@@ -48,6 +49,7 @@ export class LivenessConnections {
   ) {
     this.server = createServer((socket) => this.accept(socket));
     this.server.unref();
+    this.server.on('listening', () => mark(this.server, link));
     let wasReported = false;
     this.server.on('error', (error: NodeJS.ErrnoException) => {
       // A missing address appears when its interface comes up.
@@ -107,6 +109,7 @@ export class LivenessConnections {
     const replaced = this.accepted.get(from);
     if (replaced !== undefined) sayGoodbye(replaced);
     this.accepted.set(from, socket);
+    mark(socket, this.link);
     socket.unref();
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
     socket.on('close', () => {
@@ -128,7 +131,11 @@ export class LivenessConnections {
     const { localAddress, port } = this.link;
     connection.retry = undefined;
     connection.received = '';
-    const socket = connect({ host: withScope(connection.address, localAddress), port, localAddress });
+    const socket = markedSocket(this.link).connect({
+      host: withScope(connection.address, localAddress),
+      port,
+      localAddress,
+    });
     connection.socket = socket;
     socket.unref();
     socket.setKeepAlive(true, KEEP_ALIVE_MS);

@@ -2,6 +2,8 @@
 export interface FailureDetectorLink {
   readonly localAddress: string;
   readonly port: number;
+  /** `totem.ip_dscp`; 0 if not given. */
+  readonly dscp?: number;
 }
 
 /** The addresses of another node. */
