@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import type { Section } from '../../core/config/directive-tree.js';
 import type { DocumentNode } from '../../core/config/cluster-conf/document.js';
@@ -124,10 +125,26 @@ describe('a directory as the source of a configuration', () => {
     expect(keyOf(await read(`${directory.socketUrl}/cn=example,${BASE}`), 'totem.cluster_name')).to.equal('beta');
   });
 
+  it('is read over TLS and StartTLS only from a server whose certificate an authority of ldap.conf has signed', async () => {
+    const [file, ca] = [`${directory.directory}/ldap.conf`, `${directory.directory}/ca`];
+    writeFileSync(file, `# TLS_CACERT /nowhere\n tls_cacert\t${ca}/server.pem \n`);
+    const login = { COROSYNC_LDAP_BINDDN: ADMINISTRATOR.name, COROSYNC_LDAP_BINDPWD: ADMINISTRATOR.password };
+    const startTls = `${directory.url}/cn=example,${BASE}????!StartTLS`;
+    for (const url of [`${directory.tlsUrl}/cn=example,${BASE}`, startTls]) {
+      expect(await refusal(url, login), url).to.match(/self.signed certificate/);
+      for (const variables of [{ LDAPCONF: file }, { LDAPTLS_CACERTDIR: ca }]) {
+        expect(keyOf(await read(url, { ...login, ...variables }), 'totem.cluster_name')).to.equal('beta');
+      }
+    }
+    expect(await refusal(startTls.replace('127.0.0.1', 'localhost'), { LDAPCONF: file })).to.match(/does not match/);
+    expect(await refusal(startTls, { LDAPCONF: file, LDAPNOINIT: '1' })).to.match(/self.signed certificate/);
+  });
+
   it('warns of a password that crosses the network unencrypted', () => {
     const variables = { COROSYNC_LDAP_BINDDN: ADMINISTRATOR.name, COROSYNC_LDAP_BINDPWD: ADMINISTRATOR.password };
     expect(source('ldap://ldap.example/dc=a', variables).exposesPassword).to.equal(true);
     expect(source('ldap://ldap.example/dc=a').exposesPassword).to.equal(false);
+    expect(source('ldap://ldap.example/dc=a????starttls', variables).exposesPassword).to.equal(false);
     for (const server of ['ldaps://ldap.example', 'ldap://localhost:389', 'ldap://[::1]', 'ldapi://', directory.url]) {
       expect(source(`${server}/dc=a`, variables).exposesPassword, server).to.equal(false);
     }

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Attribute, Change, Client } from 'ldapts';
+import { execFileSync } from '../support/commands.js';
 import { endProcess } from '../support/end-process.js';
 
 export const BASE = 'cn=test';
@@ -46,6 +47,8 @@ const configuration = (directory: string): string =>
         'SYNTAX 1.3.6.1.4.1.1466.115.121.1.26 SINGLE-VALUE )',
     ),
     "objectclass ( 2.16.840.1.113730.3.2.104 NAME 'nsContainer' SUP top STRUCTURAL MAY cn )",
+    `TLSCertificateFile ${directory}/ca/server.pem`,
+    `TLSCertificateKeyFile ${directory}/server.key`,
     'database mdb',
     `suffix "${BASE}"`,
     `rootdn "${ADMINISTRATOR.name}"`,
@@ -61,7 +64,9 @@ const socketUrlOf = (directory: string): string => `ldapi://${encodeURIComponent
 export class TestDirectory {
   private constructor(
     readonly url: string,
-    private readonly directory: string,
+    readonly tlsUrl: string,
+    /** Holds the server's self-signed certificate for 127.0.0.1 as `ca/server.pem`. */
+    readonly directory: string,
     private readonly server: ChildProcess,
     private readonly client: Client,
   ) {}
@@ -69,10 +74,15 @@ export class TestDirectory {
   static async start(): Promise<TestDirectory> {
     const directory = await mkdtemp(join(tmpdir(), 'chorale-slapd-'));
     await mkdir(join(directory, 'data'));
+    await mkdir(join(directory, 'ca'));
+    const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=test';
+    const output = '-addext subjectAltName=IP:127.0.0.1 -keyout server.key -out ca/server.pem';
+    execFileSync('openssl', `${request} ${output}`.split(' '), { cwd: directory, stdio: 'ignore' });
     await writeFile(join(directory, 'slapd.conf'), configuration(directory));
     const url = `ldap://127.0.0.1:${await freePort()}`;
+    const tlsUrl = `ldaps://127.0.0.1:${await freePort()}`;
     // With 256 it stays in the foreground, and says when it listens.
-    const args = ['-f', join(directory, 'slapd.conf'), '-h', `${url} ${socketUrlOf(directory)}`, '-d', '256'];
+    const args = ['-f', join(directory, 'slapd.conf'), '-h', `${url} ${tlsUrl} ${socketUrlOf(directory)}`, '-d', '256'];
     const server = spawn(PROGRAM!, args, { stdio: ['ignore', 'ignore', 'pipe'] });
     const lines: string[] = [];
     await new Promise<void>((resolve, reject) => {
@@ -84,7 +94,7 @@ export class TestDirectory {
     });
     const client = new Client({ url });
     await bind(client);
-    const test = new TestDirectory(url, directory, server, client);
+    const test = new TestDirectory(url, tlsUrl, directory, server, client);
     await test.add({ [BASE]: {} });
     return test;
   }

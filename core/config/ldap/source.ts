@@ -1,4 +1,6 @@
-import { connect } from 'node:net';
+import { readFile } from 'node:fs/promises';
+import { connect, isIP } from 'node:net';
+import type { ConnectionOptions, SecureContext } from 'node:tls';
 import type { Client, ClientOptions, Entry } from 'ldapts';
 import { messageOf } from '../../base/errors.js';
 import type { Environment } from '../environment.js';
@@ -7,6 +9,7 @@ import type { Report } from '../errors.js';
 import { isLoopback } from '../http.js';
 import type { ConfigSource, SourceContent } from '../sources/source.js';
 import { parseInteger } from '../values.js';
+import { ldapAuthorities } from './authorities.js';
 import { clusterOfEntries } from './tree.js';
 import type { DirectoryEntry } from './tree.js';
 
@@ -17,12 +20,17 @@ const POLL_MS = 5000;
 const ENTRIES = ['name=cluster', 'cn=cluster'];
 /** Of `ldapi://` without a path. */
 const DEFAULT_SOCKET = '/var/run/ldapi';
+/** The fourth field behind the base holds a URL's extensions (RFC 4516). */
+const START_TLS = /^(\?[^?]*){3}\?(.*,)?!?starttls(,|$)/i;
 
 /** The cluster.conf that a directory holds, under `ldap://HOST/BASE`. */
 export class LdapSource implements ConfigSource {
   readonly name: string;
   private readonly server: string;
   private readonly base: string;
+  private readonly usesStartTls: boolean;
+  /** Built when the configuration is read, because parsing the certificates at each poll would block the event loop. */
+  private trust: { secureContext?: SecureContext } | undefined;
 
   /** @param pollMs between looks at the version */
   constructor(
@@ -34,8 +42,9 @@ export class LdapSource implements ConfigSource {
     const named = urlOf(url);
     const usual = urlOf(variables['COROSYNC_LDAP_URL'] || 'ldap://localhost');
     // The environment must not turn a local socket into a network connection.
-    const { protocol, host } = named.host === '' && named.protocol !== 'ldapi:' ? usual : named;
+    const { protocol, host, search } = named.host === '' && named.protocol !== 'ldapi:' ? usual : named;
     this.server = `${protocol}//${host || (protocol === 'ldapi:' ? encodeURIComponent(DEFAULT_SOCKET) : 'localhost')}`;
+    this.usesStartTls = protocol === 'ldap:' && [named.search, search].some((text) => START_TLS.test(text));
     this.base = named.pathname.replace(/^\//, '') || (variables['COROSYNC_LDAP_BASEDN'] ?? '');
     this.name = this.nameOf(this.base);
   }
@@ -45,19 +54,20 @@ export class LdapSource implements ConfigSource {
     const { COROSYNC_LDAP_BINDDN: name, COROSYNC_LDAP_BINDPWD: password } = this.environment.variables ?? {};
     const { protocol, hostname } = new URL(this.server);
     const isLocal = hostname === 'localhost' || isLoopback(hostname.replace(/^\[|\]$/g, ''));
-    return Boolean(name && password) && protocol === 'ldap:' && !isLocal;
+    return Boolean(name && password) && protocol === 'ldap:' && !this.usesStartTls && !isLocal;
   }
 
   async read(report: Report): Promise<SourceContent> {
     if (this.exposesPassword) {
       const at = { origin: { file: this.name, line: 0 }, key: 'COROSYNC_LDAP_BINDPWD' };
-      report.warn(at, 'the password is sent unencrypted; use ldaps:// or ldapi://');
+      report.warn(at, 'the password is sent unencrypted; use ldaps://, ldapi://, or ldap://HOST/BASE????starttls');
     }
     if (this.base === '')
       this.refuse('it says nowhere where to look: write ldap://HOST/BASE, or set COROSYNC_LDAP_BASEDN');
+    this.trust = await this.loadTrust(report);
     const { entries, referrals } = await this.search('sub').catch((error: unknown) =>
       this.refuse(
-        `the directory cannot be read: ${messageOf(error)}; check its address, and who reads it: COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD`,
+        `the directory cannot be read: ${messageOf(error)}; check its address and certificate, and who reads it: COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD`,
       ),
     );
     // Without the entries behind it, a node could be quorate with a part of the cluster.
@@ -94,8 +104,10 @@ export class LdapSource implements ConfigSource {
   /** Nothing if there is no entry of the cluster. */
   private async search(scope: 'base' | 'sub'): Promise<{ entries: DirectoryEntry[]; referrals: string[] }> {
     const { Client, NoSuchObjectError } = await import('ldapts');
-    const client = new Client({ ...this.endpoint(), timeout: PATIENCE_MS, connectTimeout: PATIENCE_MS });
+    const trust = (this.trust ??= await this.loadTrust());
+    const client = new Client({ ...(await this.endpoint(trust)), timeout: PATIENCE_MS, connectTimeout: PATIENCE_MS });
     try {
+      if (this.usesStartTls) await client.startTLS();
       await this.bind(client);
       for (const entry of ENTRIES) {
         try {
@@ -111,11 +123,40 @@ export class LdapSource implements ConfigSource {
     }
   }
 
-  private endpoint(): Pick<ClientOptions, 'url' | 'createConnection'> {
-    const { protocol, host } = new URL(this.server);
-    if (protocol !== 'ldapi:') return { url: this.server };
+  private async endpoint(trust: ConnectionOptions): Promise<ClientOptions> {
+    const { protocol, host, hostname, port } = new URL(this.server);
     // The library knows no `ldapi:`, whose host is the path of a socket.
-    return { url: 'ldap://localhost', createConnection: () => connect(decodeURIComponent(host)) };
+    if (protocol === 'ldapi:')
+      return { url: 'ldap://localhost', createConnection: () => connect(decodeURIComponent(host)) };
+    if (!this.usesStartTls) return { url: this.server, ...(protocol === 'ldaps:' && { tlsOptions: trust }) };
+    const tls = await import('node:tls');
+    const name = hostname.replace(/^\[|\]$/g, '');
+    let socket: ReturnType<typeof connect> | undefined;
+    return {
+      url: this.server,
+      createConnection: () => {
+        // The library would reconnect without TLS, and send the password.
+        if (socket !== undefined) throw new Error('the server closed the connection');
+        return (socket = connect(Number(port || 389), name));
+      },
+      createSecureConnection: () => {
+        const secure = tls.connect({ ...trust, socket, host: name, ...(isIP(name) === 0 && { servername: name }) });
+        // The library has no timeout for this handshake.
+        return secure.setTimeout(PATIENCE_MS, () => secure.destroy(new Error('TLS timed out')));
+      },
+    };
+  }
+
+  /** The authorities of ldap.conf are trusted in addition to those of Node.js. */
+  private async loadTrust(report?: Report): Promise<{ secureContext?: SecureContext }> {
+    if (!this.usesStartTls && !this.server.startsWith('ldaps:')) return {};
+    const origin = { file: this.name, line: 0 };
+    const named = await ldapAuthorities(this.environment, (key, text) => report?.warn({ origin, key }, text));
+    if (named.length === 0) return {};
+    const { createSecureContext, rootCertificates } = await import('node:tls');
+    const extraFile = this.environment.variables?.['NODE_EXTRA_CA_CERTS'];
+    const extra = extraFile ? await readFile(extraFile, 'latin1').catch(() => []) : [];
+    return { secureContext: createSecureContext({ ca: [...new Set([rootCertificates, extra, named].flat())] }) };
   }
 
   private async bind(client: Client): Promise<void> {
@@ -132,10 +173,10 @@ export class LdapSource implements ConfigSource {
   }
 }
 
-function urlOf(text: string): Pick<URL, 'protocol' | 'host' | 'pathname'> {
+function urlOf(text: string): Pick<URL, 'protocol' | 'host' | 'pathname' | 'search'> {
   try {
-    const { protocol, host, pathname } = new URL(text);
-    return { protocol, host, pathname: decodeURIComponent(pathname) };
+    const { protocol, host, pathname, search } = new URL(text);
+    return { protocol, host, search, pathname: decodeURIComponent(pathname) };
   } catch {
     const problem = 'is no address of a directory; write ldap://HOST/BASE, with "%25" for a "%"';
     throw new ConfigError([{ origin: { file: text, line: 0 }, stage: 'parse', key: '', text: problem }]);
