@@ -1,10 +1,14 @@
 import { expect } from 'chai';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { CsError } from '../../../core/base/errors.js';
 import { requestMessage, responseMessage } from '../../../core/protocol/client-message.js';
 import type { ServiceConnection } from '../../../core/protocol/service-connection.js';
+import { connect as connectToDaemon } from '../../../core/client/connect.js';
+import { socketName } from '../../../core/protocol/libqb/names.js';
 import { connectLibqb } from '../../../core/client/libqb/connect.js';
 import { clientPoller } from '../../../core/client/libqb/poller.js';
 import { Fixture, Request, descriptors, directories, u32, u32s } from './fixture.js';
@@ -19,6 +23,24 @@ async function refusal(promise: Promise<unknown>): Promise<string> {
   expect(error).to.be.instanceOf(CsError);
   return (error as CsError).spec;
 }
+
+describe('a client of a daemon that is not on a ring yet', () => {
+  it('waits until it is, or until its timeout', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'chorale-starting-'));
+    const path = join(directory, 'choraled.sock');
+    const fixture = new Fixture({ nameOf: (service) => socketName(service, { path }) });
+    try {
+      fixture.hub.ready = false;
+      const patient = connectToDaemon('cpg', { path, timeoutMs: NO_TIME });
+      expect(await refusal(connectToDaemon('cpg', { path, timeoutMs: 1000 }))).to.equal('CS_ERR_TRY_AGAIN');
+      fixture.hub.ready = true;
+      (await patient).close();
+    } finally {
+      fixture.server.close();
+      rmSync(directory, { recursive: true });
+    }
+  });
+});
 
 describe("libqb's client over shm", () => {
   it('wakes the daemon once for all that a program sends and awaits in a turn, and earlier for much', async () => {
