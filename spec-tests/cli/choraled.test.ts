@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { CHORALED, TestCluster, run } from './processes.js';
+import { eventually } from '../support/wait.js';
+import { CHORALED, TestCluster, processesWith, run } from './processes.js';
 
 describe('cli: choraled', function () {
   let cluster: TestCluster;
@@ -66,6 +67,26 @@ describe('cli: choraled', function () {
       daemon.child.kill('SIGTERM');
       expect(await daemon.ended()).to.equal(0);
       expect(existsSync(cluster.pidFile(1))).to.equal(false);
+    });
+
+    it('writes and locks the pid file that -l names, as Corosync 3.1.9 does', async () => {
+      await make();
+      const file = join(cluster.directory, 'corosync.pid');
+      const refused = await run(
+        CHORALED,
+        ['-f', '-l', join(file, 'below'), ...cluster.daemonArguments(1)],
+        cluster.env,
+      );
+      expect([refused.code, refused.stderr.includes('Point -l')]).to.deep.equal([17, true]);
+      expect((await run(CHORALED, ['-l', file, ...cluster.daemonArguments(1)], cluster.env)).code).to.equal(0);
+      const pid = Number(readFileSync(cluster.pidFile(1), 'utf8'));
+      try {
+        expect(readFileSync(file, 'utf8')).to.equal(`${pid}\n`);
+      } finally {
+        process.kill(pid, 'SIGTERM');
+      }
+      await eventually('the daemon to end', () => processesWith(cluster.directory).length === 0);
+      expect([existsSync(file), existsSync(cluster.pidFile(1))]).to.deep.equal([false, false]);
     });
 
     it('takes over the pid file of a daemon that was killed', async () => {

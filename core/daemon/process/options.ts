@@ -20,6 +20,8 @@ export interface RunOptions {
   /** Names one of several nodes of this host; wins over `system.instance`. */
   readonly instance?: string;
   readonly foreground: boolean;
+  /** A second pid file, at the path that the caller expects. */
+  readonly pidFile?: string;
   /** No real-time priority, whatever the configuration says. */
   readonly plainPriority?: true;
   /** Leave the ring when standard input ends. */
@@ -34,6 +36,7 @@ export const BACKGROUND_FLAG = '--in-background';
 interface Flags {
   foreground?: true;
   config: string;
+  lockFile?: string;
   checkConfig?: true;
   version?: true;
   instance?: string;
@@ -84,6 +87,7 @@ export function readDaemonArguments(
       config,
       ...instance,
       foreground: flags.foreground === true,
+      ...(flags.lockFile !== undefined && { pidFile: flags.lockFile }),
       ...(flags.plainPriority && { plainPriority: true }),
       withStdin: flags.withStdin === true,
       background: flags.inBackground === true,
@@ -107,6 +111,7 @@ export function daemonProgram(): Command {
       'check the configuration and what a start needs of this host, print all that is wrong, and exit',
     )
     .option('-i, --instance <name>', 'run as this node of the nodelist, where several nodes share a host')
+    .option('-l, --lock-file <file>', 'write the pid to this file too, and lock it')
     .option('-p, --plain-priority', 'run without real-time priority, whatever the configuration says')
     .addOption(
       new Option('--join <cluster>', 'join the cluster of this name without a configuration').conflicts('config'),

@@ -10,13 +10,13 @@ export class PidFile {
   private constructor(readonly path: string) {}
 
   /** Creates and locks the file. Throws a StartError when another daemon has it, or it cannot be made. */
-  static lock(path: string, native: Pick<NativeAddon, 'lockPidFile'>): PidFile {
+  static lock(path: string, native: Pick<NativeAddon, 'lockPidFile'>, isNamedByOption = false): PidFile {
     let holder: { locked: boolean; pid: number };
     try {
-      prepareDirectory(path);
+      if (!isNamedByOption) prepareDirectory(path);
       holder = native.lockPidFile(path);
     } catch (error) {
-      throw pidFileError(path, error);
+      throw pidFileError(path, error, isNamedByOption);
     }
     if (!holder.locked) {
       const who = holder.pid === 0 ? 'another daemon' : `a daemon with pid ${holder.pid}`;
@@ -38,11 +38,11 @@ export class PidFile {
   }
 }
 
-export function pidFileError(path: string, cause: unknown): StartError {
+export function pidFileError(path: string, cause: unknown, isNamedByOption = false): StartError {
   return new StartError(
     DaemonExit.PID_FILE,
     `the pid file ${path} cannot be locked: ${messageOf(cause)}. ` +
-      'Set CHORALE_RUN_DIR to a directory that this user can write to.',
+      `${isNamedByOption ? 'Point -l' : 'Set CHORALE_RUN_DIR'} to a directory that this user can write to.`,
     { cause },
   );
 }

@@ -62,6 +62,7 @@ class DaemonProcess {
   private logging: Logging | undefined;
   private config: ClusterConfig | undefined;
   private pidFile: PidFile | undefined;
+  private namedPidFile: PidFile | undefined;
   /** Kept while the node is made: see Rehearsal. */
   rehearsal: Rehearsal | undefined;
   private readonly recent = new RecentLines();
@@ -87,6 +88,9 @@ class DaemonProcess {
     const native = loadNative();
     const socket = resolve(socketPath(config.system.runName));
     this.pidFile = PidFile.lock(pidFilePath(config), native);
+    // The usual file stays: it guards the clients' sockets beside it.
+    if (this.options.pidFile !== undefined)
+      this.namedPidFile = PidFile.lock(resolve(this.options.pidFile), native, true);
     enterStateDirectory(config);
     // Half of what a start touches is never needed again. The rehearsal brings back what a node needs, before it is locked.
     native.releaseMemory();
@@ -142,6 +146,7 @@ class DaemonProcess {
 
   async finish(exitCode: number): Promise<number> {
     if (this.pidFile !== undefined) loadNative().endWithin(END_DEADLINE_MS, exitCode);
+    this.namedPidFile?.remove();
     this.pidFile?.remove();
     const how = exitCode === DaemonExit.OK ? 'normally' : `with exit code ${exitCode}`;
     this.logging?.loggerOf('MAIN').log('notice', `Chorale Cluster Engine exiting ${how}`);
