@@ -62,6 +62,14 @@ describe('choraled -t: what a start would need', () => {
     expect((await check()).lines.join('\n')).to.not.match(/quorum provider/);
   });
 
+  it('warns of nodes on several machines that rely on the default of secauth', async () => {
+    const text = readFileSync(cluster.configFile(1), 'utf8').replace('127.0.0.3', '192.0.2.3');
+    writeFileSync(cluster.configFile(1), text);
+    expect((await check()).lines.join('\n')).to.match(/warning: .*totem.secauth is not set/);
+    writeFileSync(cluster.configFile(1), text.replace('totem {', 'totem {\nsecauth: off'));
+    expect((await check()).lines.join('\n')).to.not.match(/secauth/);
+  });
+
   it('what is wrong with a file of a plugin, with which the node starts all the same', async () => {
     writeFileSync(join(cluster.directory, 'amf.json'), '{\n  "applications": { "shop": { "colour": "red" } }\n}\n');
     add('service {\nname: chorale/amf\n}');

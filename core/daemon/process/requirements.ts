@@ -59,6 +59,12 @@ export function doubtsOnHost(config: ClusterConfig, call: Call): string[] {
       'there is no quorum provider, so each side of a partition counts as quorate: add "quorum { provider: corosync_votequorum }"',
     );
   }
+  if (reliesOnDefaultOfSecauth(config)) {
+    doubts.push(
+      "packets are not encrypted, because totem.secauth is not set, but Corosync's development version encrypts by default: " +
+        'write "secauth: on" or "secauth: off" before such a node joins',
+    );
+  }
   if (system.schedRr && config.satellite === undefined && !mayHaveRealTimePriority()) {
     doubts.push(
       'this user gets no real-time priority, and a busy machine can delay the token past its time-out: run the daemon as root, or ' +
@@ -105,6 +111,12 @@ export function doubtfulName({ file, nodes, localNode, system, satellite }: Clus
 export function throwMissing(missing: readonly StartError[]): void {
   const [first] = missing;
   if (first !== undefined) throw new StartError(first.exitCode, missing.map(messageOf).join('\n'));
+}
+
+/** Whether the file would mean another thing to Corosync's main branch. A cluster on one machine has no Corosync nodes. */
+function reliesOnDefaultOfSecauth({ entries, nodes, totem }: ClusterConfig): boolean {
+  const isWritten = entries.some(({ path }) => /^totem\.(secauth|crypto_cipher|crypto_hash)$/.test(path));
+  return !isWritten && totem.transport !== 'iba' && nodes.slice(1).some(({ address }) => !isLoopback(address));
 }
 
 /** Where the daemon's pid file is; the sockets are beside it. */
