@@ -80,6 +80,10 @@ describe('the Debian package, on Debian 13', function () {
     await run('rm -r /etc/systemd/system/choraled.service.d && systemctl daemon-reload && systemctl restart choraled');
   });
 
+  it('brings a service for firewalld and an exception for needrestart', async () => {
+    await run('test -s /usr/lib/firewalld/services/chorale.xml && perl -c /etc/needrestart/conf.d/chorale.conf');
+  });
+
   it('keeps the daemon and what was configured through an upgrade', async () => {
     await run('echo CHORALED_OPTIONS=-p > /etc/default/choraled');
     const pid = await run('systemctl show --value --property MainPID choraled');
