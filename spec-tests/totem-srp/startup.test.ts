@@ -112,6 +112,7 @@ describe('totem srp: ring ids that cannot be stored', () => {
     bench.clock.advance(1);
     expect(bench.ring.phase).to.equal('commit');
     far(bench);
+    expect(bench.log.join('\n')).to.match(/notice Using the random ring sequence \d+, .*the disk is slow or failing/);
   });
 
   it('a damaged file, or one that cannot be read, needs no hand: it is told of, and a good one is written', () => {

@@ -112,6 +112,10 @@ export class RingSequences {
     const { ring } = this;
     const steps = counted + RANDOM_STEPS * RING_SEQ_STEP <= RING_SEQ_FAR ? RANDOM_STEPS : FAR_RANDOM_STEPS;
     const drawn = counted + RING_SEQ_STEP * (1 + ring.entropy.below(steps - 1));
+    const cause = this.forgotten
+      ? 'the stored one is damaged'
+      : 'the next one could not be written to the state directory in time (the disk is slow or failing)';
+    ring.logger.log('notice', `Using the random ring sequence ${drawn}, so that none is used twice: ${cause}.`);
     this.forgotten = false;
     this.save(drawn);
     return drawn;
