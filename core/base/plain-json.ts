@@ -5,7 +5,11 @@ export function asText(value: unknown): string {
 
 /** As `asText`, over several lines if `indent` is given; undefined for undefined. */
 export function plainJson(value: unknown, indent?: number): string {
-  return JSON.stringify(value, plain, indent);
+  // JSON.stringify leaves these as they are, and a terminal obeys them.
+  return (JSON.stringify(value, plain, indent) as string | undefined)?.replace(
+    /[\x7f-\x9f\u2028\u2029\p{Bidi_Control}]/gu,
+    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  ) as string;
 }
 
 function plain(_key: string, value: unknown): unknown {

@@ -41,6 +41,9 @@ export type { LibraryOptions } from '../client/ais/daemon-bindings.js';
 export { byteView, toBytes, toWritableBytes } from '../base/bytes.js';
 export type { Bytes } from '../base/bytes.js';
 
+// Names and text from programs, for dumps and logs
+export { printable, printableName } from '../base/printable.js';
+
 // Connections
 export { CsError, CsErrorCode } from '../base/errors.js';
 export type { ServiceConnection } from '../protocol/service-connection.js';

@@ -1,5 +1,5 @@
 import { LATER, ReplicatedEngine, first, formatRingId, nodeOfOwner, runOfOwner } from 'chorale/sdk/engine';
-import { SaError, SaErrorCode, isTime, keyBytes } from 'chorale/sdk/library';
+import { SaError, SaErrorCode, isTime, keyBytes, printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, Configuration, OrderedContext, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import type { Nothing, Operation } from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
@@ -57,7 +57,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     const { checkpoints } = this.state;
     return Object.fromEntries(
       first(checkpoints.values(), most).map((one) => [
-        one.unlinked ? `${one.name} (${one.id})` : one.name,
+        printableName(one.name) + (one.unlinked ? ` (${one.id})` : ''),
         one.describe(),
       ]),
     );

@@ -1,5 +1,5 @@
 import { ReplicatedEngine, nodeOfOwner } from 'chorale/sdk/engine';
-import { SaError, fromMilliseconds } from 'chorale/sdk/library';
+import { SaError, fromMilliseconds, printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import { EventSpace } from './event-space.js';
 import type { RetentionEffects } from './event-space.js';
@@ -86,7 +86,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     const channels = [...this.state.channels].map(({ name, unlinked, opens, retained }) => {
       const open: Record<number, number> = {};
       for (const { owner } of opens.values()) open[nodeOfOwner(owner)] = (open[nodeOfOwner(owner)] ?? 0) + 1;
-      return { name, unlinked, open, retained: [...retained.keys()].map(String) };
+      return { name: printableName(name), unlinked, open, retained: [...retained.keys()].map(String) };
     });
     return { channels, waiting: Object.fromEntries(this.subscribers.waiting) };
   }

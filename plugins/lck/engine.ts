@@ -1,4 +1,5 @@
 import { LATER, ReplicatedEngine, first, nodeOfOwner } from 'chorale/sdk/engine';
+import { printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
 import type { LockEffects } from './lock-space.js';
@@ -61,7 +62,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       `${owner}#${lock} ${mode === 2 ? 'EX' : 'PR'}${orphan ? ' orphan' : ''}`;
     return Object.fromEntries(
       first(this.state.resources.values(), most).map(({ name, opens, granted, queue }) => [
-        name,
+        printableName(name),
         { open: opens.size, granted: [...granted].map(text), waiting: [...queue].map(text) },
       ]),
     );

@@ -1,5 +1,5 @@
 import { LATER, ReplicatedEngine, nodeOfOwner } from 'chorale/sdk/engine';
-import { SaError, keyBytes, nameKey, nameText } from 'chorale/sdk/library';
+import { SaError, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, Configuration, OrderedContext, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import type { Operation } from 'chorale/sdk/library';
 import { Followers } from './followers.js';
@@ -163,11 +163,10 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   /** By name: who has a queue open (`NODE.RUN.CONNECTION`), and its messages by priority as `OWNER/SEQUENCE`; the groups. */
   dump(): unknown {
     const { queues, groups, requests } = this.state;
-    const text = (key: string): string => nameText(keyBytes(key));
     return {
       queues: Object.fromEntries(
         [...queues.values()].map(({ id, name, owner, unlinked, areas, closeTime, taken }) => [
-          unlinked ? `${text(name)} (unlinked, ${id})` : text(name),
+          unlinked ? `${printableName(name)} (unlinked, ${id})` : printableName(name),
           {
             owner,
             closeTime: String(closeTime),
@@ -178,8 +177,8 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       ),
       groups: Object.fromEntries(
         [...groups.values()].map(({ name, policy, members, cursor }) => [
-          text(name),
-          { policy, members: [...members].map(text), cursor },
+          printableName(name),
+          { policy, members: [...members].map(printableName), cursor },
         ]),
       ),
       requests: [...requests.keys()].map(String),

@@ -51,9 +51,9 @@ describe('daemon: metrics', () => {
   });
 
   it("keep users' text in its label", () => {
-    const clusterName = 'a"} 1\nb\\';
+    const clusterName = 'a"} 1\nb\\\u202eö';
     expect(series('chorale_build_info', { clusterName })).to.deep.equal([
-      'chorale_build_info{version="0.1.0",cluster="a\\"} 1\\nb\\\\",node_id="2"} 1',
+      'chorale_build_info{version="0.1.0",cluster="a\\"} 1\\nb\\\\\\\\xe2\\\\x80\\\\xaeö",node_id="2"} 1',
     ]);
   });
 

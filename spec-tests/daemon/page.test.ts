@@ -87,6 +87,8 @@ describe('daemon: the page (needs chromium)', () => {
     await page.getByRole('heading', { level: 1, name: EVIL }).waitFor();
     expect(await page.locator('img, main script').count()).to.equal(0);
     expect(await page.evaluate('window.harmed')).to.equal(undefined);
+    served.daemon.picture = clusterPicture({ clusterName: 'Größe\u202e' });
+    await page.getByRole('heading', { level: 1, name: 'Größe\\xe2\\x80\\xae' }).waitFor();
   });
 
   it('is live, and leaves alone what the reader does', async () => {

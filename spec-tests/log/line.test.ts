@@ -40,7 +40,7 @@ describe('a line of the log', () => {
 
   it('cannot be ended or coloured by what it quotes', () => {
     expect(formatLine(line('a\nb\r\x1b[31mc\u2028\td'), 'stderr', 'off', IDENTITY)).to.equal(
-      'notice  [TOTEM ] a\\x0ab\\x0d\\x1b[31mc\\x2028\td',
+      'notice  [TOTEM ] a\\x0ab\\x0d\\x1b[31mc\\xe2\\x80\\xa8\td',
     );
   });
 });

@@ -50,6 +50,8 @@ const NAMES: readonly (CmapTypeName | undefined)[] = [
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
+/** @internal The bytes of strings that are not valid UTF-8, so that the command can show them. */
+export const undecodedBytes = new WeakMap<CmapEntry, Uint8Array>();
 
 /** The name of a type by its number in the protocol; an unknown one is shown as bytes. */
 export function typeNameOf(type: number): CmapTypeName {
@@ -70,7 +72,10 @@ export function fromWire(type: number, bytes: Uint8Array): CmapEntry | undefined
   }
   if (name === 'binary') return { type: name, value: bytes };
   const end = bytes.indexOf(0);
-  return { type: 'string', value: decoder.decode(end < 0 ? bytes : bytes.subarray(0, end)) };
+  const text = end < 0 ? bytes : bytes.subarray(0, end);
+  const entry = { type: 'string', value: decoder.decode(text) } as const;
+  if (entry.value.includes('\ufffd')) undecodedBytes.set(entry, text.slice());
+  return entry;
 }
 
 /** A value as it travels to the service: text without its zero byte. */

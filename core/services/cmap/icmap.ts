@@ -1,6 +1,7 @@
 import { isCmapKey } from '../../base/cmap-key.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
+import { printableName } from '../../base/printable.js';
 import { KeyTrackers } from './key-trackers.js';
 import {
   adjustedValue,
@@ -88,7 +89,7 @@ export class Icmap implements KeyMap {
 
   string(key: string): string | undefined {
     const value = this.values.get(key);
-    return value?.type === ValueType.STRING ? textOf(value) : undefined;
+    return value?.type === ValueType.STRING ? printableName(value.bytes.subarray(0, -1)) : undefined;
   }
 
   setNumber(key: string, type: NumericType, value: number | bigint): CsErrorNumber {

@@ -1,5 +1,6 @@
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
+import { printableName } from '../../base/printable.js';
 import { event } from '../../protocol/packet.js';
 import { NAME_BYTES, NAME_LIMIT, nameField, ResponseId, Size } from '../../protocol/cpg.js';
 import type { Session } from './sessions.js';
@@ -44,9 +45,9 @@ export class Group {
     return (this.head ??= event(ResponseId.DELIVER_EVENT, Size.DELIVER_EVENT).put(24, this.field).bytes);
   }
 
-  /** The name for people: printable characters as they are, other bytes as \xNN. */
+  /** The name for display. */
   get text(): string {
-    return this.key.replace(/[^ -[\]-~]/g, (c) => `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`);
+    return printableName(this.key);
   }
 
   find(nodeId: number, pid: number): Process | undefined {

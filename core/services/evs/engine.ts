@@ -1,4 +1,5 @@
 import { CsErrorCode } from '../../base/errors.js';
+import { printableName } from '../../base/printable.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
@@ -13,7 +14,6 @@ import {
   EvsGuarantee,
   GROUP_BYTES,
   GROUP_LIMIT,
-  groupName,
   GroupsAt,
   groupsAt,
   MEMBERSHIP_LIST_AT,
@@ -112,7 +112,10 @@ export class EvsEngine implements ServiceEngine {
 
   dump(): unknown {
     return {
-      groups: this.groups.map(({ key, sessions }) => ({ group: groupName(key), clients: sessions.length })),
+      groups: this.groups.map(({ key, sessions }) => ({
+        group: printableName(key.subarray(0, key.includes(0) ? key.indexOf(0) : undefined)),
+        clients: sessions.length,
+      })),
       clients: this.sessions.size,
       delivered: this.delivered,
       refused: this.refusals.count,

@@ -1,5 +1,6 @@
 import type { CmapEntry, CmapTypeName } from '../../../client/cmap/index.js';
-import { printable } from '../printable.js';
+import { undecodedBytes } from '../../../client/cmap/values.js';
+import { printable, printableName } from '../../../base/printable.js';
 
 /** Type names as corosync-cmapctl prints them. */
 const SHORT: Readonly<Partial<Record<CmapTypeName, string>>> = {
@@ -28,8 +29,10 @@ export function valueText(entry: CmapEntry, binary: boolean): string {
       return entry.value.toFixed(6);
     case 'binary':
       return binary ? Buffer.from(entry.value).toString('hex') : '';
-    case 'string':
-      return printable(entry.value);
+    case 'string': {
+      const bytes = undecodedBytes.get(entry);
+      return bytes === undefined ? printable(entry.value) : printableName(bytes);
+    }
     default:
       return `${entry.value}`;
   }

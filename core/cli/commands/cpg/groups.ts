@@ -6,7 +6,7 @@ import { withService } from '../context.js';
 import type { DaemonChoice } from '../context.js';
 import { show } from '../options.js';
 import type { JsonOption } from '../options.js';
-import { printable } from '../printable.js';
+import { printableName } from '../../../base/printable.js';
 import type { CommandIo } from '../command-io.js';
 import { tableLines } from '../table.js';
 
@@ -41,7 +41,7 @@ function groupLines(
   nodes: ReadonlyMap<number, ClusterNode> | undefined,
   io: CommandIo,
 ): string[] {
-  const text = (name: Uint8Array): string => (options.raw ? decoder.decode(name) : printable(decoder.decode(name)));
+  const text = (name: Uint8Array): string => (options.raw ? decoder.decode(name) : printableName(name));
   if (options.names) return groups.map(({ name }) => text(name));
   const rows = groups.flatMap(({ name, members }) =>
     members.map(({ pid, nodeId }) => ({ group: text(name), pid: `${pid}`, nodeId })),

@@ -4,6 +4,7 @@ import { openCpg } from '../../../client/cpg/index.js';
 import type { CpgEvent, CpgMember, CpgMemberChange } from '../../../client/cpg/index.js';
 import { followService } from '../context.js';
 import type { DaemonChoice, Output } from '../context.js';
+import { plainJson } from '../../../base/plain-json.js';
 import { printable } from '../printable.js';
 
 export interface SendOptions {
@@ -57,7 +58,7 @@ export async function listen(
     options.stop.addEventListener('abort', leave, { once: true });
     let messages = 0;
     for await (const event of events) {
-      output.out(options.json ? JSON.stringify(plainEvent(event)) : eventText(event));
+      output.out(options.json ? plainJson(plainEvent(event)) : eventText(event));
       if (event.kind === 'message' && ++messages === options.count) break;
     }
     options.stop.removeEventListener('abort', leave);

@@ -1,3 +1,5 @@
+import { printable } from '../../../base/printable.js';
+
 export type Labels = Readonly<Record<string, string | number>>;
 
 /** A number, with its labels if there may be several. */
@@ -49,7 +51,8 @@ function escaped(text: string): string {
 }
 
 function quoted(text: string): string {
-  return escaped(text).replaceAll('"', '\\"');
+  // The format has an escape of its own for a line feed.
+  return escaped(text.replace(/[^\n]+/g, printable)).replaceAll('"', '\\"');
 }
 
 function numberText(value: number): string {

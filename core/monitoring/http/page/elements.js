@@ -13,8 +13,21 @@ function filled(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value !== undefined && value !== false) element.setAttribute(name, value === true ? '' : value);
   }
-  element.append(...children.flat(Infinity).filter((child) => child !== undefined && child !== ''));
+  element.append(
+    ...children
+      .flat(Infinity)
+      .filter((child) => child !== undefined && child !== '')
+      .map(printable),
+  );
   return element;
+}
+
+/** Escapes text as core/base/printable.ts does. */
+function printable(child) {
+  if (typeof child !== 'string') return child;
+  return child.replace(/(?!\t)[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, (char) =>
+    encodeURIComponent(char).toLowerCase().replaceAll('%', '\\x'),
+  );
 }
 
 /** Gives an element what is in others. What is the same stays as it is, with its focus, its selection and its open parts. */
