@@ -20,6 +20,8 @@ import { Expiries } from './expiries.js';
 import { Expired, Gone } from './messages.proto.js';
 import { OwnerNames, nodeOfOwner, ownerId, runOfOwner } from './owner.js';
 import type { OwnerId } from './owner.js';
+import { encoded } from './snapshot-blocks.js';
+import type { SnapshotRecord } from './snapshot-blocks.js';
 import { StateTransfer } from './state-transfer.js';
 import type { Branch, Participant, TransferResult } from './state-transfer.js';
 
@@ -190,8 +192,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** An empty state. */
   protected abstract stage(): S;
 
-  /** A state as records of any length, in an order that `load` can take them in. A generator is read bit by bit. */
-  protected abstract snapshot(state: S): Iterable<Uint8Array>;
+  /**
+   * A state as records of any length, in an order that `load` can take them in. A generator is read bit by bit. A merge does not send
+   * runs of records that are equal on all sides.
+   */
+  protected abstract snapshot(state: S): Iterable<SnapshotRecord<S>>;
 
   /** Adds a record of a snapshot to a stage. */
   protected abstract load(stage: S, record: Uint8Array): void;
@@ -517,7 +522,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   private get isUntouched(): boolean {
-    return !this.touched && sameRecords(this.snapshot(this.state), this.snapshot(this.stage()));
+    return !this.touched && sameRecords(encoded(this.snapshot(this.state)), encoded(this.snapshot(this.stage())));
   }
 
   private transferSource(generation: number, mayCatchUp: boolean): ConstructorParameters<typeof StateTransfer<S>>[0] {

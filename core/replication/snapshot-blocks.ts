@@ -13,32 +13,48 @@ const LARGE_RECORD_BYTES = 16 * 1024;
 /** Bytes at each end of a record that decide whether a block ends with it. */
 const SAMPLE_BYTES = 96;
 
+/** A large record that a merge compares and reuses without copying it. */
+export interface LazyRecord<S> {
+  /** Bytes that determine the record, such as a header and a view of the state's own memory. */
+  readonly content: readonly Uint8Array[];
+  /** The record as `load` gets it on another node. */
+  encode(): Uint8Array;
+  /** Has the effect of `load` with this record. It is called instead when another branch has an equal record. */
+  loadInto(stage: S): void;
+}
+
+export type SnapshotRecord<S> = Uint8Array | LazyRecord<S>;
+
 /** Consecutive records of a snapshot. */
-export interface Block {
+export interface Block<S> {
   readonly digest: Uint8Array;
-  readonly records: readonly Uint8Array[];
+  readonly records: readonly SnapshotRecord<S>[];
 }
 
 /** The work of encoding, hashing or loading a record, in bytes. */
-export function costOf(record: Uint8Array): number {
-  return record.length + RECORD_COST;
+export function costOf<S>(record: SnapshotRecord<S>): number {
+  return contentOf(record).reduce((sum, { length }) => sum + length, RECORD_COST);
+}
+
+export function* encoded<S>(records: Iterable<SnapshotRecord<S>>): Generator<Uint8Array, void> {
+  for (const record of records) yield 'content' in record ? record.encode() : record;
 }
 
 /**
  * Splits a snapshot into blocks. Their boundaries depend on the content and not on the position, so two snapshots that differ in
  * a few inserted, removed or changed records have all other blocks in common.
  */
-export function* blocksOf(snapshot: Iterable<Uint8Array>): Generator<Block, void> {
-  let records: Uint8Array[] = [];
+export function* blocksOf<S>(snapshot: Iterable<SnapshotRecord<S>>): Generator<Block<S>, void> {
+  let records: SnapshotRecord<S>[] = [];
   let cost = 0;
-  const take = (): Block => {
+  const take = (): Block<S> => {
     const block = { digest: digestOf(records), records };
     records = [];
     cost = 0;
     return block;
   };
   for (const record of snapshot) {
-    const isLarge = record.length >= LARGE_RECORD_BYTES;
+    const isLarge = 'content' in record || record.length >= LARGE_RECORD_BYTES;
     if (isLarge && records.length > 0) yield take();
     records.push(record);
     cost += costOf(record);
@@ -47,9 +63,14 @@ export function* blocksOf(snapshot: Iterable<Uint8Array>): Generator<Block, void
   if (records.length > 0) yield take();
 }
 
-function digestOf(records: readonly Uint8Array[]): Uint8Array {
-  const hash = createHash('sha256').update(`${records.map(({ length }) => length).join()};`);
-  for (const record of records) hash.update(record);
+function contentOf<S>(record: SnapshotRecord<S>): readonly Uint8Array[] {
+  return 'content' in record ? record.content : [record];
+}
+
+function digestOf<S>(records: readonly SnapshotRecord<S>[]): Uint8Array {
+  const contents = records.map(contentOf);
+  const hash = createHash('sha256').update(JSON.stringify(contents.map((parts) => parts.map(({ length }) => length))));
+  for (const parts of contents) for (const part of parts) hash.update(part);
   return hash.digest().subarray(0, DIGEST_BYTES);
 }
 

@@ -1,20 +1,20 @@
 import { concat } from '../base/bytes.js';
 import type { BlockList } from './messages.proto.js';
 import { DIGEST_BYTES } from './snapshot-blocks.js';
-import type { Block } from './snapshot-blocks.js';
+import type { Block, SnapshotRecord } from './snapshot-blocks.js';
 
 /** Blocks that one message lists. */
 const MAX_LISTED = 1024;
 
 /** Blocks by the keys of their digests. */
-export type BlockIndex = ReadonlyMap<string, Block>;
+type BlockIndex<S> = ReadonlyMap<string, Block<S>>;
 
-export function indexOf(blocks: readonly Block[]): BlockIndex {
+export function indexOf<S>(blocks: readonly Block<S>[]): BlockIndex<S> {
   return new Map(blocks.map((block) => [keyOf(block.digest), block]));
 }
 
 /** The messages that list the blocks of a snapshot. */
-export function* listsOf(blocks: readonly Block[]): Generator<BlockList, void> {
+export function* listsOf<S>(blocks: readonly Block<S>[]): Generator<BlockList, void> {
   for (let at = 0; at === 0 || at < blocks.length; at += MAX_LISTED) {
     const some = blocks.slice(at, at + MAX_LISTED);
     yield {
@@ -30,7 +30,7 @@ export function* listsOf(blocks: readonly Block[]): Generator<BlockList, void> {
  * branch requests those that its own snapshot lacks, and the sender multicasts the blocks that any member has requested. All members
  * deliver the same lists and requests, so they know which blocks these are.
  */
-export class SnapshotDelta {
+export class SnapshotDelta<S> {
   /** The list of blocks is complete. */
   listed = false;
   private readonly blocks: { readonly key: string; readonly count: number; requested: boolean }[] = [];
@@ -53,7 +53,7 @@ export class SnapshotDelta {
   }
 
   /** A bit for each listed block that `own` lacks. */
-  missingIn(own: BlockIndex): Uint8Array {
+  missingIn(own: BlockIndex<S>): Uint8Array {
     const bits = new Uint8Array(Math.ceil(this.blocks.length / 8));
     this.blocks.forEach(({ key }, at) => {
       if (!own.has(key)) bits[at >> 3]! |= 1 << (at & 7);
@@ -67,7 +67,7 @@ export class SnapshotDelta {
   }
 
   /** The records that the sender of `blocks` has to send. */
-  requestedOf(blocks: readonly Block[]): Uint8Array[] {
+  requestedOf(blocks: readonly Block<S>[]): SnapshotRecord<S>[] {
     return blocks.flatMap(({ records }, at) => (this.blocks[at]!.requested ? records : []));
   }
 
@@ -76,21 +76,21 @@ export class SnapshotDelta {
   }
 
   /** The whole snapshot, from `own` and from what arrives. Undefined: the next record has not arrived yet. */
-  records(own: BlockIndex): Iterable<Uint8Array | undefined> {
+  records(own: BlockIndex<S>): Iterable<SnapshotRecord<S> | undefined> {
     // The last block first, so that the memory of each can be freed once it is loaded.
     const sources = this.blocks.map(({ key, count, requested }) => (requested ? count : own.get(key)!)).reverse();
     return this.read(sources);
   }
 
   /** A number stands for so many records that arrive. */
-  private *read(sources: (Block | number)[]): Generator<Uint8Array | undefined, void> {
+  private *read(sources: (Block<S> | number)[]): Generator<SnapshotRecord<S> | undefined, void> {
     for (let source = sources.pop(); source !== undefined; source = sources.pop()) {
       if (typeof source === 'number') {
         while (this.arrived.length < source) yield undefined;
         yield* this.arrived.splice(0, source);
       } else {
         // A copy, because a stage may keep and change a record, and another stage may need the same block.
-        for (const record of source.records) yield new Uint8Array(record);
+        for (const record of source.records) yield 'content' in record ? record : new Uint8Array(record);
       }
     }
   }

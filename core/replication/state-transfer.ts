@@ -5,8 +5,8 @@ import { inMergeOrder, latestRing } from './branch-order.js';
 import type { QuorateRing } from './branch-order.js';
 import type { Deadline, Expiries } from './expiries.js';
 import { Chunk, Hello } from './messages.proto.js';
-import { blocksOf, costOf } from './snapshot-blocks.js';
-import type { Block } from './snapshot-blocks.js';
+import { blocksOf, costOf, encoded } from './snapshot-blocks.js';
+import type { Block, SnapshotRecord } from './snapshot-blocks.js';
 import { chunksOf } from './snapshot-chunks.js';
 import type { ChunkContent } from './snapshot-chunks.js';
 import { SnapshotDelta, indexOf, listsOf } from './snapshot-delta.js';
@@ -79,7 +79,7 @@ export interface TransferSource<S> {
   hasService(node: number): boolean;
   announcement(): Uint8Array;
   /** The state as records of any length. It is read a few at a time; the state does not change meanwhile. */
-  snapshot(): Iterable<Uint8Array>;
+  snapshot(): Iterable<SnapshotRecord<S>>;
   /** An empty state to load another branch into. */
   stage(): S;
   /** Adds one record of a snapshot to a stage. */
@@ -111,7 +111,7 @@ interface Staged<S> {
   /** The beginning of a record that was cut. */
   cut: Uint8Array[];
   /** Undefined: the sender sends its whole snapshot. */
-  delta?: SnapshotDelta;
+  delta?: SnapshotDelta<S>;
   complete: boolean;
 }
 
@@ -198,7 +198,7 @@ export class StateTransfer<S> {
     if (allKnown && this.chunks === undefined && this.mayCompare && !this.fitsInBatch) {
       return this.multicast({ blocks: { digests: new Uint8Array(0), counts: [], last: false } });
     }
-    this.chunks ??= chunksOf(this.source.snapshot(), this.source.expiries.records());
+    this.chunks ??= this.chunksWith(this.source.snapshot());
     this.sendBatch(this.chunks);
     return this.allSent || (allKnown && this.allCatchUp);
   }
@@ -351,7 +351,8 @@ export class StateTransfer<S> {
           yield 'wait';
           continue;
         }
-        this.load(staged, record, false);
+        if ('content' in record) record.loadInto(staged.state!);
+        else this.load(staged, record, false);
         cost += costOf(record);
         if (cost < STEP_COST) continue;
         cost = 0;
@@ -369,11 +370,11 @@ export class StateTransfer<S> {
   }
 
   /** Exchanges the lists of blocks and the requests. Returns the snapshots that this node has to load. */
-  private *compare(): Generator<Step, [Staged<S>, Iterable<Uint8Array | undefined>][]> {
+  private *compare(): Generator<Step, [Staged<S>, Iterable<SnapshotRecord<S> | undefined>][]> {
     const own = this.hasToSend ? this.staged.get(this.lineage)!.delta : undefined;
     const others = [...this.staged.values()].filter(({ delta, state }) => delta !== undefined && state !== undefined);
     if (own === undefined && others.length === 0) return [];
-    const blocks: Block[] = [];
+    const blocks: Block<S>[] = [];
     let cost = 0;
     for (const block of blocksOf(this.source.snapshot())) {
       blocks.push(block);
@@ -389,8 +390,12 @@ export class StateTransfer<S> {
       this.control.push({ request: { node: sender, missing: delta!.missingIn(index) } });
     }
     while (own?.allRequested === false || others.some(({ delta }) => !delta!.allRequested)) yield 'wait';
-    if (own !== undefined) this.chunks = chunksOf(own.requestedOf(blocks), this.source.expiries.records());
+    if (own !== undefined) this.chunks = this.chunksWith(own.requestedOf(blocks));
     return others.map((staged) => [staged, staged.delta!.records(index)]);
+  }
+
+  private chunksWith(records: Iterable<SnapshotRecord<S>>): Generator<ChunkContent, void> {
+    return chunksOf(encoded(records), this.source.expiries.records());
   }
 
   private load(staged: Staged<S>, record: Uint8Array, isDeadline: boolean): void {
@@ -411,7 +416,7 @@ export class StateTransfer<S> {
   /** Sending so little is quicker than comparing it. */
   private get fitsInBatch(): boolean {
     let [chunks, records] = [0, 0];
-    for (const chunk of chunksOf(this.source.snapshot(), this.source.expiries.records())) {
+    for (const chunk of this.chunksWith(this.source.snapshot())) {
       records += chunk.records.length;
       if (!chunk.last && (++chunks >= BATCH_CHUNKS || records >= BATCH_RECORDS)) return false;
     }

@@ -1,6 +1,14 @@
 import { LATER, ReplicatedEngine, first, formatRingId, nodeOfOwner, runOfOwner } from 'chorale/sdk/engine';
 import { SaError, SaErrorCode, isTime, keyBytes, printableName } from 'chorale/sdk/library';
-import type { Activation, Branch, Configuration, OrderedContext, OwnerId, PluginContext } from 'chorale/sdk/engine';
+import type {
+  Activation,
+  Branch,
+  Configuration,
+  OrderedContext,
+  OwnerId,
+  PluginContext,
+  SnapshotRecord,
+} from 'chorale/sdk/engine';
 import type { Nothing, Operation } from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
 import { ElementError, idKey } from './checkpoint.js';
@@ -74,8 +82,8 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     return space;
   }
 
-  protected override snapshot(space: CheckpointSpace): Iterable<Uint8Array> {
-    return recordsOf(space);
+  protected override snapshot(space: CheckpointSpace): Iterable<SnapshotRecord<CheckpointSpace>> {
+    return recordsOf(space, (stage) => this.loaders.get(stage)!);
   }
 
   protected override load(stage: CheckpointSpace, record: Uint8Array): void {

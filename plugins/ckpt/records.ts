@@ -1,11 +1,17 @@
+import type { SnapshotRecord } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
 import { Checkpoint, idKey, openKey } from './checkpoint.js';
-import type { Attributes } from './messages.proto.js';
+import type { Attributes, SectionRecord } from './messages.proto.js';
 import { StateRecord } from './messages.proto.js';
 import type { CreationAttributes } from './attributes.js';
 import { PART_BYTES } from './operations.js';
 import { Section } from './section.js';
 import type { CheckpointSpace } from './space.js';
+
+/** Shorter data is cheaper to copy than to compare by itself. */
+const MIN_LAZY_BYTES = 16 * 1024;
+
+const NO_DATA = new Uint8Array(0);
 
 export function toWire({ creationFlags: flags, anyTotal = false, ...rest }: CreationAttributes): Attributes {
   return { flags, anyTotal, ...rest };
@@ -16,13 +22,25 @@ export function fromWire({ flags: creationFlags, anyTotal, ...rest }: Attributes
 }
 
 /** The space in pieces for synchronization, none much longer than PART_BYTES. */
-export function* recordsOf(space: CheckpointSpace): IterableIterator<Uint8Array> {
+export function* recordsOf(
+  space: CheckpointSpace,
+  loaderOf: (stage: CheckpointSpace) => RecordLoader,
+): IterableIterator<SnapshotRecord<CheckpointSpace>> {
   yield StateRecord.encode({ space: { lastStamp: space.lastStamp } });
   for (const checkpoint of space.checkpoints.values()) {
     yield checkpointRecord(checkpoint);
     for (const section of checkpoint.sections.values()) {
       for (let offset = 0; offset === 0 || offset < section.size; offset += PART_BYTES) {
-        yield sectionRecord(section, offset);
+        const part = partOf(section, offset);
+        const encode = (): Uint8Array => StateRecord.encode({ section: part });
+        if (part.data.length < MIN_LAZY_BYTES) yield encode();
+        else {
+          yield {
+            content: [StateRecord.encode({ section: { ...part, data: NO_DATA } }), part.data],
+            encode,
+            loadInto: (stage) => loaderOf(stage).reuse(part, section, checkpoint),
+          };
+        }
       }
     }
   }
@@ -47,19 +65,21 @@ function checkpointRecord(checkpoint: Checkpoint): Uint8Array {
   });
 }
 
-function sectionRecord(section: Section, offset: number): Uint8Array {
+function partOf(section: Section, offset: number): SectionRecord {
   const { id, expiration, lastUpdate, size, made } = section;
   const data = section.data.subarray(offset, offset + PART_BYTES);
   // Only the first part describes the section, so that a write leaves the records of the other parts equal for a merge.
   const about =
     offset === 0 ? { expiration, lastUpdate, size, made } : { expiration: 0n, lastUpdate: 0n, size: 0, made: 0 };
-  return StateRecord.encode({ section: { id: keyBytes(id), ...about, offset, data } });
+  return { id: keyBytes(id), ...about, offset, data };
 }
 
 /** Adds one record to a space, after those that came before it. Throws for what cannot be one. */
 export class RecordLoader {
   private checkpoint: Checkpoint | undefined;
   private section: Section | undefined;
+  /** This node's own section, whose memory `section` shares. */
+  private original: Section | undefined;
 
   constructor(private readonly space: CheckpointSpace) {}
 
@@ -77,18 +97,44 @@ export class RecordLoader {
       for (const open of opens) made.opens.set(openKey(open.owner, open.handle), open);
       this.space.add((this.checkpoint = made));
     }
-    if (section !== undefined) {
-      const { id, expiration, lastUpdate, size, offset, data, made } = section;
-      if (this.checkpoint === undefined) throw new RangeError('a section without a checkpoint');
-      if (offset === 0) {
-        this.section = new Section(idKey(id), expiration);
-        Object.assign(this.section, { lastUpdate, made });
-        // As long as it will be, at once: the rest is written into it.
-        const whole = data.length === size ? data : new Uint8Array(size);
-        if (whole !== data) whole.set(data);
-        this.section.overwrite(whole);
-        this.checkpoint.add(this.section);
-      } else this.section?.write(offset, data);
+    if (section !== undefined) this.loadPart(section);
+  }
+
+  /**
+   * Loads a part that this node's own state has too. An unchanged section shares its memory with the own one. That is safe only within
+   * one checkpoint, where a merge keeps at most one section of an id.
+   */
+  reuse(part: SectionRecord, section: Section, checkpoint: Checkpoint): void {
+    if (part.offset === 0 && checkpoint.id === this.checkpoint?.id) {
+      this.begin(part, section.data);
+      this.original = section;
+    } else if (part.offset === 0) this.loadPart({ ...part, data: new Uint8Array(part.data) });
+    else if (section !== this.original) this.loadPart(part);
+  }
+
+  private loadPart(part: SectionRecord): void {
+    const { offset, size, data } = part;
+    if (offset === 0) {
+      // As long as it will be, at once: the rest is written into it.
+      const whole = data.length === size ? data : new Uint8Array(size);
+      if (whole !== data) whole.set(data);
+      return this.begin(part, whole);
     }
+    if (this.original !== undefined) {
+      // The last part of a section may be too short for `reuse`.
+      const there = this.original.data.subarray(offset, offset + data.length);
+      if (there.length === data.length && there.every((byte, at) => byte === data[at])) return;
+      this.section!.overwrite(new Uint8Array(this.original.data));
+      this.original = undefined;
+    }
+    this.section?.write(offset, data);
+  }
+
+  private begin({ id, expiration, lastUpdate, made }: SectionRecord, bytes: Uint8Array): void {
+    if (this.checkpoint === undefined) throw new RangeError('a section without a checkpoint');
+    this.original = undefined;
+    this.section = Object.assign(new Section(idKey(id), expiration), { lastUpdate, made });
+    this.section.overwrite(bytes);
+    this.checkpoint.add(this.section);
   }
 }

@@ -42,6 +42,7 @@ export type {
 export { LATER, ReplicatedEngine, mayLive, speaksFor } from '../../replication/replicated-engine.js';
 export type { Activation, EngineIdentity, OrderedContext, ReplyTo } from '../../replication/replicated-engine.js';
 export type { Branch, Participant } from '../../replication/state-transfer.js';
+export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-blocks.js';
 export { nodeOfOwner, runOfOwner } from '../../replication/owner.js';
 export type { OwnerId } from '../../replication/owner.js';
 export { Expiries } from '../../replication/expiries.js';
