@@ -19,37 +19,36 @@ import { VirtualStreams } from './virtual-streams.js';
 export interface SimulatedClusterOptions {
   /** Ids of the nodes. */
   readonly nodes: readonly number[];
-  /** What each node runs; asked for at each start of a node. */
+  /** The plugins of a node; called at each start of the node. */
   readonly plugins: (nodeId: number) => readonly Plugin[];
   /** The same seed gives the same run; 1 if not given. */
   readonly seed?: number;
   /** Missing: Corosync's defaults for three nodes. */
   readonly parameters?: RingParameters;
-  /** What a node provides to its plugins, by name, as SimulatedProcesses. Asked for at each start. */
+  /** The capabilities that a node provides to its plugins, such as SimulatedProcesses; called at each start. */
   readonly capabilities?: (nodeId: number) => Capabilities;
   /** Time of a frame from node to node; 0.2 ms if not given. */
   readonly latencyMs?: number;
 }
 
-/** A node's memory: places of frames, each for a whole one, in multiples of 64 bytes. */
+/** A node's frame memory: slots that each hold a whole frame, in multiples of 64 bytes. */
 const SLOTS = 4096;
 const SLOT_BYTES = Math.ceil(DEFAULT_NETMTU / 64) * 64;
 /** Log lines kept for the text of an error. */
 const LOG_LINES = 40;
-/** More steps of a node in a virtual second than any sane schedule has: frames beget frames. */
+/** More steps per node and virtual second than this indicate a packet storm. */
 const STORM_STEPS = 20_000;
-/** Step in which `until` looks whether it is done. */
+/** The interval at which `until` checks its condition. */
 const LOOK_MS = 5;
 
 /**
- * Whole nodes in one process, on a virtual network and in virtual time, for tests of plugins: a minute of a cluster takes
- * milliseconds, and a seed gives the same run each time. Time passes only in `run` and what calls it.
- *
- * Whatever a plugin or a node throws ends the run with an error that has the last lines of all logs.
+ * Complete nodes in one process, on a virtual network and in virtual time, for tests of plugins. A minute of cluster time takes
+ * milliseconds, and a seed gives the same run each time. Time passes only in `run` and its callers. An exception in a plugin or a node
+ * ends the run with an error that includes the last lines of all logs.
  */
 export class SimulatedCluster {
   private readonly scheduler = new Scheduler();
-  /** Connections besides the ring's frames, between hosts known by their addresses: faults of the ring do not touch them. */
+  /** TCP connections between hosts, by address. Faults of the ring's network do not affect them. */
   readonly streams: VirtualStreams;
   private readonly recorder = new Recorder(this.scheduler, false);
   private readonly conditions: Conditions;
@@ -61,7 +60,7 @@ export class SimulatedCluster {
   private readonly programs: Random;
   private programCount = 0;
   private ran = false;
-  /** What is provided to plugins answers by itself, as soon as it has a turn. */
+  /** Capabilities answer from microtasks, so every step must yield to the event loop. */
   private readonly hasCapabilities: boolean;
 
   constructor(options: SimulatedClusterOptions) {
@@ -103,19 +102,19 @@ export class SimulatedCluster {
     }
   }
 
-  /** Virtual milliseconds since the cluster was made. */
+  /** Virtual milliseconds since the cluster was created. */
   get now(): number {
     return this.scheduler.now;
   }
 
-  /** The node's present life. Throws if it is down. */
+  /** The node's current incarnation. Throws if it is down. */
   node(nodeId: number): ChoraleNode {
     const { node } = this.simulated(nodeId);
     if (node === undefined) throw new Error(`node ${nodeId} is down; start it first`);
     return node;
   }
 
-  /** A new program on this node, for client libraries; it connects to the node's life of that moment. */
+  /** A new program on this node, for client libraries. Each connection goes to the node's incarnation at that moment. */
   program(nodeId: number): SimulatedProgram {
     const clock = new VirtualClock(this.scheduler, 1, (callback) => {
       callback();
@@ -125,23 +124,23 @@ export class SimulatedCluster {
     return new SimulatedProgram((service) => this.node(nodeId).connect(service), clock, entropy);
   }
 
-  /** Starts these nodes, or all. Those that run already go on. */
+  /** Starts these nodes, or all. Nodes that already run are left alone. */
   start(...nodeIds: number[]): void {
     for (const nodeId of nodeIds.length > 0 ? nodeIds : this.nodes.keys()) this.simulated(nodeId).start();
     this.check();
   }
 
-  /** Kills a node; what it stored stays. */
+  /** Kills a node; its stored state remains. */
   crash(nodeId: number): void {
     this.simulated(nodeId).crash();
   }
 
-  /** Has a node leave politely; resolves when it is down. */
+  /** Makes a node leave gracefully; resolves when it is down. */
   leave(nodeId: number): Promise<void> {
     return this.settled(this.simulated(nodeId).leave());
   }
 
-  /** From now on nodes reach only those of their own group; whoever is in none is alone. Without groups all reach all. */
+  /** From now on nodes reach only their own group; a node in no group is isolated. Without groups the partition heals. */
   partition(...groups: number[][]): void {
     if (this.cut !== undefined) this.conditions.end(this.cut);
     this.cut = undefined;
@@ -173,7 +172,7 @@ export class SimulatedCluster {
     while (scheduler.next <= end) {
       this.ran = false;
       scheduler.step();
-      // Whoever waits for an answer has a turn before time goes on.
+      // Lets pending promises settle before time advances.
       if (this.ran || this.hasCapabilities) await turn();
       this.check();
       if (scheduler.now >= second + 1000) {
@@ -188,7 +187,7 @@ export class SimulatedCluster {
     this.check();
   }
 
-  /** Lets time pass until `done` says true, looked at every 5 ms; rejects when `limitMs` are over. */
+  /** Lets time pass until `done` returns true, checked every 5 ms; rejects after `limitMs`. */
   async until(done: () => boolean, what: string, limitMs = 60_000): Promise<void> {
     for (let waited = 0; !done(); waited += LOOK_MS) {
       if (waited >= limitMs) throw this.failure(`not within ${limitMs} ms: ${what}`);
@@ -196,7 +195,7 @@ export class SimulatedCluster {
     }
   }
 
-  /** Until these nodes are one ring, without others, and their services are synchronized. */
+  /** Waits until exactly these nodes are one ring and their services are synchronized. */
   formed(...nodeIds: number[]): Promise<void> {
     const wanted = [...nodeIds].sort((a, b) => a - b).join();
     return this.until(() => {
@@ -222,7 +221,7 @@ export class SimulatedCluster {
     return work;
   }
 
-  /** Ends all nodes. */
+  /** Stops all nodes. */
   close(): void {
     for (const node of this.nodes.values()) node.dispose();
   }

@@ -1,14 +1,14 @@
 import type { Random } from './random.js';
 
-/** Which directed links something is about: from any of these nodes to any of those; missing: all. Positions, not ids. */
+/** The directed links from any node of `from` to any of `to`; a missing list means all. Nodes are positions, not ids. */
 export interface LinkSet {
   readonly from?: readonly number[];
   readonly to?: readonly number[];
 }
 
-/** What the network does to frames for a while. All of it is plain data, so that a plan can be kept in a file. */
+/** A temporary fault of the network. It is plain data, so that a plan can be kept in a file. */
 export type NetworkFault =
-  /** Frames get lost: all, or those of some types (FrameType, PacketType) or with at least so many bytes. */
+  /** Frames are lost: all, or those of some types (FrameType, PacketType) or of a minimum size. */
   | ({
       readonly kind: 'loss';
       readonly probability: number;
@@ -18,7 +18,7 @@ export type NetworkFault =
   | ({ readonly kind: 'duplicate'; readonly probability: number } & LinkSet)
   /** Frames are overtaken: some are late by up to `delayMs` while later ones are not. */
   | ({ readonly kind: 'reorder'; readonly probability: number; readonly delayMs: number } & LinkSet)
-  /** Everything, or packets of some types, is late by at least `leastMs`; with `mostMs`, seldom by much more, up to that (a heavy tail). */
+  /** All packets, or those of some types, are delayed by `leastMs`; with `mostMs`, occasionally by up to that (a heavy tail). */
   | ({
       readonly kind: 'delay';
       readonly leastMs: number;
@@ -26,11 +26,11 @@ export type NetworkFault =
       readonly types?: readonly number[];
     } & LinkSet)
   /**
-   * Frames arrive damaged. `evident`: so that a receiver can tell, as UDP's checksum and the frames' own structure
-   * let it; `any`: bits flip and ends are missing anywhere, as from an attacker.
+   * Frames arrive corrupted. `evident`: in a way that a receiver detects, as with UDP's checksum and the frames' own structure. `any`:
+   * with bit flips or truncation anywhere, as from an attacker.
    */
   | ({ readonly kind: 'corrupt'; readonly probability: number; readonly mode: 'evident' | 'any' } & LinkSet)
-  /** Nothing passes over these directed links: partitions of every shape are made of it. */
+  /** Nothing passes over these directed links. Partitions of every shape are built from this fault. */
   | { readonly kind: 'cut'; readonly links: readonly (readonly [number, number])[] }
   /** The nodes' receive queues hold only so many frames. */
   | { readonly kind: 'smallQueue'; readonly nodes: readonly number[]; readonly frames: number }
@@ -39,10 +39,10 @@ export type NetworkFault =
   /** The nodes' interfaces are down. */
   | { readonly kind: 'linkDown'; readonly nodes: readonly number[] };
 
-/** Kinds of packets besides Totem's frames, numbered behind FrameType: a fault's `types` may name them. */
+/** Packet types other than Totem's frames, numbered after FrameType. A fault's `types` may name them. */
 export const PacketType = { LEASE_REQUEST: 6, LEASE_GRANT: 7, TCP: 8 } as const;
 
-/** These nodes and all others lose each other. */
+/** A partition between these nodes and all others. */
 export function partition(aside: readonly number[], nodes: number): NetworkFault {
   const all = [...Array(nodes).keys()];
   const links = all.flatMap((from) =>
@@ -51,27 +51,27 @@ export function partition(aside: readonly number[], nodes: number): NetworkFault
   return { kind: 'cut', links };
 }
 
-/** What happens to one copy of a frame. */
+/** The outcome for one copy of a frame. */
 export interface Fate {
-  /** Why it is lost, or '' if it is not. */
+  /** The reason why it is lost, or '' if it is not. */
   lost: string;
-  /** Comes a second time. */
+  /** It is duplicated. */
   twice: boolean;
   corrupt: '' | 'evident' | 'any';
-  /** Added to the latency of what was sent with it. */
+  /** Added to the latency of its whole burst. */
   delayMs: number;
   /** Overtaken: added for this frame alone. */
   overtakenMs: number;
 }
 
-/** The faults of the network that are active now, and what they do to a frame. */
+/** The currently active network faults, and their effect on a frame. */
 export class Conditions {
   private readonly active = new Set<NetworkFault>();
   private cuts: Uint8Array;
   private down: Uint8Array;
   private queues: Float64Array;
   private waits: Float64Array;
-  /** Those that are decided frame by frame. */
+  /** The faults that are evaluated for each frame. */
   private chancy: NetworkFault[] = [];
   private readonly fate: Fate = { lost: '', twice: false, corrupt: '', delayMs: 0, overtakenMs: 0 };
 
@@ -109,17 +109,17 @@ export class Conditions {
     return this.cuts[from * this.nodes + to] !== 0;
   }
 
-  /** Most frames in the node's receive queue, if the fault is less than the network's own limit. */
+  /** The capacity of the node's receive queue under the active faults; Infinity without one. */
   queueLimit(node: number): number {
     return this.queues[node]!;
   }
 
-  /** Time until the node reads what has arrived, if the fault is more than the network's own. */
+  /** The delay before the node reads its socket under the active faults; 0 without one. */
   readDelayMs(node: number): number {
     return this.waits[node]!;
   }
 
-  /** What happens to a frame on its way. The same object each time. */
+  /** Decides the outcome for a frame. Returns the same object each time. */
   fateOf(from: number, to: number, type: number, bytes: number): Fate {
     const { fate } = this;
     fate.lost = '';

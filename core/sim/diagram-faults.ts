@@ -1,6 +1,6 @@
 import type { Fault, Plan } from './plan.js';
 
-/** A fault in the words of a diagram: what it does, and to whom. */
+/** A fault's label in a diagram: its kind and the nodes that it affects. */
 export function faultText(fault: Fault, plan: Plan): string {
   const names = (list: readonly number[] | undefined): string =>
     list === undefined ? 'all' : list.map((position) => plan.nodes[position]!.nodeId).join(' ');

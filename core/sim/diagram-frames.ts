@@ -5,19 +5,19 @@ import { OrfToken } from '../totem/wire/orf-token.js';
 import { formatRingId } from '../base/ring.js';
 import type { FrameTrace } from './frame-trace.js';
 
-/** How a diagram draws a frame: its class there, and what it says when pointed at. */
+/** A frame's CSS class and tooltip in a diagram. */
 export interface FrameLook {
   readonly kind: FrameKind;
   readonly text: string;
 }
 
-/** The kinds of frames that a diagram tells apart, in the order of its legend. */
+/** The kinds of frames that a diagram distinguishes, in the order of its legend. */
 export const FRAME_KINDS = ['token', 'message', 'recovered', 'join', 'commit', 'merge', 'cancel', 'broken'] as const;
 export type FrameKind = (typeof FRAME_KINDS)[number];
 
 const token = new OrfToken();
 
-/** What a traced frame is. One whose kept beginning cannot be read is told by its kind alone. */
+/** Describes a traced frame. One whose traced head cannot be decoded is described only by its kind. */
 export function lookOf({ head, type, bytes }: FrameTrace): FrameLook {
   const view = new DataView(head.buffer, head.byteOffset, head.byteLength);
   const littleEndian = byteOrderOf(view, 0, head.length);

@@ -1,4 +1,4 @@
-/** The look of a diagram. */
+/** The style sheet of a diagram. */
 export const STYLE = `
 text{font-family:"DejaVu Sans",Verdana,sans-serif;fill:#222}
 .title{font-size:17px;font-weight:bold}.small{font-size:11px}.tiny{font-size:9.5px}.node{font-size:14px;font-weight:bold}
@@ -25,18 +25,18 @@ export function escape(text: string): string {
   return text.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
-/** A colour for the how manyth thing: neighbours differ much. */
+/** A colour for an index; consecutive indices differ strongly. */
 export function hue(index: number): string {
   return `hsl(${((index * 137.5) % 360).toFixed(0)} 62% ${index % 2 === 0 ? 62 : 74}%)`;
 }
 
-/** At most so many characters. */
+/** Truncates text to `columns` characters. */
 export function clipped(text: string, columns: number): string {
   if (text.length <= columns) return text;
   return columns < 3 ? '' : `${text.slice(0, Math.floor(columns) - 1)}…`;
 }
 
-/** Lines of at most so many characters, broken between words. */
+/** Wraps text to lines of at most `columns` characters. */
 export function wrapped(text: string, columns: number): string[] {
   const lines: string[] = [];
   let line = '';
@@ -50,7 +50,7 @@ export function wrapped(text: string, columns: number): string[] {
   return [...lines, line];
 }
 
-/** A round distance of axis marks, so that there are at most so many. */
+/** A round tick spacing that gives at most `max` ticks. */
 export function axisStep(length: number, most: number): number {
   const least = length / most;
   const power = 10 ** Math.floor(Math.log10(least));

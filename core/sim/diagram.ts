@@ -27,7 +27,7 @@ const BAND = 10;
 const AXIS_TEXT = 60;
 const FAULT_ROW = 16;
 const FAULT_ROWS_MOST = 10;
-/** Frames that an eye, and a browser, can take; with more, kinds are left out, those that say least first. */
+/** The number of frames that a reader and a browser can handle. Above it, the least informative kinds are omitted. */
 const FRAMES_MOST = 2500;
 const LEFT_OUT_FIRST: readonly FrameKind[] = ['token', 'message', 'recovered', 'cancel', 'join', 'merge', 'commit'];
 /** Around the first violation, if no window is asked for. */
@@ -37,10 +37,11 @@ const TEXT_COLUMNS = 230;
 const VIOLATIONS_MOST = 8;
 
 /**
- * A run as a space-time diagram: one SVG file without anything else. Time goes to the right, each node is a line, coloured
- * by the ring it is in; frames go from line to line; faults and violations are marked. Pointing at something tells what it
- * is. Frames are in it if the run was traced (`traceFrames`), and the window is short enough to tell them apart. Without a
- * window: around the first violation, or the whole run. Throws a DiagramError if the window has no time in it.
+ * A run as a space-time diagram, in a self-contained SVG file. Time goes to the right, and each node is a line coloured by its ring.
+ * Frames go from line to line, faults and violations are marked, and every element has a tooltip.
+ *
+ * Frames are drawn if the run was traced (`traceFrames`) and the window is short enough to distinguish them. The default window is
+ * around the first violation, or the whole run. Throws a DiagramError if the window is empty.
  */
 export function drawDiagram(result: RunResult, window: DiagramWindow = {}): string {
   return new Diagram(result, window).text;
@@ -58,7 +59,7 @@ class Diagram {
   private readonly omitted: readonly string[];
   private readonly faults: readonly (readonly Episode[])[];
   private readonly faultsOmitted: number;
-  /** A ring's place in the order of their first installation: its colour follows. */
+  /** Each ring's index in the order of first installation, which determines its colour. */
   private readonly rings = new Map<string, number>();
   private readonly positions: ReadonlyMap<number, number>;
   /** A node's line by its position: in the order of the ids, which is the token's. */
@@ -126,7 +127,7 @@ class Diagram {
     return until >= this.from && at <= this.to;
   }
 
-  /** The frames to draw, and what to say about those that are not. */
+  /** The frames to draw, and a description of those omitted. */
   private chooseFrames(): { frames: { frame: FrameTrace; look: FrameLook }[]; omitted: string[] } {
     let frames = this.result.frames
       .filter((frame) => this.shows(frame.at, Math.max(frame.at, ...frame.fates.map(({ at }) => at))))
@@ -232,7 +233,7 @@ class Diagram {
     for (let at = Math.ceil(this.from / step) * step; at <= this.to; at += step) {
       const x = this.x(at);
       this.parts.push(`<path class="axis" d="M${x} ${top}V${bottom}"/>`);
-      // At the end of the picture there is no room for it.
+      // There is no room for a label at the right edge.
       if (x < LEFT + PLOT - AXIS_TEXT) this.say(x + 3, top + 2, 'tiny', `${at.toFixed(digits)} ms`);
     }
   }
@@ -245,14 +246,14 @@ class Diagram {
     let lost = '';
     const reasons = new Set<string>();
     for (const fate of frame.fates) {
-      // What goes to oneself is no news, and neither is what finds no process.
+      // Frames to the sender itself, or to a node that is down, are not drawn.
       if (fate.to === from || fate.lost === 'nobody') continue;
       const toY = this.y(fate.to);
       if (fate.lost === '') {
         way += `M${x} ${y}L${this.x(fate.at)} ${toY}`;
         continue;
       }
-      // Lost at once: it gets a short way, so that it can be seen where it was going.
+      // A frame that is lost at once gets a short line, which shows its direction.
       const share = fate.at > frame.at ? 1 : 0.45;
       const endX = fate.at > frame.at ? this.x(fate.at) : x + 5;
       const endY = Number((y + (toY - y) * share).toFixed(1));
@@ -271,7 +272,7 @@ class Diagram {
     this.say(12, this.y(position) + 4, 'node', `${nodeId}`);
   }
 
-  /** A node's line in all its lives: where it is, what it does, what happens to it. */
+  /** Draws a node's line over all its lives, with its rings, events and faults. */
   private drawNode(nodeId: number): void {
     const y = this.y(this.positions.get(nodeId)!);
     this.parts.push(`<path class="down" d="M${LEFT} ${y}H${LEFT + PLOT}"/>`);
@@ -383,7 +384,7 @@ class Diagram {
     }
   }
 
-  /** Lines where something was wrong, and what. Returns the height of the whole picture. */
+  /** Draws the violations and their descriptions. Returns the height of the whole diagram. */
   private drawViolations(top: number, bottom: number): number {
     let y = bottom + 26;
     const { violations } = this.result;

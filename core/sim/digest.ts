@@ -27,7 +27,7 @@ export class Digest {
     for (let i = 0; i < length; i++) this.word(bytes[i]!);
   }
 
-  /** Goes on from where another one was: `hex` is its sixteen digits. */
+  /** Continues from another digest, given as its sixteen hexadecimal digits. */
   resume(hex: string): void {
     this.a = Number.parseInt(hex.slice(0, 8), 16) | 0;
     this.b = Number.parseInt(hex.slice(8), 16) | 0;

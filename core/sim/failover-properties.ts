@@ -4,12 +4,12 @@ import type { Property, Report } from './checker/violation.js';
 import { CLOCK_SPREAD, FORMED_MS } from './failover.js';
 import type { Plan } from './plan.js';
 
-/** After a death the others have to be on a ring without that node; virtual nodes take no time to compute. */
+/** After a crash the others must be on a ring without that node within this time; virtual nodes take no time to compute. */
 const DEATH_MS = 600;
 /** A node that runs again after a pause has to have left its ring within this time. */
 const AWAKENING_MS = 1;
 
-/** What holds in a run of one FailoverKind besides what holds in all. */
+/** The additional property that holds in a run of one FailoverKind. */
 export function failoverProperty(plan: Plan): Property {
   const { failover } = plan;
   return {
@@ -33,7 +33,7 @@ function ringStays(events: readonly HistoryEvent[], names: Names, report: Report
   }
 }
 
-/** What a process's clients believe. */
+/** The state of a process as its clients see it. */
 interface View {
   members: readonly number[];
   ring: string;
@@ -43,8 +43,8 @@ interface View {
 }
 
 /**
- * No clients are quorate on a ring without a node whose clients are still quorate, unless one of the two nodes is paused. A node
- * that was paused learns of it as soon as it runs.
+ * No clients are quorate on a ring without a node whose clients are still quorate, unless one of the two nodes is paused. A paused
+ * node must notice its exclusion as soon as it resumes.
  */
 function theCutOffGiveUpFirst(events: readonly HistoryEvent[], names: Names, report: Report): void {
   const views = new Map<number, View>();
@@ -73,7 +73,7 @@ function theCutOffGiveUpFirst(events: readonly HistoryEvent[], names: Names, rep
   }
 }
 
-/** Nobody leaves a ring or loses quorum until `token` and `consensus` have run out, counted from the last token before an outage. */
+/** No node loses a member or quorum until `token` and `consensus` have expired, counted from the last token before an outage. */
 function noChangeBeforeTimeouts(events: readonly HistoryEvent[], names: Names, plan: Plan, report: Report): void {
   const { tokenMs, consensusMs, holdMs } = plan.parameters;
   const leastMs = (tokenMs + consensusMs) / CLOCK_SPREAD - holdMs * CLOCK_SPREAD;
@@ -87,7 +87,7 @@ function noChangeBeforeTimeouts(events: readonly HistoryEvent[], names: Names, p
 }
 
 function theOthersGoOn(events: readonly HistoryEvent[], names: Names, report: Report): void {
-  /** By process: when somebody of its ring died, and who. */
+  /** By process: the members of its ring that crashed, and when. */
   const missed = new Map<number, Map<number, number>>();
   const ringOf = new Map<number, readonly number[]>();
   for (const event of events) {

@@ -6,10 +6,10 @@ import type { Episode, Fault, Plan } from './plan.js';
 import type { Random } from './random.js';
 
 /**
- * Runs with some kinds of faults only, of which more can be promised than of any others:
- * `busy`: with leases, faults that they have to tolerate, and the ring never changes;
- * `cuts`: with leases, any loss, delay, pause and restart, and a node gives up before the others go on without it;
- * `deaths`: with leases, the others go on soon;
+ * Runs restricted to certain faults, for which stronger properties hold:
+ * `busy`: with leases, faults that they must tolerate, and the ring never changes;
+ * `cuts`: with leases, any loss, delay, pause and restart, and a node loses quorum before the others form a ring without it;
+ * `deaths`: with leases, the others form a new ring soon;
  * `defaults`: without leases, no outage changes the membership sooner than Corosync's timeouts allow.
  */
 export const FAILOVER_KINDS = ['busy', 'cuts', 'deaths', 'defaults'] as const;
@@ -23,7 +23,7 @@ const HOST_TIMEOUT_MS = 400;
 const PACKET_TYPES = [...Object.values(FrameType), ...Object.values(PacketType)];
 const LEASE_TYPES = [PacketType.LEASE_REQUEST, PacketType.LEASE_GRANT];
 
-/** The same cluster with such faults. */
+/** The same cluster with faults of that kind. */
 export function forFailover(plan: Plan, kind: FailoverKind, random: Random): Plan {
   const count = Math.max(kind === 'defaults' ? 2 : 3, plan.nodes.length);
   const tokenMs = 3000 + 650 * (count - 2);
@@ -57,7 +57,7 @@ function someOf(random: Random, nodes: number): number[] {
   return random.shuffled([...Array(nodes).keys()]).slice(0, random.between(1, nodes - 1));
 }
 
-/** One fault after the other: a busy daemon, a short pause or outage, filtered lease packets, a slow line, a false report. */
+/** One fault after the other: a busy daemon, a short pause or outage, filtered lease packets, a slow link, a false report. */
 function drawBusy(random: Random, nodes: number, quietAt: number, tokenMs: number): Episode[] {
   const episodes: Episode[] = [];
   for (let at = FORMED_MS; at < quietAt; at += random.uniform(1500, 3000)) {
@@ -123,7 +123,7 @@ function drawOutages(random: Random, nodes: number, quietAt: number, tokenMs: nu
   return episodes;
 }
 
-/** Daemons are killed, or their hosts vanish: one, or as many at once as the others can do without. */
+/** Daemons are killed, or their hosts vanish: one, or as many at once as quorum allows. */
 function drawDeaths(random: Random, nodes: number, quietAt: number): Episode[] {
   const episodes: Episode[] = [];
   for (let at = FORMED_MS; at < quietAt - 6000; at += random.uniform(9000, 14_000)) {

@@ -1,14 +1,14 @@
-/** What became of one copy of a frame. */
+/** The outcome for one copy of a frame. */
 export interface FrameFate {
   /** Position of the node that it was for. */
   readonly to: number;
-  /** When it arrived, or was lost: for what is lost on its way, when it was sent. */
+  /** The time at which it arrived or was dropped; for a frame lost in the network, the time at which it was sent. */
   readonly at: number;
-  /** Why it is lost; '' if it arrived. */
+  /** The reason why it was lost; '' if it arrived. */
   readonly lost: string;
 }
 
-/** A frame's way, for pictures. */
+/** The trace of a frame, for diagrams. */
 export interface FrameTrace {
   readonly at: number;
   readonly from: number;
@@ -16,7 +16,7 @@ export interface FrameTrace {
   readonly to: number;
   readonly type: number;
   readonly bytes: number;
-  /** Its beginning: all of what headers have. */
+  /** Its first bytes, which include all headers. */
   readonly head: Uint8Array;
   readonly fates: FrameFate[];
 }

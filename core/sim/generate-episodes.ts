@@ -4,7 +4,7 @@ import type { Episode, Fault } from './plan.js';
 import type { Random } from './random.js';
 import { DISK_TROUBLES } from './sim-disk.js';
 
-/** The kinds that a run's swarm is drawn from: each run has some of them, with weights of its own. */
+/** The fault kinds for swarm testing: each run has a random subset, with its own weights. */
 export const FAULT_KINDS = [
   'loss',
   'lossBurst',
@@ -30,7 +30,7 @@ export const FAULT_KINDS = [
   'jump',
   'fade',
 ] as const;
-/** `disk` comes beside the swarm: see drawDiskTrouble. */
+/** `disk` is drawn separately: see drawDiskTrouble. */
 export type FaultKind = (typeof FAULT_KINDS)[number] | 'disk';
 
 const CONTROL_TYPES: readonly (readonly number[])[] = [
@@ -83,10 +83,7 @@ export class EpisodeGenerator {
     return episodes;
   }
 
-  /**
-   * A node's messages are lost while its tokens still come through, and then it is gone: messages are missing that nobody
-   * has any more, in the middle of others.
-   */
+  /** A node's messages are lost while its tokens still arrive, and then it crashes. That leaves gaps that no node can fill. */
   private fade(at: number): Episode[] {
     const { random, nodes, tokenMs } = this;
     const node = random.below(nodes);
@@ -116,7 +113,7 @@ export class EpisodeGenerator {
         case 'crashLosingStore':
         case 'leave':
           if (random.chance(0.05)) return Infinity;
-          // Back before the others have noticed, while they form their ring, or long afterwards.
+          // It restarts before the others have noticed, while they form their ring, or long afterwards.
           return random.pick([
             random.uniform(1, tokenMs),
             random.uniform(tokenMs, 2 * (tokenMs + consensusMs)),
@@ -211,7 +208,7 @@ export class EpisodeGenerator {
     return this.cut((from, to) => partOf[from] !== partOf[to]);
   }
 
-  /** Some hear others who do not hear them. */
+  /** An asymmetric partition. */
   private oneWayCut(): NetworkFault {
     const { random, nodes } = this;
     const deaf = Array.from({ length: nodes }, () => random.chance(0.3));
@@ -238,7 +235,7 @@ export class EpisodeGenerator {
   }
 }
 
-/** In one run of four disks are slow or take nothing for a while, whatever else happens. */
+/** In one run of four, disks are slow or fail for a while, in addition to the other faults. */
 export function drawDiskTrouble(random: Random, nodes: number, quietAt: number): Episode[] {
   if (!random.chance(1 / 4)) return [];
   return Array.from({ length: random.between(1, nodes) }, (_, node) => {
@@ -248,14 +245,14 @@ export function drawDiskTrouble(random: Random, nodes: number, quietAt: number):
   });
 }
 
-/** In half of the standstills the whole machine stands, not only the process. */
+/** Half of the pauses stop the lease thread too, not only the event loop. */
 export function withStandingHosts(episodes: readonly Episode[], random: Random): Episode[] {
   return episodes.map((one) =>
     one.fault.kind === 'pause' && random.chance(0.5) ? { ...one, fault: { ...one.fault, host: true } } : one,
   );
 }
 
-/** In one run of four some nodes are told that others' processes have ended, which need not be so. */
+/** In one run of four, some nodes get possibly false reports that another node's process has exited. */
 export function drawLies(random: Random, nodes: number, quietAt: number): Episode[] {
   if (!random.chance(1 / 4)) return [];
   return Array.from({ length: random.between(1, 6) }, () => {

@@ -12,7 +12,7 @@ import type { Episode, Plan, PlannedHosts, PlannedNode, ServiceTraffic, Traffic 
 import { Random } from './random.js';
 import type { PlannedLinks } from './virtual-links.js';
 
-/** What a run is to be like; what is missing is drawn by the seed. */
+/** Constraints on a generated plan; missing ones are drawn from the seed. */
 export interface PlanOptions {
   readonly nodes?: number;
   /** Virtual milliseconds from the start to the end of faults. */
@@ -36,10 +36,10 @@ const QUICK: RingParameters = {
   consensusMs: 1200,
 };
 
-/** Where sequence numbers may begin: their wrap-around, the middle, where Corosync compares in another way, and zero. */
-/** Ring sequences are 64 bits long; these are where a half of them wraps around, or its sign changes. */
+/** Ring sequences are 64 bits long; at these values a part of them wraps around, or changes its sign. */
 const RING_SEQUENCE_STARTS = [0xffff, 0x7fffffff, 0xffffffff, 0x1_0000_0000];
 
+/** Initial message sequences: at their wrap-around, at the middle, where Corosync compares differently, and at zero. */
 const SEQUENCE_STARTS = [0, 0x7fffffff, 0xffffffff, 0x80000000, 0x8000ffff, 0x10000, 0xffff];
 
 const KNET_NODE_ID_MOST = 65_535;
@@ -92,7 +92,7 @@ function draw(seed: number, options: PlanOptions): Plan {
     plan.byzantine,
     options.faults,
   );
-  // Rings that nobody talks on have to find each other too.
+  // Idle rings must find each other too.
   const silentFrom = random.split('silence').chance(0.15) ? quietAt * 0.6 : quietAt;
   const drawn = withStandingHosts(episodes.draw(), random.split('standing hosts'));
   return {
@@ -114,15 +114,15 @@ function draw(seed: number, options: PlanOptions): Plan {
 }
 
 /**
- * The bound of liveness: so long after the last fault there is one ring of all. A node that lost the token needs the
- * token's time-out to notice and the consensus time-out to give up who is silent; rings that formed apart find each other
- * by a merge, perhaps while another change is still under way, so that it takes several rounds.
+ * The liveness bound: this long after the last fault, all nodes are on one ring. A node that lost the token needs the token timeout to
+ * notice and the consensus timeout to fail silent nodes. Separate rings then merge, perhaps during another change, so it can take
+ * several rounds.
  */
 export function settlingBound({ tokenMs, consensusMs }: RingParameters, nodes: number): number {
   return 4 * (tokenMs + consensusMs) + 500 * nodes + 5000;
 }
 
-/** Seldom several links: each run of them costs more than one without. */
+/** Few runs have several links, because those runs cost more. */
 function drawLinks(
   random: Random,
   nodes: readonly PlannedNode[],
@@ -133,7 +133,7 @@ function drawLinks(
     count: random.pick([1, 2, 2, 2, 3]),
     mode: random.pick(['passive', 'passive', 'active', 'rr']),
     mtu: random.pick([1500, 1500, 9000]),
-    // Where the numbers of packets go round, where all are told of them, and at the borders of what is remembered.
+    // Near the wrap-around of packet numbers, their periodic announcement, and the limits of the duplicate window.
     lastSeq: Math.max(0, random.pick([0, 0, 65_535, 8191, 4096, 32]) - random.pick([0, 1, 5, 30])),
   };
 }
@@ -172,8 +172,8 @@ function drawNodes(random: Random, wanted: number | undefined): PlannedNode[] {
 }
 
 /**
- * Little memory, so that it is scarce at times. But as a daemon's it holds a full queue beside what is under way, and a queue
- * of short frames has more of them: where clients can fill it all, a node cannot take part in a recovery, and never gets out.
+ * Little memory, so that it is scarce at times. Like a daemon's, it must hold a full send queue (more frames if they are short) plus
+ * the frames in flight. If clients could fill all of it, the node could never complete a recovery.
  */
 function slotsFor(netmtu: number): number {
   const [slots, usual] = netmtu > 1500 ? [2048, 9000] : [8192, 1500];
@@ -214,7 +214,7 @@ function drawParameters(random: Random, nodes: number): RingParameters {
   };
 }
 
-/** Corosync's automatic rules: the token's time-out grows with the cluster. */
+/** Corosync's automatic rules: the token timeout grows with the cluster. */
 function corosyncDefaults(nodes: number): Partial<RingParameters> {
   const tokenMs = 3000 + 650 * Math.max(0, nodes - 2);
   const tokenRetransmitMs = Math.floor(tokenMs / 4.2);
@@ -244,7 +244,7 @@ function drawSequence(random: Random): number {
   return (random.pick(SEQUENCE_STARTS) - random.pick([0, 1, 5, 50, 500])) >>> 0;
 }
 
-/** Seldom a partition that lasts: then each part has to be a ring of its own in the end. */
+/** Occasionally a permanent partition: each part must then end as a ring of its own. */
 function drawApart(random: Random, nodes: number): Pick<Plan, 'apart'> {
   if (!random.chance(0.06)) return {};
   const groups: number[][] = Array.from({ length: random.between(2, 3) }, () => []);
@@ -326,7 +326,7 @@ function drawAis(random: Random, nodes: readonly PlannedNode[], until: number): 
     }));
 }
 
-/** Clients of services: on machines of one byte order, as in every cluster there is; services write in their own. */
+/** Clients of services, only in clusters of one byte order: services write their messages in the host's. */
 function drawServices(random: Random, nodes: readonly PlannedNode[], until: number): ServiceTraffic[] {
   if (nodes.length > 16 || nodes.some(({ littleEndian }) => !littleEndian) || random.chance(0.6)) return [];
   const everyMs = random.logUniform(50, 3000);

@@ -4,37 +4,37 @@ import { PacketPool } from './packet.js';
 import type { Random } from './random.js';
 import type { Happening, Scheduler } from './scheduler.js';
 
-/** How the network behaves without faults. */
+/** The behaviour of the network without faults. */
 export interface NetworkTraits {
   /**
-   * `udpu`: each node has one socket and receives in the order of arrival. `udp`: multicasts and unicasts come on
-   * different sockets, and what came on the first is handed over first.
+   * `udpu`: each node has one socket and receives in arrival order. `udp`: multicasts and unicasts arrive on different sockets, and
+   * multicasts are delivered first.
    */
   readonly style: 'udpu' | 'udp';
-  /** Least time from one node to another, and the mean of what comes on top of it. */
+  /** The minimum latency between nodes, and the mean of the added jitter. */
   readonly latencyMs: number;
   readonly jitterMs: number;
   /** Time from a node to itself. */
   readonly selfLatencyMs: number;
-  /** From the arrival of a frame until the process runs: more frames come together. */
+  /** The delay from a frame's arrival until the process runs, during which more frames accumulate. */
   readonly wakeMs: number;
-  /** Most frames handed over at once. */
+  /** The maximum number of frames in a batch. */
   readonly batchMost: number;
-  /** Most frames in a socket's receive queue; more are dropped. */
+  /** The capacity of a socket's receive queue; further frames are dropped. */
   readonly queueFrames: number;
-  /** Frames are authenticated: whoever gets a damaged one throws it away. */
+  /** Frames are authenticated, so the receiver drops corrupted ones. */
   readonly isSealed?: boolean;
 }
 
 const LATE_COPY_MS = 3000;
 
-/** Where frames for a node go: the transport of its process that runs now. */
+/** The destination of a node's frames: the transport of its running process. */
 export interface Endpoint {
-  /** A frame has arrived; whoever takes it calls `network.pool.done` when it has been read. */
+  /** A frame has arrived. The endpoint calls `network.pool.done` when it has read it. */
   arrive(packet: Packet): void;
 }
 
-/** Sees every frame that is sent, and what becomes of every copy. */
+/** Observes every frame that is sent, and the outcome for every copy. */
 export interface NetworkObserver {
   /** `to`: a node's position, or -1 for a multicast. */
   sent(packet: Packet, to: number): void;
@@ -44,7 +44,7 @@ export interface NetworkObserver {
 
 /** Frames that travel together from one node to another. */
 class Burst implements Happening {
-  /** The first `count` of these; the rest is left of earlier ones. */
+  /** Only the first `count` are valid; the rest are left from earlier bursts. */
   readonly packets: Packet[] = [];
   count = 0;
   to = 0;
@@ -62,18 +62,16 @@ class Burst implements Happening {
 }
 
 /**
- * The network between simulated nodes. Without faults it is a good local network: what one node sends another arrives in
- * order, a short time later. What was flushed together arrives together.
- *
- * Nodes are known by their positions 0, 1 ...
+ * The network between simulated nodes. Without faults it is a good LAN: frames from one node to another arrive in order after a short
+ * delay, and frames flushed together arrive together. Nodes are identified by their positions 0, 1 ...
  */
 export class VirtualNetwork {
   readonly pool = new PacketPool();
   private readonly endpoints: (Endpoint | undefined)[];
-  /** When the last frame of a directed link arrives: the next does not before. */
+  /** The arrival time of the last frame on each directed link; the next does not arrive earlier. */
   private readonly lastArrival: Float64Array;
   private readonly idleBursts: Burst[] = [];
-  /** The bursts being put together by destination. */
+  /** The bursts being filled, by destination. */
   private readonly filling: (Burst | undefined)[];
   private readonly extraDelay: Float64Array;
 
@@ -112,7 +110,7 @@ export class VirtualNetwork {
     this.pool.done(packet);
   }
 
-  /** A node's frame to itself: it knows no fault. */
+  /** Loops a frame back to its sender; no fault applies. */
   loop(packet: Packet): void {
     const burst = this.burstTo(packet.from);
     burst.add(packet);
@@ -150,7 +148,7 @@ export class VirtualNetwork {
     this.idleBursts.push(burst);
   }
 
-  /** A copy is gone. */
+  /** Drops one copy. */
   lose(packet: Packet, to: number, why: string): void {
     this.observer.lost(packet, to, why);
     this.pool.done(packet);
@@ -176,7 +174,7 @@ export class VirtualNetwork {
     if (twice) this.sendAlone(sent, to, this.copyDelay());
   }
 
-  /** Most copies come soon. Some come when what they were for is long over: in another ring, to another life. */
+  /** Most duplicates arrive soon. Some arrive much later: in another ring, or at a restarted node. */
   private copyDelay(): number {
     const { random, traits } = this;
     if (random.chance(0.1)) return random.uniform(0, LATE_COPY_MS);

@@ -9,7 +9,7 @@ import type { Random } from './random.js';
 const FORMED_MS = 15_000;
 const LASTING_MS = 4000;
 
-/** The same run with faults on one link of several only: as long as another one is good, nobody may notice them. */
+/** The same run with faults on only one of several links. As long as another link works, they must go unnoticed. */
 export function withOneBadLink(plan: Plan, random: Random): Plan {
   const count = Math.max(2, plan.links!.count);
   // The first is the one that most messages take.
@@ -29,7 +29,7 @@ export function withOneBadLink(plan: Plan, random: Random): Plan {
   };
 }
 
-/** A cable is pulled, a switch is gone, one way is deaf, or long packets vanish. */
+/** A cable is pulled, a switch fails, one direction is lost, or long packets vanish. */
 function drawFault(random: Random, nodes: number): NetworkFault {
   const node = random.below(nodes);
   switch (random.below(4)) {

@@ -2,10 +2,10 @@ import { FrameType } from '../totem/wire/header.js';
 import type { FrameTrace } from './frame-trace.js';
 import type { Random } from './random.js';
 
-/** A frame on its way: the bytes as they were when it was sent, shared by all copies of it. */
+/** A frame in flight: its bytes at the time it was sent, shared by all copies. */
 export class Packet {
   length = 0;
-  /** As FrameType; -1 if it is too short to tell. */
+  /** A FrameType; -1 if the frame is too short to have one. */
   type = -1;
   /** Sent to one node: on `udp` such frames have a socket of their own. */
   unicast = false;
@@ -13,7 +13,7 @@ export class Packet {
   from = 0;
   /** Copies that are still on their way. */
   copies = 0;
-  /** Where its way is written down, if it is. */
+  /** Its trace, if frames are traced. */
   trace: FrameTrace | undefined = undefined;
 
   readonly bytes: Uint8Array;
@@ -25,7 +25,7 @@ export class Packet {
   }
 }
 
-/** Where frames are, each from a multiple of 4 on. */
+/** Memory for frames, each at a multiple of 4. */
 interface Frames {
   readonly bytes: Uint8Array;
   /** The same memory. */
@@ -34,10 +34,10 @@ interface Frames {
 
 const TYPE_AT = 3;
 const SMALL_BYTES = 2048;
-/** To copy so much by hand takes less time than to make the view that `set` needs. */
+/** Up to this size a loop is faster than creating the view that `set` needs. */
 const SHORT_BYTES = 256;
 
-/** Copies a frame, with what is behind its end up to a multiple of 4. */
+/** Copies a frame, rounded up to a multiple of 4 bytes. */
 export function copyFrame(from: Frames, fromAt: number, to: Frames, toAt: number, length: number): void {
   if (length > SHORT_BYTES) {
     to.bytes.set(from.bytes.subarray(fromAt, fromAt + length), toAt);
@@ -49,7 +49,7 @@ export function copyFrame(from: Frames, fromAt: number, to: Frames, toAt: number
   for (let i = 0, read = fromAt >> 2, write = toAt >> 2; i < count; i++) target[write + i] = source[read + i]!;
 }
 
-/** Packets used again and again. */
+/** A pool of reusable packets. */
 export class PacketPool {
   private readonly idle: Packet[] = [];
 
@@ -61,8 +61,8 @@ export class PacketPool {
   }
 
   /**
-   * A damaged copy. `evident` damage is one that the receiver can see: a header that is none, or a frame shorter than the
-   * least of its type. `any` damage is anywhere.
+   * A corrupted copy. The receiver can detect `evident` damage: an invalid header, or a frame below the minimum size of its type.
+   * `any` damage can be anywhere.
    */
   damaged(original: Packet, mode: 'evident' | 'any', random: Random): Packet {
     const damaged = this.damage(original, mode, random);
@@ -110,7 +110,7 @@ function describe(packet: Packet, length: number, from: number, unicast: boolean
   return packet;
 }
 
-/** Least bytes of a frame of a type: shorter ones are refused without looking further. */
+/** The minimum size of a frame of this type; shorter ones are always rejected. */
 function shortest(type: number): number {
   switch (type) {
     case FrameType.ORF_TOKEN:

@@ -8,20 +8,20 @@ import { PROBE_HEADER_BYTES } from './probe-message.js';
 import { DISK_TROUBLES } from './sim-disk.js';
 
 const U32_MOST = 0xffffffff;
-/** What the ring takes for a message, less what services put in front. */
+/** The ring's maximum message size, less the services' headers. */
 const MESSAGE_MOST = 1024 * 1024;
-/** With all of them answered a visit of the token would not end before flow control ends it. */
+/** If every message were answered, only flow control would end a token visit. */
 const ANSWERS_MOST = 0.95;
-/** Between two things of one kind: in no time without end would happen. */
+/** The minimum interval of a repeated event; with 0, virtual time would never advance. */
 const SHORTEST_MS = 0.1;
 const FRAME_TYPES = Object.keys({ ...FrameType, ...PacketType }).length;
 
-/** A plan's file is not one; its message says where and what is expected. */
+/** A plan file is invalid. The message gives the location and the expected value. */
 export class PlanFileError extends Error {
   override readonly name = 'PlanFileError';
 }
 
-/** A plan as text: JSON with one node, episode or kind of traffic a line, to be read and changed by hand. */
+/** A plan as JSON with one node, episode or kind of traffic per line, so that it can be edited by hand. */
 export function writePlan(plan: Plan): string {
   const fields = Object.entries(plan).map(([name, value]) => {
     if (!Array.isArray(value) || value.length === 0) return `  ${JSON.stringify(name)}: ${JSON.stringify(value)}`;
@@ -31,7 +31,7 @@ export function writePlan(plan: Plan): string {
   return `{\n${fields.join(',\n')}\n}\n`;
 }
 
-/** Reads what `writePlan` wrote, or a person. Throws a PlanFileError for the first thing that is wrong. */
+/** Parses the output of `writePlan`, or a hand-written plan. Throws a PlanFileError for the first error. */
 export function readPlan(text: string): Plan {
   let value: unknown;
   try {
@@ -119,7 +119,7 @@ function checkGroups(plan: Place, nodes: number): void {
   throw new PlanFileError('apart: every node has to be in one group');
 }
 
-/** What these turn off is off with 0. */
+/** Parameters for which 0 turns the feature off. */
 const MAY_BE_ZERO = ['sendJoinMs', 'heartbeatFailuresAllowed', 'tokenWarningPercent'];
 
 function checkParameters(parameters: Place): void {
@@ -129,7 +129,7 @@ function checkParameters(parameters: Place): void {
   }
 }
 
-/** Who sends, and what. */
+/** Validates the sender, the sizes and the share of safe messages. */
 function checkMessages(traffic: Place, nodes: number): void {
   traffic.position('node', nodes);
   const least = traffic.whole('leastBytes', PROBE_HEADER_BYTES, MESSAGE_MOST);
@@ -160,7 +160,7 @@ const FAULTS = [
   ...['loss', 'duplicate', 'reorder', 'delay', 'corrupt', 'cut', 'smallQueue', 'slowConsumer', 'linkDown'],
   ...NODE_FAULTS,
 ];
-/** Those that are decided frame by frame. */
+/** Faults that have a probability per frame. */
 const CHANCY = ['loss', 'duplicate', 'reorder', 'corrupt'];
 
 function checkEpisode(episode: Place, nodes: number, quietAt: number): Episode {
@@ -217,9 +217,9 @@ function checkEpisode(episode: Place, nodes: number, quietAt: number): Episode {
   return { ...(episode.value as Episode), until };
 }
 
-/** A value in a file and where it is. */
+/** A value in a plan file, with its path. */
 class Place {
-  /** By name: what was asked for. Whatever else is there means nothing, and is most likely misspelt. */
+  /** The fields that were read, by name. Any other field is unknown, and most likely misspelt. */
   private readonly asked = new Map<string, readonly Place[]>();
 
   constructor(
@@ -255,7 +255,7 @@ class Place {
     return places;
   }
 
-  /** Throws if there is anything, here or in what it holds, that nothing has asked for. */
+  /** Throws if this value or a nested one has a field that was never read. */
   refuseOthers(): void {
     for (const name of Object.keys(this.value as object)) {
       if (this.asked.has(name)) continue;
@@ -295,7 +295,7 @@ class Place {
     if (!isBelow(this.field(name), nodes)) throw this.refusal(name, `a node's position, 0 to ${nodes - 1}`);
   }
 
-  /** A list of whole numbers below a limit: positions of nodes, if nothing else is said. */
+  /** A list of whole numbers below a limit; by default positions of nodes. */
   positions(name: string, limit: number, what = "a node's position"): readonly number[] {
     const value = this.field(name);
     if (!Array.isArray(value)) throw this.refusal(name, 'a list');

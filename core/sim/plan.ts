@@ -6,13 +6,13 @@ import type { NetworkTraits } from './network.js';
 import type { DiskTrouble } from './sim-disk.js';
 import type { PlannedLinks } from './virtual-links.js';
 
-/** What happens to a node for a while, or at once. */
+/** A fault of a node, temporary or instantaneous. */
 export type NodeFault =
-  /** Dies; starts again at the end of the episode, if that comes, perhaps with its stored ring id lost. */
+  /** The node crashes, and restarts at the end of the episode, if any, optionally without its stored ring id. */
   | { readonly kind: 'crash'; readonly node: number; readonly loseStore: boolean }
-  /** Leaves politely; starts again at the end. */
+  /** The node leaves gracefully, and restarts at the end. */
   | { readonly kind: 'leave'; readonly node: number }
-  /** Stands still until the end. `framesFirst`: then it reads its sockets before it looks at its timers. */
+  /** The node is paused until the end. With `framesFirst` it then reads its sockets before its timers fire. */
   | {
       readonly kind: 'pause';
       readonly node: number;
@@ -20,11 +20,11 @@ export type NodeFault =
       /** The whole process is stopped, its lease thread too; missing: only its event loop is busy. */
       readonly host?: true;
     }
-  /** It is told that the process of another node has ended, whether or not it has. */
+  /** The node gets a report that another node's process has exited, whether or not it has. */
   | { readonly kind: 'lie'; readonly node: number; readonly about: number }
   /** Its clock is set forward. */
   | { readonly kind: 'jump'; readonly node: number; readonly byMs: number }
-  /** Its disk takes nothing, whether or not it runs. */
+  /** The node's disk fails, whether or not the node runs. */
   | { readonly kind: 'disk'; readonly node: number; readonly trouble: DiskTrouble };
 
 export type Fault = NetworkFault | NodeFault;
@@ -47,7 +47,7 @@ export interface Messages {
   readonly safe: number;
 }
 
-/** What applications send. */
+/** The messages that applications send. */
 export type Traffic =
   /** One after the other, `everyMs` apart on average. */
   | (Messages & { readonly kind: 'steady'; readonly at: number; readonly until: number; readonly everyMs: number })
@@ -61,7 +61,7 @@ export type Traffic =
       readonly now: boolean;
     });
 
-/** What clients of a service do, in a node's process: one thing after the other, `everyMs` apart on average. */
+/** The load from a service's clients in a node's process: one action after the other, `everyMs` apart on average. */
 export interface ServiceTraffic {
   /** The service's name. */
   readonly service: string;
@@ -69,7 +69,7 @@ export interface ServiceTraffic {
   readonly at: number;
   readonly until: number;
   readonly everyMs: number;
-  /** How many there are at a time. */
+  /** The number of concurrent clients. */
   readonly clients: number;
   readonly leastBytes: number;
   readonly mostBytes: number;
@@ -81,11 +81,11 @@ export interface PlannedNode {
   readonly nodeId: number;
   readonly littleEndian: boolean;
   readonly clockRate: number;
-  /** When it starts for the first time. */
+  /** The time of its first start. */
   readonly startAt: number;
-  /** Ring sequence in its store then, from an earlier cluster; missing: it has none. */
+  /** The ring sequence initially in its store, from an earlier cluster; missing: it has none. */
   readonly storedRingSeq?: number;
-  /** What it can bear if all members of a ring agree; missing: it takes part in no agreement, as Corosync. */
+  /** Its limits for window tuning; missing: it takes no part in tuning, like Corosync. */
   readonly tuning?: TuningLimits;
   /** Its failure detection; missing: timeouts only, as Corosync. */
   readonly hosts?: PlannedHosts;
@@ -99,8 +99,8 @@ export interface PlannedHosts {
 }
 
 /**
- * A whole run, as plain data: it can be kept in a file, changed by hand, and shrunk. With `seed` it says all that happens.
- * Nodes are meant by their positions in `nodes`.
+ * A whole run, as plain data: it can be kept in a file, edited by hand, and shrunk. With `seed` it determines everything that happens.
+ * Nodes are identified by their positions in `nodes`.
  */
 export interface Plan {
   readonly seed: number;
@@ -108,7 +108,7 @@ export interface Plan {
   readonly network: NetworkTraits;
   readonly parameters: RingParameters;
   readonly netmtu: number;
-  /** Where sequence numbers of messages and tokens of each ring begin. */
+  /** The initial sequence numbers of messages and tokens on each ring. */
   readonly firstSeq: number;
   readonly firstTokenSeq: number;
   /** Small frames in each node's memory. */
@@ -118,28 +118,28 @@ export interface Plan {
   readonly episodes: readonly Episode[];
   readonly traffic: readonly Traffic[];
   readonly services: readonly ServiceTraffic[];
-  /** Share of what nodes deliver to themselves that they answer to while the token is still there; missing: nothing. */
+  /** The share of a node's own messages that it replies to during the same token visit; missing: none. */
   readonly answers?: number;
-  /** It has only faults of which more can be promised than of others; missing: of any kind. */
+  /** The plan has only faults of this kind, for which stronger properties hold; missing: faults of any kind. */
   readonly failover?: FailoverKind;
   /** All faults end here, and nodes that are down start, except those of crashes without an end. */
   readonly quietAt: number;
   /** Groups of nodes that do not reach each other from then on, each node in one of them; missing: all reach all. */
   readonly apart?: readonly (readonly number[])[];
-  /** The second of these nodes does not hear the first from then on; missing: all hear whom they reach. */
+  /** From then on the second node receives nothing from the first; missing: connectivity is symmetric. */
   readonly unheard?: readonly [from: number, to: number];
   /** One ring has to be formed, and everything delivered, this much later. */
   readonly boundMs: number;
   /** The run ends. */
   readonly endAt: number;
   /**
-   * Bits may flip anywhere: only exceptions, storms and frame memory are checked. Nothing else can be promised where
-   * frames are not authenticated: a false JOIN can name nodes that do not exist, or a message say what nobody sent.
+   * Bits may flip anywhere: only exceptions, storms and frame memory are checked. Nothing else can be guaranteed without
+   * authentication: a forged JOIN can name nodes that do not exist, and a message can have contents that no node sent.
    */
   readonly byzantine: boolean;
 }
 
-/** What stays cut when all faults have ended: every link between two of the groups that are apart. */
+/** The links that stay cut after all faults have ended: every link between two groups of `apart`, and `unheard`. */
 export function lastingCut({ apart = [], unheard }: Plan): NetworkFault & { readonly kind: 'cut' } {
   const links = apart.flatMap((group) =>
     apart
@@ -150,8 +150,8 @@ export function lastingCut({ apart = [], unheard }: Plan): NetworkFault & { read
 }
 
 /**
- * The nodes that have to be on one ring in the end, group by group. Where one node does not hear another, that one is outside if
- * the token would have to go this way; if not, the others help.
+ * The groups of nodes that must each be one ring in the end. With a one-way cut, the sender is excluded if the token would have to
+ * cross the cut; otherwise the other members retransmit for it.
  */
 export function lastingGroups({
   nodes,
@@ -165,7 +165,7 @@ export function lastingGroups({
   return [order.filter((i) => i !== from), [from]];
 }
 
-/** The plan, or a part of it, as if this had not been said. */
+/** A copy of the plan, or of a part of it, without one field. */
 export function without<T extends object, K extends keyof T>(value: T, key: K): Omit<T, K> {
   return Object.fromEntries(Object.entries(value).filter(([name]) => name !== key)) as Omit<T, K>;
 }

@@ -1,16 +1,15 @@
 import type { MessageView } from '../base/message-view.js';
 
 /**
- * What the simulator's messages carry: enough to know a message by itself, and to see that it is whole.
- * u32 number of the message, u32 process, u32 length, then bytes that follow from the number. All little-endian, whatever
- * the byte order of the sender.
+ * The simulator's messages identify themselves and can be checked for corruption: u32 message number, u32 process, u32 length, then
+ * bytes derived from the number. All are little-endian, whatever the sender's byte order.
  */
 export const PROBE_HEADER_BYTES = 12;
 
 export interface ProbeMessage {
   readonly message: number;
   readonly process: number;
-  /** What is wrong with it; missing if it is whole. */
+  /** A description of the corruption; missing if the message is intact. */
   readonly damage?: string;
 }
 
@@ -45,7 +44,7 @@ export function decodeProbeMessage(view: MessageView, at: number, bodyBytes = 0)
   return { message, process, damage: `byte ${wrong} of ${length} is wrong` };
 }
 
-/** What messages contain, by the number that their own one comes to: each as long as it was needed. */
+/** Cached contents, by a hash of the message number. Each entry grows on demand. */
 const known: Uint8Array[] = [];
 const LEAST_KNOWN_BYTES = 4096;
 

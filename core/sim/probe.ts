@@ -9,34 +9,33 @@ import { Digest } from './digest.js';
 import { decodeProbeMessage, encodeProbeMessage, PROBE_HEADER_BYTES } from './probe-message.js';
 import type { Recorder } from './recorder.js';
 
-/** The last of the ids for own services. */
+/** The last of the ids for user-defined services. */
 export const PROBE_SERVICE_ID = 63;
 const APPLICATION = 0;
 const STATE = 1;
 /** Ring sequence as a float, count, digest in hexadecimal. */
 const STATE_BYTES = 32;
-/** Messages that wait for room on the ring. More are not sent at all. */
+/** The limit of messages that wait for room on the ring. Further ones are not sent. */
 const BACKLOG_MOST = 2000;
 
-/** The message being sent, which the ring copies: used by all probes again and again. */
+/** A buffer for the message being sent, shared by all probes; the ring copies it. */
 let written = new Uint8Array(4096);
 
-/** The replicated state: everything ordinary that was delivered, as a number and a fingerprint. */
+/** The replicated state: the count and the digest of all ordinary messages delivered. */
 interface State {
   readonly count: number;
   readonly digest: string;
 }
 
-/** What a probe tells its surroundings. */
+/** Receives a probe's events. */
 export interface ProbeListener {
   /** At a configuration event, or when services are synchronized: time for a burst. */
   changed(moment: 'transitional' | 'regular' | 'synchronized'): void;
 }
 
 /**
- * The service that a simulated node runs to see what services see. It sends what the workload asks for, writes down
- * everything it is given, and replicates a state of its own, which is synchronized after each change, the way a real
- * service does.
+ * The service through which a simulated node observes the ring. It sends the workload and records every delivery. Like a real service,
+ * it replicates a state and synchronizes it after each membership change.
  */
 export class Probe implements ServiceEngine {
   readonly name = 'probe';
@@ -50,12 +49,12 @@ export class Probe implements ServiceEngine {
   readonly sync: SyncParticipant;
   private readonly backlog: { bytes: number; safe: boolean }[] = [];
   private waitingForRoom = false;
-  /** Of this process. 0: before the first. */
+  /** The number of regular configurations of this process so far. */
   private configurations = 0;
   private ring = '';
   private delivered = 0;
   private readonly digest = new Digest();
-  /** The state was made the same on all members of the ring that the last regular configuration named. */
+  /** The state was synchronized among all members of the last regular configuration. */
   private agreed = false;
   private synchronizing:
     { ring: string; seq: number; members: readonly number[]; states: Map<number, State> } | undefined;
@@ -76,20 +75,20 @@ export class Probe implements ServiceEngine {
     };
   }
 
-  /** Sends a message of at least PROBE_HEADER_BYTES as soon as the ring takes it; not at all if too many wait. */
+  /** Sends a message of at least PROBE_HEADER_BYTES as soon as the ring accepts it. Drops it if the backlog is full. */
   send(bytes: number, safe: boolean): void {
     if (this.backlog.length >= BACKLOG_MOST) return;
     this.backlog.push({ bytes, safe });
     this.pump();
   }
 
-  /** Sends one at once, also while services are being synchronized; false if the ring does not take it. */
+  /** Sends a message at once, even during synchronization; false if the ring does not accept it. */
   sendNow(bytes: number, safe: boolean): boolean {
     const stream = this.serviceRing.synchronizing ? 1 + this.configurations : 0;
     return this.multicast(APPLICATION, bytes, safe, stream);
   }
 
-  /** The services are synchronized: what waited goes. */
+  /** The services are synchronized: sends the backlog. */
   synchronized(): void {
     this.listener.changed('synchronized');
     this.pump();
@@ -162,7 +161,7 @@ export class Probe implements ServiceEngine {
     return found.message;
   }
 
-  // Synchronization: everybody tells its state, and all take the longest.
+  // Synchronization: every member sends its state, and all adopt the longest.
 
   private syncInit(members: readonly number[], ringId: RingId): void {
     const ring = this.recorder.ringName(ringId);
@@ -183,7 +182,7 @@ export class Probe implements ServiceEngine {
     if (this.record(view, from, STATE_BYTES) < 0) return;
     const body = view.copy(REQUEST_HEADER + PROBE_HEADER_BYTES, STATE_BYTES);
     const fields = new DataView(body.buffer);
-    // One that was sent in a synchronization that was interrupted is over.
+    // A state from an interrupted synchronization is obsolete.
     if (this.synchronizing === undefined || fields.getFloat64(0, true) !== this.synchronizing.seq) return;
     const digest = String.fromCharCode(...body.subarray(12, 28));
     this.synchronizing.states.set(from, { count: fields.getUint32(8, true), digest });
@@ -218,7 +217,7 @@ function isLonger(a: State, b: State): boolean {
   return a.count > b.count || (a.count === b.count && a.digest > b.digest);
 }
 
-/** The probe as a plugin of a node; `made` gets the engine. */
+/** The probe as a plugin of a node; `make` creates the engine. */
 export function probePlugin(make: (ring: ServiceRing) => Probe): Plugin {
   return definePlugin({
     name: 'probe',

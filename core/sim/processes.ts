@@ -10,9 +10,9 @@ import type { CapabilityUser } from '../host/capabilities.js';
 
 /** A program that an engine has started on a simulated machine. It runs until a test, or a signal, ends it. */
 export class SimulatedProcess {
-  /** What it was sent. */
+  /** The signals that it has received. */
   readonly signals: string[] = [];
-  /** Who is told how it ended. */
+  /** Callbacks for its exit. */
   readonly watchers = new Set<(end: WatchedEnd) => void>();
   running = true;
 
@@ -46,8 +46,8 @@ export class SimulatedProcess {
 }
 
 /**
- * The capability `processes` of a simulated node: `capabilities: () => ({ processes: processes.capability })`. A test sees what was
- * started, and says what becomes of it.
+ * The capability `processes` of a simulated node: `capabilities: () => ({ processes: processes.capability })`. A test can inspect the
+ * started processes and decide how they end.
  */
 export class SimulatedProcesses {
   readonly started: SimulatedProcess[] = [];
@@ -58,7 +58,7 @@ export class SimulatedProcesses {
       const process = new SimulatedProcess(this.started.length + 1, command, tell);
       this.started.push(process);
       if (!command.outlives) user.onEnd(() => process.signal('SIGKILL'));
-      // As on a real machine the engine is told after its call has returned.
+      // As on a real machine, the engine is notified after its call has returned.
       queueMicrotask(() => tell({ kind: 'started', pid: process.pid }));
       return process;
     },
@@ -74,7 +74,7 @@ export class SimulatedProcesses {
     },
   });
 
-  /** Those that have not ended. */
+  /** The processes that have not exited. */
   get running(): readonly SimulatedProcess[] {
     return this.started.filter(({ running }) => running);
   }

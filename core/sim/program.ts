@@ -4,8 +4,8 @@ import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { LibraryBindings } from '../client/ais/library.js';
 
 /**
- * A program on one node of a simulated cluster, as far as client libraries see it: its connections, virtual time, and a
- * chance of its own. Give it to a library as its bindings.
+ * A program on one node of a simulated cluster, as client libraries see it: its connections, virtual time, and its own random numbers.
+ * Pass it to a library as its bindings.
  */
 export class SimulatedProgram implements LibraryBindings {
   private readonly connections: ServiceConnection[] = [];
@@ -22,7 +22,7 @@ export class SimulatedProgram implements LibraryBindings {
     return connection;
   };
 
-  /** The program dies without a word: its connections end, nothing is finalized. */
+  /** Kills the program: its connections close, and nothing is finalized. */
   kill(): void {
     for (const connection of this.connections.splice(0)) connection.close();
   }

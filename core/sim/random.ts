@@ -12,11 +12,11 @@ function splitmix(state: { value: number }): number {
 }
 
 /**
- * The simulator's source of chance: xoshiro128** by Blackman and Vigna, in our own words. The same seed gives the same
- * numbers for ever: a seed in a regression test depends on it, so the algorithm must not change.
+ * The simulator's random number generator: our implementation of xoshiro128** by Blackman and Vigna. The algorithm must never change,
+ * because regression tests depend on the numbers of their seeds.
  *
- * `split` makes an independent generator by name, so that one part of a simulation can draw more or fewer numbers without
- * changing what another part sees.
+ * `split` derives an independent generator by name, so that one part of a simulation can draw more or fewer numbers without affecting
+ * another.
  */
 export class Random implements Entropy {
   private a: number;
@@ -92,7 +92,7 @@ export class Random implements Entropy {
     return -mean * Math.log(1 - this.fraction());
   }
 
-  /** At least `least`, rarely very much more (Pareto, shape 1.2), at most `most`. */
+  /** At least `min`, rarely very much more (Pareto, shape 1.2), at most `max`. */
   heavyTail(least: number, most: number): number {
     return Math.min(most, least / Math.pow(1 - this.fraction(), 1 / 1.2));
   }
@@ -101,7 +101,7 @@ export class Random implements Entropy {
     return list[this.below(list.length)]!;
   }
 
-  /** Picks by weight; a weight of 0 is never picked. At least one has to be more. */
+  /** Picks by weight; a weight of 0 is never picked. At least one weight must be positive. */
   weighted<T extends string>(weights: Readonly<Record<T, number>>): T {
     const entries = Object.entries(weights) as [T, number][];
     let rest = this.fraction() * entries.reduce((sum, [, weight]) => sum + weight, 0);

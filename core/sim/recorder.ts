@@ -13,12 +13,12 @@ const DIGESTED_BYTES = 64;
 /** Bytes kept of each frame that is traced: a JOIN of a small cluster is whole. */
 const TRACED_BYTES = 128;
 
-/** Writes down what happens in a run: the history for the checker, the digest, and on demand every frame. */
+/** Records a run: the history for the checker, the digest, and on demand every frame. */
 export class Recorder implements NetworkObserver {
   readonly processes: ProcessInfo[] = [];
   readonly messages: MessageInfo[] = [];
   readonly events: HistoryEvent[] = [];
-  /** What is wrong whatever the checker says: an exception, a frame released twice, a service that failed. */
+  /** Violations found without the checker: an exception, a frame released twice, a service that failed. */
   readonly problems: Violation[] = [];
   readonly digest = new Digest();
   readonly frames: FrameTrace[] = [];
@@ -34,7 +34,7 @@ export class Recorder implements NetworkObserver {
   /** Messages that their senders have delivered themselves. */
   ownDelivered = 0;
   private readonly owed: (Set<number> | undefined)[] = [];
-  /** How often a node's store was lost: its ring ids begin again, and are told apart by this. */
+  /** The number of times each node's store was lost. Its ring ids then restart, and this count distinguishes them. */
   private readonly storesLost = new Map<number, number>();
 
   constructor(
@@ -46,7 +46,7 @@ export class Recorder implements NetworkObserver {
     return { processes: this.processes, messages: this.messages, events: this.events };
   }
 
-  /** A node begins a life. */
+  /** A node starts a new incarnation. */
   begin(nodeId: number): ProcessInfo {
     const life = this.processes.filter((process) => process.nodeId === nodeId).length;
     const process = { index: this.processes.length, nodeId, life };
@@ -62,7 +62,7 @@ export class Recorder implements NetworkObserver {
     this.add({ kind, at: this.scheduler.now, process });
   }
 
-  /** Whether the process has not come to its end. */
+  /** Whether the process has neither crashed nor left. */
   isRunning(process: number): boolean {
     return this.owed[process] !== undefined;
   }
@@ -71,7 +71,7 @@ export class Recorder implements NetworkObserver {
     this.storesLost.set(nodeId, (this.storesLost.get(nodeId) ?? 0) + 1);
   }
 
-  /** The number of the next message, if it is taken: then `sent` has to follow. */
+  /** The number that the next message gets; if the ring accepts it, the caller must call `queued`. */
   get nextMessage(): number {
     return this.messages.length;
   }
@@ -137,17 +137,17 @@ export class Recorder implements NetworkObserver {
     this.add({ kind: 'mark', at: this.scheduler.now, process, key, value });
   }
 
-  /** The clients of the process were told whether it is quorate. */
+  /** The clients of the process were notified of its quorum state. */
   quorum(process: number, quorate: boolean): void {
     this.add({ kind: 'quorum', at: this.scheduler.now, process, quorate });
   }
 
-  /** The process stands still from now on, or goes on. */
+  /** The process is paused or resumed. */
   standstill(process: number, still: boolean): void {
     this.add({ kind: still ? 'still' : 'awake', at: this.scheduler.now, process });
   }
 
-  /** Something that a client of a service saw. */
+  /** Records an event that a client of a service received. */
   saw(process: number, text: string): void {
     this.clientEvents++;
     const { digest } = this;
@@ -156,7 +156,7 @@ export class Recorder implements NetworkObserver {
     digest.text(text);
   }
 
-  /** Something for people who read the history; -1 for the whole cluster. */
+  /** Adds a note for readers of the history; `process` is -1 for the whole cluster. */
   note(process: number, text: string): void {
     this.add({ kind: 'note', at: this.scheduler.now, process, text });
   }
@@ -166,7 +166,7 @@ export class Recorder implements NetworkObserver {
     this.digest.text(text.split('\n')[0]!);
   }
 
-  /** A ring's name, unique also if its representative has forgotten which names it had given. */
+  /** A ring's name, unique even if its representative has lost its stored ring id. */
   ringName(ringId: RingId): string {
     const lost = this.storesLost.get(ringId.representative) ?? 0;
     return formatRingId(ringId) + '~'.repeat(lost);

@@ -11,13 +11,13 @@ import type { SimService } from './services/service-load.js';
 import { ringStays } from './one-link.js';
 import { Simulation } from './simulation.js';
 
-/** What a run is asked to do besides its plan. */
+/** Options of a run besides its plan. */
 export interface RunOptions {
-  /** Keep every frame, for pictures. */
+  /** Keep every frame, for diagrams. */
   readonly traceFrames?: boolean;
-  /** The run is cut off, and that is a violation, when so many things have happened for each node; 5 million if missing. */
+  /** The run is aborted, as a violation, after this many steps per node; 5 million if missing. */
   readonly mostSteps?: number;
-  /** Takes the nodes' logs. */
+  /** Receives the nodes' logs. */
   readonly log?: (at: number, nodeId: number, severity: Severity, subsystem: string, text: string) => void;
   /** Services that the plan may name, besides those that the simulator knows. */
   readonly services?: readonly SimService[];
@@ -25,7 +25,7 @@ export interface RunOptions {
   readonly properties?: readonly Property[];
 }
 
-/** What came out of a run. */
+/** The result of a run. */
 export interface RunResult {
   readonly plan: Plan;
   /** Empty if everything held. */
@@ -33,7 +33,7 @@ export interface RunResult {
   /** Fingerprint of all events: the same for the same plan. */
   readonly digest: string;
   readonly history: History;
-  /** Missing if the run was cut off. */
+  /** Missing if the run was aborted. */
   readonly ending: Ending | undefined;
   readonly frames: readonly FrameTrace[];
   readonly statistics: RunStatistics;
@@ -46,7 +46,7 @@ export interface RunStatistics {
   readonly messages: number;
   readonly deliveries: number;
   readonly configurations: number;
-  /** What clients of services were told. */
+  /** The number of events that clients of services received. */
   readonly clientEvents: number;
   /** From the end of faults until the last ring was installed; NaN if there is none of all. */
   readonly settledMs: number;
@@ -57,7 +57,7 @@ export function runSeed(seed: number, options: PlanOptions & RunOptions = {}): P
   return runPlan(generatePlan(seed, options), options);
 }
 
-/** What holds even where bits flip in frames that nothing authenticates. */
+/** The properties that hold even when bits flip in unauthenticated frames. */
 const HOLDS_ALWAYS: ReadonlySet<string> = new Set(['no exception', 'no storm', 'a frame has one owner']);
 
 /** Runs a plan from its beginning to its end and checks what happened. */

@@ -9,7 +9,7 @@ export interface SimulatedLinksOptions {
   readonly streams: VirtualStreams;
   readonly cipher: Cipher;
   readonly nodeId: number;
-  /** Of the node, where satellites connect. */
+  /** The node's address, to which satellites connect. */
   readonly host: string;
   readonly port: number;
   readonly rules: ServerRules;
@@ -27,7 +27,7 @@ export class SimulatedLinks implements SatelliteLinks {
   open(listener: (report: ServerReport) => void): SatelliteLinksPort {
     const { streams, host, port, clockRate = 1 } = this.options;
     const clock = new VirtualClock(streams.scheduler, clockRate);
-    // As from another thread: each report has a turn of its own.
+    // As from another thread: each report arrives in its own step.
     const told = (report: ServerReport): void =>
       streams.scheduler.call(streams.scheduler.now, () =>
         this.user.run('a report of satellites', () => listener(report)),

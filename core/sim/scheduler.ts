@@ -1,4 +1,4 @@
-/** Something that happens at its time. */
+/** A scheduled event. */
 export interface Happening {
   happen(): void;
 }
@@ -6,15 +6,15 @@ export interface Happening {
 const FIRST_CAPACITY = 1024;
 
 /**
- * Virtual time and everything that is going to happen in it, for a whole cluster: one queue, ordered by time and, at the
- * same time, by the order of scheduling. A binary heap in typed arrays; nothing is allocated for an entry.
+ * Virtual time and the event queue of a whole cluster, ordered by time and then by the order of scheduling. It is a binary heap in
+ * typed arrays; nothing is allocated per entry.
  *
- * There is no way to take an entry out: what is no longer wanted happens and does nothing.
+ * Entries cannot be removed: a cancelled event fires and does nothing.
  */
 export class Scheduler {
   /** Milliseconds since the simulation began. */
   now = 0;
-  /** How many things have happened. */
+  /** The number of events processed. */
   steps = 0;
   private times = new Float64Array(FIRST_CAPACITY);
   private orders = new Float64Array(FIRST_CAPACITY);
@@ -22,24 +22,24 @@ export class Scheduler {
   private count = 0;
   private scheduled = 0;
 
-  /** Has `happening` happen at `time`, or now if that is over. */
+  /** Schedules `event` at `time`, or now if that has passed. */
   at(time: number, happening: Happening): void {
     if (this.count === this.times.length) this.grow();
     const due = time > this.now ? time : this.now;
     this.siftUp(this.count++, due, this.scheduled++, happening);
   }
 
-  /** The same for a function: for rare things, because each call makes an object. */
+  /** Schedules a function. Each call allocates, so use it only for rare events. */
   call(time: number, action: () => void): void {
     this.at(time, { happen: action });
   }
 
-  /** When the next thing happens; Infinity if nothing will. */
+  /** The time of the next event; Infinity if there is none. */
   get next(): number {
     return this.count === 0 ? Infinity : this.times[0]!;
   }
 
-  /** Moves time to the next thing and lets it happen. There is one. */
+  /** Advances time to the next event and runs it. The queue must not be empty. */
   step(): void {
     const happening = this.happenings[0]!;
     this.now = this.times[0]!;
@@ -50,7 +50,7 @@ export class Scheduler {
     happening.happen();
   }
 
-  /** Lets everything happen that is due until `time`, and moves time there. */
+  /** Runs all events due until `time`, and advances time to it. */
   runUntil(time: number): void {
     while (this.next <= time) this.step();
     this.now = time;

@@ -4,18 +4,17 @@ import type { Episode, Fault, Plan, ServiceTraffic, Traffic } from './plan.js';
 import { runPlan } from './run.js';
 
 export interface ShrinkOptions {
-  /** Most runs spent on it; 500 if missing. */
+  /** The maximum number of runs; 500 if missing. */
   readonly mostRuns?: number;
-  /** How a plan is judged; a run of the simulator if missing. */
+  /** Evaluates a plan; by default a run of the simulator. */
   readonly judge?: (plan: Plan) => Promise<readonly Violation[]>;
   /** Called after each run. */
   readonly onRun?: (runs: number, smallest: Plan) => void;
 }
 
-/** A smaller plan that still breaks the property. */
+/** A smaller plan that still violates the property. */
 export interface Shrunk {
   readonly plan: Plan;
-  /** What it breaks. */
   readonly violations: readonly Violation[];
   readonly runs: number;
 }
@@ -97,7 +96,7 @@ class Shrinker {
     }
   }
 
-  /** Ends earlier: half the time, and less and less of it. */
+  /** Shortens the run by half, and then by ever smaller steps. */
   private async shorten(): Promise<void> {
     for (let cut = this.plan.quietAt / 2; cut >= SHORTEST_MS; cut /= 2) {
       while (this.plan.quietAt > cut && (await this.accept(endingAt(this.plan, this.plan.quietAt - cut))));
@@ -127,7 +126,7 @@ class Shrinker {
     }
   }
 
-  /** Makes each entry of a list less, as long as that works. */
+  /** Reduces each entry of a list for as long as the plan still fails. */
   private async lessen<N extends ListName>(
     name: N,
     less: (entry: Plan[N][number]) => Plan[N][number] | undefined,
@@ -166,7 +165,7 @@ function endingAt(plan: Plan, quietAt: number): Plan {
   };
 }
 
-/** The plan without the node at a position: what happens to it and what it sends goes too. */
+/** The plan without the node at a position, and without its faults and traffic. */
 function withoutNode(plan: Plan, gone: number): Plan {
   const moved = (position: number): number => (position > gone ? position - 1 : position);
   const rest = (positions: readonly number[]): number[] => positions.filter((at) => at !== gone).map(moved);
@@ -200,7 +199,7 @@ function withoutNode(plan: Plan, gone: number): Plan {
   };
 }
 
-/** Half of the messages, or smaller ones; undefined if there is no less. */
+/** Half as many messages; undefined if the traffic cannot be reduced. */
 function lessTraffic(traffic: Traffic): Traffic | undefined {
   if (traffic.kind !== 'steady') {
     return traffic.count > 1 ? { ...traffic, count: Math.ceil(traffic.count / 2) } : undefined;

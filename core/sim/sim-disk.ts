@@ -1,6 +1,6 @@
 import type { Disk } from '../base/disk.js';
 
-/** What is wrong with a disk: it takes nothing, answers to nothing, or takes its time. */
+/** The faults of a disk: writes fail, never complete, or complete late. */
 export const DISK_TROUBLES = ['full', 'hangs', 'slow'] as const;
 export type DiskTrouble = (typeof DISK_TROUBLES)[number];
 
@@ -10,14 +10,14 @@ export class SimDisk implements Disk {
   private held: (() => void)[] = [];
   private wrong: DiskTrouble | undefined;
 
-  /** @param later does something after the time that a slow disk takes for a write */
+  /** @param later runs an action after the write latency of a slow disk */
   constructor(private readonly later: (action: () => void) => void = () => undefined) {}
 
   get trouble(): DiskTrouble | undefined {
     return this.wrong;
   }
 
-  /** A disk that answers again does what it was told meanwhile. */
+  /** A disk that recovers completes its pending writes. */
   set trouble(trouble: DiskTrouble | undefined) {
     this.wrong = trouble;
     if (trouble === undefined) for (const write of this.held.splice(0)) write();
@@ -46,7 +46,7 @@ export class SimDisk implements Disk {
     this.entries.set(key, bytes.slice());
   }
 
-  /** The node's process is gone, and what it wrote to a disk that has not taken it with it. */
+  /** The node's process has exited, and its pending writes are lost. */
   forgetHeld(): void {
     this.held = [];
   }

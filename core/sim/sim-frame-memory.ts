@@ -1,22 +1,21 @@
 import { FrameMemory, LARGE_FRAME_BYTES } from '../net/frame-memory.js';
 import type { FrameBuffers } from '../platform/native.js';
 
-/** Words overwritten when a frame is released, so that who reads it afterwards finds rubbish: more than any header. */
+/** Words that are poisoned when a frame is released, to expose a use after free; more than any header. */
 const POISON_WORDS = 16;
 const POISON = 0xdbdbdbdb | 0;
-/** Of a lent frame: more than any header. */
+/** Words of a lent frame that are checked for changes; more than any header. */
 const WATCHED_WORDS = 16;
 
-/** A frame that was sent, and how it began then. */
+/** A frame that was sent, with its first words at that time. */
 interface Lent {
   frame: number;
   readonly words: Int32Array;
 }
 
 /**
- * Frame memory that watches over the rules of ownership: a frame is released exactly once, and not read afterwards; one that was sent to all
- * is not written to while a card may read it.
- * Arenas are large and many nodes live in a run, so `recycle` gives them to later nodes, cleared.
+ * Frame memory that checks the ownership rules: a frame is released exactly once and not read afterwards, and a multicast frame is not
+ * written while an RDMA card may read it. Arenas are large and a run has many node incarnations, so `recycle` clears them for reuse.
  */
 export class SimFrameMemory extends FrameMemory {
   private static readonly idle = new Map<string, SimFrameMemory[]>();

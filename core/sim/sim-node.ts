@@ -21,19 +21,19 @@ import { VirtualLinks } from './virtual-links.js';
 import type { PlannedLinks } from './virtual-links.js';
 import { VirtualTransport } from './virtual-transport.js';
 
-/** What a simulated node is like, in all its lives. */
+/** The properties of a simulated node that survive restarts. */
 export interface SimNodeTraits {
   readonly options: NodeOptions;
-  /** Of its clock: milliseconds in a millisecond. */
+  /** The rate of its clock relative to virtual time. */
   readonly clockRate: number;
-  /** Bytes of a frame's place in memory, and how many there are. */
+  /** The size of a frame slot, and the number of slots. */
   readonly slotBytes: number;
   readonly slots: number;
   /** Missing: the network carries its frames as they are. */
   readonly links?: PlannedLinks;
 }
 
-/** What a node needs of the simulation around it. */
+/** The parts of the simulation that a node depends on. */
 export interface SimNodeSurroundings {
   readonly network: VirtualNetwork;
   /** One for each link, where there are some. */
@@ -45,29 +45,29 @@ export interface SimNodeSurroundings {
   readonly positionOf: ReadonlyMap<number, number>;
   /** The plugins of a new life. */
   readonly plugins: (life: ProcessInfo) => readonly LoadRequest[];
-  /** What the node provides to plugins. */
+  /** The capabilities that the node provides to plugins. */
   readonly capabilities?: () => Capabilities;
-  /** Who answers at once to what a life is delivered. */
+  /** The clients of an incarnation that reply at once to delivered messages. */
   readonly answers?: (life: ProcessInfo) => Answers;
-  /** Something ran that may have settled a promise: let those who wait for it run before time goes on. */
+  /** Called after code that may have settled a promise, whose continuations must run before time advances. */
   readonly ran: () => void;
-  /** Takes the node's log. */
+  /** Receives the node's log. */
   readonly log?: (nodeId: number, severity: Severity, subsystem: string, text: string) => void;
 }
 
-/** Largest frames are not used: one is for the token (single-ring.ts), one to spare. */
+/** Large frames are hardly used: one is for the token (single-ring.ts), one is spare. */
 const LARGE_SLOTS = 2;
-/** But for messages of which the last piece came first. */
+/** Links also need them to reassemble messages whose last fragment arrived first. */
 const LARGE_SLOTS_OF_LINKS = 48;
-/** Of a disk that is slow. */
+/** The longest write latency of a slow disk. */
 const SLOWEST_WRITE_MS = 400;
 const LOUD = SEVERITIES.indexOf('error');
 
-/** A node of a simulated cluster: a whole production node on simulated bindings, its crashes and its lives. */
+/** A node of a simulated cluster: a complete production node on simulated bindings, across its crashes and restarts. */
 export class SimNode {
   readonly nodeId: number;
   readonly disk: SimDisk;
-  /** The node of the present life; undefined while it is down. */
+  /** The current incarnation; undefined while the node is down. */
   node: ChoraleNode | undefined;
   life: ProcessInfo | undefined;
   private clock: VirtualClock | undefined;
@@ -99,7 +99,7 @@ export class SimNode {
     return this.node !== undefined;
   }
 
-  /** The clock of the present life. Throws if it is down. */
+  /** The clock of the current incarnation. Throws if the node is down. */
   get clockNow(): VirtualClock {
     if (this.clock === undefined) throw new Error(`node ${this.nodeId} is down`);
     return this.clock;
@@ -109,7 +109,7 @@ export class SimNode {
     return this.clock?.paused ?? false;
   }
 
-  /** Begins a life. Does nothing if it runs. */
+  /** Starts a new incarnation. Does nothing if the node runs. */
   start(): void {
     if (this.node !== undefined) return;
     const { network, recorder, random, positionOf, plugins, capabilities, answers, ran } = this.surroundings;
@@ -163,7 +163,7 @@ export class SimNode {
     });
   }
 
-  /** The process dies without a word. */
+  /** Kills the process. */
   crash(): void {
     if (this.node === undefined) return;
     this.transport!.kill();
@@ -171,7 +171,7 @@ export class SimNode {
     this.finish('crash');
   }
 
-  /** The node leaves politely. */
+  /** The node leaves gracefully. */
   async leave(): Promise<void> {
     const { node } = this;
     if (node === undefined) return;
@@ -179,7 +179,7 @@ export class SimNode {
     if (this.node === node) this.finish('leave');
   }
 
-  /** The event loop stands still, and with `host` the lease thread too; time goes on. */
+  /** Pauses the event loop, and with `host` the lease thread too. Time continues. */
   pause(host = false): void {
     if (this.node === undefined) return;
     if (host) this.threadClock!.pause();
@@ -187,7 +187,7 @@ export class SimNode {
     this.transport!.pause();
   }
 
-  /** It goes on: with its overdue timers, or with the frames that wait. */
+  /** Resumes the node, with either its pending frames or its overdue timers first. */
   resume(framesFirst: boolean): void {
     if (this.node === undefined || !this.paused) return;
     this.threadClock!.resume();
@@ -212,7 +212,7 @@ export class SimNode {
     this.transport?.checkInterface(delayMs);
   }
 
-  /** Frames that the present life uses. */
+  /** Frames that the current incarnation uses. */
   get framesInUse(): number {
     return this.frames?.inUse ?? 0;
   }

@@ -24,11 +24,11 @@ import { TuningWatch } from './tuning-watch.js';
 import { VirtualHosts } from './virtual-hosts.js';
 import { turn } from './turn.js';
 
-/** Most time until a node learns that its interface went down or came up. */
+/** The longest time until a node detects that its interface went down or came up. */
 const DOWNCHECK_MS = 1000;
-/** More steps of a node in a virtual second than any sane schedule has: frames beget frames. */
+/** More steps per node and virtual second than this indicate a packet storm. */
 const STORM_STEPS = 20_000;
-/** More steps of a node than the busiest runs take: the run would not end in any time that is worth it. */
+/** More steps per node than the busiest runs take: such a run would not end in a useful time. */
 const MOST_STEPS = 5_000_000;
 /** In this time a ring without faults delivers something, if anything waits. */
 const DRAIN_MS = 5000;
@@ -39,12 +39,12 @@ export interface SimulationOptions {
   /** Services that plans may name, besides those that are always known. */
   readonly services?: readonly SimService[];
   readonly traceFrames?: boolean;
-  /** The run is cut off, and that is a violation, when so many things have happened for each node; 5 million if missing. */
+  /** The run is aborted, as a violation, after this many steps per node; 5 million if missing. */
   readonly mostSteps?: number;
   readonly log?: (at: number, nodeId: number, severity: Severity, subsystem: string, text: string) => void;
 }
 
-/** A plan being carried out: a cluster, its faults and its traffic, on virtual time. */
+/** The execution of a plan: a cluster, its faults and its traffic, in virtual time. */
 export class Simulation {
   readonly scheduler = new Scheduler();
   readonly recorder: Recorder;
@@ -64,7 +64,7 @@ export class Simulation {
   private stormed = false;
   /** In the present step something ran that may have settled a promise. */
   private ran = false;
-  /** Polite leaves that wait for something. */
+  /** The number of graceful leaves in progress. */
   private leaving = 0;
 
   constructor(
@@ -118,7 +118,7 @@ export class Simulation {
               firstTokenSeq: plan.firstTokenSeq,
             },
             clockRate,
-            // Of a frame in pieces the last one may leave room.
+            // Extra room for the padding of a frame's last fragment on links.
             slotBytes: Math.ceil((plan.netmtu + (plan.links === undefined ? 64 : 640)) / 64) * 64,
             slots: plan.slots,
             ...(plan.links && { links: plan.links }),
@@ -156,13 +156,13 @@ export class Simulation {
     const random = this.random.split(`link ${link}`);
     const { length } = plan.nodes;
     const conditions = new Conditions(length, random.split('conditions'));
-    // Its packets are no frames: of these the nodes' own words tell.
+    // Packets of links are not frames, so they are only counted.
     const observer = { sent: () => void recorder.packetsSent++, arrived: () => undefined, lost: () => undefined };
     const traits = { ...plan.network, isSealed: true };
     return new VirtualNetwork(this.scheduler, traits, conditions, random.split('network'), length, observer);
   }
 
-  /** Where a fault strikes. */
+  /** The networks that a fault affects. */
   private conditionsOf({ link }: Pick<Episode, 'link'>): readonly Conditions[] {
     if (this.links.length === 0) return [this.conditions];
     return this.links.filter((_, number) => link === undefined || link === number).map(({ conditions }) => conditions);
@@ -175,7 +175,7 @@ export class Simulation {
     }
   }
 
-  /** What the end of the run is checked against; undefined if it was cut off. */
+  /** The required state at the end of the run; undefined if it was aborted. */
   get ending(): Ending | undefined {
     if (this.stormed) return undefined;
     const { nodes } = this.plan;
@@ -187,12 +187,12 @@ export class Simulation {
     };
   }
 
-  /** What the services of this run are checked for. */
+  /** The properties of this run's services. */
   get properties(): readonly Property[] {
     return this.services.properties;
   }
 
-  /** Carries the plan out. */
+  /** Executes the plan. */
   async run(): Promise<void> {
     const { plan, scheduler } = this;
     this.storeRingSeqs();
@@ -217,7 +217,7 @@ export class Simulation {
     while (scheduler.next <= end && !this.stormed) {
       this.ran = false;
       scheduler.step();
-      // Whoever waits for an answer has a turn before time goes on.
+      // Lets pending promises settle before time advances.
       if (this.leaving > 0 || (this.ran && (this.services.waiting || this.services.inTurns))) await turn();
       if (scheduler.now >= second + 1000) {
         second = scheduler.now;
@@ -232,11 +232,11 @@ export class Simulation {
     if (!this.stormed) scheduler.now = end;
   }
 
-  /** A ring that was given more than it can carry gets the time for it, as long as it stays as it is and gets on. */
+  /** An overloaded ring gets extra time to drain, as long as its membership is stable and it makes progress. */
   private async drain(): Promise<void> {
     const { recorder, scheduler } = this;
     const progress = (): number => recorder.ownDelivered + recorder.clientEvents;
-    // A message of many frames can take longer than one look.
+    // A message of many frames can take longer than one DRAIN_MS.
     const waiting = (): number => this.nodes.reduce((sum, { node }) => sum + (node?.ringCounters.waiting ?? 0), 0);
     const isBusy = (): boolean => recorder.outstanding > 0 || this.services.waiting;
     if (!isBusy() || this.plan.byzantine) return;
@@ -297,7 +297,7 @@ export class Simulation {
     this.services.begin(position, { process: life!, node: running, clock: node.clockNow, random });
   }
 
-  /** One thing after the other that clients do, whenever their node runs. */
+  /** Schedules the clients' actions, which run whenever their node does. */
   private scheduleClients(entry: number, { node, at, until, everyMs }: ServiceTraffic, random: Random): void {
     const { scheduler } = this;
     const next = (): void => {
@@ -353,7 +353,7 @@ export class Simulation {
         this.comesBack(fault.node, until, fault.loseStore);
         return;
       case 'leave':
-        // A process that stands still cannot say goodbye.
+        // A paused process cannot send a leave message.
         if (node.paused) return;
         this.leaving++;
         void node.leave().then(() => {
@@ -398,8 +398,8 @@ export class Simulation {
   }
 
   /**
-   * Whether somebody is still in a ring with the node. It may not forget its ring id then: Totem rests on stable storage,
-   * and a second ring of the same name would be met by members of the first.
+   * Whether another node is still in a ring with this one. The node must not lose its ring id then: Totem relies on stable storage,
+   * and members of the first ring would meet a second ring with the same id.
    */
   private isRemembered(position: number): boolean {
     const { nodeId } = this.nodes[position]!;
@@ -441,7 +441,7 @@ export class Simulation {
     }
   }
 
-  /** The probe of a node that runs: one that is down or stands still sends nothing. */
+  /** The probe of a running node; a node that is down or paused sends nothing. */
   private sender(position: number): Probe | undefined {
     const node = this.nodes[position]!;
     return node.running && !node.paused ? this.probes[position] : undefined;

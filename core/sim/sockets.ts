@@ -3,7 +3,7 @@ import type { CapabilityUser } from '../host/capabilities.js';
 
 /** A program's connection to a socket of a simulated node. */
 export class SimulatedConnection {
-  /** What came, piece by piece as it was written, and not taken yet. */
+  /** The chunks received and not yet consumed, one per write. */
   readonly received: Uint8Array[] = [];
   /** Neither side has closed it. */
   open = true;
@@ -38,7 +38,7 @@ export class SimulatedSockets {
       };
       const isFree = !this.listening.has(path);
       if (isFree) this.listening.set(path, tell);
-      // As on a real machine the engine is told after its call has returned.
+      // As on a real machine, the engine is notified after its call has returned.
       queueMicrotask(() => tell(isFree ? { kind: 'listening' } : { kind: 'failed', why: `${path} is taken` }));
       const close = (): void => {
         if (this.listening.get(path) === tell) this.listening.delete(path);
@@ -53,7 +53,7 @@ export class SimulatedSockets {
     },
   });
 
-  /** Throws if nobody listens there. */
+  /** Throws if no engine listens at the path. */
   connect(path: string): SimulatedConnection {
     const tell = this.listening.get(path);
     if (tell === undefined) throw new Error(`nobody listens at ${path}`);

@@ -1,5 +1,5 @@
 /**
- * What the tests of a plugin import, besides the SDK: `import ... from 'chorale/testing'`.
+ * The exports for the tests of a plugin, besides the SDK: `import ... from 'chorale/testing'`.
  *
  * @packageDocumentation
  */

@@ -4,11 +4,11 @@ import type { ProcessInfo } from './checker/history.js';
 import type { Plan } from './plan.js';
 import type { Recorder } from './recorder.js';
 
-/** What this holds runs against, besides the marks: all members take on the same values at the same point of the order. */
+/** The properties checked here. Marks also check that all members adopt the same values at the same point of the order. */
 const AGREEMENT = 'windows: a ring is tuned while all its members agree';
 const REQUESTS = 'windows: nothing is asked for that was not lost';
 
-/** Watches what the nodes of a run do with the windows of their rings. */
+/** Checks the window tuning of the nodes in a run. */
 export class TuningWatch {
   /** By process: its agreements on the ring it is on. */
   private readonly agreements = new Map<number, { ring: string; count: number }>();
@@ -19,7 +19,7 @@ export class TuningWatch {
     private readonly nodeAt: (position: number) => ChoraleNode | undefined,
   ) {}
 
-  /** A node's members have agreed, as it thinks. */
+  /** A node reports that its members have agreed on a tuning. */
   tuned(position: number, { index }: ProcessInfo, ringId: RingId, tuning: RingTuning): void {
     const { plan, recorder } = this;
     const ring = recorder.ringName(ringId);
@@ -38,7 +38,7 @@ export class TuningWatch {
     }
   }
 
-  /** There is another ring: nothing is agreed, unless its members have said so in what came with the last token of its forming. */
+  /** A new ring must start untuned, unless the agreement was delivered with the last token of its formation. */
   ringChanged(position: number, { index }: ProcessInfo): void {
     const node = this.nodeAt(position);
     const tuning = node?.tuning;
@@ -49,7 +49,7 @@ export class TuningWatch {
     );
   }
 
-  /** The run is over. Where nothing was lost or late, nobody asked for anything. */
+  /** At the end of a run without loss or delay, no node may have requested a retransmission. */
   end(): void {
     const { plan, recorder } = this;
     const { latencyMs, jitterMs } = plan.network;

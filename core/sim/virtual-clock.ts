@@ -2,8 +2,8 @@ import type { Clock, Timer } from '../base/clock.js';
 import type { Happening, Scheduler } from './scheduler.js';
 
 /**
- * One node's clock: it may run faster or slower than the others', jump forward, and stand still for the process while
- * time goes on (SIGSTOP). Timers that are overdue after a pause expire at `resume`, in the order of their deadlines.
+ * One node's clock. It may run faster or slower than the others, and jump forward, and its timers can be paused while time continues
+ * (SIGSTOP). Timers that are overdue after a pause expire at `resume`, in the order of their deadlines.
  */
 export class VirtualClock implements Clock {
   private readonly timers: VirtualTimer[] = [];
@@ -13,8 +13,8 @@ export class VirtualClock implements Clock {
   private isClosed = false;
 
   /**
-   * `rate`: milliseconds of this clock in a millisecond of virtual time. `onExpiry` runs what a timer is for; it decides
-   * what becomes of an exception.
+   * `rate` is the milliseconds of this clock per millisecond of virtual time. `onExpiry` runs a timer's callback and handles its
+   * exceptions.
    */
   constructor(
     readonly scheduler: Scheduler,
@@ -60,7 +60,7 @@ export class VirtualClock implements Clock {
     this.overdue.length = 0;
   }
 
-  /** @internal When this clock will show `deadline`, or what comes next to it: never less. */
+  /** @internal The earliest virtual time at which this clock shows at least `deadline`. */
   globalTime(deadline: number): number {
     let time = (deadline - this.ahead) / this.rate;
     while (time * this.rate + this.ahead < deadline) time += Math.max(1, Math.abs(time)) * Number.EPSILON;

@@ -7,13 +7,13 @@ import { PacketType } from './conditions.js';
 import type { VirtualNetwork } from './network.js';
 import type { VirtualClock } from './virtual-clock.js';
 
-/** How long a kernel retransmits the end of a connection, and how often. */
+/** The duration and the interval of a kernel's FIN retransmissions. */
 const FIN_MS = 10_000;
 const FIN_EVERY_MS = 200;
-/** Bytes of such a packet, for faults that depend on them. */
+/** The size of such a packet, for faults that depend on size. */
 const BYTES = 64;
 
-/** What runs on a simulated host beside the ring's event loop. */
+/** The parts of a simulated host that run beside the ring's event loop. */
 export interface HostProcess {
   readonly witness: Witness;
   readonly leases: LeaseBinding;
@@ -24,7 +24,7 @@ interface Life {
   received(message: LeaseMessage): void;
 }
 
-/** The kernels and lease threads of the simulated hosts. Nodes are meant by their positions. */
+/** The kernels and lease threads of the simulated hosts. Nodes are identified by their positions. */
 export class VirtualHosts {
   private readonly lives = new Map<number, Life>();
   private readonly nodeIds: readonly number[];

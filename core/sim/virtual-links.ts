@@ -21,7 +21,7 @@ export interface PlannedLinks {
   readonly mode: LinkMode;
   /** Of the interfaces. */
   readonly mtu: number;
-  /** The number of the last message of a life before its first. */
+  /** The packet sequence number that a node starts after. */
   readonly lastSeq: number;
 }
 
@@ -39,7 +39,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
   readonly receiveBuffer = BUFFER_BYTES;
   readonly heads = new DataView(new ArrayBuffer(HEAD_BYTES));
   readonly headAt = 0;
-  /** The packet that is being put together. */
+  /** The packet being built. */
   private readonly words = new Int32Array((LARGE_FRAME_BYTES + HEAD_BYTES) / 4);
   private readonly building = { words: this.words, bytes: new Uint8Array(this.words.buffer) };
   private readonly batch = {
@@ -86,7 +86,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
     const at = length === 0 ? 0 : this.frames.offsetOf(frame) + offset;
     building.bytes.set(this.frames.bytes.subarray(at, at + length), headBytes);
     const packet = network.pool.capture(building, 0, total, this.node, false);
-    // Faults are about frames: a piece counts as what its frame is.
+    // Faults select by frame type, which is read from the packet's payload.
     packet.type = packet.bytes[1] === PacketType.DATA ? packet.bytes[DATA_HEADER_BYTES + TYPE_AT]! : -1;
     if (host < 0) network.multicast(packet, this.all);
     else network.unicast(packet, this.places[host]!);
@@ -105,7 +105,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
   }
 
   expect(): void {
-    // Nobody sleeps here.
+    // The simulator does not busy-poll.
   }
 
   discardPending(): number {
@@ -172,7 +172,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
   }
 }
 
-/** A node's way to itself. */
+/** A node's loopback to itself. */
 class VirtualLoop implements LoopBack {
   private waiting: { frame: number; length: number }[] = [];
   private isScheduled = false;
@@ -285,7 +285,7 @@ export class VirtualLinks extends KnetTransport implements SimTransport {
   }
 
   checkInterface(): void {
-    // Links find out by themselves.
+    // Links detect failures with their own heartbeats.
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Stream, StreamAddress, StreamListener, Streams, StreamServer } from '../base/streams.js';
 import type { Scheduler } from './scheduler.js';
 
-/** How often a kernel sends again what does not arrive. */
+/** The TCP retransmission interval. */
 const AGAIN_MS = 200;
 
 interface Listening extends StreamServer {
@@ -10,21 +10,21 @@ interface Listening extends StreamServer {
 }
 
 /**
- * TCP between simulated hosts, which are known by their addresses. What is written arrives in order, or waits while the way is cut;
- * a process that dies resets its connections, a host that dies says nothing.
+ * TCP between simulated hosts, identified by address. Data arrives in order, or waits while the path is cut. A process that dies
+ * resets its connections; a host that dies sends nothing.
  */
 export class VirtualStreams {
   private readonly servers = new Map<string, Listening>();
   private readonly ends = new Set<StreamEnd>();
   private readonly cuts = new Set<string>();
   private readonly dead = new Set<string>();
-  /** The most bytes that ever waited in one connection. */
+  /** The largest number of bytes ever queued in one connection. */
   mostUnsent = 0;
 
   constructor(
     readonly scheduler: Scheduler,
     readonly latencyMs = 0.2,
-    /** Runs what a host's process is told. */
+    /** Runs a callback in a host's process. */
     private readonly run: (host: string, callback: () => void) => void = (_host, callback) => callback(),
   ) {}
 
@@ -47,7 +47,7 @@ export class VirtualStreams {
     };
   }
 
-  /** From now on nothing passes from one host to the other; back it does. `mend` ends it. */
+  /** Blocks one direction between two hosts, until `mend`. */
   cut(from: string, to: string): void {
     this.cuts.add(`${from} ${to}`);
   }
@@ -56,7 +56,7 @@ export class VirtualStreams {
     this.cuts.delete(`${from} ${to}`);
   }
 
-  /** All of a host's connections and servers are gone. `silently`: the host itself has died, and tells nobody. */
+  /** Closes all of a host's connections and servers. With `silently` the host itself has died, and its peers are not notified. */
   crash(host: string, silently = false): void {
     for (const { at, close } of [...this.servers.values()]) if (at.host === host) close();
     for (const end of [...this.ends]) {
@@ -67,7 +67,7 @@ export class VirtualStreams {
     if (silently) this.dead.add(host);
   }
 
-  /** A host that has died is there again. */
+  /** Restarts a host that has died. */
   revive(host: string): void {
     this.dead.delete(host);
   }
@@ -134,7 +134,7 @@ export class VirtualStreams {
 class StreamEnd implements Stream {
   other: StreamEnd | undefined;
   unsent = 0;
-  /** What leaves, in order; the first is on its way. */
+  /** The outgoing data, in order; the first entry is in flight. */
   private readonly leaving: (Uint8Array | 'end')[] = [];
 
   constructor(
@@ -161,13 +161,13 @@ class StreamEnd implements Stream {
     this.leave('end');
   }
 
-  /** The process has died: its kernel tells the other side. */
+  /** The process has died: its kernel closes the connection. */
   reset(): void {
     this.leaving.length = 0;
     this.close();
   }
 
-  /** What was written before the connection was open may leave. */
+  /** Sends the data that was written before the connection opened. */
   open(): void {
     if (this.leaving.length > 0) this.sendFirst();
   }

@@ -7,7 +7,7 @@ import type { Happening } from './scheduler.js';
 import type { SimFrameMemory } from './sim-frame-memory.js';
 import type { SimTransport } from './sim-transport.js';
 
-/** The first look at the interface after `open`. */
+/** The delay of the first interface check after `open`. */
 const FIRST_CHECK_MS = 100;
 
 /** A socket's receive queue. */
@@ -61,10 +61,7 @@ export class VirtualTransport implements SimTransport, Happening {
   private wakePending = false;
   private interfaceUp: boolean | undefined;
 
-  /**
-   * `positionOf`: a node's position by its id. `guard` runs what the receiver does; it decides what becomes of an
-   * exception.
-   */
+  /** `positionOf` maps a node id to its position. `guard` runs the receiver and handles its exceptions. */
   constructor(
     readonly frames: SimFrameMemory,
     private readonly network: VirtualNetwork,

@@ -20,10 +20,10 @@ import {
 import { logicalTime, marksAgree, noGaps, safeDelivery, safeInstallation, totalOrder } from './order-properties.js';
 import type { Property, Violation } from './violation.js';
 
-/** Violations of one property that are told; the rest of them says nothing new. */
+/** The number of violations reported per property; further ones add nothing new. */
 const MOST_OF_A_PROPERTY = 5;
 
-/** Extended virtual synchrony, property by property, and what the simulator asks besides. */
+/** The properties of extended virtual synchrony, and the simulator's own. */
 export const PROPERTIES: readonly Property[] = [
   sendBeforeDelivery,
   eventsBelongToConfiguration,
@@ -45,12 +45,12 @@ export const PROPERTIES: readonly Property[] = [
   marksAgree,
 ];
 
-/** What is checked at the end of a run. The first decides whether the others can be. */
+/** The properties checked at the end of a run. The others can be checked only if the first holds. */
 export const ENDINGS: readonly Property[] = [oneRing, everythingDelivered];
 
 /**
- * Holds a history against every property, those of `own` (a service's) too, and returns what broke them, in the order of
- * the properties. Without `ending` nothing is said about what should have happened in the end.
+ * Checks a history against every property, including a service's `own`, and returns the violations in the order of the properties.
+ * Without `ending` liveness is not checked.
  */
 export function checkHistory(history: History, ending?: Ending, own: readonly Property[] = []): Violation[] {
   const analysis = analyse(history);
@@ -63,7 +63,7 @@ export function checkHistory(history: History, ending?: Ending, own: readonly Pr
     });
     return count;
   };
-  // In rings that are still changing nothing has come to an end.
+  // While the membership is still changing, no epoch counts as complete.
   const settled = run(oneRing, ending) === 0 ? ending : undefined;
   run(everythingDelivered, settled);
   for (const property of [...PROPERTIES, ...own]) run(property, settled);

@@ -20,9 +20,9 @@ export const sendBeforeDelivery: Property = {
 };
 
 /**
- * What is delivered was sent, by whom it is said to come from, as it was sent, and in the regular configuration in which
- * it is delivered or which that transitional one follows. In which one a message was sent only its deliveries tell: they
- * all have to be of one, which its sender had installed by then, and not before it gave the message to the ring.
+ * A delivered message was sent by its stated sender, with the same contents, in the regular configuration in which it is delivered or
+ * which precedes that transitional one. Only its deliveries show in which configuration a message was sent. They must all agree, and
+ * the sender must have installed that configuration by then and not have left it before it queued the message.
  */
 export const noCreation: Property = {
   name: '1.3 no creation',
@@ -105,7 +105,7 @@ export const senderOrder: Property = {
   },
 };
 
-/** A process delivers what it sent in a configuration, there or in the transitional one that follows, unless it fails. */
+/** Unless it fails, a process delivers the messages it sent in a configuration, there or in the following transitional one. */
 export const selfDelivery: Property = {
   name: '3 self-delivery',
   check({ history, analysis, ending }, report) {
@@ -155,10 +155,7 @@ export const failureAtomicity: Property = {
   },
 };
 
-/**
- * Who delivers a message has delivered everything that its sender had delivered or sent in the same configuration before
- * it sent that message.
- */
+/** A process that delivers a message has delivered all that its sender had delivered or sent before it in the same configuration. */
 export const causalDelivery: Property = {
   name: '5 causal delivery',
   check({ history, analysis }, report) {
@@ -191,7 +188,7 @@ export const causalDelivery: Property = {
   },
 };
 
-/** What a sender did, in order: a message needs everything of it that came before it. */
+/** A sender's events, in order: each message depends on all earlier ones. */
 class Causes {
   private met = 0;
 
@@ -200,7 +197,7 @@ class Causes {
     private readonly indices: readonly number[],
   ) {}
 
-  /** Checks those that happened before history index `until` and have not been checked; false ends the check. */
+  /** Checks the unchecked events before history index `until`. Returns false to end the check. */
   require(until: number, check: (cause: number) => boolean): boolean {
     while (this.met < this.messages.length && this.indices[this.met]! < until) {
       if (!check(this.messages[this.met++]!)) return false;
@@ -225,8 +222,8 @@ function deliveredIn(analysis: Analysis, epoch: Epoch): Causes {
 }
 
 /**
- * By ring, and there by sender and stream: the messages that were certainly sent there. Somebody delivered them in the
- * ring, or they were given to it while their sender was in it and later ones were delivered there.
+ * By ring, then by sender and stream: the messages that were certainly sent in that ring. Either a process delivered them there, or
+ * they were queued while their sender was in it and later ones were delivered there.
  */
 function sentByRing({ history, deliveries, queuedAt, queuedIn }: Analysis): Map<string, Map<string, number[]>> {
   const byRing = new Map<string, Map<string, number[]>>();

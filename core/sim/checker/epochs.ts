@@ -1,6 +1,6 @@
 import type { DeliverEvent, History, InstallEvent } from './history.js';
 
-/** How a process's time in a configuration ended: with the next one, with its own end, or with the end of the run. */
+/** An epoch ends with the next configuration, with the failure of its process, or with the end of the run. */
 export type EpochEnd = 'next' | 'failed' | 'open';
 
 /**
@@ -9,7 +9,7 @@ export type EpochEnd = 'next' | 'failed' | 'open';
  */
 export interface Epoch {
   readonly process: number;
-  /** Which epoch of its process it is, from 0. */
+  /** Its index among the epochs of its process, from 0. */
   readonly number: number;
   /** Undefined before the first ring. */
   readonly install: InstallEvent | undefined;
@@ -23,7 +23,7 @@ export interface Epoch {
   next: Epoch | undefined;
 }
 
-/** One delivery, where it belongs. */
+/** A delivery and its epoch. */
 export interface Delivery {
   readonly event: DeliverEvent;
   /** Index in the history. */
@@ -32,12 +32,12 @@ export interface Delivery {
   readonly late: boolean;
 }
 
-/** A history, looked at in the ways the properties need. */
+/** A history, indexed for the properties. */
 export interface Analysis {
   readonly history: History;
   /** By process. */
   readonly epochs: readonly (readonly Epoch[])[];
-  /** Those of a regular configuration by the ring's name. */
+  /** The epochs of each regular configuration, by the ring's name. */
   readonly byRing: ReadonlyMap<string, readonly Epoch[]>;
   /** The same, but one of each kind: see `kindsOf`. */
   readonly kinds: ReadonlyMap<string, readonly Epoch[]>;
@@ -48,7 +48,7 @@ export interface Analysis {
   readonly queuedIn: readonly (Epoch | undefined)[];
   /** Deliveries of an epoch by message: its place among them, the first if repeated. */
   readonly places: ReadonlyMap<Epoch, ReadonlyMap<number, number>>;
-  /** Of a process in its epoch of that ring, if it installed it. */
+  /** The epoch of a process in that ring, if it installed it. */
   epochIn(process: number, ring: string): Epoch | undefined;
 }
 

@@ -1,30 +1,30 @@
 /**
- * What the applications of a cluster saw: all that the checker knows. Nothing of the engine is in it.
+ * The events that the applications of a cluster observed. The checker knows nothing else, and no state of the engine.
  *
- * A process is one life of a node: a node that crashed and came back is another process. Messages are known by what they
- * carry themselves.
+ * A process is one incarnation (life) of a node: a node that crashed and restarted is another process. Messages are identified by
+ * their own contents.
  */
 
-/** One life of a node. */
+/** One incarnation of a node. */
 export interface ProcessInfo {
-  /** Its place in `History.processes`. */
+  /** Its index in `History.processes`. */
   readonly index: number;
   readonly nodeId: number;
   /** 0 for the node's first life. */
   readonly life: number;
 }
 
-/** A message that an application gave to the ring. */
+/** A message that an application queued for the ring. */
 export interface MessageInfo {
-  /** Its place in `History.messages`. */
+  /** Its index in `History.messages`. */
   readonly index: number;
   /** Index of the process that sent it. */
   readonly sender: number;
   readonly safe: boolean;
   readonly bytes: number;
   /**
-   * Messages of one process and stream keep their order. Stream 0: ordinary ones. Stream 1: those that were sent while
-   * services were being synchronized, which overtake what waited before (port.ts).
+   * Messages of one process and stream keep their order. Stream 0 has the ordinary ones. Higher streams have those sent during a
+   * synchronization, which overtake the messages queued before (port.ts).
    */
   readonly stream: number;
 }
@@ -36,7 +36,7 @@ interface EventBase {
   readonly process: number;
 }
 
-/** The ring took a message from the application. It may wait in a queue: it is *sent* when it gets its place in the order. */
+/** The ring accepted a message from the application. It may wait in a queue: it is *sent* when it gets its sequence number. */
 export interface QueueEvent extends EventBase {
   readonly kind: 'queue';
   readonly message: number;
@@ -44,11 +44,11 @@ export interface QueueEvent extends EventBase {
 
 export interface DeliverEvent extends EventBase {
   readonly kind: 'deliver';
-  /** -1 if nobody has sent this message. */
+  /** -1 if no process has sent this message. */
   readonly message: number;
-  /** Node id that the ring gave as its sender. */
+  /** The sender's node id, as the ring reported it. */
   readonly from: number;
-  /** What was wrong with its contents, if anything was. */
+  /** A description of the corruption, if the contents were wrong. */
   readonly damage?: string;
 }
 
@@ -64,14 +64,14 @@ export interface InstallEvent extends EventBase {
   readonly joined: readonly number[];
 }
 
-/** The process is gone, without a word or politely. */
+/** The process has crashed or left gracefully. */
 export interface EndEvent extends EventBase {
   readonly kind: 'crash' | 'leave';
 }
 
 /**
- * Something that a service says has to be the same, and at the same point of the order, for all that have it: marks of
- * one key have one place in the order, and one value among the processes that come to it by the same configurations.
+ * A service's claim that a value is the same on all nodes at one point of the order. Marks of one key have one position in the order,
+ * and one value among the processes that reach it through the same configurations.
  */
 export interface MarkEvent extends EventBase {
   readonly kind: 'mark';
@@ -79,18 +79,18 @@ export interface MarkEvent extends EventBase {
   readonly value: string;
 }
 
-/** The clients of this node were told whether it is quorate. */
+/** The clients of this node were notified of its quorum state. */
 export interface QuorumEvent extends EventBase {
   readonly kind: 'quorum';
   readonly quorate: boolean;
 }
 
-/** The process stands still, or goes on: meanwhile nobody can tell its clients anything. */
+/** The process is paused or resumed. While it is paused its clients cannot be notified. */
 export interface StandstillEvent extends EventBase {
   readonly kind: 'still' | 'awake';
 }
 
-/** For people: what the simulation did to the cluster. The checker does not look at it. */
+/** A record of what the simulation did to the cluster, for readers. The checker ignores it. */
 export interface NoteEvent extends EventBase {
   readonly kind: 'note';
   readonly text: string;
@@ -106,21 +106,21 @@ export interface History {
   readonly events: readonly HistoryEvent[];
 }
 
-/** What the end of a run has to be like; missing if the run was cut off and nothing can be said about its end. */
+/** The required state at the end of a run; missing if the run was aborted. */
 export interface Ending {
   /** Groups of node ids that can reach each other since faults ended: each has to be one ring. */
   readonly components: readonly (readonly number[])[];
-  /** Since when there were no faults, and by when the rings had to be formed and everything delivered. */
+  /** The time at which faults ended, and the time allowed after it to form the rings and deliver everything. */
   readonly quietSince: number;
   readonly boundMs: number;
 }
 
-/** A process in messages: its node id, with a tick for each earlier life. */
+/** The name of a process in reports: its node id, with a prime for each earlier life. */
 export function processName(process: ProcessInfo): string {
   return `${process.nodeId}${"'".repeat(process.life)}`;
 }
 
-/** A message in messages: who sent it and the how manyth message of the run it is. */
+/** The name of a message in reports: its index in the run, its size and its sender. */
 export function messageName(history: History, message: number): string {
   const info = history.messages[message];
   if (info === undefined) return 'an unknown message';

@@ -4,7 +4,7 @@ import { list } from './membership-properties.js';
 import { Names } from './violation.js';
 import type { Property } from './violation.js';
 
-/** Once faults have stopped, those that can reach each other form one ring within the bound and stay in it. */
+/** Once faults have stopped, nodes that can reach each other form one ring within the bound and stay in it. */
 export const oneRing: Property = {
   name: '2.2 stability: one ring in time',
   check({ history, analysis, ending }, report) {
@@ -42,7 +42,7 @@ export const oneRing: Property = {
   },
 };
 
-/** Once the last ring is there, everything that was given to it is delivered, by all its members. */
+/** Once the last ring is installed, all its members deliver every queued message. */
 export const everythingDelivered: Property = {
   name: '3.1 everything queued is delivered',
   check({ history, analysis, ending }, report) {

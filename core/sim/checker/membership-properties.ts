@@ -65,7 +65,7 @@ export const membersAgree: Property = {
   },
 };
 
-/** No process, and no node in all its lives, installs a ring twice, and their sequences only grow. */
+/** No node installs a ring twice, even across restarts, and the ring sequences of a process only grow. */
 export const ringsAreUnique: Property = {
   name: '2.1 ring ids are unique',
   check({ history, analysis }, report) {
@@ -121,7 +121,7 @@ export const nothingBetween: Property = {
   },
 };
 
-/** Who changes configuration together agrees on where from and where to, and on the order of configurations. */
+/** Processes that change configuration together agree on the old one, the new one, and the order of configurations. */
 export const configurationsAreOrdered: Property = {
   name: '2.4 consistent order of configurations',
   check({ history, analysis }, report) {
@@ -209,7 +209,7 @@ function agree(
   return report(install.at, text);
 }
 
-/** What an event says about who left and who joined is the difference of the configurations. */
+/** An event's lists of left and joined nodes equal the difference of the configurations. */
 function checkDifference(epoch: Epoch, names: Names, report: Report): boolean {
   const transitional = epoch.transitional!;
   const old = epoch.install?.members ?? [];

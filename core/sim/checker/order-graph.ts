@@ -2,23 +2,23 @@ import type { Analysis } from './epochs.js';
 import type { History, HistoryEvent } from './history.js';
 import { messageName, processName } from './history.js';
 
-/** Where in the order an event has to be: events of one place have one logical time. */
+/** A vertex of the graph. Events of one place have the same logical time. */
 type Place = number;
 
-/** What has a place: an even number for the sending of message n/2, the odd one behind it for its deliveries, or a text. */
+/** The key of a place: 2n for the sending of message n, 2n + 1 for its deliveries, or a string for other events. */
 type Key = number | string;
 
 interface Edge {
   readonly to: Place;
-  /** The process whose events these are; -1 for a message's way from its sending to its deliveries. */
+  /** The process of both events; -1 for the edge from the sending of a message to its deliveries. */
   readonly process: number;
-  /** When the second of the two events was. */
+  /** The time of the second event. */
   readonly at: number;
 }
 
 /**
- * The order that a history asks for: a graph of places, with an edge from each event of a process to its next and from
- * each sending to its deliveries. It has no cycle if a logical time exists.
+ * The happened-before graph of a history, with an edge from each event of a process to its next and from each sending to its
+ * deliveries. It has no cycle if a logical time exists.
  */
 export class OrderGraph {
   private readonly places = new Map<Key, Place>();
@@ -54,7 +54,7 @@ export class OrderGraph {
     }
   }
 
-  /** A shortest cycle through one of the places that have no order, in words. */
+  /** A description of a shortest cycle through one of the unordered places. */
   findCycle(): { text: string; at: number } | undefined {
     const stuck = this.withoutOrder();
     if (stuck.size === 0) return undefined;
@@ -75,7 +75,7 @@ export class OrderGraph {
     return { text, at: Math.max(...best.map((edge) => edge.at)) };
   }
 
-  /** The places that are left when all that have nothing before them are taken away again and again. */
+  /** The places that a topological sort leaves over. */
   private withoutOrder(): Set<Place> {
     const incoming = new Int32Array(this.keys.length);
     for (const edges of this.edges) for (const { to } of edges) incoming[to]!++;
@@ -127,7 +127,7 @@ export class OrderGraph {
         return `ring ${event.ring}`;
       case 'transitional': {
         const from = this.analysis.epochs[event.process]![epoch[event.process]!]?.install?.ring;
-        // Those that come from no ring have this configuration for themselves.
+        // A process that comes from no ring has this configuration to itself.
         return `change from ${from ?? `nothing at ${event.process}`} to ${event.ring}`;
       }
       case 'mark':

@@ -7,9 +7,9 @@ import { Names } from './violation.js';
 import type { Property } from './violation.js';
 
 /**
- * All deliveries of a message, all installs of a configuration and all marks of a key have one place in a logical time
- * that goes on along every process's events and from each sending to its deliveries: so that time exists (6.1) and is the
- * same everywhere, across components too (6.2).
+ * All deliveries of a message, all installs of a configuration and all marks of a key have one logical time, which increases along
+ * every process's events and from each sending to its deliveries. So that time exists (6.1) and is the same everywhere, also across
+ * partitions (6.2).
  */
 export const logicalTime: Property = {
   name: '6.1 logical time exists',
@@ -50,8 +50,8 @@ export const totalOrder: Property = {
 };
 
 /**
- * Whoever delivers a message has delivered everything before it: in a regular configuration without exception, in a
- * transitional one at least what its members sent.
+ * A process that delivers a message has delivered all earlier ones: in a regular configuration without exception, in a transitional
+ * one at least those that its members sent.
  */
 export const noGaps: Property = {
   name: '6.3 no gaps',
@@ -80,7 +80,10 @@ export const noGaps: Property = {
   },
 };
 
-/** If anybody delivers a safe message in a configuration, every member delivers it there or in the transitional one, unless it fails. */
+/**
+ * If a process delivers a safe message in a configuration, every member that does not fail delivers it there or in the transitional
+ * one.
+ */
 export const safeDelivery: Property = {
   name: '7.1 safe delivery',
   check({ history, analysis, ending }, report) {
@@ -112,7 +115,7 @@ export const safeDelivery: Property = {
   },
 };
 
-/** If anybody delivers a safe message in a regular configuration, every member has installed that. */
+/** If a process delivers a safe message in a regular configuration, every member has installed that configuration. */
 export const safeInstallation: Property = {
   name: '7.2 safe delivery after installation',
   check({ history, analysis }, report) {

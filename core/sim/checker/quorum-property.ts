@@ -2,21 +2,20 @@ import type { InstallEvent } from './history.js';
 import { Names } from './violation.js';
 import type { Property } from './violation.js';
 
-/** What a node's clients believe, and which ring the node is in. */
+/** A node's ring, and its quorum state as its clients see it. */
 interface Side {
   install: InstallEvent | undefined;
   quorate: boolean;
-  /** When it last ran again after it had stood still: nobody can tell its clients anything meanwhile. */
+  /** The time at which it last resumed after a pause, during which its clients cannot be notified. */
   awakeAt: number;
 }
 
-/** What a node that runs again may need to look at what has happened, in ms. */
+/** The time that a resumed node may need to process what happened during its pause. */
 const AWAKENING_MS = 100;
 
 /**
- * Nodes of different rings are never both quorate for longer than it takes to notice that they lost each other, as their
- * clients see it: what one side gives up, the other takes over. Different: at least one of the rings is without the other
- * node. Those that are in the middle of a change to a common ring are of one side.
+ * No split brain: as their clients see it, nodes of different rings are never both quorate for longer than failure detection takes.
+ * Rings are different if at least one lacks the other node. Nodes in the middle of a change to a common ring are on the same side.
  */
 export function oneQuorateSide(detectionMs: number): Property {
   return {
@@ -24,7 +23,7 @@ export function oneQuorateSide(detectionMs: number): Property {
     check({ history }, report) {
       const names = new Names(history);
       const sides = history.processes.map((): Side => ({ install: undefined, quorate: false, awakeAt: -Infinity }));
-      /** By pair of processes: since when both are quorate apart. */
+      /** By pair of processes: the time since which both are quorate on different rings. */
       const since = new Map<string, number>();
       const areApart = (a: number, b: number): boolean => {
         const [one, other] = [sides[a]!, sides[b]!];

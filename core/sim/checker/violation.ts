@@ -2,21 +2,21 @@ import type { Ending, History } from './history.js';
 import { messageName, processName } from './history.js';
 import type { Analysis, Epoch } from './epochs.js';
 
-/** A property that a run broke. */
+/** A property that a run violated. */
 export interface Violation {
   /** The property's number in the definition of extended virtual synchrony, and its name. */
   readonly property: string;
-  /** Who, what, when, in which ring. */
+  /** A description that names the processes, the message and the ring. */
   readonly text: string;
   /** Virtual time in milliseconds. */
   readonly at: number;
 }
 
-/** What a property is checked on. */
+/** The input of a property check. */
 export interface CheckContext {
   readonly history: History;
   readonly analysis: Analysis;
-  /** Missing: the run was cut off, so nothing is said about what should have come to an end. */
+  /** Missing if the run was aborted, so that liveness cannot be checked. */
   readonly ending: Ending | undefined;
 }
 
@@ -27,10 +27,10 @@ export interface Property {
   check(context: CheckContext, report: Report): void;
 }
 
-/** Takes a violation; false when it has had enough of this property. */
+/** Records a violation. Returns false when enough have been recorded for this property. */
 export type Report = (at: number, text: string) => boolean;
 
-/** Names for texts. */
+/** Formats processes, messages and times for reports. */
 export class Names {
   constructor(private readonly history: History) {}
 
@@ -46,7 +46,7 @@ export class Names {
     return messageName(this.history, index);
   }
 
-  /** When an epoch's delivery was that has this place among them. */
+  /** The time of the epoch's delivery with this index. */
   timeOf(epoch: Epoch, place: number): number {
     const { regular, late } = epoch;
     const index = place < regular.length ? regular[place]! : late[place - regular.length]!;

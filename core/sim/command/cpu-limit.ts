@@ -1,16 +1,15 @@
 import { readFileSync } from 'node:fs';
 
-/** How often a process is looked at. */
+/** The interval at which a process is checked. */
 const LOOK_MS = 2000;
-/** A process that has work and sleeps all this time waits for something that will not come. */
+/** A process that has work and sleeps this long is deadlocked. */
 const IDLE_MS = 60_000;
-/** Unit of processor times in /proc/PID/stat (proc(5): USER_HZ, 100 on every machine). */
+/** The unit of CPU times in /proc/PID/stat (proc(5): USER_HZ, 100 on every machine). */
 const TICKS_A_SECOND = 100;
 
 /**
- * Watches a process that runs something: `onExceeded` is called, once, when it has used more than `seconds` of processor
- * time since now, or stands still. Time of the clock would also count what other processes use on a busy machine.
- * Returns what ends the watch.
+ * Watches a worker process. `onExceeded` is called once when it has used more than `seconds` of CPU time from now on, or has stalled.
+ * Wall-clock time would also count other processes on a busy machine. Returns a function that ends the watch.
  */
 export function limitCpu(pid: number, seconds: number, onExceeded: (text: string) => void): () => void {
   const first = usageOf(pid).seconds;
@@ -18,7 +17,7 @@ export function limitCpu(pid: number, seconds: number, onExceeded: (text: string
   let movedAt = performance.now();
   const look = (): void => {
     const { seconds: used, sleeps } = usageOf(pid);
-    // One that would run, but has no processor because others are busy, does not stand still.
+    // A runnable process that waits for a CPU has not stalled.
     if (used > last || !sleeps) movedAt = performance.now();
     last = used;
     const stands = performance.now() - movedAt > IDLE_MS;
@@ -34,7 +33,7 @@ export function limitCpu(pid: number, seconds: number, onExceeded: (text: string
 interface Usage {
   /** User and system time; 0 if the process is gone. */
   readonly seconds: number;
-  /** It waits for something else than a processor, or is gone. */
+  /** It is blocked on something other than a CPU, or has exited. */
   readonly sleeps: boolean;
 }
 

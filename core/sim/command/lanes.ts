@@ -4,22 +4,22 @@ import { limitCpu } from './cpu-limit.js';
 import type { SeedOrder, SeedReport } from './worker.js';
 import type { FailoverKind } from '../failover.js';
 
-/** A run that takes more processor time than this hangs: the longest ones take some seconds. */
+/** A run that takes more CPU time than this hangs: the longest ones take a few seconds. */
 const HANGS_SECONDS = 120;
-/** Each lane has a processor: helpers of V8's collector would take it from the others. A tenth more seeds in the same time. */
+/** Each lane has one CPU, which V8's GC threads would take from the other lanes. These flags give a tenth more seeds in the same time. */
 const COLLECTOR_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32'];
 const WORKER = new URL(import.meta.url.endsWith('.ts') ? './worker.ts' : './worker.js', import.meta.url);
 
-/** What is run. */
+/** The seeds to run. */
 export interface HuntOptions {
   readonly from: number;
-  /** How many seeds; Infinity for as many as the time allows. */
+  /** The number of seeds; Infinity for as many as the time allows. */
   readonly seeds: number;
   /** See PlanOptions. */
   readonly failover?: FailoverKind | undefined;
   /** Processes at a time. */
   readonly jobs: number;
-  /** No more seeds begin when it says true. */
+  /** No more seeds are started once it returns true. */
   readonly isOver: () => boolean;
   readonly onReport: (report: SeedReport) => void;
 }

@@ -18,9 +18,9 @@ import { Progress } from './progress.js';
 import { planLine, runLine, violationLines } from './report.js';
 import type { SeedReport } from './worker.js';
 
-/** Seeds of a hunt without a limit of its own. */
+/** The number of seeds if neither a count nor a time is given. */
 const DEFAULT_SEEDS = 200;
-/** Failing seeds that are told in full. */
+/** The number of failing seeds that are reported in full. */
 const MOST_TOLD = 20;
 const USAGE_ERROR = 2;
 const EXIT_INTERRUPTED = 130;
@@ -40,10 +40,10 @@ interface Options {
   readonly toMs?: number;
 }
 
-/** What says how many seeds are run: without meaning for one run. */
+/** Options that apply only to a range of seeds. */
 const OF_MANY = ['seeds', 'from', 'minutes', 'jobs'];
 
-// A reader that has had enough (npm run sim -- --log ... | head) is no error.
+// A closed pipe (npm run sim -- --log ... | head) is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit();
   throw error;
@@ -166,7 +166,7 @@ async function runMany(options: Options): Promise<void> {
   const time = `in ${progress.seconds.toFixed(0)} s (${rate} a minute)`;
   const found = failed.length === 0 ? 'no violation' : `${failed.length} failed: ${kindsOf(failed)}`;
   process.stdout.write(`${range} ${time}, digest ${total.hex}: ${found}\n`);
-  // Who asked for more than was run must not take it for the answer.
+  // An interrupted search must not look like a complete one.
   if (interrupted) process.exitCode = EXIT_INTERRUPTED;
   if (failed.length === 0) return;
   process.exitCode = 1;
@@ -193,7 +193,7 @@ function failureText({ seed, violations }: SeedReport, options: Options): string
   ].join('\n');
 }
 
-/** Which properties were broken in how many runs. */
+/** The violated properties, each with its number of runs. */
 function kindsOf(failed: readonly SeedReport[]): string {
   const counts = new Map<string, number>();
   for (const { violations } of failed) {

@@ -2,17 +2,17 @@ const BAR_WIDTH = 30;
 /** Time between two drawings of the bar, and between two lines where there is no terminal. */
 const BAR_MS = 100;
 const LINE_MS = 10_000;
-/** The first one comes sooner: it says that all is well. */
+/** The first line comes sooner, to show that the search has started. */
 const FIRST_LINE_MS = 1000;
 
-/** How far it has come: a bar at the end of a terminal, else a line from time to time. Written to standard error. */
+/** Shows progress on standard error: a bar on a terminal, else a periodic line. */
 export class Progress {
   private readonly isTerminal = process.stderr.isTTY === true;
   private readonly began = performance.now();
   private last = this.began + (this.isTerminal ? 0 : FIRST_LINE_MS - LINE_MS);
   private drawn = false;
 
-  /** Shows it, not more often than makes sense; `share` from 0 to 1. */
+  /** Updates the display, rate-limited; `share` is from 0 to 1. */
   show(share: number, text: string): void {
     const now = performance.now();
     if (now - this.last < (this.isTerminal ? BAR_MS : LINE_MS)) return;
@@ -27,7 +27,7 @@ export class Progress {
     this.drawn = true;
   }
 
-  /** Writes whole lines to standard output; the bar makes room. */
+  /** Clears the bar and writes whole lines to standard output. */
   print(text: string): void {
     this.clear();
     process.stdout.write(`${text}\n`);

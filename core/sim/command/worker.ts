@@ -2,14 +2,14 @@ import type { Violation } from '../checker/violation.js';
 import type { FailoverKind } from '../failover.js';
 import { runSeed } from '../run.js';
 
-/** What a process that runs seeds tells about each. */
+/** A worker's result for one seed. */
 export interface SeedReport {
   readonly seed: number;
   readonly digest: string;
   readonly violations: readonly Violation[];
 }
 
-/** A seed, and what its run is to show if not anything. */
+/** A seed to run, optionally restricted to one kind of faults. */
 export interface SeedOrder {
   readonly seed: number;
   readonly failover?: FailoverKind | undefined;
@@ -19,10 +19,10 @@ export interface SeedOrder {
 process.on('message', ({ seed, failover }: SeedOrder) => {
   void runSeed(seed, failover && { failover }).then(({ digest, violations }) => {
     const report: SeedReport = { seed, digest, violations };
-    // Nobody may be there any more to hear it.
+    // The parent may have exited already.
     process.send!(report, () => undefined);
   });
 });
 process.on('disconnect', () => process.exit(0));
-// The one that hands out seeds decides when to stop.
+// The parent decides when to stop.
 process.on('SIGINT', () => undefined);
