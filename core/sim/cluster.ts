@@ -39,7 +39,7 @@ const LOG_LINES = 40;
 /** More steps per node and virtual second than this indicate a packet storm. */
 const STORM_STEPS = 20_000;
 /** The interval at which `until` checks its condition. */
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 /**
  * Complete nodes in one process, on a virtual network and in virtual time, for tests of plugins. A minute of cluster time takes
@@ -83,7 +83,7 @@ export class SimulatedCluster {
     this.positions = new Map(options.nodes.map((nodeId, position) => [nodeId, position]));
     const peers = options.nodes.map((nodeId) => ({ nodeId, address: `10.0.0.${nodeId & 255}` }));
     for (const [nodeId, position] of this.positions) {
-      const surroundings = {
+      const dependencies = {
         network,
         recorder: this.recorder,
         random: random.split(`node ${nodeId}`),
@@ -98,7 +98,7 @@ export class SimulatedCluster {
       };
       const nodeOptions = { nodeId, peers, parameters: options.parameters ?? DEFAULT_RING_PARAMETERS };
       const nodeTraits = { options: nodeOptions, clockRate: 1, slotBytes: SLOT_BYTES, slots: SLOTS };
-      this.nodes.set(nodeId, new SimNode(position, nodeTraits, surroundings));
+      this.nodes.set(nodeId, new SimNode(position, nodeTraits, dependencies));
     }
   }
 
@@ -189,9 +189,9 @@ export class SimulatedCluster {
 
   /** Lets time pass until `done` returns true, checked every 5 ms; rejects after `limitMs`. */
   async until(done: () => boolean, what: string, limitMs = 60_000): Promise<void> {
-    for (let waited = 0; !done(); waited += LOOK_MS) {
+    for (let waited = 0; !done(); waited += POLL_MS) {
       if (waited >= limitMs) throw this.failure(`not within ${limitMs} ms: ${what}`);
-      await this.run(LOOK_MS);
+      await this.run(POLL_MS);
     }
   }
 

@@ -72,7 +72,7 @@ export class Conditions {
   private queues: Float64Array;
   private waits: Float64Array;
   /** The faults that are evaluated for each frame. */
-  private chancy: NetworkFault[] = [];
+  private perFrame: NetworkFault[] = [];
   private readonly fate: Fate = { lost: '', twice: false, corrupt: '', delayMs: 0, overtakenMs: 0 };
 
   constructor(
@@ -129,7 +129,7 @@ export class Conditions {
     fate.overtakenMs = 0;
     if (this.cuts[from * this.nodes + to] !== 0) fate.lost = 'cut';
     else if (this.down[from] !== 0 || this.down[to] !== 0) fate.lost = 'linkDown';
-    else for (const fault of this.chancy) this.apply(fault, from, to, type, bytes);
+    else for (const fault of this.perFrame) this.apply(fault, from, to, type, bytes);
     return fate;
   }
 
@@ -165,7 +165,7 @@ export class Conditions {
     this.down.fill(0);
     this.queues.fill(Infinity);
     this.waits.fill(0);
-    this.chancy = [];
+    this.perFrame = [];
     for (const fault of this.active) {
       if (fault.kind === 'cut') for (const [from, to] of fault.links) this.cuts[from * this.nodes + to] = 1;
       else if (fault.kind === 'linkDown') for (const node of fault.nodes) this.down[node] = 1;
@@ -173,7 +173,7 @@ export class Conditions {
         for (const node of fault.nodes) this.queues[node] = Math.min(this.queues[node]!, fault.frames);
       } else if (fault.kind === 'slowConsumer') {
         for (const node of fault.nodes) this.waits[node] = Math.max(this.waits[node]!, fault.everyMs);
-      } else this.chancy.push(fault);
+      } else this.perFrame.push(fault);
     }
   }
 }

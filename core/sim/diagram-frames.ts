@@ -6,7 +6,7 @@ import { formatRingId } from '../base/ring.js';
 import type { FrameTrace } from './frame-trace.js';
 
 /** A frame's CSS class and tooltip in a diagram. */
-export interface FrameLook {
+export interface FrameStyle {
   readonly kind: FrameKind;
   readonly text: string;
 }
@@ -18,7 +18,7 @@ export type FrameKind = (typeof FRAME_KINDS)[number];
 const token = new OrfToken();
 
 /** Describes a traced frame. One whose traced head cannot be decoded is described only by its kind. */
-export function lookOf({ head, type, bytes }: FrameTrace): FrameLook {
+export function styleOf({ head, type, bytes }: FrameTrace): FrameStyle {
   const view = new DataView(head.buffer, head.byteOffset, head.byteLength);
   const littleEndian = byteOrderOf(view, 0, head.length);
   if (littleEndian === undefined) return { kind: 'broken', text: `${bytes} bytes that are no frame` };

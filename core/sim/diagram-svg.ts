@@ -51,8 +51,8 @@ export function wrapped(text: string, columns: number): string[] {
 }
 
 /** A round tick spacing that gives at most `max` ticks. */
-export function axisStep(length: number, most: number): number {
-  const least = length / most;
-  const power = 10 ** Math.floor(Math.log10(least));
-  return [1, 2, 5, 10].map((digit) => digit * power).find((step) => step >= least)!;
+export function axisStep(length: number, max: number): number {
+  const min = length / max;
+  const power = 10 ** Math.floor(Math.log10(min));
+  return [1, 2, 5, 10].map((digit) => digit * power).find((step) => step >= min)!;
 }

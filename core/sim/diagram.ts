@@ -1,7 +1,7 @@
 import { processName } from './checker/history.js';
 import type { History, HistoryEvent, InstallEvent } from './checker/history.js';
-import { FRAME_KINDS, lookOf } from './diagram-frames.js';
-import type { FrameKind, FrameLook } from './diagram-frames.js';
+import { FRAME_KINDS, styleOf } from './diagram-frames.js';
+import type { FrameKind, FrameStyle } from './diagram-frames.js';
 import { axisStep, clipped, escape, hue, wrapped, STYLE } from './diagram-svg.js';
 import type { FrameTrace } from './frame-trace.js';
 import { faultText } from './diagram-faults.js';
@@ -26,15 +26,15 @@ const LANE_WITHOUT_FRAMES = 56;
 const BAND = 10;
 const AXIS_TEXT = 60;
 const FAULT_ROW = 16;
-const FAULT_ROWS_MOST = 10;
+const MAX_FAULT_ROWS = 10;
 /** The number of frames that a reader and a browser can handle. Above it, the least informative kinds are omitted. */
-const FRAMES_MOST = 2500;
+const MAX_FRAMES = 2500;
 const LEFT_OUT_FIRST: readonly FrameKind[] = ['token', 'message', 'recovered', 'cancel', 'join', 'merge', 'commit'];
 /** Around the first violation, if no window is asked for. */
 const BEFORE_MS = 1500;
 const AFTER_MS = 500;
 const TEXT_COLUMNS = 230;
-const VIOLATIONS_MOST = 8;
+const MAX_VIOLATIONS = 8;
 
 /**
  * A run as a space-time diagram, in a self-contained SVG file. Time goes to the right, and each node is a line coloured by its ring.
@@ -55,7 +55,7 @@ class Diagram {
   private readonly parts: string[] = [];
   private readonly lane: number;
   private readonly firstLane: number;
-  private readonly frames: readonly { readonly frame: FrameTrace; readonly look: FrameLook }[];
+  private readonly frames: readonly { readonly frame: FrameTrace; readonly style: FrameStyle }[];
   private readonly omitted: readonly string[];
   private readonly faults: readonly (readonly Episode[])[];
   private readonly faultsOmitted: number;
@@ -90,8 +90,8 @@ class Diagram {
     this.omitted = omitted;
     this.lane = frames.length > 0 ? LANE : LANE_WITHOUT_FRAMES;
     const rows = this.faultRows();
-    this.faults = rows.slice(0, FAULT_ROWS_MOST);
-    this.faultsOmitted = rows.slice(FAULT_ROWS_MOST).flat().length;
+    this.faults = rows.slice(0, MAX_FAULT_ROWS);
+    this.faultsOmitted = rows.slice(MAX_FAULT_ROWS).flat().length;
     this.firstLane = 84 + FAULT_ROW * (this.faults.length + (this.faultsOmitted > 0 ? 1 : 0)) + 50;
   }
 
@@ -102,7 +102,7 @@ class Diagram {
     this.drawFaults();
     this.axis(firstLane - 36, bottom);
     this.parts.push(`<g clip-path="url(#plot)">`);
-    for (const { frame, look } of this.frames) this.drawFrame(frame, look);
+    for (const { frame, style } of this.frames) this.drawFrame(frame, style);
     plan.nodes.forEach(({ nodeId }) => this.drawNode(nodeId));
     this.parts.push('</g>');
     plan.nodes.forEach(({ nodeId }, position) => this.nodeName(nodeId, position));
@@ -128,14 +128,14 @@ class Diagram {
   }
 
   /** The frames to draw, and a description of those omitted. */
-  private chooseFrames(): { frames: { frame: FrameTrace; look: FrameLook }[]; omitted: string[] } {
+  private chooseFrames(): { frames: { frame: FrameTrace; style: FrameStyle }[]; omitted: string[] } {
     let frames = this.result.frames
       .filter((frame) => this.shows(frame.at, Math.max(frame.at, ...frame.fates.map(({ at }) => at))))
-      .map((frame) => ({ frame, look: lookOf(frame) }));
+      .map((frame) => ({ frame, style: styleOf(frame) }));
     const omitted: string[] = [];
     for (const kind of LEFT_OUT_FIRST) {
-      if (frames.length <= FRAMES_MOST) break;
-      const rest = frames.filter(({ look }) => look.kind !== kind);
+      if (frames.length <= MAX_FRAMES) break;
+      const rest = frames.filter(({ style }) => style.kind !== kind);
       if (rest.length < frames.length) omitted.push(`${frames.length - rest.length} ${LEGEND[kind]}`);
       frames = rest;
     }
@@ -146,18 +146,18 @@ class Diagram {
     const { plan, result, omitted } = this;
     const broken = result.violations.length === 0 ? 'no violation' : `${result.violations.length} violations`;
     const window = `${this.from.toFixed(0)} to ${this.to.toFixed(0)} ms of ${plan.endAt.toFixed(0)}`;
-    this.say(12, 24, 'title', `Seed ${plan.seed}: ${plan.nodes.length} nodes, ${broken}`);
-    this.say(12, 42, 'small', `${window}, digest ${result.digest}; faults end at ${plan.quietAt.toFixed(0)} ms`);
+    this.drawText(12, 24, 'title', `Seed ${plan.seed}: ${plan.nodes.length} nodes, ${broken}`);
+    this.drawText(12, 42, 'small', `${window}, digest ${result.digest}; faults end at ${plan.quietAt.toFixed(0)} ms`);
     if (omitted.length > 0) {
       const text = `Not drawn, too many to see: ${omitted.join(', ')}. Choose a shorter time.`;
-      this.say(560, 24, 'warning', text);
+      this.drawText(560, 24, 'warning', text);
     }
     let x = 560;
-    const shown = new Set(this.frames.map(({ look }) => look.kind));
+    const shown = new Set(this.frames.map(({ style }) => style.kind));
     for (const kind of FRAME_KINDS) {
       if (!shown.has(kind)) continue;
       this.parts.push(`<path class="${kind}" d="M${x} 38h26"/>`);
-      this.say(x + 32, 42, 'small', LEGEND[kind]);
+      this.drawText(x + 32, 42, 'small', LEGEND[kind]);
       x += 48 + 6.2 * LEGEND[kind].length;
     }
     const marks: readonly (readonly [string, string])[] = [
@@ -173,12 +173,12 @@ class Diagram {
     x = 12;
     for (const [shape, text] of marks) {
       this.parts.push(`<g transform="translate(${x} 60)">${shape}</g>`);
-      this.say(x + 15, 64, 'small', text);
+      this.drawText(x + 15, 64, 'small', text);
       x += 34 + 6.4 * text.length;
     }
   }
 
-  private say(x: number, y: number, name: string, text: string): void {
+  private drawText(x: number, y: number, name: string, text: string): void {
     this.parts.push(`<text x="${x}" y="${y}" class="${name}">${escape(text)}</text>`);
   }
 
@@ -218,9 +218,9 @@ class Diagram {
       }
     });
     if (this.faultsOmitted > 0) {
-      this.say(LEFT, 94 + FAULT_ROW * this.faults.length, 'tiny', `and ${this.faultsOmitted} more faults`);
+      this.drawText(LEFT, 94 + FAULT_ROW * this.faults.length, 'tiny', `and ${this.faultsOmitted} more faults`);
     }
-    if (this.faults.length > 0) this.say(12, 94, 'small', 'network');
+    if (this.faults.length > 0) this.drawText(12, 94, 'small', 'network');
   }
 
   private nodeText(position: number): string {
@@ -234,11 +234,11 @@ class Diagram {
       const x = this.x(at);
       this.parts.push(`<path class="axis" d="M${x} ${top}V${bottom}"/>`);
       // There is no room for a label at the right edge.
-      if (x < LEFT + PLOT - AXIS_TEXT) this.say(x + 3, top + 2, 'tiny', `${at.toFixed(digits)} ms`);
+      if (x < LEFT + PLOT - AXIS_TEXT) this.drawText(x + 3, top + 2, 'tiny', `${at.toFixed(digits)} ms`);
     }
   }
 
-  private drawFrame(frame: FrameTrace, look: FrameLook): void {
+  private drawFrame(frame: FrameTrace, style: FrameStyle): void {
     const { from } = frame;
     const x = this.x(frame.at);
     const y = this.y(from);
@@ -264,12 +264,12 @@ class Diagram {
     if (way === '') return;
     const why = reasons.size > 0 ? `; lost: ${[...reasons].join(', ')}` : '';
     const cross = lost === '' ? '' : `<path class="lost" d="${lost}"/>`;
-    const title = `${frame.at.toFixed(2)} ms, ${this.nodeText(from)} sends ${look.text}${why}`;
-    this.parts.push(`<g><title>${escape(title)}</title><path class="${look.kind}" d="${way}"/>${cross}</g>`);
+    const title = `${frame.at.toFixed(2)} ms, ${this.nodeText(from)} sends ${style.text}${why}`;
+    this.parts.push(`<g><title>${escape(title)}</title><path class="${style.kind}" d="${way}"/>${cross}</g>`);
   }
 
   private nodeName(nodeId: number, position: number): void {
-    this.say(12, this.y(position) + 4, 'node', `${nodeId}`);
+    this.drawText(12, this.y(position) + 4, 'node', `${nodeId}`);
   }
 
   /** Draws a node's line over all its lives, with its rings, events and faults. */
@@ -388,17 +388,17 @@ class Diagram {
   private drawViolations(top: number, bottom: number): number {
     let y = bottom + 26;
     const { violations } = this.result;
-    violations.slice(0, VIOLATIONS_MOST).forEach(({ property, text, at }, i) => {
+    violations.slice(0, MAX_VIOLATIONS).forEach(({ property, text, at }, i) => {
       if (this.shows(at)) {
         const x = this.x(at);
         this.parts.push(`<path class="violation" d="M${x} ${top}V${bottom}"/>`);
-        this.say(x + 2, bottom + 2 + 10 * (i % 2), 'warning', `${i + 1}`);
+        this.drawText(x + 2, bottom + 2 + 10 * (i % 2), 'warning', `${i + 1}`);
       }
       const lines = wrapped(`${i + 1}. ${at.toFixed(2)} ms, ${property}: ${text.split('\n')[0]!}`, TEXT_COLUMNS);
-      for (const line of lines) this.say(12, (y += 15), 'small', line);
+      for (const line of lines) this.drawText(12, (y += 15), 'small', line);
     });
-    const more = violations.length - VIOLATIONS_MOST;
-    if (more > 0) this.say(12, (y += 15), 'small', `and ${more} more`);
+    const more = violations.length - MAX_VIOLATIONS;
+    if (more > 0) this.drawText(12, (y += 15), 'small', `and ${more} more`);
     return y + 20;
   }
 }

@@ -7,7 +7,7 @@ import type { Plan } from './plan.js';
 /** After a crash the others must be on a ring without that node within this time; virtual nodes take no time to compute. */
 const DEATH_MS = 600;
 /** A node that runs again after a pause has to have left its ring within this time. */
-const AWAKENING_MS = 1;
+const RESUME_MS = 1;
 
 /** The additional property that holds in a run of one FailoverKind. */
 export function failoverProperty(plan: Plan): Property {
@@ -17,8 +17,8 @@ export function failoverProperty(plan: Plan): Property {
     check({ history }, report) {
       const names = new Names(history);
       if (failover === 'busy') ringStays(history.events, names, report);
-      else if (failover === 'cuts') theCutOffGiveUpFirst(history.events, names, report);
-      else if (failover === 'deaths') theOthersGoOn(history.events, names, report);
+      else if (failover === 'cuts') isolatedNodeLosesQuorumFirst(history.events, names, report);
+      else if (failover === 'deaths') survivorsFormRing(history.events, names, report);
       else if (failover === 'defaults') noChangeBeforeTimeouts(history.events, names, plan, report);
     },
   };
@@ -46,13 +46,13 @@ interface View {
  * No clients are quorate on a ring without a node whose clients are still quorate, unless one of the two nodes is paused. A paused
  * node must notice its exclusion as soon as it resumes.
  */
-function theCutOffGiveUpFirst(events: readonly HistoryEvent[], names: Names, report: Report): void {
+function isolatedNodeLosesQuorumFirst(events: readonly HistoryEvent[], names: Names, report: Report): void {
   const views = new Map<number, View>();
   let before = 0;
   for (const event of events) {
     if (event.process < 0 || event.kind === 'note') continue;
     // The views have been as they are from `before` until this event.
-    const serving = [...views].filter(([, { quorate, awakeAt }]) => quorate && event.at > awakeAt + AWAKENING_MS);
+    const serving = [...views].filter(([, { quorate, awakeAt }]) => quorate && event.at > awakeAt + RESUME_MS);
     for (const [process, { members, ring }] of event.at > before ? serving : []) {
       const other = serving.find(([one]) => !members.includes(names.nodeId(one)));
       if (other === undefined) continue;
@@ -86,7 +86,7 @@ function noChangeBeforeTimeouts(events: readonly HistoryEvent[], names: Names, p
   }
 }
 
-function theOthersGoOn(events: readonly HistoryEvent[], names: Names, report: Report): void {
+function survivorsFormRing(events: readonly HistoryEvent[], names: Names, report: Report): void {
   /** By process: the members of its ring that crashed, and when. */
   const missed = new Map<number, Map<number, number>>();
   const ringOf = new Map<number, readonly number[]>();

@@ -246,7 +246,7 @@ export function drawDiskTrouble(random: Random, nodes: number, quietAt: number):
 }
 
 /** Half of the pauses stop the lease thread too, not only the event loop. */
-export function withStandingHosts(episodes: readonly Episode[], random: Random): Episode[] {
+export function withPausedHosts(episodes: readonly Episode[], random: Random): Episode[] {
   return episodes.map((one) =>
     one.fault.kind === 'pause' && random.chance(0.5) ? { ...one, fault: { ...one.fault, host: true } } : one,
   );

@@ -4,7 +4,7 @@ import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import { queueFrames } from '../totem/srp/ring-state.js';
 import { forFailover } from './failover.js';
 import type { FailoverKind } from './failover.js';
-import { drawDiskTrouble, drawLies, EpisodeGenerator, withStandingHosts } from './generate-episodes.js';
+import { drawDiskTrouble, drawLies, EpisodeGenerator, withPausedHosts } from './generate-episodes.js';
 import type { FaultKind } from './generate-episodes.js';
 import type { NetworkTraits } from './network.js';
 import { withOneBadLink } from './one-link.js';
@@ -42,7 +42,7 @@ const RING_SEQUENCE_STARTS = [0xffff, 0x7fffffff, 0xffffffff, 0x1_0000_0000];
 /** Initial message sequences: at their wrap-around, at the middle, where Corosync compares differently, and at zero. */
 const SEQUENCE_STARTS = [0, 0x7fffffff, 0xffffffff, 0x80000000, 0x8000ffff, 0x10000, 0xffff];
 
-const KNET_NODE_ID_MOST = 65_535;
+const MAX_KNET_NODE_ID = 65_535;
 
 /** Draws a run from its seed. */
 export function generatePlan(seed: number, options: PlanOptions = {}): Plan {
@@ -94,7 +94,7 @@ function draw(seed: number, options: PlanOptions): Plan {
   );
   // Idle rings must find each other too.
   const silentFrom = random.split('silence').chance(0.15) ? quietAt * 0.6 : quietAt;
-  const drawn = withStandingHosts(episodes.draw(), random.split('standing hosts'));
+  const drawn = withPausedHosts(episodes.draw(), random.split('standing hosts'));
   return {
     ...plan,
     episodes: [
@@ -128,7 +128,7 @@ function drawLinks(
   nodes: readonly PlannedNode[],
   wanted: PlanOptions['links'] = nodes.length <= 6 && random.chance(0.1),
 ): PlannedLinks | undefined {
-  if (wanted === false || nodes.some(({ nodeId }) => nodeId > KNET_NODE_ID_MOST)) return undefined;
+  if (wanted === false || nodes.some(({ nodeId }) => nodeId > MAX_KNET_NODE_ID)) return undefined;
   return {
     count: random.pick([1, 2, 2, 2, 3]),
     mode: random.pick(['passive', 'passive', 'active', 'rr']),

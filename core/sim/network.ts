@@ -2,7 +2,7 @@ import type { Conditions } from './conditions.js';
 import type { Packet } from './packet.js';
 import { PacketPool } from './packet.js';
 import type { Random } from './random.js';
-import type { Happening, Scheduler } from './scheduler.js';
+import type { ScheduledEvent, Scheduler } from './scheduler.js';
 
 /** The behaviour of the network without faults. */
 export interface NetworkTraits {
@@ -43,7 +43,7 @@ export interface NetworkObserver {
 }
 
 /** Frames that travel together from one node to another. */
-class Burst implements Happening {
+class Burst implements ScheduledEvent {
   /** Only the first `count` are valid; the rest are left from earlier bursts. */
   readonly packets: Packet[] = [];
   count = 0;

@@ -7,13 +7,13 @@ import type { Episode, Plan } from './plan.js';
 import { PROBE_HEADER_BYTES } from './probe-message.js';
 import { DISK_TROUBLES } from './sim-disk.js';
 
-const U32_MOST = 0xffffffff;
+const MAX_U32 = 0xffffffff;
 /** The ring's maximum message size, less the services' headers. */
-const MESSAGE_MOST = 1024 * 1024;
+const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** If every message were answered, only flow control would end a token visit. */
-const ANSWERS_MOST = 0.95;
+const MAX_ANSWERS = 0.95;
 /** The minimum interval of a repeated event; with 0, virtual time would never advance. */
-const SHORTEST_MS = 0.1;
+const MIN_INTERVAL_MS = 0.1;
 const FRAME_TYPES = Object.keys({ ...FrameType, ...PacketType }).length;
 
 /** A plan file is invalid. The message gives the location and the expected value. */
@@ -42,7 +42,7 @@ export function readPlan(text: string): Plan {
   const plan = new Place(value, 'the plan');
   plan.whole('seed', 0, Number.MAX_SAFE_INTEGER);
   plan.whole('netmtu', 256, 9000);
-  for (const name of ['firstSeq', 'firstTokenSeq']) plan.whole(name, 0, U32_MOST);
+  for (const name of ['firstSeq', 'firstTokenSeq']) plan.whole(name, 0, MAX_U32);
   plan.whole('slots', 1);
   const rings = plan.number('quietAt') + plan.number('boundMs');
   plan.number('endAt', rings);
@@ -54,14 +54,14 @@ export function readPlan(text: string): Plan {
   if (plan.has('unheard')) for (const i of [0, 1]) plan.place('unheard').position(`${i}`, nodes.length);
   if (plan.has('links')) checkLinks(plan.place('links'));
   if (plan.has('failover')) plan.oneOf('failover', FAILOVER_KINDS);
-  if (plan.has('answers')) plan.number('answers', 0, ANSWERS_MOST);
+  if (plan.has('answers')) plan.number('answers', 0, MAX_ANSWERS);
   checkNetwork(plan.place('network'));
   checkParameters(plan.place('parameters'));
   for (const traffic of plan.list('traffic')) checkTraffic(traffic, nodes.length);
   for (const traffic of plan.list('services')) {
     traffic.text('service');
     for (const name of ['at', 'until']) traffic.number(name);
-    traffic.number('everyMs', SHORTEST_MS);
+    traffic.number('everyMs', MIN_INTERVAL_MS);
     traffic.whole('clients', 1);
     checkMessages(traffic, nodes.length);
   }
@@ -74,7 +74,7 @@ export function readPlan(text: string): Plan {
 function checkNodes(nodes: readonly Place[]): void {
   const ids = new Map<number, number>();
   for (const [i, node] of nodes.entries()) {
-    const nodeId = node.whole('nodeId', 1, U32_MOST);
+    const nodeId = node.whole('nodeId', 1, MAX_U32);
     const other = ids.get(nodeId);
     if (other !== undefined) throw new PlanFileError(`nodes ${i}: nodeId ${nodeId} is that of nodes ${other} too`);
     ids.set(nodeId, i);
@@ -132,8 +132,8 @@ function checkParameters(parameters: Place): void {
 /** Validates the sender, the sizes and the share of safe messages. */
 function checkMessages(traffic: Place, nodes: number): void {
   traffic.position('node', nodes);
-  const least = traffic.whole('leastBytes', PROBE_HEADER_BYTES, MESSAGE_MOST);
-  traffic.whole('mostBytes', least, MESSAGE_MOST);
+  const min = traffic.whole('leastBytes', PROBE_HEADER_BYTES, MAX_MESSAGE_BYTES);
+  traffic.whole('mostBytes', min, MAX_MESSAGE_BYTES);
   traffic.number('safe', 0, 1);
 }
 
@@ -142,7 +142,7 @@ function checkTraffic(traffic: Place, nodes: number): void {
   switch (traffic.oneOf('kind', ['steady', 'burst', 'atChange'])) {
     case 'steady':
       for (const name of ['at', 'until']) traffic.number(name);
-      traffic.number('everyMs', SHORTEST_MS);
+      traffic.number('everyMs', MIN_INTERVAL_MS);
       return;
     case 'burst':
       traffic.number('at');
@@ -161,7 +161,7 @@ const FAULTS = [
   ...NODE_FAULTS,
 ];
 /** Faults that have a probability per frame. */
-const CHANCY = ['loss', 'duplicate', 'reorder', 'corrupt'];
+const PROBABILISTIC = ['loss', 'duplicate', 'reorder', 'corrupt'];
 
 function checkEpisode(episode: Place, nodes: number, quietAt: number): Episode {
   const at = episode.number('at', 0, quietAt);
@@ -172,7 +172,7 @@ function checkEpisode(episode: Place, nodes: number, quietAt: number): Episode {
   if (NODE_FAULTS.includes(kind)) fault.position('node', nodes);
   else if (['smallQueue', 'slowConsumer', 'linkDown'].includes(kind)) fault.positions('nodes', nodes);
   else if (kind !== 'cut') for (const name of ['from', 'to']) if (fault.has(name)) fault.positions(name, nodes);
-  if (CHANCY.includes(kind)) fault.number('probability', 0, 1);
+  if (PROBABILISTIC.includes(kind)) fault.number('probability', 0, 1);
   switch (kind) {
     case 'loss':
       if (fault.has('types')) fault.positions('types', FRAME_TYPES, 'a type of frames');
@@ -182,8 +182,8 @@ function checkEpisode(episode: Place, nodes: number, quietAt: number): Episode {
       fault.number('delayMs');
       break;
     case 'delay': {
-      const least = fault.number('leastMs');
-      if (fault.has('mostMs')) fault.number('mostMs', least);
+      const min = fault.number('leastMs');
+      if (fault.has('mostMs')) fault.number('mostMs', min);
       break;
     }
     case 'corrupt':
@@ -265,16 +265,16 @@ class Place {
     for (const places of this.asked.values()) for (const place of places) place.refuseOthers();
   }
 
-  number(name: string, least = 0, most = Infinity): number {
+  number(name: string, min = 0, max = Infinity): number {
     const value = this.field(name);
-    if (typeof value === 'number' && value >= least && value <= most) return value;
-    throw this.refusal(name, `a number ${range(least, most)}`);
+    if (typeof value === 'number' && value >= min && value <= max) return value;
+    throw this.refusal(name, `a number ${range(min, max)}`);
   }
 
-  whole(name: string, least = 0, most = Infinity): number {
+  whole(name: string, min = 0, max = Infinity): number {
     const value = this.field(name);
-    if (Number.isInteger(value) && (value as number) >= least && (value as number) <= most) return value as number;
-    throw this.refusal(name, `a whole number ${range(least, most)}`);
+    if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) return value as number;
+    throw this.refusal(name, `a whole number ${range(min, max)}`);
   }
 
   boolean(name: string): void {
@@ -315,6 +315,6 @@ function isBelow(value: unknown, limit: number): boolean {
   return Number.isInteger(value) && (value as number) >= 0 && (value as number) < limit;
 }
 
-function range(least: number, most: number): string {
-  return most === Infinity ? `of at least ${least}` : `from ${least} to ${most}`;
+function range(min: number, max: number): string {
+  return max === Infinity ? `of at least ${min}` : `from ${min} to ${max}`;
 }

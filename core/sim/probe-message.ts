@@ -46,14 +46,14 @@ export function decodeProbeMessage(view: MessageView, at: number, bodyBytes = 0)
 
 /** Cached contents, by a hash of the message number. Each entry grows on demand. */
 const known: Uint8Array[] = [];
-const LEAST_KNOWN_BYTES = 4096;
+const MIN_CACHED_BYTES = 4096;
 
 /** The contents of a message, `length` bytes or more from its beginning; other messages have others. */
 function contents(message: number, length: number): Uint8Array {
   const key = (message * 31) & 0xff;
   const found = known[key];
   if (found !== undefined && found.length >= length) return found;
-  const bytes = new Uint8Array(Math.max(LEAST_KNOWN_BYTES, 2 * length));
+  const bytes = new Uint8Array(Math.max(MIN_CACHED_BYTES, 2 * length));
   for (let at = 0; at < bytes.length; at++) bytes[at] = key + at * 7 + (at >> 8);
   return (known[key] = bytes);
 }

@@ -16,7 +16,7 @@ const STATE = 1;
 /** Ring sequence as a float, count, digest in hexadecimal. */
 const STATE_BYTES = 32;
 /** The limit of messages that wait for room on the ring. Further ones are not sent. */
-const BACKLOG_MOST = 2000;
+const MAX_BACKLOG = 2000;
 
 /** A buffer for the message being sent, shared by all probes; the ring copies it. */
 let written = new Uint8Array(4096);
@@ -77,7 +77,7 @@ export class Probe implements ServiceEngine {
 
   /** Sends a message of at least PROBE_HEADER_BYTES as soon as the ring accepts it. Drops it if the backlog is full. */
   send(bytes: number, safe: boolean): void {
-    if (this.backlog.length >= BACKLOG_MOST) return;
+    if (this.backlog.length >= MAX_BACKLOG) return;
     this.backlog.push({ bytes, safe });
     this.pump();
   }

@@ -19,11 +19,11 @@ export class SimulatedProcess {
   constructor(
     readonly pid: number,
     readonly command: ProcessCommand,
-    private readonly tell: (event: ProcessEvent) => void,
+    private readonly emit: (event: ProcessEvent) => void,
   ) {}
 
   print(text: string): void {
-    if (this.running && this.command.output) this.tell({ kind: 'output', bytes: new TextEncoder().encode(text) });
+    if (this.running && this.command.output) this.emit({ kind: 'output', bytes: new TextEncoder().encode(text) });
   }
 
   exit(exitCode = 0): void {
@@ -40,7 +40,7 @@ export class SimulatedProcess {
   private end(event: ProcessEnd & { readonly kind: 'ended' }): void {
     if (!this.running) return;
     this.running = false;
-    this.tell(event);
+    this.emit(event);
     for (const watcher of this.watchers) watcher({ ...event, pid: this.pid });
   }
 }
@@ -54,12 +54,12 @@ export class SimulatedProcesses {
 
   readonly capability = (user: CapabilityUser): Processes => ({
     start: (command, listener): RunningProcess => {
-      const tell = (event: ProcessEvent): void => user.run(`process ${command.program}`, () => listener(event));
-      const process = new SimulatedProcess(this.started.length + 1, command, tell);
+      const emit = (event: ProcessEvent): void => user.run(`process ${command.program}`, () => listener(event));
+      const process = new SimulatedProcess(this.started.length + 1, command, emit);
       this.started.push(process);
       if (!command.outlives) user.onEnd(() => process.signal('SIGKILL'));
       // As on a real machine, the engine is notified after its call has returned.
-      queueMicrotask(() => tell({ kind: 'started', pid: process.pid }));
+      queueMicrotask(() => emit({ kind: 'started', pid: process.pid }));
       return process;
     },
     end: (name, ended) => {
@@ -67,10 +67,10 @@ export class SimulatedProcesses {
       queueMicrotask(() => user.run(`end of ${name}`, ended));
     },
     watch: (pid, _depth, ended) => {
-      const told = (end: WatchedEnd): void => user.run(`watch on ${pid}`, () => ended(end));
+      const report = (end: WatchedEnd): void => user.run(`watch on ${pid}`, () => ended(end));
       const process = this.running.find((one) => one.pid === pid);
-      process?.watchers.add(told);
-      return { stop: () => void process?.watchers.delete(told) };
+      process?.watchers.add(report);
+      return { stop: () => void process?.watchers.delete(report) };
     },
   });
 

@@ -93,8 +93,8 @@ export class Random implements Entropy {
   }
 
   /** At least `min`, rarely very much more (Pareto, shape 1.2), at most `max`. */
-  heavyTail(least: number, most: number): number {
-    return Math.min(most, least / Math.pow(1 - this.fraction(), 1 / 1.2));
+  heavyTail(min: number, max: number): number {
+    return Math.min(max, min / Math.pow(1 - this.fraction(), 1 / 1.2));
   }
 
   pick<T>(list: readonly T[]): T {

@@ -143,7 +143,7 @@ export class Recorder implements NetworkObserver {
   }
 
   /** The process is paused or resumed. */
-  standstill(process: number, still: boolean): void {
+  paused(process: number, still: boolean): void {
     this.add({ kind: still ? 'still' : 'awake', at: this.scheduler.now, process });
   }
 

@@ -16,7 +16,7 @@ export interface RunOptions {
   /** Keep every frame, for diagrams. */
   readonly traceFrames?: boolean;
   /** The run is aborted, as a violation, after this many steps per node; 5 million if missing. */
-  readonly mostSteps?: number;
+  readonly maxSteps?: number;
   /** Receives the nodes' logs. */
   readonly log?: (at: number, nodeId: number, severity: Severity, subsystem: string, text: string) => void;
   /** Services that the plan may name, besides those that the simulator knows. */

@@ -28,7 +28,7 @@ export class SimulatedLinks implements SatelliteLinks {
     const { streams, host, port, clockRate = 1 } = this.options;
     const clock = new VirtualClock(streams.scheduler, clockRate);
     // As from another thread: each report arrives in its own step.
-    const told = (report: ServerReport): void =>
+    const report = (report: ServerReport): void =>
       streams.scheduler.call(streams.scheduler.now, () =>
         this.user.run('a report of satellites', () => listener(report)),
       );
@@ -37,7 +37,7 @@ export class SimulatedLinks implements SatelliteLinks {
       clock,
       streams: streams.of(host),
       listen: { host, port },
-      report: told,
+      report: report,
     });
     server.open();
     this.user.onEnd(() => {

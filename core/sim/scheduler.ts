@@ -1,5 +1,5 @@
 /** A scheduled event. */
-export interface Happening {
+export interface ScheduledEvent {
   happen(): void;
 }
 
@@ -18,15 +18,15 @@ export class Scheduler {
   steps = 0;
   private times = new Float64Array(FIRST_CAPACITY);
   private orders = new Float64Array(FIRST_CAPACITY);
-  private readonly happenings: Happening[] = [];
+  private readonly events: ScheduledEvent[] = [];
   private count = 0;
   private scheduled = 0;
 
   /** Schedules `event` at `time`, or now if that has passed. */
-  at(time: number, happening: Happening): void {
+  at(time: number, event: ScheduledEvent): void {
     if (this.count === this.times.length) this.grow();
     const due = time > this.now ? time : this.now;
-    this.siftUp(this.count++, due, this.scheduled++, happening);
+    this.siftUp(this.count++, due, this.scheduled++, event);
   }
 
   /** Schedules a function. Each call allocates, so use it only for rare events. */
@@ -41,13 +41,13 @@ export class Scheduler {
 
   /** Advances time to the next event and runs it. The queue must not be empty. */
   step(): void {
-    const happening = this.happenings[0]!;
+    const event = this.events[0]!;
     this.now = this.times[0]!;
     this.steps++;
     const last = --this.count;
     // The list keeps its length: making it shorter and longer again costs more than the heap.
-    if (last > 0) this.siftDown(this.times[last]!, this.orders[last]!, this.happenings[last]!);
-    happening.happen();
+    if (last > 0) this.siftDown(this.times[last]!, this.orders[last]!, this.events[last]!);
+    event.happen();
   }
 
   /** Runs all events due until `time`, and advances time to it. */
@@ -56,8 +56,8 @@ export class Scheduler {
     this.now = time;
   }
 
-  private siftUp(from: number, time: number, order: number, happening: Happening): void {
-    const { times, orders, happenings } = this;
+  private siftUp(from: number, time: number, order: number, event: ScheduledEvent): void {
+    const { times, orders, events } = this;
     let hole = from;
     while (hole > 0) {
       const parent = (hole - 1) >> 1;
@@ -65,16 +65,16 @@ export class Scheduler {
       if (times[parent]! <= time) break;
       times[hole] = times[parent]!;
       orders[hole] = orders[parent]!;
-      happenings[hole] = happenings[parent]!;
+      events[hole] = events[parent]!;
       hole = parent;
     }
     times[hole] = time;
     orders[hole] = order;
-    happenings[hole] = happening;
+    events[hole] = event;
   }
 
-  private siftDown(time: number, order: number, happening: Happening): void {
-    const { times, orders, happenings, count } = this;
+  private siftDown(time: number, order: number, event: ScheduledEvent): void {
+    const { times, orders, events, count } = this;
     let hole = 0;
     for (;;) {
       let child = 2 * hole + 1;
@@ -84,12 +84,12 @@ export class Scheduler {
       if (isBefore(time, order, times[child]!, orders[child]!)) break;
       times[hole] = times[child]!;
       orders[hole] = orders[child]!;
-      happenings[hole] = happenings[child]!;
+      events[hole] = events[child]!;
       hole = child;
     }
     times[hole] = time;
     orders[hole] = order;
-    happenings[hole] = happening;
+    events[hole] = event;
   }
 
   private grow(): void {

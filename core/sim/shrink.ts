@@ -5,7 +5,7 @@ import { runPlan } from './run.js';
 
 export interface ShrinkOptions {
   /** The maximum number of runs; 500 if missing. */
-  readonly mostRuns?: number;
+  readonly maxRuns?: number;
   /** Evaluates a plan; by default a run of the simulator. */
   readonly judge?: (plan: Plan) => Promise<readonly Violation[]>;
   /** Called after each run. */
@@ -39,19 +39,19 @@ type ListName = 'episodes' | 'traffic' | 'services';
 class Shrinker {
   violations: readonly Violation[] = [];
   runs = 0;
-  private readonly mostRuns: number;
+  private readonly maxRuns: number;
 
   constructor(
     public plan: Plan,
     private readonly property: string,
     private readonly options: ShrinkOptions,
   ) {
-    this.mostRuns = options.mostRuns ?? 500;
+    this.maxRuns = options.maxRuns ?? 500;
   }
 
   /** Runs a candidate and keeps it if it still fails. False when it does not, or no runs are left. */
   async accept(candidate: Plan): Promise<boolean> {
-    if (this.runs >= this.mostRuns) return false;
+    if (this.runs >= this.maxRuns) return false;
     const { judge } = this.options;
     const violations = judge === undefined ? (await runPlan(candidate)).violations : await judge(candidate);
     this.runs++;
@@ -65,7 +65,7 @@ class Shrinker {
   }
 
   async shrink(): Promise<void> {
-    for (let before: Plan | undefined; before !== this.plan && this.runs < this.mostRuns;) {
+    for (let before: Plan | undefined; before !== this.plan && this.runs < this.maxRuns;) {
       before = this.plan;
       await this.thin('episodes');
       await this.thin('traffic');

@@ -34,7 +34,7 @@ export interface SimNodeTraits {
 }
 
 /** The parts of the simulation that a node depends on. */
-export interface SimNodeSurroundings {
+export interface SimNodeDependencies {
   readonly network: VirtualNetwork;
   /** One for each link, where there are some. */
   readonly linkNetworks?: readonly VirtualNetwork[];
@@ -81,16 +81,16 @@ export class SimNode {
   constructor(
     readonly position: number,
     private readonly traits: SimNodeTraits,
-    private readonly surroundings: SimNodeSurroundings,
+    private readonly dependencies: SimNodeDependencies,
   ) {
     this.nodeId = traits.options.nodeId;
-    const { network, random } = surroundings;
+    const { network, random } = dependencies;
     const speed = random.split(`disk ${this.nodeId}`);
     this.disk = new SimDisk((write) => {
       network.scheduler.call(network.scheduler.now + speed.logUniform(0.2, SLOWEST_WRITE_MS), () => {
         if (this.node === undefined) return;
         this.guard(write);
-        surroundings.ran();
+        dependencies.ran();
       });
     });
   }
@@ -112,7 +112,7 @@ export class SimNode {
   /** Starts a new incarnation. Does nothing if the node runs. */
   start(): void {
     if (this.node !== undefined) return;
-    const { network, recorder, random, positionOf, plugins, capabilities, answers, ran } = this.surroundings;
+    const { network, recorder, random, positionOf, plugins, capabilities, answers, ran } = this.dependencies;
     const { options, clockRate, slotBytes, slots, links } = this.traits;
     const life = recorder.begin(this.nodeId);
     const guard = (callback: () => void): void => {
@@ -124,14 +124,14 @@ export class SimNode {
     const host =
       options.parameters?.hostTimeoutMs === undefined
         ? undefined
-        : this.surroundings.hosts?.begin(this.position, life.index, clock, threadClock);
+        : this.dependencies.hosts?.begin(this.position, life.index, clock, threadClock);
     const frames = SimFrameMemory.take(slotBytes, slots, links === undefined ? LARGE_SLOTS : LARGE_SLOTS_OF_LINKS);
     const transport =
       links === undefined
         ? new VirtualTransport(frames, network, this.position, positionOf, (callback) => this.guard(callback))
         : VirtualLinks.make({
             links,
-            networks: this.surroundings.linkNetworks!,
+            networks: this.dependencies.linkNetworks!,
             node: this.position,
             nodeIds: [...positionOf.keys()],
             tokenMs: options.parameters!.tokenMs,
@@ -194,7 +194,7 @@ export class SimNode {
     if (framesFirst) {
       this.transport!.resume();
       const { clock } = this;
-      const { scheduler } = this.surroundings.network;
+      const { scheduler } = this.dependencies.network;
       scheduler.call(scheduler.now, () => clock!.resume());
     } else {
       this.clock!.resume();
@@ -230,12 +230,12 @@ export class SimNode {
   }
 
   private finish(how: 'crash' | 'leave'): void {
-    const { recorder } = this.surroundings;
+    const { recorder } = this.dependencies;
     this.checkMemory();
     this.disk.forgetHeld();
     recorder.end(this.life!.index, how);
     this.threadClock!.close();
-    this.surroundings.hosts?.ended(this.position);
+    this.dependencies.hosts?.ended(this.position);
     this.clock!.close();
     this.node = undefined;
     this.clock = undefined;
@@ -245,7 +245,7 @@ export class SimNode {
 
   private checkMemory(): void {
     const { wrongReleases = 0, wrongWrites = 0 } = this.frames ?? {};
-    const problem = (text: string): void => this.surroundings.recorder.problem('a frame has one owner', text);
+    const problem = (text: string): void => this.dependencies.recorder.problem('a frame has one owner', text);
     if (wrongReleases > 0) problem(`node ${this.nodeId} released ${wrongReleases} frames that were not in use`);
     if (wrongWrites > 0) problem(`node ${this.nodeId} changed ${wrongWrites} frames while they were being sent`);
   }
@@ -255,13 +255,13 @@ export class SimNode {
       callback();
     } catch (error) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      this.surroundings.recorder.problem('no exception', `node ${this.nodeId}: ${text}`);
+      this.dependencies.recorder.problem('no exception', `node ${this.nodeId}: ${text}`);
       this.crash();
     }
   }
 
   private loggerOf(subsystem: string): Logger {
-    const { log, recorder } = this.surroundings;
+    const { log, recorder } = this.dependencies;
     return {
       enabled: (severity) => log !== undefined || SEVERITIES.indexOf(severity) <= LOUD,
       log: (severity, text) => {

@@ -29,7 +29,7 @@ const DOWNCHECK_MS = 1000;
 /** More steps per node and virtual second than this indicate a packet storm. */
 const STORM_STEPS = 20_000;
 /** More steps per node than the busiest runs take: such a run would not end in a useful time. */
-const MOST_STEPS = 5_000_000;
+const MAX_STEPS = 5_000_000;
 /** In this time a ring without faults delivers something, if anything waits. */
 const DRAIN_MS = 5000;
 const KNOWN_SERVICES = [cpgService, quorumService, aisService];
@@ -40,7 +40,7 @@ export interface SimulationOptions {
   readonly services?: readonly SimService[];
   readonly traceFrames?: boolean;
   /** The run is aborted, as a violation, after this many steps per node; 5 million if missing. */
-  readonly mostSteps?: number;
+  readonly maxSteps?: number;
   readonly log?: (at: number, nodeId: number, severity: Severity, subsystem: string, text: string) => void;
 }
 
@@ -60,7 +60,7 @@ export class Simulation {
   private readonly gone = new Set<number>();
   private readonly services: ServicesInRun;
   private readonly tunings: TuningWatch;
-  private readonly mostSteps: number;
+  private readonly maxSteps: number;
   private stormed = false;
   /** In the present step something ran that may have settled a promise. */
   private ran = false;
@@ -73,7 +73,7 @@ export class Simulation {
   ) {
     const { nodes, network } = plan;
     this.random = new Random(plan.seed, 'run');
-    this.mostSteps = options.mostSteps ?? MOST_STEPS;
+    this.maxSteps = options.maxSteps ?? MAX_STEPS;
     this.recorder = new Recorder(this.scheduler, options.traceFrames ?? false);
     this.conditions = new Conditions(nodes.length, this.random.split('conditions'));
     this.network = new VirtualNetwork(
@@ -225,8 +225,8 @@ export class Simulation {
       } else if (scheduler.steps - stepsThen > STORM_STEPS * this.nodes.length) {
         this.stopStorm(`more than ${STORM_STEPS} things happened for each node within a second`);
       }
-      if (scheduler.steps > this.mostSteps * this.nodes.length) {
-        this.stopStorm(`more than ${this.mostSteps} things happened for each node in all`);
+      if (scheduler.steps > this.maxSteps * this.nodes.length) {
+        this.stopStorm(`more than ${this.maxSteps} things happened for each node in all`);
       }
     }
     if (!this.stormed) scheduler.now = end;
@@ -364,12 +364,12 @@ export class Simulation {
       case 'pause':
         if (node.paused) return;
         recorder.note(life.index, 'stands still');
-        recorder.standstill(life.index, true);
+        recorder.paused(life.index, true);
         node.pause(fault.host);
         scheduler.call(Math.min(until, this.plan.quietAt), () => {
           if (node.life !== life || !node.paused) return;
           recorder.note(life.index, 'goes on');
-          recorder.standstill(life.index, false);
+          recorder.paused(life.index, false);
           node.resume(fault.framesFirst);
         });
         return;
@@ -420,7 +420,7 @@ export class Simulation {
     for (const node of this.nodes) {
       node.interfaceChanges(this.random.uniform(0, DOWNCHECK_MS));
       if (!node.paused) continue;
-      this.recorder.standstill(node.life!.index, false);
+      this.recorder.paused(node.life!.index, false);
       node.resume(true);
     }
   }

@@ -10,17 +10,17 @@ export class SimulatedConnection {
 
   constructor(
     readonly id: number,
-    private readonly tell: (event: SocketEvent) => void,
+    private readonly emit: (event: SocketEvent) => void,
   ) {}
 
   write(bytes: Uint8Array): void {
-    if (this.open) this.tell({ kind: 'received', connection: this.id, bytes: new Uint8Array(bytes) });
+    if (this.open) this.emit({ kind: 'received', connection: this.id, bytes: new Uint8Array(bytes) });
   }
 
   close(): void {
     if (!this.open) return;
     this.open = false;
-    this.tell({ kind: 'ended', connection: this.id });
+    this.emit({ kind: 'ended', connection: this.id });
   }
 }
 
@@ -32,16 +32,16 @@ export class SimulatedSockets {
   readonly capability = (user: CapabilityUser): Sockets => ({
     listen: ({ path }, listener): ListeningSocket => {
       const mine = new Set<number>();
-      const tell = (event: SocketEvent): void => {
+      const emit = (event: SocketEvent): void => {
         if (event.kind === 'connected') mine.add(event.connection);
         user.run(`socket ${path}`, () => listener(event));
       };
       const isFree = !this.listening.has(path);
-      if (isFree) this.listening.set(path, tell);
+      if (isFree) this.listening.set(path, emit);
       // As on a real machine, the engine is notified after its call has returned.
-      queueMicrotask(() => tell(isFree ? { kind: 'listening' } : { kind: 'failed', why: `${path} is taken` }));
+      queueMicrotask(() => emit(isFree ? { kind: 'listening' } : { kind: 'failed', why: `${path} is taken` }));
       const close = (): void => {
-        if (this.listening.get(path) === tell) this.listening.delete(path);
+        if (this.listening.get(path) === emit) this.listening.delete(path);
         for (const id of mine) this.ended(id);
       };
       user.onEnd(close);
@@ -55,11 +55,11 @@ export class SimulatedSockets {
 
   /** Throws if no engine listens at the path. */
   connect(path: string): SimulatedConnection {
-    const tell = this.listening.get(path);
-    if (tell === undefined) throw new Error(`nobody listens at ${path}`);
-    const connection = new SimulatedConnection(this.connections.size + 1, tell);
+    const emit = this.listening.get(path);
+    if (emit === undefined) throw new Error(`nobody listens at ${path}`);
+    const connection = new SimulatedConnection(this.connections.size + 1, emit);
     this.connections.set(connection.id, connection);
-    tell({ kind: 'connected', connection: connection.id });
+    emit({ kind: 'connected', connection: connection.id });
     return connection;
   }
 

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../base/clock.js';
-import type { Happening, Scheduler } from './scheduler.js';
+import type { ScheduledEvent, Scheduler } from './scheduler.js';
 
 /**
  * One node's clock. It may run faster or slower than the others, and jump forward, and its timers can be paused while time continues
@@ -80,7 +80,7 @@ export class VirtualClock implements Clock {
 }
 
 /** An entry of the scheduler for a timer: only the timer's last one counts. */
-class Alarm implements Happening {
+class Alarm implements ScheduledEvent {
   constructor(
     private readonly timer: VirtualTimer,
     readonly time: number,

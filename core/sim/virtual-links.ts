@@ -27,7 +27,7 @@ export interface PlannedLinks {
 
 const IP_BYTES = 28;
 const HEAD_BYTES = 32;
-const BATCH_MOST = 64;
+const MAX_BATCH = 64;
 const BUFFER_BYTES = 8 * 1024 * 1024;
 const DIGEST_BYTES = 32;
 const TYPE_AT = 3;
@@ -44,9 +44,9 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
   private readonly building = { words: this.words, bytes: new Uint8Array(this.words.buffer) };
   private readonly batch = {
     count: 0,
-    frames: new Int32Array(BATCH_MOST),
-    lengths: new Int32Array(BATCH_MOST),
-    sources: new Int32Array(BATCH_MOST),
+    frames: new Int32Array(MAX_BATCH),
+    lengths: new Int32Array(MAX_BATCH),
+    sources: new Int32Array(MAX_BATCH),
   };
   private waiting: Packet[] = [];
   private hosts: readonly LinkHost[] = [];
@@ -154,7 +154,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
     const { batch, receive } = this;
     if (receive === undefined || this.waiting.length === 0) return;
     batch.count = 0;
-    for (const packet of this.waiting.splice(0, BATCH_MOST)) this.take(packet);
+    for (const packet of this.waiting.splice(0, MAX_BATCH)) this.take(packet);
     if (this.waiting.length > 0) this.wake();
     if (batch.count > 0) this.guard(() => receive(batch));
   }
@@ -233,13 +233,13 @@ export interface VirtualLinksOptions {
 /** A simulated node's transport over several links, each on a network with faults of its own. */
 export class VirtualLinks extends KnetTransport implements SimTransport {
   private constructor(
-    surroundings: ConstructorParameters<typeof KnetTransport>[0],
+    dependencies: ConstructorParameters<typeof KnetTransport>[0],
     options: KnetOptions,
     private readonly sockets: ReadonlyMap<number, VirtualLinkSocket>,
     private readonly own: { loop?: VirtualLoop },
     private readonly guard: (callback: () => void) => void,
   ) {
-    super(surroundings, options, sockets);
+    super(dependencies, options, sockets);
   }
 
   static make(options: VirtualLinksOptions): VirtualLinks {
@@ -250,7 +250,7 @@ export class VirtualLinks extends KnetTransport implements SimTransport {
       link,
       new VirtualLinkSocket(frames, network, node, link, nodeIds.length, links.mtu, guard),
     ]);
-    const surroundings = {
+    const dependencies = {
       frames,
       clock,
       log,
@@ -259,7 +259,7 @@ export class VirtualLinks extends KnetTransport implements SimTransport {
       makeLoopBack: (handOver: (batch: FrameBatch) => void) =>
         (own.loop = new VirtualLoop(frames, scheduler, traits.selfLatencyMs, (batch) => guard(() => handOver(batch)))),
     };
-    return new VirtualLinks(surroundings, optionsOf(options), new Map(sockets), own, guard);
+    return new VirtualLinks(dependencies, optionsOf(options), new Map(sockets), own, guard);
   }
 
   override open(receiver: FrameReceiver): void {

@@ -2,7 +2,7 @@ import type { Stream, StreamAddress, StreamListener, Streams, StreamServer } fro
 import type { Scheduler } from './scheduler.js';
 
 /** The TCP retransmission interval. */
-const AGAIN_MS = 200;
+const RETRANSMIT_MS = 200;
 
 interface Listening extends StreamServer {
   readonly at: StreamAddress;
@@ -83,7 +83,7 @@ export class VirtualStreams {
     const attempt = (): void => {
       if (!isWanted()) return;
       if (this.passes(from, to)) then();
-      else scheduler.call(scheduler.now + AGAIN_MS, attempt);
+      else scheduler.call(scheduler.now + RETRANSMIT_MS, attempt);
     };
     scheduler.call(scheduler.now + this.latencyMs, attempt);
   }

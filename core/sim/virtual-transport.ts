@@ -3,7 +3,7 @@ import type { FrameReceiver, Peer } from '../net/transport.js';
 import type { VirtualNetwork } from './network.js';
 import { copyFrame } from './packet.js';
 import type { Packet } from './packet.js';
-import type { Happening } from './scheduler.js';
+import type { ScheduledEvent } from './scheduler.js';
 import type { SimFrameMemory } from './sim-frame-memory.js';
 import type { SimTransport } from './sim-transport.js';
 
@@ -37,7 +37,7 @@ class ReceiveQueue {
 }
 
 /** A simulated node's transport: the contract of core/net/transport.ts on the virtual network. */
-export class VirtualTransport implements SimTransport, Happening {
+export class VirtualTransport implements SimTransport, ScheduledEvent {
   readonly counters = {
     received: 0,
     sent: 0,

@@ -65,7 +65,7 @@ describe('sim: shrinking', () => {
     const judge = (): Promise<readonly Violation[]> =>
       Promise.resolve(runs++ === 0 ? broken : [{ ...broken[0]!, property: 'x' }]);
     const plan = generatePlan(3);
-    const shrunk = await shrinkPlan(plan, 'bad', { judge, mostRuns: 20 });
+    const shrunk = await shrinkPlan(plan, 'bad', { judge, maxRuns: 20 });
     expect(shrunk.plan).to.equal(plan);
     expect(shrunk.runs).to.equal(20);
   });
@@ -83,7 +83,7 @@ describe('sim: shrinking', () => {
   it('shrinks real runs: a ring that has no time to form', async () => {
     const plan = { ...generatePlan(10), boundMs: -100_000 };
     const property = '2.2 stability: one ring in time';
-    const { plan: small, violations } = await shrinkPlan(plan, property, { mostRuns: 60 });
+    const { plan: small, violations } = await shrinkPlan(plan, property, { maxRuns: 60 });
     expect(violations.map((violation) => violation.property)).to.include(property);
     expect((await runPlan(small)).violations).to.deep.equal(violations);
     expect(small.nodes.length).to.be.below(plan.nodes.length);

@@ -21,7 +21,7 @@ import { logicalTime, marksAgree, noGaps, safeDelivery, safeInstallation, totalO
 import type { Property, Violation } from './violation.js';
 
 /** The number of violations reported per property; further ones add nothing new. */
-const MOST_OF_A_PROPERTY = 5;
+const MAX_PER_PROPERTY = 5;
 
 /** The properties of extended virtual synchrony, and the simulator's own. */
 export const PROPERTIES: readonly Property[] = [
@@ -58,8 +58,8 @@ export function checkHistory(history: History, ending?: Ending, own: readonly Pr
   const run = (property: Property, end: Ending | undefined): number => {
     let count = 0;
     property.check({ history, analysis, ending: end }, (at, text) => {
-      if (count++ < MOST_OF_A_PROPERTY) violations.push({ property: property.name, text, at });
-      return count < MOST_OF_A_PROPERTY;
+      if (count++ < MAX_PER_PROPERTY) violations.push({ property: property.name, text, at });
+      return count < MAX_PER_PROPERTY;
     });
     return count;
   };

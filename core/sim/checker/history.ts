@@ -86,7 +86,7 @@ export interface QuorumEvent extends EventBase {
 }
 
 /** The process is paused or resumed. While it is paused its clients cannot be notified. */
-export interface StandstillEvent extends EventBase {
+export interface PauseEvent extends EventBase {
   readonly kind: 'still' | 'awake';
 }
 
@@ -97,7 +97,7 @@ export interface NoteEvent extends EventBase {
 }
 
 export type HistoryEvent =
-  QueueEvent | DeliverEvent | InstallEvent | EndEvent | MarkEvent | QuorumEvent | StandstillEvent | NoteEvent;
+  QueueEvent | DeliverEvent | InstallEvent | EndEvent | MarkEvent | QuorumEvent | PauseEvent | NoteEvent;
 
 /** Everything that happened in a run, in the order in which it did. */
 export interface History {

@@ -90,7 +90,7 @@ export const safeDelivery: Property = {
     const names = new Names(history);
     analysis.deliveries.forEach((deliveries, message) => {
       if (!history.messages[message]!.safe) return;
-      const told = new Set<number>();
+      const reported = new Set<number>();
       let ring: string | undefined;
       let without: Epoch[] = [];
       for (const { epoch, late, event } of deliveries) {
@@ -102,8 +102,8 @@ export const safeDelivery: Property = {
         }
         const members = late ? epoch.transitional!.members : (epoch.install?.members ?? []);
         for (const other of without) {
-          if (!members.includes(names.nodeId(other.process)) || told.has(other.process)) continue;
-          told.add(other.process);
+          if (!members.includes(names.nodeId(other.process)) || reported.has(other.process)) continue;
+          reported.add(other.process);
           const where = late
             ? `the transitional configuration to ring ${epoch.transitional!.ring}`
             : 'the regular configuration';

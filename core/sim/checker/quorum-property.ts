@@ -11,7 +11,7 @@ interface Side {
 }
 
 /** The time that a resumed node may need to process what happened during its pause. */
-const AWAKENING_MS = 100;
+const RESUME_MS = 100;
 
 /**
  * No split brain: as their clients see it, nodes of different rings are never both quorate for longer than failure detection takes.
@@ -33,8 +33,8 @@ export function oneQuorateSide(detectionMs: number): Property {
         return !one.install.members.includes(names.nodeId(b)) || !other.install.members.includes(names.nodeId(a));
       };
       const allowed = (a: number, b: number, began: number): number =>
-        Math.max(began + detectionMs, Math.max(sides[a]!.awakeAt, sides[b]!.awakeAt) + AWAKENING_MS);
-      const look = (process: number, now: number): boolean => {
+        Math.max(began + detectionMs, Math.max(sides[a]!.awakeAt, sides[b]!.awakeAt) + RESUME_MS);
+      const update = (process: number, now: number): boolean => {
         for (const { index } of history.processes) {
           if (index === process || names.nodeId(index) === names.nodeId(process)) continue;
           const [a, b] = index < process ? [index, process] : [process, index];
@@ -62,7 +62,7 @@ export function oneQuorateSide(detectionMs: number): Property {
         else if (event.kind === 'still') side.awakeAt = Infinity;
         else if (event.kind === 'awake') side.awakeAt = event.at;
         else if (event.kind === 'crash' || event.kind === 'leave') side.quorate = false;
-        if (!look(event.process, event.at)) return;
+        if (!update(event.process, event.at)) return;
       }
       const end = history.events.at(-1)?.at ?? 0;
       for (const [pair, began] of since) {

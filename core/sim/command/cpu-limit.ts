@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 
 /** The interval at which a process is checked. */
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 /** A process that has work and sleeps this long is deadlocked. */
 const IDLE_MS = 60_000;
 /** The unit of CPU times in /proc/PID/stat (proc(5): USER_HZ, 100 on every machine). */
-const TICKS_A_SECOND = 100;
+const TICKS_PER_SECOND = 100;
 
 /**
  * Watches a worker process. `onExceeded` is called once when it has used more than `seconds` of CPU time from now on, or has stalled.
@@ -15,7 +15,7 @@ export function limitCpu(pid: number, seconds: number, onExceeded: (text: string
   const first = usageOf(pid).seconds;
   let last = first;
   let movedAt = performance.now();
-  const look = (): void => {
+  const poll = (): void => {
     const { seconds: used, sleeps } = usageOf(pid);
     // A runnable process that waits for a CPU has not stalled.
     if (used > last || !sleeps) movedAt = performance.now();
@@ -25,7 +25,7 @@ export function limitCpu(pid: number, seconds: number, onExceeded: (text: string
     clearInterval(interval);
     onExceeded(stands ? 'the run stands still' : `the run takes more than ${seconds} s of processor time`);
   };
-  const interval = setInterval(look, LOOK_MS);
+  const interval = setInterval(poll, POLL_MS);
   interval.unref();
   return () => clearInterval(interval);
 }
@@ -47,5 +47,5 @@ function usageOf(pid: number): Usage {
   // The second field is the command's name in parentheses and may hold anything; the third is the state, utime and stime
   // are the 14th and 15th.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  return { seconds: (Number(fields[11]) + Number(fields[12])) / TICKS_A_SECOND, sleeps: fields[0] !== 'R' };
+  return { seconds: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND, sleeps: fields[0] !== 'R' };
 }

@@ -21,7 +21,7 @@ import type { SeedReport } from './worker.js';
 /** The number of seeds if neither a count nor a time is given. */
 const DEFAULT_SEEDS = 200;
 /** The number of failing seeds that are reported in full. */
-const MOST_TOLD = 20;
+const MAX_REPORTED = 20;
 const USAGE_ERROR = 2;
 const EXIT_INTERRUPTED = 130;
 
@@ -149,7 +149,7 @@ async function runMany(options: Options): Promise<void> {
       digests[report.seed - from] = report.digest;
       if (report.violations.length > 0) {
         failed.push(report);
-        if (failed.length <= MOST_TOLD) progress.print(failureText(report, options));
+        if (failed.length <= MAX_REPORTED) progress.print(failureText(report, options));
       }
       const done = Object.keys(digests).length;
       const share = Math.max(done / wanted, minutes === undefined ? 0 : progress.seconds / 60 / minutes);
@@ -184,11 +184,11 @@ function seedOption(seed: number, { failover }: Options): string {
 }
 
 function failureText({ seed, violations }: SeedReport, options: Options): string {
-  const most = 5;
-  const rest = violations.length > most ? [`  and ${violations.length - most} more`] : [];
+  const max = 5;
+  const rest = violations.length > max ? [`  and ${violations.length - max} more`] : [];
   return [
     `seed ${seed}: ${violations.length} violations; again: ${command(seedOption(seed, options))}`,
-    ...violationLines(violations.slice(0, most)),
+    ...violationLines(violations.slice(0, max)),
     ...rest,
   ].join('\n');
 }

@@ -23,7 +23,7 @@ export interface WorkerResult {
 }
 
 /** Work for each node after which a run is cut off: ten times what a busy one takes. */
-const MOST_STEPS = 500_000;
+const MAX_STEPS = 500_000;
 
 // The process that runs a mutated engine. Nothing of the engine is imported before the hook is in place.
 process.once('message', ({ patched }: WorkerStart) => {
@@ -71,7 +71,7 @@ process.once('message', ({ patched }: WorkerStart) => {
     };
     const { violations } =
       runs === undefined
-        ? await runPlan(change === undefined ? plan : change(plan), { mostSteps: MOST_STEPS })
+        ? await runPlan(change === undefined ? plan : change(plan), { maxSteps: MAX_STEPS })
         : await others[runs]();
     const result: WorkerResult = {
       seed,
