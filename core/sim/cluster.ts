@@ -179,7 +179,7 @@ export class SimulatedCluster {
         second = scheduler.now;
         stepsThen = scheduler.steps;
       } else if (scheduler.steps - stepsThen > STORM_STEPS * this.nodes.size) {
-        throw this.failure(`more than ${STORM_STEPS} things happened for each node within a second`);
+        throw this.failure(`more than ${STORM_STEPS} steps per node within a second`);
       }
     }
     scheduler.now = end;

@@ -21,7 +21,7 @@ const token = new OrfToken();
 export function styleOf({ head, type, bytes }: FrameTrace): FrameStyle {
   const view = new DataView(head.buffer, head.byteOffset, head.byteLength);
   const littleEndian = byteOrderOf(view, 0, head.length);
-  if (littleEndian === undefined) return { kind: 'broken', text: `${bytes} bytes that are no frame` };
+  if (littleEndian === undefined) return { kind: 'broken', text: `${bytes} bytes that are not a frame` };
   switch (type) {
     case FrameType.ORF_TOKEN: {
       if (!token.read(view, 0, head.length, littleEndian)) return { kind: 'token', text: 'token' };
@@ -33,7 +33,7 @@ export function styleOf({ head, type, bytes }: FrameTrace): FrameStyle {
       return { kind: 'token', text };
     }
     case FrameType.MCAST: {
-      if (head.length < MCAST_HEADER_BYTES) return { kind: 'broken', text: 'a cut message' };
+      if (head.length < MCAST_HEADER_BYTES) return { kind: 'broken', text: 'a truncated message' };
       const { originator, seq, ringId, encapsulated } = decodeMcastHeader(view, 0, littleEndian);
       const kind = encapsulated === Encapsulation.RECOVERY ? 'recovered' : 'message';
       const what = kind === 'message' ? 'message' : 'old message as message';

@@ -167,7 +167,7 @@ class Diagram {
       ['<path class="transitional" d="M4 -6l5 6-5 6-5-6z"/>', 'transitional configuration'],
       ['<path class="regular" d="M4 -6l5 6-5 6-5-6z"/>', 'regular configuration'],
       ['<path class="lost" d="M1 -3l6 6m0-6l-6 6"/>', 'frame lost'],
-      ['<rect class="pause" y="-6" width="10" height="12"/>', 'process stands still'],
+      ['<rect class="pause" y="-6" width="10" height="12"/>', 'process is paused'],
       [`<rect y="-4" width="10" height="8" fill="${hue(0)}"/>`, 'in a ring: a colour for each'],
     ];
     x = 12;
@@ -323,16 +323,16 @@ class Diagram {
       if (stopped === undefined || !this.shows(stopped, until)) return;
       const from = Math.max(LEFT, this.x(stopped));
       const width = Math.min(LEFT + PLOT, this.x(until)) - from;
-      const title = `stands still, ${stopped.toFixed(1)} to ${until.toFixed(1)} ms`;
+      const title = `paused, ${stopped.toFixed(1)} to ${until.toFixed(1)} ms`;
       this.parts.push(
         `<g><title>${title}</title><rect class="pause" x="${from}" y="${y - 9}" width="${width.toFixed(2)}" height="18"/></g>`,
       );
     };
     for (const event of events) {
-      if (event.kind === 'note' && event.text === 'stands still') stopped = event.at;
+      if (event.kind === 'note' && event.text === 'is paused') stopped = event.at;
       else if (
         stopped !== undefined &&
-        (event.kind === 'crash' || (event.kind === 'note' && event.text === 'goes on'))
+        (event.kind === 'crash' || (event.kind === 'note' && event.text === 'resumes'))
       ) {
         draw(event.at);
         stopped = undefined;

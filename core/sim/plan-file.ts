@@ -37,7 +37,7 @@ export function readPlan(text: string): Plan {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw new PlanFileError(`the plan is no JSON: ${(error as Error).message}`);
+    throw new PlanFileError(`the plan is not valid JSON: ${(error as Error).message}`);
   }
   const plan = new Place(value, 'the plan');
   plan.whole('seed', 0, Number.MAX_SAFE_INTEGER);
@@ -260,7 +260,7 @@ class Place {
     for (const name of Object.keys(this.value as object)) {
       if (this.asked.has(name)) continue;
       const known = [...this.asked.keys()].join(', ');
-      throw new PlanFileError(`${this.path}: ${name} has no meaning here; there can be ${known}`);
+      throw new PlanFileError(`${this.path}: ${name} is not a known field; known fields are ${known}`);
     }
     for (const places of this.asked.values()) for (const place of places) place.refuseOthers();
   }

@@ -223,10 +223,10 @@ export class Simulation {
         second = scheduler.now;
         stepsThen = scheduler.steps;
       } else if (scheduler.steps - stepsThen > STORM_STEPS * this.nodes.length) {
-        this.stopStorm(`more than ${STORM_STEPS} things happened for each node within a second`);
+        this.stopStorm(`more than ${STORM_STEPS} steps per node within a second`);
       }
       if (scheduler.steps > this.maxSteps * this.nodes.length) {
-        this.stopStorm(`more than ${this.maxSteps} things happened for each node in all`);
+        this.stopStorm(`more than ${this.maxSteps} steps per node in total`);
       }
     }
     if (!this.stormed) scheduler.now = end;
@@ -363,18 +363,18 @@ export class Simulation {
         return;
       case 'pause':
         if (node.paused) return;
-        recorder.note(life.index, 'stands still');
+        recorder.note(life.index, 'is paused');
         recorder.paused(life.index, true);
         node.pause(fault.host);
         scheduler.call(Math.min(until, this.plan.quietAt), () => {
           if (node.life !== life || !node.paused) return;
-          recorder.note(life.index, 'goes on');
+          recorder.note(life.index, 'resumes');
           recorder.paused(life.index, false);
           node.resume(fault.framesFirst);
         });
         return;
       case 'lie':
-        recorder.note(life.index, `is told that the process of node ${this.nodes[fault.about]!.nodeId} has ended`);
+        recorder.note(life.index, `gets a report that the process of node ${this.nodes[fault.about]!.nodeId} has ended`);
         this.hosts.lie(fault.node, fault.about);
         return;
       case 'jump':

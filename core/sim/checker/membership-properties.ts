@@ -27,7 +27,7 @@ export const eventsBelongToConfiguration: Property = {
           if (epoch.install === undefined) {
             if (!report(event.at, `${who} before its first configuration`)) return;
           } else {
-            const text = `${who} in ring ${epoch.install.ring} of ${list(epoch.install.members)}: its sender is no member`;
+            const text = `${who} in ring ${epoch.install.ring} of ${list(epoch.install.members)}: its sender is not a member`;
             if (!report(event.at, text)) return;
           }
         }

@@ -23,7 +23,7 @@ export function limitCpu(pid: number, seconds: number, onExceeded: (text: string
     const stands = performance.now() - movedAt > IDLE_MS;
     if (used - first <= seconds && !stands) return;
     clearInterval(interval);
-    onExceeded(stands ? 'the run stands still' : `the run takes more than ${seconds} s of processor time`);
+    onExceeded(stands ? 'the run has stalled' : `the run takes more than ${seconds} s of CPU time`);
   };
   const interval = setInterval(poll, POLL_MS);
   interval.unref();

@@ -50,8 +50,8 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 });
 
 await new Command('sim')
-  .description('Runs simulated clusters under faults and holds each against extended virtual synchrony.')
-  .option('--seeds <n>', `run so many seeds (${DEFAULT_SEEDS} if no time is given either)`, atLeastOne)
+  .description('Runs simulated clusters under faults and checks each against extended virtual synchrony.')
+  .option('--seeds <n>', `run this many seeds (${DEFAULT_SEEDS} if no time is given either)`, atLeastOne)
   .option('--from <seed>', 'the first of them', wholeNumber, 1)
   .option('--minutes <m>', 'begin no more runs after this time', positive)
   .option('--jobs <n>', 'processes at a time', atLeastOne, 2)
@@ -59,7 +59,7 @@ await new Command('sim')
   .addOption(new Option('--plan <file>', 'run the plan in this file').conflicts(['seed', ...OF_MANY]))
   .option('--shrink [file]', 'make a plan that fails smaller, and write it to the file')
   .addOption(
-    new Option('--failover <kind>', 'only faults of which more is promised').choices(FAILOVER_KINDS).conflicts('plan'),
+    new Option('--failover <kind>', 'only faults of this kind, with its stronger properties').choices(FAILOVER_KINDS).conflicts('plan'),
   )
   .option('--log', 'print the logs of the nodes (with --seed or --plan)')
   .option('--diagram <file>', 'draw the run, an SVG file (with --seed or --plan)')
