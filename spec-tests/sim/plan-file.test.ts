@@ -49,7 +49,7 @@ describe('sim: plan files', () => {
     [
       'a name that means nothing',
       withFault({ kind: 'loss', probability: 1, form: [0] }),
-      /fault: form has no meaning here/,
+      /fault: form is not a known field/,
     ],
     [
       'a share above one',
