@@ -1,9 +1,9 @@
-/** Programs that answer at once to what this node delivers to them, most of all those that wait for their own last message. */
+/** Clients that reply at once to delivered messages, above all those that wait for their own last message. */
 export interface Answers {
-  /** Whether one is likely to answer now. */
+  /** Whether a client is likely to reply now. */
   expected(): boolean;
-  /** Wakes those that something was delivered to. */
+  /** Wakes the clients that have received a message. */
   wake(): void;
-  /** Waits for an answer, `ms` at most. True: somebody has asked for something, and what it sends is queued. */
+  /** Waits at most `ms` for a reply. Returns true if a client has made a request; any message from it is then queued. */
   within(ms: number): boolean;
 }

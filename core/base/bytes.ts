@@ -1,6 +1,6 @@
 import { CsError } from './errors.js';
 
-/** What public functions accept as bytes: any binary buffer or view of one, or a string, which is encoded as UTF-8. */
+/** The types that public functions accept as bytes: any binary buffer or view of one, or a string, which is encoded as UTF-8. */
 export type Bytes = string | ArrayBufferLike | ArrayBufferView;
 
 /** A CsError or an SaError. */
@@ -16,7 +16,7 @@ export function toBytes(value: unknown, what: string, Failure: ErrorClass = CsEr
   throw new Failure('ERR_INVALID_PARAM', advice);
 }
 
-/** The same for a list. Allocates nothing if all parts are Uint8Arrays. */
+/** `toBytes` for a list. Allocates nothing if all parts are Uint8Arrays. */
 export function toByteParts(parts: readonly Bytes[], what: string): readonly Uint8Array[] {
   if (!Array.isArray(parts)) {
     throw new CsError('ERR_INVALID_PARAM', `${what} must be an array of parts, not ${typeName(parts)}`);
@@ -62,7 +62,7 @@ export function concat(parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-/** A number of 32 bits as the hosts of a cluster store and send it: the lowest byte first. */
+/** A u32 in little-endian byte order, as the hosts of a cluster store and send it. */
 export function u32Bytes(value: number): Uint8Array {
   const bytes = new Uint8Array(4);
   new DataView(bytes.buffer).setUint32(0, value, true);

@@ -1,4 +1,4 @@
-/** A pair of keys of X25519. */
+/** An X25519 key pair. */
 export interface KeyPair {
   readonly secret: Uint8Array;
   readonly open: Uint8Array;
@@ -6,24 +6,24 @@ export interface KeyPair {
 
 /** Bytes of every key and hash. */
 export const KEY_BYTES = 32;
-/** What sealing adds to a message. */
+/** The size of the authentication tag that encryption adds to a message. */
 export const TAG_BYTES = 16;
 
-/** What connections are secured with: BLAKE2b, X25519 and XChaCha20-Poly1305. */
+/** The cryptography of connections: BLAKE2b, X25519 and XChaCha20-Poly1305. */
 export interface Cipher {
-  /** BLAKE2b-256 of the parts as one text; with a key if there is one. */
+  /** BLAKE2b-256 of the concatenated parts; keyed if a key is given. */
   hash(key: Uint8Array | undefined, ...parts: readonly Uint8Array[]): Uint8Array;
-  /** Bytes that nobody can guess. */
+  /** Cryptographically secure random bytes. */
   random(length: number): Uint8Array;
-  /** `secret` is for tests: missing, it is random. */
+  /** `secret` is for tests; by default it is random. */
   keyPair(secret?: Uint8Array): KeyPair;
-  /** What both sides of an exchange come to; undefined for an open key that no pair has. */
+  /** The Diffie-Hellman shared secret; undefined for an invalid public key. */
   agree(secret: Uint8Array, open: Uint8Array): Uint8Array | undefined;
   /**
-   * `head` and the sealed message in one array of its own. The head stays readable, and cannot be changed unnoticed. `count` is never
-   * the same again with a key.
+   * Returns `head` and the encrypted message in a new array. The head is authenticated but not encrypted. `count` is the nonce, and
+   * must never repeat with the same key.
    */
   seal(key: Uint8Array, count: number, head: Uint8Array, message: Uint8Array): Uint8Array;
-  /** The message behind the first `headBytes`; undefined if anything is not as it was sealed. */
+  /** The plaintext after the first `headBytes`; undefined if authentication fails. */
   unseal(key: Uint8Array, count: number, sealed: Uint8Array, headBytes: number): Uint8Array | undefined;
 }

@@ -5,15 +5,15 @@
 export interface Clock {
   /** Monotonic time in milliseconds, fractional. Its zero is arbitrary. */
   now(): number;
-  /** Makes a stopped timer. Make it once and restart it: starting a running timer moves its expiry and allocates nothing. */
+  /** Creates a stopped timer. Create it once and restart it: starting a running timer moves its expiry and allocates nothing. */
   timer(onExpiry: () => void): Timer;
 }
 
-/** A one-shot timer that can be started again and again. */
+/** A restartable one-shot timer. */
 export interface Timer {
   /**
    * Expires once, `delayMs` from now; a running timer is moved.
-   * @param earlyMs so much sooner it may expire, if the node is awake then anyway: for routine work, which need not wake an idle one
+   * @param earlyMs it may expire this much sooner if the node is awake anyway, so that routine work need not wake an idle node
    */
   start(delayMs: number, earlyMs?: number): void;
   /** A stopped timer does not expire. Stopping it twice is harmless. */

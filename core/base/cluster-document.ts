@@ -14,7 +14,7 @@ export interface ClusterConf {
 /** The cmap key that holds cluster.conf as JSON. It is missing on a node that has a corosync.conf. */
 export const CLUSTER_DOCUMENT_KEY = 'cluster.document';
 
-/** Parses the value of `CLUSTER_DOCUMENT_KEY`. Throws an Error that says what is wrong where. */
+/** Parses the value of `CLUSTER_DOCUMENT_KEY`. Throws an Error that names the invalid element. */
 export function parseClusterDocument(json: string): ClusterElement {
   let root: unknown;
   try {
@@ -27,7 +27,7 @@ export function parseClusterDocument(json: string): ClusterElement {
   return root;
 }
 
-/** The elements of one name in others. */
+/** The children of these elements that have the given name. */
 export function childrenOf(parents: readonly ClusterElement[], name: string): readonly ClusterElement[] {
   return parents.flatMap(([, , children]) => children.filter((child) => child[0] === name));
 }
@@ -48,7 +48,7 @@ function check(value: unknown, where: string): asserts value is ClusterElement {
   for (const child of children) check(child, `an element in "${name}"`);
 }
 
-/** Programs in C end a text at a zero. */
+/** C programs would truncate a string at a NUL. */
 function isText(value: unknown): value is string {
   return typeof value === 'string' && !value.includes('\0');
 }

@@ -4,7 +4,7 @@
  */
 export function clusterIdOf(name: string | Uint8Array, isHashed = false): number {
   const bytes = typeof name === 'string' ? new TextEncoder().encode(name) : name;
-  // C's char has a sign.
+  // C's char is signed.
   if (!isHashed) return bytes.reduce((id, byte) => (id * 2 + (byte < 128 ? byte : byte - 256)) & 0xffff, 0);
   // FNV-1a of 32 bits, folded.
   const hash = bytes.reduce((value, byte) => Math.imul(value ^ byte, 0x0100_0193), 0x811c_9dc5);

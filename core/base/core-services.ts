@@ -1,4 +1,4 @@
-/** Names of the services that belong to Chorale itself. votequorum is loaded where it is the quorum provider, satellites where there can be some. */
+/** The names of Chorale's built-in services. votequorum is loaded only as the quorum provider, satellites only if they are configured. */
 export const CORE_SERVICE_NAMES = [
   'cmap',
   'cfg',

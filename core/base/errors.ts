@@ -1,6 +1,6 @@
 /**
- * cs_error_t, the result codes of Corosync's client APIs (corosync/corotypes.h).
- * The number is what travels in an IPC answer; the name is what a person reads.
+ * cs_error_t, the result codes of Corosync's client APIs (corosync/corotypes.h). IPC responses carry the number; messages show the
+ * name.
  */
 export const CsErrorCode = {
   OK: 1,
@@ -41,7 +41,7 @@ const nameOfCode = new Map<number, CsErrorName>(
   Object.entries(CsErrorCode).map(([name, code]) => [code, name as CsErrorName]),
 );
 
-/** A Corosync service's refusal. `code` is the cs_error_t number, `spec` its name; the message says what to do. */
+/** An error of a Corosync service. `code` is the cs_error_t number, `spec` its name; the message includes the remedy. */
 export class CsError extends Error {
   readonly code: number;
   readonly spec: `CS_${CsErrorName}`;
@@ -55,7 +55,7 @@ export class CsError extends Error {
   }
 }
 
-/** The text of whatever was thrown. */
+/** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }

@@ -1,8 +1,8 @@
-/** The capability `files`: texts on the node's machine that a plugin's settings name. */
+/** The capability `files`: text files on the node's machine that a plugin's settings name. */
 export interface Files {
   /**
-   * What a file holds now; undefined if there is none. Throws an Error that says why it cannot be read. A relative path begins at the
-   * folder of the node's configuration.
+   * The current contents of a file; undefined if it does not exist. Throws an Error with the cause if it cannot be read. A relative
+   * path is resolved against the directory of the node's configuration.
    */
   read(path: string): string | undefined;
   /** The path of the node's configuration. */

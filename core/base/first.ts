@@ -1,4 +1,4 @@
-/** The first of all, at most so many. The others are not looked at. */
+/** The first `limit` items. The rest are not iterated. */
 export function first<T>(all: Iterable<T>, most: number): T[] {
   const some: T[] = [];
   if (most <= 0) return some;

@@ -1,4 +1,4 @@
-/** A numeric address in network order: 4 bytes, or 16 for IPv6; undefined for anything else. A scope (`%eth0`) is no part of it. */
+/** A numeric address in network byte order: 4 bytes, or 16 for IPv6; undefined if it is invalid. A scope (`%eth0`) is ignored. */
 export function ipBytes(text: string): Uint8Array | undefined {
   return text.includes(':') ? ipv6(text) : ipv4(text);
 }

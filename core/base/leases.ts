@@ -17,11 +17,11 @@ export interface LeaseBinding {
   close(): void;
 }
 
-/** How a quorum provider counts a membership. Any two sets of nodes that have `needed` votes must have a node in common. */
+/** A quorum provider's votes for a membership. Any two sets of nodes that have `needed` votes must have a node in common. */
 export interface Ballot {
   /** By member. Empty: this service does not count, and another service's ballot takes precedence. */
   readonly votes: ReadonlyMap<number, number>;
   readonly needed: number;
-  /** Why two sides of a partition can be quorate without a common node, which rules leases out; missing: they cannot. */
+  /** The reason why two disjoint sides of a partition can both be quorate, which rules out leases; missing if they cannot. */
   readonly obstacle?: string;
 }

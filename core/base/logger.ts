@@ -3,8 +3,8 @@ export const SEVERITIES = ['emerg', 'alert', 'crit', 'error', 'warning', 'notice
 export type Severity = (typeof SEVERITIES)[number];
 
 /**
- * One subsystem's log (TOTEM, SYNC, CPG ...). A line names what happened and why; the binding adds time and node.
- * Building a costly text for a level that is off is avoided by asking `enabled` first.
+ * One subsystem's log (TOTEM, SYNC, CPG ...). A line states what happened and why; the binding adds time and node. Check `enabled`
+ * before building an expensive text.
  */
 export interface Logger {
   enabled(severity: Severity): boolean;

@@ -1,8 +1,8 @@
-/** The capability `machine`: what services tell of the machine that the node runs on. */
+/** The capability `machine`: information about the machine that the node runs on. */
 export interface Machine {
   /** Memory and swap in use, in whole percent; undefined if it cannot be read. */
   memoryUsedPercent(): number | undefined;
-  /** Average of processes that ran or wanted to, over 15 minutes; undefined if it cannot be read. */
+  /** The 15-minute load average; undefined if it cannot be read. */
   load15(): number | undefined;
   /** Nanoseconds since the machine started: the clock that client programs stamp `last_updated` with. */
   monotonicNs(): bigint;

@@ -1,12 +1,12 @@
-/** Thrown by a read past the end of a message; whoever routes messages counts it and drops the message. */
+/** Thrown by a read past the end of a message. The router counts it and drops the message. */
 export class MalformedMessage extends Error {
   override name = 'MalformedMessage';
 }
 
-/** Longer pieces are copied more slowly than a view of them is made. */
+/** Above this length a view is cheaper than a copy. */
 const SHORT_BYTES = 128;
 
-/** An array that is written by whole words. */
+/** A scratch array that is written in whole words. */
 interface Piece {
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
@@ -24,11 +24,11 @@ const empty = new Uint8Array(0);
 const emptyData = new DataView(empty.buffer);
 
 /**
- * One received message, read in place. The same object is shown to every handler again and again: it is valid until
- * the handler returns, and so are the arrays `subarray` gives. Whoever keeps something copies it.
+ * One received message, read in place. The same object is reused for every handler call: it is valid until the handler returns, and so
+ * are the arrays from `subarray`. A handler must copy what it keeps.
  *
- * Offsets count from the start of the message. Integers are in the sender's byte order, which the view knows.
- * Every read is checked against the message's length.
+ * Offsets count from the start of the message. Integers are in the sender's byte order, which the view knows. Every read is checked
+ * against the message's length.
  */
 export class MessageView {
   bytes: Uint8Array = empty;
@@ -74,10 +74,10 @@ export class MessageView {
     return this.data.getBigUint64(this.check(at, 8), this.littleEndian);
   }
 
-  /** A copy of `length` bytes from `at`, the caller's to keep. */
+  /** A copy of `length` bytes from `at`, which the caller owns. */
   copy(at: number, length: number): Uint8Array {
     const start = this.check(at, length);
-    // Not this.bytes.slice: that of a Buffer is no copy.
+    // Not this.bytes.slice: on a Buffer that does not copy.
     return Uint8Array.prototype.slice.call(this.bytes, start, start + length);
   }
 
@@ -93,15 +93,15 @@ export class MessageView {
   }
 
   /**
-   * `length` bytes from `at`, for whoever passes them on at once: valid until the next call, of any view. It leaves no garbage
-   * if they are few, as a view of its own for each message would.
+   * `length` bytes from `at`, for a caller that passes them on at once: they are valid until the next call on any view. Unlike
+   * `subarray`, it allocates nothing for short data.
    */
   piece(at: number, length: number): Uint8Array {
     if (!(length <= SHORT_BYTES)) return this.subarray(at, length);
     const start = this.check(at, length);
     const { bytes, words } = (pieces[length] ??= newPiece(length));
     const whole = length >> 2;
-    // As they lie there, whatever their byte order is: both are this machine's.
+    // Both the read and the write are little-endian, so the bytes keep their order.
     for (let i = 0; i < whole; i++) words[i] = this.data.getInt32(start + 4 * i, true);
     for (let i = whole << 2; i < length; i++) bytes[i] = this.bytes[start + i]!;
     return bytes;

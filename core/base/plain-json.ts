@@ -1,11 +1,11 @@
-/** JSON, also of what JSON has no form for. */
+/** JSON that also covers bigints, Maps and Sets. */
 export function asText(value: unknown): string {
   return plainJson(value) ?? 'nothing';
 }
 
 /** As `asText`, over several lines if `indent` is given; undefined for undefined. */
 export function plainJson(value: unknown, indent?: number): string {
-  // JSON.stringify leaves these as they are, and a terminal obeys them.
+  // JSON.stringify does not escape these, and a terminal would interpret them.
   return (JSON.stringify(value, plain, indent) as string | undefined)?.replace(
     /[\x7f-\x9f\u2028\u2029\p{Bidi_Control}]/gu,
     (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,

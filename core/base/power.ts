@@ -1,17 +1,17 @@
 /** An open watchdog: restarts the machine if it is not kept alive. */
 export interface Watchdog {
   keepAlive(): void;
-  /** Tells the device to act after so many seconds without a sign; gives what it will use. */
+  /** Requests a timeout in seconds; returns the one that the device will use. */
   setTimeout(seconds: number): number;
-  /** Ends its watch without a restart. */
+  /** Disarms the watchdog. */
   close(): void;
 }
 
-/** The capability `power`: the machine's watchdog device, and its switch. */
+/** The capability `power`: the machine's watchdog device, reboot and power-off. */
 export interface Power {
-  /** Opens the device at a path; throws an Error that says why it cannot. */
+  /** Opens the device at a path; throws an Error with the cause if it cannot. */
   open(device: string): Watchdog;
-  /** At once, without ending anything in good order. */
+  /** Reboots at once, without a shutdown. */
   restartMachine(): void;
   powerOff(): void;
 }

@@ -1,6 +1,6 @@
 import type { MessageView } from './message-view.js';
 
-/** A ring's name: its representative (lowest node id) and a sequence number that only grows. Equal if both are. */
+/** A ring's id: its representative (the lowest node id) and a sequence number that only grows. */
 export interface RingId {
   readonly representative: number;
   /** Below 2^53; u64 on the wire. */
@@ -16,9 +16,9 @@ export function sameRing(a: RingId, b: RingId): boolean {
   return a.representative === b.representative && a.seq === b.seq;
 }
 
-/** How sure a message must be before it is delivered. The numbers travel in the MCAST header. */
+/** The delivery guarantee of a message. The numbers are sent in the MCAST header. */
 export const Guarantee = {
-  /** In the one agreed order, as soon as everything before it is here. */
+  /** Delivered in the total order, as soon as all earlier messages have been received. */
   AGREED: 0,
   /** In the same order, but only when every member of the configuration is known to have it. */
   SAFE: 1,
@@ -26,9 +26,9 @@ export const Guarantee = {
 export type Guarantee = (typeof Guarantee)[keyof typeof Guarantee];
 
 /**
- * A configuration of extended virtual synchrony. A change comes as two: the transitional one (those who come from the
- * same old ring together; it has the *new* ring's id, as Corosync gives it), then the regular one of the new ring.
- * Node ids are in ascending order in `members`.
+ * A configuration of extended virtual synchrony. A membership change delivers two: the transitional one (the members that come from
+ * the same old ring; as in Corosync it has the *new* ring's id), then the regular one of the new ring. Node ids are in ascending order
+ * in `members`.
  */
 export interface Configuration {
   readonly kind: 'transitional' | 'regular';
@@ -36,49 +36,49 @@ export interface Configuration {
   readonly members: readonly number[];
   /** Members that left with this event: only in a transitional one. */
   readonly left: readonly number[];
-  /** Members that came with this event: only in a regular one. */
+  /** Members that joined with this event: only in a regular one. */
   readonly joined: readonly number[];
 }
 
 /**
- * How much the members of a ring send in a rotation, when it is not what is configured. All of them have to have agreed:
- * Corosync's nodes expect the configured values.
+ * Flow control windows that replace the configured ones. All members must have agreed on them, because Corosync nodes expect the
+ * configured values.
  */
 export interface RingTuning {
   /** Frames that all members together may send from one visit of the token to the next. */
   readonly windowSize: number;
   /** Frames that one member may send at a visit; at most `windowSize`. */
   readonly maxMessages: number;
-  /** @deprecated None leaves behind the token that counts it: absent or 0. */
+  /** @deprecated Absent or 0: no frame is sent after the token that counts it. */
   readonly accelerated?: number;
 }
 
-/** What this node can bear if all members of a ring agree to more than is configured; frames. */
+/** The limits, in frames, within which this node agrees to tune the ring's windows. */
 export interface TuningLimits {
-  /** Of all members in a rotation: the least it goes back to when frames are lost, and the most. */
+  /** The window of all members in a rotation: its minimum after packet loss, and its maximum. */
   readonly windowLeast: number;
   readonly windowMost: number;
-  /** Of one member at a visit of the token. */
+  /** The maximum for one member at a token visit. */
   readonly maxMessagesMost: number;
-  /** @deprecated Without effect: no frame leaves behind the token that counts it. */
+  /** @deprecated Has no effect: no frame is sent after the token that counts it. */
   readonly accelerated?: number;
 }
 
 /** Receives a group's messages. The view is valid until the call returns. */
 export type MessageReceiver = (message: MessageView, sender: number) => void;
 
-/** A named stream of messages within the ring's one order: Corosync has `a` (services) and `sync`. */
+/** A named stream of messages within the ring's total order: Corosync has `a` (services) and `sync`. */
 export interface RingGroup {
   /**
-   * Queues one message, the concatenation of `parts`, for the agreed order. The parts are copied before it returns.
-   * False: the queue is full and nothing was taken; try again after the next token.
+   * Queues one message, the concatenation of `parts`, for the total order. The parts are copied before it returns. Returns false, and
+   * queues nothing, if the queue is full; retry after the next token.
    */
   multicast(parts: readonly Uint8Array[], guarantee: Guarantee): boolean;
 }
 
-/** How far the one order of a ring is known here: frames' numbers, which are the same on all members, and wrap around. */
+/** This node's position in a ring's total order, as frame sequence numbers. They are the same on all members, and wrap around. */
 export interface Position {
-  /** The frame in which the message ends that is being delivered, or was delivered last. */
+  /** The last frame of the message that is being delivered, or was delivered last. */
   readonly highDelivered: number;
   /** Every member has all frames up to this one. */
   readonly safeThrough: number;
@@ -89,7 +89,7 @@ export interface OrderedMulticast {
   readonly nodeId: number;
   /** Joins a group before the ring starts. A group has one receiver on each node. */
   join(name: string, receive: MessageReceiver): RingGroup;
-  /** Whether a message of `length` bytes would be taken now. */
+  /** Whether a message of `length` bytes would be accepted now. */
   canMulticast(length: number): boolean;
   /** Called at every configuration event, in order with the messages. */
   onConfiguration(listener: (configuration: Configuration) => void): void;
@@ -99,12 +99,11 @@ export interface OrderedMulticast {
    */
   afterToken(listener: () => boolean): void;
   /**
-   * This node's last message of the running synchronization is queued. What is multicast from now on waits for
-   * `synchronized`: sent at once it could arrive when the members have changed to their normal assembly sets, and break
-   * a message that was interrupted there.
+   * This node's last message of the running synchronization is queued. Later messages wait for `synchronized`. If sent at once, they
+   * could arrive after the members have switched to their normal assembly sets, and corrupt a message that was interrupted there.
    */
   synchronizationSent(): void;
-  /** The services agree again on the ring of the last regular configuration: its queued ordinary messages may go. */
+  /** The services are synchronized on the ring of the last regular configuration: queued ordinary messages may be sent. */
   synchronized(): void;
 }
 
@@ -119,7 +118,7 @@ export interface Ring extends OrderedMulticast {
   readonly extensions: Partial<RingExtensions>;
 }
 
-/** What a ring may offer beyond the required part. A plugin names those that it needs in `ringExtensions`. */
+/** Optional features of a ring. A plugin names those that it needs in `ringExtensions`. */
 export interface RingExtensions {
   /** The ring honours `Guarantee.SAFE`. */
   readonly safeDelivery: true;

@@ -1,4 +1,4 @@
-/** What is longer gets memory of its own. */
+/** Longer copies get their own buffer. */
 const LONGEST_BYTES = 2048;
 const BLOCK_BYTES = 16 * 1024;
 
@@ -6,8 +6,8 @@ const BLOCK_BYTES = 16 * 1024;
 const SHORT_BYTES = 128;
 
 /**
- * Copies of messages that are the receiver's to keep. Short ones share blocks: memory of its own costs the garbage collector
- * far more than the bytes of a short message. Whoever keeps one keeps its block.
+ * A slab allocator for copies of messages that the receiver keeps. Short ones share blocks, because a separate buffer costs the
+ * garbage collector far more than the bytes of a short message. A retained copy retains its whole block.
  */
 export class Slab {
   private block = new Uint8Array(0);
@@ -21,7 +21,7 @@ export class Slab {
       this.at = 0;
     }
     const start = this.at;
-    // The next one begins where numbers of any size may.
+    // Aligns the next copy to 8 bytes.
     this.at = (start + length + 7) & ~7;
     const copy = this.block.subarray(start, start + length);
     if (length <= SHORT_BYTES) for (let i = 0; i < length; i++) copy[i] = bytes[offset + i]!;

@@ -1,7 +1,7 @@
 export interface ListenOptions {
   /** A file, or `@name` for an abstract name. */
   readonly path: string;
-  /** Every user may connect. Missing: the daemon's and root. */
+  /** Every user may connect. Missing: only the daemon's user and root. */
   readonly everybody?: boolean;
   /** The file's mode, for others to connect: 0o660 is the daemon's user and group. */
   readonly mode?: number;
@@ -9,24 +9,24 @@ export interface ListenOptions {
 
 export type SocketEvent =
   | { readonly kind: 'listening' }
-  /** The path cannot be had: nothing else comes. */
+  /** The path cannot be bound; no event follows. */
   | { readonly kind: 'failed'; readonly why: string }
   | { readonly kind: 'connected'; readonly connection: number }
   | { readonly kind: 'received'; readonly connection: number; readonly bytes: Uint8Array }
-  /** Closed, by whomever; also one that does not read what it is sent. */
+  /** The connection was closed by either side, or because its peer did not read. */
   | { readonly kind: 'ended'; readonly connection: number };
 
 export interface ListeningSocket {
   /** Does nothing for a connection that has ended. */
   write(connection: number, bytes: Uint8Array): void;
-  /** Closes a connection when it has everything that was written. */
+  /** Closes a connection after all written data has been sent. */
   end(connection: number): void;
-  /** Closes all of them. */
+  /** Closes the socket and all its connections. */
   close(): void;
 }
 
-/** The capability `sockets`: streams of programs on the same machine, besides the clients that connect to the service. */
+/** The capability `sockets`: stream connections from programs on the same machine, besides the service's IPC clients. */
 export interface Sockets {
-  /** Returns at once; everything else is told. It is closed when the engine ends. */
+  /** Returns at once; the outcome is reported to `listener`. The socket is closed when the engine stops. */
   listen(options: ListenOptions, listener: (event: SocketEvent) => void): ListeningSocket;
 }

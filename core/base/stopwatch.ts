@@ -1,2 +1,2 @@
-/** Reads what has passed so far, and how long this process worked in it: less, where others had the processor. */
+/** Reads the elapsed time and this process's CPU time, which is less if other processes had the CPU. */
 export type Stopwatch = () => { readonly passedMs: number; readonly workedMs: number };

@@ -5,13 +5,13 @@ export interface Store {
   /** The bytes last saved under `key`, or undefined if there are none. Throws if they cannot be read. */
   load(key: string): Uint8Array | undefined;
   /**
-   * Replaces what is under `key`. A running node's store writes behind its back, and goes on trying while the disk takes
-   * nothing; `load` has the new bytes at once. A store without `kept` throws if the bytes cannot be kept.
+   * Replaces the value of `key`. A running node's store writes asynchronously and retries while the disk fails; `load` returns the new
+   * bytes at once. A store without `kept` throws if the bytes cannot be persisted.
    */
   save(key: string, bytes: Uint8Array): void;
   /**
-   * Whether the next process would find what was last saved under `key`. `not yet` is over within a moment; `no`: the disk
-   * does not take it now. Missing: it is kept when `save` returns.
+   * Whether the last value saved under `key` is persistent. `not yet` means that a write is in progress, `no` that the disk is
+   * failing. If the method is missing, a value is persistent when `save` returns.
    */
   kept?(key: string): Kept;
 }

@@ -1,19 +1,19 @@
-/** Where a stream leads to, or is listened for. */
+/** The address that a stream connects to or listens on. */
 export interface StreamAddress {
   /** A name, or a numeric address. */
   readonly host: string;
   readonly port: number;
 }
 
-/** What is told of a stream, in order. */
+/** The events of a stream, in order. */
 export interface StreamListener {
-  /** Of one that was connected from here: the other side has taken it. */
+  /** An outgoing connection was accepted. */
   opened?(): void;
-  /** The bytes are the listener's to keep. */
+  /** The listener owns the bytes. */
   received(bytes: Uint8Array): void;
-  /** What had to wait has left: nothing is unsent. */
+  /** All queued data has been sent. */
   drained?(): void;
-  /** It has ended, or never opened: nothing follows. Not told after `close`. `why` is for people. */
+  /** The stream has ended, or never opened; no event follows. Not called after `close`. `why` is text for the log. */
   ended(why: string): void;
 }
 
@@ -21,16 +21,16 @@ export interface StreamListener {
 export interface Stream {
   /** The other side's numeric address; empty before it is open. */
   readonly address: string;
-  /** Bytes written that have not left yet. */
+  /** The number of bytes written and not yet sent. */
   readonly unsent: number;
-  /** The bytes may not change any more. */
+  /** The bytes must not be modified afterwards. */
   write(bytes: Uint8Array): void;
-  /** Ends it; what was written may still leave. */
+  /** Closes the stream; data already written may still be sent. */
   close(): void;
 }
 
 export interface StreamServer {
-  /** Takes no more streams; those that are open stay. */
+  /** Stops accepting streams; open ones stay open. */
   close(): void;
 }
 
@@ -38,8 +38,8 @@ export interface StreamServer {
 export interface Streams {
   connect(to: StreamAddress, listener: StreamListener): Stream;
   /**
-   * Waits for others to connect. `taken` gives the listener of a new stream, or nothing, which ends it. `failed`: the address cannot be
-   * had, or not any more; it is tried again by whoever wants it.
+   * Listens for connections. `taken` returns the listener of a new stream, or undefined to close it. `failed` reports that the address
+   * cannot be bound, or was lost; retrying is up to the caller.
    */
   listen(
     at: StreamAddress,

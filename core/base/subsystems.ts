@@ -1,7 +1,7 @@
-/** Names of subsystems that have two: that of their service, or Chorale's, and Corosync's. */
+/** Corosync's names for the subsystems that have another name in Chorale. */
 const COROSYNC_NAMES: Readonly<Record<string, string>> = { VOTEQUORUM: 'VOTEQ', IPC: 'QB' };
 
-/** The one name that settings of a subsystem are kept under: Corosync's, in capitals. */
+/** The canonical name for a subsystem's settings: Corosync's, in capitals. */
 export function subsystemKey(name: string): string {
   const capitals = name.toUpperCase();
   return COROSYNC_NAMES[capitals] ?? capitals;

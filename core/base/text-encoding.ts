@@ -1,15 +1,15 @@
-/** The text of a file that a person saved. */
+/** The decoded text of a hand-edited file. */
 export interface DecodedText {
   readonly text: string;
-  /** Numbers of the lines that are no UTF-8: each character of theirs stands for the byte of that number. */
+  /** The numbers of the lines that are not valid UTF-8, and were decoded as Latin-1. */
   readonly byteLines: ReadonlySet<number>;
-  /** What programs that read bytes as they are, as Corosync does, would stumble over. */
+  /** Features that would break a program that reads raw bytes, as Corosync does. */
   readonly oddities: readonly Oddity[];
 }
 
 export type Oddity = 'utf-16' | 'byte-order mark' | 'carriage returns';
 
-/** Reads bytes as people's editors save them. */
+/** Decodes a file in any of the encodings that editors commonly use. */
 export function decodeText(bytes: Buffer): DecodedText {
   const wide = wideEncodingOf(bytes);
   const { text, byteLines } =
@@ -47,7 +47,7 @@ function narrowText(bytes: Buffer): { text: string; byteLines: ReadonlySet<numbe
   const byteLines = new Set<number>();
   const whole = utf8Of(bytes);
   if (whole !== undefined) return { text: whole, byteLines };
-  // Some lines were written with another editor than the others: each is read by itself.
+  // The lines may come from different editors, so each is decoded separately.
   const lines: string[] = [];
   for (let start = 0; start <= bytes.length;) {
     const newline = bytes.indexOf(10, start);

@@ -1,4 +1,4 @@
-/** Reports daemons whose process has ended. Their kernels announce that, so it does not depend on the ring. */
+/** The failure detector for daemons whose process has exited. Their kernels announce the exit, so it does not depend on the ring. */
 export interface Witness {
   /** `ended`: there is evidence that the node's process has ended. Never called from inside another call. */
   open(ended: (nodeId: number) => void): void;
