@@ -1,7 +1,7 @@
 /** An X25519 key pair. */
 export interface KeyPair {
   readonly secret: Uint8Array;
-  readonly open: Uint8Array;
+  readonly publicKey: Uint8Array;
 }
 
 /** Bytes of every key and hash. */
@@ -18,12 +18,12 @@ export interface Cipher {
   /** `secret` is for tests; by default it is random. */
   keyPair(secret?: Uint8Array): KeyPair;
   /** The Diffie-Hellman shared secret; undefined for an invalid public key. */
-  agree(secret: Uint8Array, open: Uint8Array): Uint8Array | undefined;
+  agree(secret: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined;
   /**
    * Returns `head` and the encrypted message in a new array. The head is authenticated but not encrypted. `count` is the nonce, and
    * must never repeat with the same key.
    */
-  seal(key: Uint8Array, count: number, head: Uint8Array, message: Uint8Array): Uint8Array;
+  encrypt(key: Uint8Array, count: number, head: Uint8Array, message: Uint8Array): Uint8Array;
   /** The plaintext after the first `headBytes`; undefined if authentication fails. */
-  unseal(key: Uint8Array, count: number, sealed: Uint8Array, headBytes: number): Uint8Array | undefined;
+  decrypt(key: Uint8Array, count: number, encrypted: Uint8Array, headBytes: number): Uint8Array | undefined;
 }

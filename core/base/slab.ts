@@ -1,5 +1,5 @@
 /** Longer copies get their own buffer. */
-const LONGEST_BYTES = 2048;
+const MAX_SHARED_BYTES = 2048;
 const BLOCK_BYTES = 16 * 1024;
 
 /** Up to this length bytes are copied one by one: that is cheaper than a view for TypedArray.set. */
@@ -15,7 +15,7 @@ export class Slab {
 
   /** `length` bytes from `offset` of `bytes`, copied. */
   copy(bytes: Uint8Array, offset: number, length: number): Uint8Array {
-    if (length > LONGEST_BYTES) return bytes.slice(offset, offset + length);
+    if (length > MAX_SHARED_BYTES) return bytes.slice(offset, offset + length);
     if (this.at + length > this.block.length) {
       this.block = new Uint8Array(BLOCK_BYTES);
       this.at = 0;

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
-import { worthALine } from '../base/sparse-log.js';
+import { isPowerOfTwo } from '../base/sparse-log.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
 import type { LinkSocket, PacketBatch } from '../net/link-socket.js';
@@ -419,7 +419,7 @@ export class KnetTransport implements Transport {
     if (bytes > 0) {
       count(this.handling.decompressed, bytes, length);
       host.window.delivered(packet.seq);
-    } else if (worthALine(++counts.notDecompressed)) {
+    } else if (isPowerOfTwo(++counts.notDecompressed)) {
       const text = `A message of host ${host.nodeId} cannot be decompressed (method ${packet.compression}) and is lost`;
       this.log.log('warning', `${text}: ${this.surroundings.codec.advice(packet.compression)}`);
     }

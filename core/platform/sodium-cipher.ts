@@ -17,20 +17,20 @@ export const sodiumCipher: Cipher = {
     return bytes;
   },
   keyPair(secret = sodiumCipher.random(KEY_BYTES)): KeyPair {
-    const open = Buffer.alloc(KEY_BYTES);
-    sodium().crypto_scalarmult_base(open, buffer(secret));
-    return { secret, open };
+    const publicKey = Buffer.alloc(KEY_BYTES);
+    sodium().crypto_scalarmult_base(publicKey, buffer(secret));
+    return { secret, publicKey };
   },
-  agree(secret, open) {
+  agree(secret, publicKey) {
     const shared = Buffer.alloc(KEY_BYTES);
     try {
-      sodium().crypto_scalarmult(shared, buffer(secret), buffer(open));
+      sodium().crypto_scalarmult(shared, buffer(secret), buffer(publicKey));
     } catch {
       return undefined;
     }
     return shared;
   },
-  seal(key, count, head, message) {
+  encrypt(key, count, head, message) {
     const whole = Buffer.allocUnsafeSlow(head.length + message.length + TAG_BYTES);
     whole.set(head);
     sodium().crypto_aead_xchacha20poly1305_ietf_encrypt(
@@ -43,12 +43,12 @@ export const sodiumCipher: Cipher = {
     );
     return whole;
   },
-  unseal(key, count, sealed, headBytes) {
-    const length = sealed.length - headBytes - TAG_BYTES;
+  decrypt(key, count, encrypted, headBytes) {
+    const length = encrypted.length - headBytes - TAG_BYTES;
     if (length < 0) return undefined;
     const message = Buffer.allocUnsafeSlow(length);
-    const head = buffer(sealed.subarray(0, headBytes));
-    const body = buffer(sealed.subarray(headBytes));
+    const head = buffer(encrypted.subarray(0, headBytes));
+    const body = buffer(encrypted.subarray(headBytes));
     try {
       sodium().crypto_aead_xchacha20poly1305_ietf_decrypt(message, null, body, head, nonce(count), buffer(key));
     } catch {

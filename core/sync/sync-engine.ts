@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
-import { worthALine } from '../base/sparse-log.js';
+import { isPowerOfTwo } from '../base/sparse-log.js';
 import { Guarantee, formatRingId } from '../base/ring.js';
 import type { Configuration, OrderedMulticast, RingGroup, RingId } from '../base/ring.js';
 import {
@@ -283,7 +283,7 @@ export class SyncEngine {
   }
 
   private warn(count: number, sender: number, why: string): void {
-    if (worthALine(count)) {
+    if (isPowerOfTwo(count)) {
       this.options.logger.log(
         'warning',
         `Ignored a synchronization message of node ${sender}: ${why} (${count} so far)`,

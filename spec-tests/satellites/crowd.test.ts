@@ -61,11 +61,11 @@ describe('satellites: many', function () {
     await joined;
     const links = satellites.map(({ satellite }) => satellite['link']);
     const long = 'x'.repeat(10_000);
-    const { seal } = sodiumCipher;
+    const { encrypt } = sodiumCipher;
     let sealed = 0;
-    sodiumCipher.seal = (key, count, head, message) => {
+    sodiumCipher.encrypt = (key, count, head, message) => {
       if (message.length > long.length) sealed++;
-      return seal(key, count, head, message);
+      return encrypt(key, count, head, message);
     };
     try {
       for (let round = 0; round < ROUNDS; round++) {
@@ -73,7 +73,7 @@ describe('satellites: many', function () {
         await cluster.run(700);
       }
     } finally {
-      sodiumCipher.seal = seal;
+      sodiumCipher.encrypt = encrypt;
     }
     for (const { heard } of near) expect(heard).to.have.length(ROUNDS);
     for (const [i, { heard, name }] of all.entries()) expect(heard, name).to.deep.equal(near[i % 2]!.heard);

@@ -32,9 +32,9 @@ describe('the link of a satellite: keys and greeting', () => {
     expect(begin(masterKey(cipher, new Uint8Array(256).fill(0x41)))).to.equal('4571fd03359ffdcf');
     expect(begin(key)).to.equal('93ad53b0eeb6cc59');
     const parent = cipher.keyPair(new Uint8Array(32).fill(2));
-    const shared = cipher.agree(own.secret, parent.open)!;
-    const welcome = welcomeKey(cipher, key, { satellite: own.open, parent: parent.open, shared });
-    expect([own.open, parent.open, helloKey(cipher, key, own.open), welcome].map(begin)).to.deep.equal([
+    const shared = cipher.agree(own.secret, parent.publicKey)!;
+    const welcome = welcomeKey(cipher, key, { satellite: own.publicKey, parent: parent.publicKey, shared });
+    expect([own.publicKey, parent.publicKey, helloKey(cipher, key, own.publicKey), welcome].map(begin)).to.deep.equal([
       'a4e09292b651c278',
       'ce8d3ad1ccb633ec',
       '68efbc41d7c2adea',

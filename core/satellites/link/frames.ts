@@ -32,7 +32,7 @@ export class FrameSealer {
     const length = body.length + TAG_BYTES;
     if (length > FRAME_MOST) throw new RangeError(`a frame of ${length} bytes is too long`);
     const word = new Writer().u32(length + (this.isFeed ? OF_FEED : 0) + (isBatch ? BATCH : 0));
-    return this.cipher.seal(this.key, this.count++, word.bytes, body);
+    return this.cipher.encrypt(this.key, this.count++, word.bytes, body);
   }
 }
 
@@ -72,7 +72,7 @@ export class FrameReader {
     if (opener === undefined) return 'a frame came of a feed that was not told of';
     const frame = this.queue.take(WORD_BYTES + length);
     if (frame === undefined) return undefined;
-    const body = this.cipher.unseal(opener.key, opener.count++, frame, WORD_BYTES);
+    const body = this.cipher.decrypt(opener.key, opener.count++, frame, WORD_BYTES);
     if ((word & BATCH) !== 0) this.own.count++;
     return body === undefined ? 'a frame was not sealed with the key of the link' : MessageView.over(body);
   }

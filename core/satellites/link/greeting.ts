@@ -88,9 +88,9 @@ export function sealHello(cipher: Cipher, key: Uint8Array, own: KeyPair, nodeId:
   const body = new Writer().u32(hello.run).u32(hello.link).u8(hello.wish).text(hello.name);
   writePlace(body, hello.place);
   body.u16(Number(hello.resumes));
-  const head = new Writer().put(new TextEncoder().encode(MAGIC)).u32(nodeId).put(own.open);
+  const head = new Writer().put(new TextEncoder().encode(MAGIC)).u32(nodeId).put(own.publicKey);
   head.u16(body.length + TAG_BYTES);
-  return cipher.seal(helloKey(cipher, key, own.open), 0, head.bytes, body.bytes);
+  return cipher.encrypt(helloKey(cipher, key, own.publicKey), 0, head.bytes, body.bytes);
 }
 
 /** A HELLO whose sender is not proven yet. */
@@ -115,7 +115,7 @@ export function takeHello(queue: ByteQueue): SealedHello | string | undefined {
 
 /** What a HELLO says, if its sender has the satellite's key. Throws MalformedMessage if it has and talks nonsense. */
 export function openHello(cipher: Cipher, key: Uint8Array, { open, bytes }: SealedHello): Hello | undefined {
-  const body = cipher.unseal(helloKey(cipher, key, open), 0, bytes, HELLO_HEAD);
+  const body = cipher.decrypt(helloKey(cipher, key, open), 0, bytes, HELLO_HEAD);
   if (body === undefined) return undefined;
   const view = MessageView.over(body);
   const length = view.u8(9);
@@ -143,9 +143,9 @@ export function sealWelcome(
   const body = new Writer().u8(answer).u32(parent).u16(parents.length);
   for (const { nodeId, satellites, address } of parents)
     body.u32(nodeId).u16(Math.min(satellites, 0xffff)).text(address);
-  const head = new Writer().put(own.open).u16(body.length + TAG_BYTES);
-  const welcome = welcomeKey(cipher, key, { satellite: open, parent: own.open, shared });
-  return { bytes: cipher.seal(welcome, 0, head.bytes, body.bytes), keys: keysOf(cipher, welcome) };
+  const head = new Writer().put(own.publicKey).u16(body.length + TAG_BYTES);
+  const welcome = welcomeKey(cipher, key, { satellite: open, parent: own.publicKey, shared });
+  return { bytes: cipher.encrypt(welcome, 0, head.bytes, body.bytes), keys: keysOf(cipher, welcome) };
 }
 
 /** The WELCOME at the head of the queue; undefined: it has not all come. Throws MalformedMessage if it is none for this satellite. */
@@ -162,8 +162,8 @@ export function takeWelcome(
   const open = bytes.subarray(0, KEY_BYTES);
   const shared = cipher.agree(own.secret, open);
   if (shared === undefined) return 'forged';
-  const secret = welcomeKey(cipher, key, { satellite: own.open, parent: open, shared });
-  const body = cipher.unseal(secret, 0, bytes, WELCOME_HEAD);
+  const secret = welcomeKey(cipher, key, { satellite: own.publicKey, parent: open, shared });
+  const body = cipher.decrypt(secret, 0, bytes, WELCOME_HEAD);
   if (body === undefined) return 'forged';
   return { welcome: readWelcome(MessageView.over(body)), keys: keysOf(cipher, secret) };
 }

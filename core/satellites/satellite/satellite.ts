@@ -3,7 +3,7 @@ import type { Entropy } from '../../base/entropy.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
-import { worthALine } from '../../base/sparse-log.js';
+import { isPowerOfTwo } from '../../base/sparse-log.js';
 import type { StreamAddress } from '../../base/streams.js';
 import {
   EntryType,
@@ -407,7 +407,7 @@ export class Satellite implements LinkOwner {
       this.restart('no parent knows what their groups have gone through since the last one was lost');
     }
     const wasQuorate = this.wish === Wish.QUORATE;
-    if (worthALine(this.rounds)) {
+    if (isPowerOfTwo(this.rounds)) {
       for (const { address, why } of refusals) {
         this.options.log.log('warning', `${address.host} port ${address.port} is no parent for this satellite: ${why}`);
       }

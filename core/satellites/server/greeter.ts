@@ -2,7 +2,7 @@ import type { Cipher } from '../../base/cipher.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import type { MessageView } from '../../base/message-view.js';
 import { printable } from '../../base/printable.js';
-import { worthALine } from '../../base/sparse-log.js';
+import { isPowerOfTwo } from '../../base/sparse-log.js';
 import type { Stream, StreamListener } from '../../base/streams.js';
 import { ByteQueue } from '../link/byte-queue.js';
 import { Answer, isTaken, openHello, sealWelcome, takeHello } from '../link/greeting.js';
@@ -50,7 +50,7 @@ export class Greeter {
   }
 
   private stranger(text: string): void {
-    if (worthALine(++this.strangers)) this.options.warn(`${text} (${this.strangers} such so far)`);
+    if (isPowerOfTwo(++this.strangers)) this.options.warn(`${text} (${this.strangers} such so far)`);
   }
 }
 

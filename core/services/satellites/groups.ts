@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
-import { worthALine } from '../../base/sparse-log.js';
+import { isPowerOfTwo } from '../../base/sparse-log.js';
 import { ringExtension } from '../../host/service-engine.js';
 import { Reason, RingFn, processBody } from '../../protocol/cpg.js';
 import type { Address } from '../../protocol/cpg.js';
@@ -164,7 +164,7 @@ export class SatelliteGroups implements OutsideNodes {
     if (fault !== undefined) {
       const count = ++this.faults;
       const text = `satellite ${link.nodeId} sent a message that makes no sense, which is left out: ${fault} (${count} so far)`;
-      if (worthALine(count)) this.options.log.log('warning', text);
+      if (isPowerOfTwo(count)) this.options.log.log('warning', text);
       return this.options.refuse(link, number, fault);
     }
     setMark(body, fn, { run: link.run, number });

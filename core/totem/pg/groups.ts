@@ -1,6 +1,6 @@
 import { MalformedMessage, MessageView } from '../../base/message-view.js';
 import type { Logger } from '../../base/logger.js';
-import { worthALine } from '../../base/sparse-log.js';
+import { isPowerOfTwo } from '../../base/sparse-log.js';
 import type { MessageReceiver } from '../../base/ring.js';
 import type { PackingCounters } from './counters.js';
 
@@ -88,7 +88,7 @@ export class GroupTable {
 
   private malformed(sender: number, why: string): void {
     const count = ++this.counters.malformedMessages;
-    if (worthALine(count)) {
+    if (isPowerOfTwo(count)) {
       this.logger.log('warning', `Dropped a message of node ${sender}: ${why} (${count} malformed messages so far)`);
     }
   }

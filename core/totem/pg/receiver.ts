@@ -1,5 +1,5 @@
 import type { Logger } from '../../base/logger.js';
-import { worthALine } from '../../base/sparse-log.js';
+import { isPowerOfTwo } from '../../base/sparse-log.js';
 import type { FrameMemory } from '../../net/frame-memory.js';
 import { Assembly, BufferPool } from './assembly.js';
 import { MCAST_HEADER_BYTES, mcastOriginator } from '../wire/mcast.js';
@@ -198,7 +198,7 @@ export class Receiver {
     // For a proxied sender this is no fault: its proxy aborts messages this way.
     if (!this.members.has(sender)) return false;
     const count = ++this.counters.thrownAwayFrames;
-    if (worthALine(count)) {
+    if (isPowerOfTwo(count)) {
       this.logger.log(
         'warning',
         `Discarded a frame from node ${sender}: it continues fragment ${continuation}, but fragment ` +
@@ -210,7 +210,7 @@ export class Receiver {
 
   private drop(sender: number, why: string): void {
     const count = ++this.counters.malformedFrames;
-    if (worthALine(count)) {
+    if (isPowerOfTwo(count)) {
       this.logger.log('warning', `Dropped a frame of node ${sender}: ${why} (${count} frames so far)`);
     }
   }
