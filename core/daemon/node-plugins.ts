@@ -5,11 +5,10 @@ import { ExitCode, StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
 import { importPlugin } from '../host/import-plugin.js';
 import { locatePlugin } from '../host/locate-plugin.js';
-import type { ChoraleNode } from '../node/node.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { describePlugin } from '../host/plugin-instance.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
-import type { DaemonCommands } from './flight-recorder.js';
+import type { Composition, NodeAccess } from './parts/part.js';
 
 /** A service that is not in every cluster, and where it comes from. */
 export interface NodePlugin {
@@ -20,19 +19,14 @@ export interface NodePlugin {
   readonly section?: ServiceConfig;
 }
 
+export type ImportedServices = readonly { readonly plugin: NodePlugin; readonly request: LoadRequest }[];
+
 /** What a reload will change, with everything imported and tried that can be. */
 export interface PluginChanges {
   readonly gone: readonly NodePlugin[];
-  readonly added: readonly { readonly plugin: NodePlugin; readonly request: LoadRequest }[];
+  readonly added: ImportedServices;
   /** Services that an operator loaded and that the configuration names now: they run on. */
   readonly adopted: readonly NodePlugin[];
-}
-
-export interface NodePluginsOptions {
-  readonly config: () => ClusterConfig;
-  readonly node: () => ChoraleNode;
-  /** Does to the node what the flight recorder has to know. */
-  readonly tell: <Name extends keyof DaemonCommands>(name: Name, data: DaemonCommands[Name], does: () => void) => void;
 }
 
 /** Longest time that a command waits for its service to have its state: people wait, and give up after 10 s. */
@@ -47,7 +41,7 @@ export async function importServices(
   config: ClusterConfig,
   services: readonly ServiceConfig[],
   fresh = false,
-): Promise<{ readonly plugin: NodePlugin; readonly request: LoadRequest }[]> {
+): Promise<ImportedServices> {
   const directory = dirname(config.file);
   const imported = [];
   for (const section of services) {
@@ -68,11 +62,14 @@ export async function importServices(
 /** The plugins of a running daemon: what its configuration names, and what an operator loads, unloads and renews. */
 export class NodePlugins {
   private readonly waiting = new Set<() => void>();
+  private plugins: readonly NodePlugin[];
 
   constructor(
-    private plugins: readonly NodePlugin[],
-    private readonly options: NodePluginsOptions,
-  ) {}
+    private readonly daemon: Composition,
+    private readonly command: NodeAccess['command'],
+  ) {
+    this.plugins = daemon.configured.map(({ plugin }) => plugin);
+  }
 
   /** All services are synchronized. */
   synchronized(): void {
@@ -85,7 +82,7 @@ export class NodePlugins {
     const place = locatePlugin(named, { directory, ...(typedIn === undefined ? {} : { typedIn }) });
     const plugin = await importPlugin(place, { directory, fresh: true });
     const { id, name } = plugin.service;
-    const { host } = this.options.node();
+    const { host } = this.daemon.node;
     if (host.service(name) !== undefined) {
       const runs = this.plugins.find(({ service }) => service === name)?.place;
       const how =
@@ -94,9 +91,9 @@ export class NodePlugins {
         `service ${name} runs already${runs === undefined ? '' : `, from ${runs}`}. For the new version: ${how}`,
       );
     }
-    const section = this.options.config().services.find((one) => this.placeOf(one) === place);
+    const section = this.daemon.config.services.find((one) => this.placeOf(one) === place);
     const request = { plugin, ...(section && { serviceVersion: section.version }) };
-    this.options.tell('load', { specifier: place }, () => host.load([request]));
+    this.command('load', { specifier: place }, () => host.load([request]));
     this.plugins = [...this.plugins, { service: name, place, ...(section && { section }) }];
     return `service ${name} (id ${id}) loaded: ${describePlugin(plugin)} ${await this.outcome(name)}`;
   }
@@ -105,7 +102,7 @@ export class NodePlugins {
     if (CORE_SERVICE_NAMES.some((core) => core === service)) {
       throw new Error(`service ${service} belongs to Chorale itself and cannot be unloaded; it can be restarted`);
     }
-    this.options.tell('unload', { service }, () => this.options.node().host.unload(service));
+    this.command('unload', { service }, () => this.daemon.node.host.unload(service));
     // A reload brings it back if the file still names it.
     this.plugins = this.plugins.filter((plugin) => plugin.service !== service);
     return `service ${service} unloaded`;
@@ -113,9 +110,9 @@ export class NodePlugins {
 
   /** Makes the service's engine anew; `fresh` with the plugin as it is on disk now. */
   async restart(service: string, fresh: boolean): Promise<string> {
-    const { host } = this.options.node();
+    const { host } = this.daemon.node;
     if (!fresh) {
-      this.options.tell('restart', { service }, () => host.restart(service));
+      this.command('restart', { service }, () => host.restart(service));
       return `service ${service} restarted: it ${await this.outcome(service)}`;
     }
     const place = this.plugins.find((one) => one.service === service)?.place;
@@ -129,13 +126,13 @@ export class NodePlugins {
     }
     const old = host.service(service)?.plugin;
     host.rehearse([service], [{ ...host.requestOf(service), plugin }]);
-    this.options.tell('restart', { service, specifier: place }, () => host.restart(service, plugin));
+    this.command('restart', { service, specifier: place }, () => host.restart(service, plugin));
     const outcome = await this.outcome(service);
     const failure = host.service(service)?.failure;
     if (failure === undefined || old === undefined) {
       return `service ${service} restarted: ${describePlugin(plugin)} ${outcome}`;
     }
-    this.options.tell('revert', { service }, () => host.revert(service));
+    this.command('revert', { service }, () => host.revert(service));
     throw new Error(
       `${describePlugin(plugin)} of service ${service} failed in ${failure}. Correct it. ${describePlugin(old)} is back: it ` +
         (await this.outcome(service)),
@@ -160,7 +157,7 @@ export class NodePlugins {
       const other = this.plugins.find((one) => one.section === undefined && one.service === plugin.service);
       if (other !== undefined) gone.push(other);
     }
-    this.options.node().host.rehearse(
+    this.daemon.node.host.rehearse(
       gone.map(({ service }) => service),
       added.map(({ request }) => request),
     );
@@ -169,13 +166,13 @@ export class NodePlugins {
 
   /** All or nothing; throws a PluginError. */
   apply({ gone, added, adopted }: PluginChanges): void {
-    const { host } = this.options.node();
+    const { host } = this.daemon.node;
     const unloaded = gone.map(({ service }) => service);
     const sections = {
       gone: gone.flatMap(({ section }) => section ?? []),
       added: added.flatMap(({ plugin }) => plugin.section ?? []),
     };
-    this.options.tell('reloadServices', { ...sections, unloaded }, () =>
+    this.command('reloadServices', { ...sections, unloaded }, () =>
       host.exchange(
         unloaded,
         added.map(({ request }) => request),
@@ -188,7 +185,7 @@ export class NodePlugins {
   }
 
   private get directory(): string {
-    return dirname(this.options.config().file);
+    return dirname(this.daemon.config.file);
   }
 
   private placeOf(section: ServiceConfig): string | undefined {
@@ -200,14 +197,14 @@ export class NodePlugins {
   }
 
   private versionOf({ service }: NodePlugin): number | undefined {
-    return this.options.node().host.service(service)?.engine.version;
+    return this.daemon.node.host.service(service)?.engine.version;
   }
 
   /** How a service that was loaded came out, when it has its state or has failed; or that it takes long. */
   private outcome(name: string): Promise<string> {
     return new Promise((resolve) => {
       const look = (): void => {
-        const service = this.options.node().host.service(name);
+        const service = this.daemon.node.host.service(name);
         if (service !== undefined && service.state !== 'failed' && !service.ready) return;
         clearTimeout(limit);
         this.waiting.delete(look);

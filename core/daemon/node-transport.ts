@@ -2,10 +2,8 @@ import { messageOf } from '../base/errors.js';
 import type { Logger, LoggerOf } from '../base/logger.js';
 import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
-import { AloneTransport } from '../net/alone-transport.js';
-import { FrameMemory } from '../net/frame-memory.js';
 import { openTransport } from '../net/open-transport.js';
-import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, KNET_LARGE_SLOTS, slotBytesFor } from '../net/options.js';
+import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, KNET_LARGE_SLOTS } from '../net/options.js';
 import type { TransportOptions } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
 import { KeyRing } from './encryption/key-ring.js';
@@ -35,7 +33,6 @@ export async function openNodeTransport(
   loggerOf: LoggerOf,
   keys = readKeys(config, loggerOf('KNET')),
 ): Promise<NodeTransport> {
-  if (config.satellite !== undefined) return { transport: aloneTransport(config), keys };
   const isKnet = config.totem.transport === 'knet';
   const usual = { slots: DEFAULT_SLOTS, largeSlots: isKnet ? KNET_LARGE_SLOTS : DEFAULT_LARGE_SLOTS, ...extras };
   try {
@@ -57,17 +54,17 @@ export async function openNodeTransport(
   }
 }
 
-/** A satellite's own services stand on a ring that nobody else is on. */
-function aloneTransport({ totem, localNode }: ClusterConfig): Transport {
-  return new AloneTransport(FrameMemory.create(slotBytesFor(totem.netMtu), 1024, 4), localNode.nodeId);
-}
-
 /** The keys of a configuration, in use. Throws a StartError that says what to do. */
 export function readKeys({ totem }: ClusterConfig, log: Logger): KeyRing {
   const keys = new KeyRing(log);
+  usable(() => keys.start(totem));
+  return keys;
+}
+
+/** Reads a key without which the node cannot start: a failure becomes a StartError. */
+export function usable<Key>(read: () => Key): Key {
   try {
-    keys.start(totem);
-    return keys;
+    return read();
   } catch (error) {
     throw new StartError(ExitCode.CONFIGURATION, messageOf(error), { cause: error });
   }

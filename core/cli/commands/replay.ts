@@ -54,14 +54,11 @@ async function run(recording: Recording, options: ReplayOptions, output: Output)
   const daemon: ReplayedDaemon = await ReplayedDaemon.create(recording, {
     verify: options.verify === true,
     plugins: options.plugins === true,
-    loggerOf: ({ config, replay: running }) => {
-      let current = (): typeof config => config;
-      queueMicrotask(() => (current = () => daemon.config));
-      return recordedLog(
-        () => current().logging,
-        (rank, subsystem, text) => report.logged(running.timeMs, rank, subsystem, text),
-      );
-    },
+    loggerOf: (replayed) =>
+      recordedLog(
+        () => replayed.config.logging,
+        (rank, subsystem, text) => report.logged(replayed.replay.timeMs, rank, subsystem, text),
+      ),
     configured: (configuration) => report.configured(daemon.replay.timeMs, configuration),
   });
   const outcome = await daemon.replay.run(untilUs);

@@ -4,12 +4,9 @@ import type { Sockets } from '../../base/sockets.js';
 import { runTask } from '../../base/workers.js';
 import type { Workers } from '../../base/workers.js';
 import type { Capabilities } from '../../host/capabilities.js';
-import type { SatelliteLinks } from '../../satellites/server/messages.js';
 import type { Icmap } from '../../services/cmap/index.js';
-import { SATELLITE_LINKS } from '../../services/satellites/index.js';
 import { StoredFiles, StoredMachine } from '../machine/machine-store.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
-import type { ServerThread } from '../satellites/server-thread.js';
 import type { EventPorts } from './event-ports.js';
 import { LocalProcesses, endListener } from './local-processes.js';
 import { LocalSockets } from './local-sockets.js';
@@ -18,15 +15,8 @@ import type { TaskEnd } from './local-workers.js';
 import { MapConfiguration } from './map-configuration.js';
 
 /** What a daemon provides to the engines that require it. */
-export function daemonCapabilities(
-  map: Icmap,
-  power: Power,
-  ports: EventPorts,
-  helper: ProcessHelper,
-  satellites?: ServerThread,
-): Capabilities {
+export function daemonCapabilities(map: Icmap, power: Power, ports: EventPorts, helper: ProcessHelper): Capabilities {
   return {
-    ...(satellites && { [SATELLITE_LINKS]: (user) => satellites.linksOf(user) }),
     ...inside(map),
     power: () => power,
     processes: (user) => new LocalProcesses(user, ports, helper),
@@ -57,12 +47,6 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
       watch: (pid, _depth, ended) => {
         ports.open(user, `watch on ${pid}`, ended);
         return { stop: nothing };
-      },
-    }),
-    [SATELLITE_LINKS]: (user): SatelliteLinks => ({
-      open: (listener) => {
-        ports.open(user, 'a report of satellites', listener);
-        return { order: nothing, close: nothing };
       },
     }),
     workers: (user): Workers => ({

@@ -5,13 +5,7 @@ import { typeOfKey } from '../../config/cmap-keys.js';
 import { runtimeEntries } from '../../config/entries.js';
 import type { ClusterConfig, CmapEntry } from '../../config/model.js';
 import type { ChoraleNode } from '../../node/node.js';
-import {
-  SATELLITE_PREFIXES,
-  replaceEntries,
-  requireTypes,
-  setEntries,
-  StatisticsMap,
-} from '../../services/cmap/index.js';
+import { requireTypes, setEntries, StatisticsMap } from '../../services/cmap/index.js';
 import type { ClearableKind, Icmap } from '../../services/cmap/index.js';
 import type { LinkReadings } from '../machine/machine-store.js';
 import { ClientKeys } from './client-keys.js';
@@ -63,8 +57,6 @@ export class DaemonKeys {
     this.clients = new ClientKeys(this.statistics, (pid) => surroundings.machine().processName(pid));
     this.pauses = new PauseKeys(this.statistics);
     requireTypes(map, typeOfKey);
-    const config = surroundings.config();
-    if (config.satellite === undefined) setEntries(map, [...runtimeEntries(config), ...portEntries(config)]);
   }
 
   /** The node is made and not started. */
@@ -92,15 +84,9 @@ export class DaemonKeys {
     });
   }
 
-  /** Another configuration is in use. */
-  reconfigured(config: ClusterConfig): void {
-    const { map } = this.surroundings;
-    if (config.satellite !== undefined) {
-      replaceEntries(map, config.entries, SATELLITE_PREFIXES);
-      return;
-    }
-    replaceEntries(map, config.entries);
-    setEntries(map, [...runtimeEntries(config), ...portEntries(config)]);
+  /** Shows the ring's parameters and links as they are in use. */
+  showRing(config: ClusterConfig): void {
+    setEntries(this.surroundings.map, [...runtimeEntries(config), ...portEntries(config)]);
     this.links.show(config);
   }
 

@@ -13,6 +13,7 @@ import { tryDaemonNode } from '../compose.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { MachineStore, StoredFiles } from '../machine/machine-store.js';
 import { importServices } from '../node-plugins.js';
+import { roleOf } from '../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
 import { doubtsOnHost, missingOnHost, pidFilePath } from './requirements.js';
 
@@ -27,7 +28,7 @@ export async function checkConfiguration(file: string, instance: string | undefi
   try {
     const host = thisHost(instance);
     const { config, warnings } = await loadConfig(file, host);
-    const { localNode, nodes, totem } = config;
+    const { localNode } = config;
     const missing = missingOnHost(config, { instance });
     const hasAddon = !missing.some(({ exitCode }) => exitCode === DaemonExit.TRANSPORT);
     const hasAddress = isHeld(localNode.address, host);
@@ -42,13 +43,7 @@ export async function checkConfiguration(file: string, instance: string | undefi
     const [first] = missing;
     if (first !== undefined)
       return { exitCode: first.exitCode, lines: [...notes, ...missing.flatMap(({ message }) => message.split('\n'))] };
-    const count = nodes.length === 1 ? 'one node' : `${nodes.length} nodes`;
-    const { satellite } = config;
-    const what =
-      satellite === undefined
-        ? `${count} over ${totem.transport}; this is node ${localNode.nodeId} (${localNode.address})`
-        : `this is satellite ${satellite.nodeId} (${satellite.name}), its first parent one of ${satellite.parents.map(({ host }) => host).join(' ')}`;
-    const good = `${config.file}: good: ${what}`;
+    const good = `${config.file}: good: ${roleOf(config).describe(config)}`;
     return { exitCode: 0, lines: [...notes, running === undefined ? good : `${good}, which runs with pid ${running}`] };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

@@ -4,8 +4,8 @@ import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { Logging } from '../../log/logging.js';
 import { formatRingId } from '../../base/ring.js';
-import type { Configuration } from '../../base/ring.js';
 import type { Daemon, DaemonEnd } from '../compose.js';
+import { roleOf } from '../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
 import { stateLines } from './state-dump.js';
 import type { Systemd } from './systemd.js';
@@ -39,8 +39,14 @@ export class DaemonLife {
     });
     process.on('SIGHUP', () => this.requestReload());
     process.on('SIGUSR2', () => this.dump());
-    daemon.node.onConfiguration((configuration) => this.configured(configuration));
-    daemon.node.onSynchronized(() => this.synchronized());
+    daemon.node.onConfiguration(({ kind, ringId, members }) => {
+      if (kind === 'regular') this.showStatus(formatRingId(ringId), members, false);
+    });
+    daemon.node.onSynchronized(() => {
+      const { ringId = '', members } = daemon.node.status;
+      systemd.ready();
+      this.showStatus(ringId, members, true);
+    });
   }
 
   /** Resolves to the exit code when the daemon has ended, for whatever reason. */
@@ -95,16 +101,9 @@ export class DaemonLife {
     for (const line of stateLines(this.daemon.node.dump())) this.log.log('notice', line);
   }
 
-  private configured({ kind, ringId, members }: Configuration): void {
-    if (kind === 'regular' && this.daemon.config.satellite === undefined)
-      this.systemd.status(`Synchronizing ring ${formatRingId(ringId)}, nodes ${members.join(' ')}`);
-  }
-
-  private synchronized(): void {
-    const { ringId, members } = this.daemon.node.status;
-    this.systemd.ready();
-    const { satellite } = this.daemon.config;
-    if (satellite !== undefined) this.systemd.status(`Satellite ${satellite.nodeId} (${satellite.name})`);
-    else this.systemd.status(`On ring ${ringId} with nodes ${members.join(' ')}`);
+  private showStatus(ring: string, members: readonly number[], synchronized: boolean): void {
+    const { config } = this.daemon;
+    const line = roleOf(config).statusLine(config, ring, members.join(' '), synchronized);
+    if (line !== undefined) this.systemd.status(line);
   }
 }

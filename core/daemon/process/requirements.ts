@@ -9,6 +9,7 @@ import { LARGE_FRAME_BYTES } from '../../net/frame-memory.js';
 import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, slotBytesFor } from '../../net/options.js';
 import { loadNative } from '../../platform/native.js';
 import { checkHttpFiles } from '../../monitoring/http/secrets.js';
+import { roleOf } from '../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
 import { partitionWarning } from './infiniband-partition.js';
 import { pidFileError } from './pid-file.js';
@@ -65,7 +66,7 @@ export function doubtsOnHost(config: ClusterConfig, call: Call): string[] {
         'write "secauth: on" or "secauth: off" before such a node joins',
     );
   }
-  if (system.schedRr && config.satellite === undefined && !mayHaveRealTimePriority()) {
+  if (system.schedRr && roleOf(config).isLatencyCritical && !mayHaveRealTimePriority()) {
     doubts.push(
       'this user gets no real-time priority, and a busy machine can delay the token past its time-out: run the daemon as root, or ' +
         'with CAP_SYS_NICE or LimitRTPRIO=99; or set "system { sched_rr: no }"',
@@ -97,9 +98,15 @@ export function doubtsOnHost(config: ClusterConfig, call: Call): string[] {
 }
 
 /** The file gives this host a name, and no node has it. Released configurations do so. */
-export function doubtfulName({ file, nodes, localNode, system, satellite }: ClusterConfig, call: Call): string[] {
+export function doubtfulName(config: ClusterConfig, call: Call): string[] {
+  const { file, nodes, localNode, system } = config;
   const { instance } = system;
-  if (satellite !== undefined || call.instance !== undefined || instance === undefined || localNode.name === instance)
+  if (
+    !roleOf(config).isInNodelist ||
+    call.instance !== undefined ||
+    instance === undefined ||
+    localNode.name === instance
+  )
     return [];
   return [
     `${file}: system.instance: no node of the nodelist has the name "${instance}" (${namesOf(nodes)}), so this is node ` +
@@ -138,8 +145,9 @@ export function stateDirectoryError(stateDir: string, cause: unknown): StartErro
   );
 }
 
-function nodeOfThatName({ nodes, file, satellite }: ClusterConfig, { instance }: Call): void {
-  if (instance === undefined || satellite !== undefined || nodes.some(({ name }) => name === instance)) return;
+function nodeOfThatName(config: ClusterConfig, { instance }: Call): void {
+  const { nodes, file } = config;
+  if (instance === undefined || !roleOf(config).isInNodelist || nodes.some(({ name }) => name === instance)) return;
   throw new StartError(
     DaemonExit.CONFIGURATION,
     `${file}: no node of the nodelist has the name "${instance}" that -i gives (${namesOf(nodes)}): correct it, or write "name: ${instance}" ` +

@@ -17,6 +17,7 @@ import { RecentLines } from '../../log/recent-lines.js';
 import { loadNative } from '../../platform/native.js';
 import { createDaemonNode } from '../compose.js';
 import { Rehearsal } from '../rehearsal/rehearsal.js';
+import { roleOf } from '../roles/index.js';
 import { builtInFeatures, packageVersion } from '../../platform/version.js';
 import { BLACKBOX_FILE, writeRecords } from '../../log/record-file.js';
 import { DaemonExit } from './exit-codes.js';
@@ -94,13 +95,12 @@ class DaemonProcess {
     enterStateDirectory(config);
     // Half of what a start touches is never needed again. The rehearsal brings back what a node needs, before it is locked.
     native.releaseMemory();
-    // Nobody waits for a satellite's answers.
-    const isOnRing = config.satellite === undefined;
-    if (config.system.rehearsal && isOnRing) {
+    const { isLatencyCritical } = roleOf(config);
+    if (config.system.rehearsal && isLatencyCritical) {
       this.rehearsal = await this.rehearse(socket.replace(/sock$/, 'rehearsal'), config, log);
     }
     const { plainPriority } = this.options;
-    if (isOnRing) raisePriority({ ...config.system, ...(plainPriority && { schedRr: false }) }, native, log);
+    if (isLatencyCritical) raisePriority({ ...config.system, ...(plainPriority && { schedRr: false }) }, native, log);
     const daemon = await createDaemonNode({
       config,
       logging,

@@ -7,15 +7,18 @@ import type { Plugin } from '../../host/plugin.js';
 import { RecordingError } from '../../recorder/recording.js';
 import type { Recording } from '../../recorder/recording.js';
 import { Replay } from '../../recorder/replay.js';
-import { Icmap } from '../../services/cmap/index.js';
 import { KeyIds } from '../../services/cfg/index.js';
-import type { CfgEffects, CfgEngine, ReloadProgress } from '../../services/cfg/index.js';
+import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
 import type { Configuration } from '../../base/ring.js';
-import { EventPorts } from '../capabilities/event-ports.js';
-import { replayedCapabilities } from '../capabilities/index.js';
-import { CoreServices } from '../core-services.js';
 import type { DaemonCommands, DaemonComposition } from '../flight-recorder.js';
 import { importServices, sameService } from '../node-plugins.js';
+import type { ImportedServices } from '../node-plugins.js';
+import { portsPart } from '../parts/machine.js';
+import { cfgOf } from '../parts/network.js';
+import { Composition } from '../parts/part.js';
+import { NO_RECORDER, recorderPart } from '../parts/recorder.js';
+import { effectsPart } from '../parts/services.js';
+import { roleOf } from '../roles/index.js';
 
 export interface ReplayedDaemonOptions {
   /** Stop at the first difference from the recording's outputs. */
@@ -27,19 +30,15 @@ export interface ReplayedDaemonOptions {
   readonly configured: (configuration: Configuration) => void;
 }
 
-type ImportedServices = Awaited<ReturnType<typeof importServices>>;
-
 /** What the recorded daemon did to its node, done again. */
 type Commands = { readonly [Name in keyof DaemonCommands]: (data: DaemonCommands[Name]) => void | Promise<void> };
 
 /** The node of a recorded daemon, put together as the daemon did, and what the daemon did around it. */
 export class ReplayedDaemon {
   readonly replay: Replay;
-  config: ClusterConfig;
-  private readonly map = new Icmap();
-  private readonly ports = new EventPorts((_event, happen) => happen());
+  private readonly initial: ClusterConfig;
   private readonly keys: KeyIds;
-  private core!: CoreServices;
+  private daemon!: Composition;
   private configured: ImportedServices = [];
   private progress: ReloadProgress | undefined;
   /** Who asked what the configuration says, and is not answered yet. */
@@ -49,7 +48,7 @@ export class ReplayedDaemon {
     recording: Recording,
     private readonly options: ReplayedDaemonOptions,
   ) {
-    this.config = configOf(recording);
+    this.initial = configOf(recording);
     this.keys = new KeyIds((recording.header.composition as DaemonComposition).key);
     this.replay = new Replay(recording, options.verify);
   }
@@ -57,26 +56,20 @@ export class ReplayedDaemon {
   /** Puts the node together. Rejects with a RecordingError that says what is missing. */
   static async create(recording: Recording, options: ReplayedDaemonOptions): Promise<ReplayedDaemon> {
     const daemon = new ReplayedDaemon(recording, options);
-    try {
-      await daemon.begin();
-    } catch (error) {
-      if (error instanceof RecordingError) throw error;
-      throw new RecordingError(`the recorded node cannot be put together: ${messageOf(error)}`, { cause: error });
-    }
+    await daemon.begin().catch(cannotCompose);
     return daemon;
   }
 
+  get config(): ClusterConfig {
+    return this.daemon?.config ?? this.initial;
+  }
+
   private async begin(): Promise<void> {
-    const { replay, map, options } = this;
-    this.configured = await this.importServices(this.config.services);
-    const core = new CoreServices({
-      clock: replay.clock,
-      map,
-      log: options.loggerOf(this)('MAIN'),
-      config: () => this.config,
-      others: this.configured.map(({ request }) => request.plugin.service),
-      isMember: (nodeId) => replay.node.members.includes(nodeId),
-      isInterfaceUp: () => replay.node.interfaceUp,
+    const { replay, options, config } = this;
+    this.configured = await this.importServices(config.services);
+    const daemon = (this.daemon = new Composition(config, options.loggerOf(this), this.configured));
+    daemon.bind(recorderPart, { ...NO_RECORDER, isRecording: true, clock: replay.clock });
+    daemon.bind(effectsPart, {
       effects: {
         shutdown: () => replay.out(),
         reload: (progress) => (this.progress = progress),
@@ -87,20 +80,17 @@ export class ReplayedDaemon {
         dumpFlightData: () => undefined,
         reform: () => replay.out(),
         retune: (config) => {
-          this.config = config;
+          daemon.config = config;
           replay.out();
         },
       },
     });
-    this.core = core;
     replay.begin({
-      loggerOf: options.loggerOf(this),
-      plugins: [...core.requests, ...this.configured.map((service) => service.request)],
-      capabilities: replayedCapabilities(map, this.ports),
+      ...(await daemon.build(roleOf(config).parts, 'replay')),
       commands: this.commands as unknown as Record<string, (data: unknown) => void | Promise<void>>,
       configured: options.configured,
     });
-    core.attach(replay.node);
+    daemon.attach(replay.node);
   }
 
   private readonly commands: Commands = {
@@ -111,7 +101,7 @@ export class ReplayedDaemon {
       this.replay.node.host.restart(service, plugin);
     },
     nextRead: ({ config, problem }) => this.readers.shift()?.(config, problem),
-    reloadHere: () => this.cfg.reloadHere(() => undefined),
+    reloadHere: () => cfgOf(this.daemon)!.reloadHere(() => undefined),
     reloadKey: (key) => {
       // Old recordings do not name the key.
       if (key !== null) this.keys.load(key.wanted);
@@ -119,7 +109,7 @@ export class ReplayedDaemon {
     },
     keysSeen: ({ wanted, seen }) => {
       this.keys.load(wanted);
-      this.cfg.keyRotation.seen(seen);
+      cfgOf(this.daemon)!.keyRotation.seen(seen);
     },
     reloadParsed: () => this.progress?.parsed(),
     revert: ({ service }) => this.replay.node.host.revert(service),
@@ -132,35 +122,20 @@ export class ReplayedDaemon {
       );
       this.configured = [...this.configured.filter((service) => !leaving.includes(service)), ...coming];
     },
-    reloadConfig: ({ config }) => {
-      this.config = config;
-      this.core.reconfigured(config);
-    },
+    reloadConfig: ({ config }) => this.daemon.useConfig(config),
     reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
-    outside: (event) => this.ports.happen(event),
+    outside: (event) => this.daemon.get(portsPart).ports.happen(event),
   };
-
-  private get cfg(): CfgEngine {
-    return this.replay.node.host.service('cfg')!.engine as CfgEngine;
-  }
 
   /** A plugin that was loaded into the running node; rejects with a RecordingError. */
   private async import(specifier: string): Promise<Plugin> {
     this.refusePlugins([{ name: specifier }]);
-    try {
-      return await importPlugin(specifier, { directory: dirname(this.config.file), fresh: true });
-    } catch (error) {
-      throw new RecordingError(`the recorded node cannot be put together: ${messageOf(error)}`, { cause: error });
-    }
+    return importPlugin(specifier, { directory: dirname(this.config.file), fresh: true }).catch(cannotCompose);
   }
 
   private async importServices(services: readonly ServiceConfig[]): Promise<ImportedServices> {
     this.refusePlugins(services);
-    try {
-      return await importServices(this.config, services);
-    } catch (error) {
-      throw new RecordingError(`the recorded node cannot be put together: ${messageOf(error)}`, { cause: error });
-    }
+    return importServices(this.config, services).catch(cannotCompose);
   }
 
   private refusePlugins(services: readonly Pick<ServiceConfig, 'name'>[]): void {
@@ -171,6 +146,11 @@ export class ReplayedDaemon {
         'If you trust the recording, replay it with --plugins, where that engine is installed in the same version',
     );
   }
+}
+
+function cannotCompose(error: unknown): never {
+  if (error instanceof RecordingError) throw error;
+  throw new RecordingError(`the recorded node cannot be put together: ${messageOf(error)}`, { cause: error });
 }
 
 function configOf(recording: Recording): ClusterConfig {

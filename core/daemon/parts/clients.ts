@@ -1,0 +1,93 @@
+import type { LibqbServer } from '../../ipc/server.js';
+import { logPage } from '../../log/log-page.js';
+import type { HttpService } from '../../monitoring/http/http-service.js';
+import { NodeOverview } from '../../monitoring/overview/node-overview.js';
+import type { OverviewSurroundings } from '../../monitoring/overview/node-overview.js';
+import { loadNative } from '../../platform/native.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import { ControlService } from '../control-service.js';
+import { openLibqbServer } from '../libqb-server.js';
+import { LocalMachine } from '../machine/local-machine.js';
+import { dependencies } from './dependencies.js';
+import { definePart } from './part.js';
+import type { Part } from './part.js';
+import { pluginsPart, reloadPart } from './reload.js';
+
+/** The libqb server. */
+export const ipcPart = definePart('ipc', (daemon): Part & { readonly serveEarly: () => void } => {
+  const { socketPath: path, clientsWoken } = daemon.get(dependencies.options);
+  const woken: ReadonlySet<() => void> = new Set(clientsWoken);
+  let server: LibqbServer | undefined;
+  return {
+    serveEarly: () => {
+      server?.recent.gather();
+      server?.recent.serve();
+    },
+    bindings: {
+      answers: {
+        expected: () => server?.recent.expected() === true,
+        wake: () => {
+          server?.recent.wake();
+          for (const listener of woken) listener();
+        },
+        within: (ms) => server?.recent.within(ms) === true,
+      },
+    },
+    start: () => {
+      const { node, map, config } = daemon;
+      server = openLibqbServer({ node, map, config, log: daemon.loggerOf('IPC'), path });
+    },
+    stop: () => server?.close(),
+  };
+});
+
+/** Collects the status of all parts, and answers the requests of `chorale`. */
+export const controlPart = definePart('control', (daemon): Part & { overview(): NodeOverview } => {
+  const { recent } = daemon.get(dependencies.options);
+  let overview: NodeOverview;
+  return {
+    overview: () => overview,
+    attach: (node) => {
+      const own = { node, machine: new LocalMachine(), config: () => daemon.config, now: () => nodeClock.now() };
+      const witness = { hasLifeline: () => false };
+      overview = new NodeOverview({ ...own, witness, ...daemon.merged('status') } as OverviewSurroundings);
+    },
+    start: () => {
+      const { node } = daemon;
+      const { plugins } = daemon.get(pluginsPart);
+      const service = new ControlService({
+        status: () => node.status,
+        overview: () => overview.now,
+        dump: () => node.dump(),
+        log: (after) => logPage(daemon.config.logging.blackbox ? recent : undefined, after),
+        reload: () => daemon.get(reloadPart).request(),
+        load: (specifier, typedIn) => plugins.load(specifier, typedIn),
+        unload: async (name) => plugins.unload(name),
+        restart: (name, fresh) => plugins.restart(name, fresh),
+        leave: async () => {
+          // The answer goes out before the sockets close.
+          setTimeout(() => daemon.get(dependencies.shutdown)(0, 'requested'), 50);
+          return `node ${node.nodeId} leaves the ring`;
+        },
+      });
+      node.hub.register(service);
+    },
+  };
+});
+
+/** Metrics and the status page. Their code is loaded only if `system.http` is set. */
+export const httpPart = definePart('http', (daemon): Part => {
+  let service: HttpService | undefined;
+  return {
+    start: async () => {
+      const { node, log, config } = daemon;
+      if (config.system.http === undefined) return;
+      const { HttpService, httpAnswers } = await import('../../monitoring/http/index.js');
+      const overview = daemon.get(controlPart).overview();
+      const answers = httpAnswers({ node, overview, log, quorumConfig: () => daemon.config.quorum });
+      service = new HttpService(config.system.http, answers, loadNative(), log);
+      service.start();
+    },
+    stop: () => service?.close(),
+  };
+});

@@ -1,0 +1,36 @@
+import type { Disk } from '../../base/disk.js';
+import type { ClusterConfig } from '../../config/model.js';
+import type { Logging } from '../../log/logging.js';
+import type { RecentLines } from '../../log/recent-lines.js';
+import type { CfgEffects } from '../../services/cfg/index.js';
+import type { RingEffects } from '../keys/daemon-keys.js';
+import type { Triggers } from '../keys/trigger-keys.js';
+import type { TransportExtras, openNodeTransport } from '../node-transport.js';
+import { defineKey } from './part.js';
+
+export interface DaemonOptions {
+  readonly config: ClusterConfig;
+  readonly logging: Logging;
+  /** The log's last lines, for `chorale blackbox`. */
+  readonly recent?: RecentLines;
+  /** Missing: the default path for the configuration's instance. */
+  readonly socketPath?: string;
+  /** Reads the configuration again for a reload; missing: the file of `config`. */
+  readonly readConfig?: () => Promise<ClusterConfig>;
+  readonly transport?: TransportExtras;
+  /** Missing: the state directory. */
+  readonly disk?: Disk;
+  /** Called when clients were woken while the token is held for replies: clients in this process can run only then. */
+  readonly clientsWoken?: readonly (() => void)[];
+}
+
+/** What services make the daemon do. */
+export type Effects = CfgEffects & Triggers & RingEffects;
+
+/** The dependencies of parts that are not parts themselves. A replay binds none of them. */
+export const dependencies = {
+  options: defineKey<DaemonOptions & { readonly socketPath: string }>('options'),
+  openTransport: defineKey<typeof openNodeTransport>('openTransport'),
+  /** Ends the daemon: gracefully with exit code 0, otherwise at once. */
+  shutdown: defineKey<(exitCode: number, reason: string) => void>('shutdown'),
+};

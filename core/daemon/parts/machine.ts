@@ -1,0 +1,64 @@
+import { WriteBehindStore } from '../../host/write-behind-store.js';
+import { tryLogFiles } from '../../log/logging.js';
+import { FileDisk } from '../../platform/file-disk.js';
+import { loadNative } from '../../platform/native.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import { NodeEntropy } from '../../platform/node-entropy.js';
+import { processStopwatch } from '../../platform/stopwatch.js';
+import { EventPorts } from '../capabilities/event-ports.js';
+import { daemonCapabilities, replayedCapabilities } from '../capabilities/index.js';
+import { LocalMachine } from '../machine/local-machine.js';
+import { LocalPower } from '../machine/local-power.js';
+import { MachineStore } from '../machine/machine-store.js';
+import { ProcessHelper } from '../process-helper/helper.js';
+import { dependencies } from './dependencies.js';
+import { networkPart, peersPart } from './network.js';
+import { definePart, definePurePart } from './part.js';
+import type { Part } from './part.js';
+import { recorderPart } from './recorder.js';
+
+/** The longest wait for pending disk writes when the daemon ends. */
+const LAST_WRITES_MS = 1000;
+
+export const loggingPart = definePart('logging', (daemon): Part => {
+  const { logging, recent } = daemon.get(dependencies.options);
+  const checkReload: Part['checkReload'] = (next) => tryLogFiles(next.logging, daemon.config.logging);
+  return {
+    status: { log: () => logging.counters },
+    attach: (node) => recent?.follow(node),
+    checkReload,
+    prepareReload: checkReload,
+    commitReload: (next) => logging.reconfigure(next.logging),
+    abortReload: (_prepared, committed) => committed && logging.reconfigure(daemon.config.logging),
+  };
+});
+
+/** The state directory, and the machine's clock and entropy. */
+export const machinePart = definePart('machine', (daemon): Part => {
+  const { system, file } = daemon.config;
+  const disk = daemon.get(dependencies.options).disk ?? new FileDisk(system.stateDir);
+  const written = new WriteBehindStore(disk, nodeClock, daemon.log);
+  const store = new MachineStore(written, new LocalMachine(), daemon.get(networkPart).links, file);
+  return {
+    bindings: { store, clock: nodeClock, entropy: new NodeEntropy(), stopwatch: processStopwatch },
+    status: { storeFailure: () => written.failure },
+    stop: () => written.flush(LAST_WRITES_MS).then(() => written.close()),
+  };
+});
+
+/** Where events of processes, sockets and threads enter the node. */
+export const portsPart = definePurePart('ports', (daemon): Part & { readonly ports: EventPorts } => ({
+  ports: new EventPorts((event, happen) => daemon.get(recorderPart).command('outside', event, happen)),
+}));
+
+/** What plugins may require of the machine. */
+export const capabilitiesPart = definePart(
+  'capabilities',
+  (daemon): Part => {
+    const { socketPath } = daemon.get(dependencies.options);
+    const helper = new ProcessHelper(socketPath, loadNative(), daemon.get(peersPart).bindings.leases);
+    const { ports } = daemon.get(portsPart);
+    return { capabilities: daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper) };
+  },
+  (daemon) => ({ capabilities: replayedCapabilities(daemon.map, daemon.get(portsPart).ports) }),
+);

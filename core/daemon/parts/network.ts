@@ -1,0 +1,101 @@
+import { loadEncryption } from '../../config/load.js';
+import { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detector.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import type { CfgEngine, KeyId } from '../../services/cfg/index.js';
+import { PacketWatch } from '../encryption/packet-watch.js';
+import type { NewSockets } from '../knet/knet-driver.js';
+import { LeaseThread } from '../leases/lease-thread.js';
+import { nodeOptionsOf, ringParametersOf, witnessOptionsOf } from '../node-options.js';
+import { Strangers } from '../strangers/strangers.js';
+import { tuningLimitsOf } from '../tuning-limits.js';
+import { ipcPart } from './clients.js';
+import { dependencies } from './dependencies.js';
+import { definePart } from './part.js';
+import type { Composition } from './part.js';
+import { recorderPart } from './recorder.js';
+
+/** Undefined once the node has left. */
+export function cfgOf({ node }: Composition): CfgEngine | undefined {
+  return node.host.service('cfg')?.engine as CfgEngine | undefined;
+}
+
+/** The transport, with its links and encryption keys. */
+export const networkPart = definePart('network', async (daemon) => {
+  const { config, loggerOf } = daemon;
+  // Nothing arrives before the node has started.
+  const { transport, keys, knet } = await daemon.get(dependencies.openTransport)(
+    config,
+    {
+      ...daemon.get(dependencies.options).transport,
+      beforeFrames: daemon.find(ipcPart)?.serveEarly ?? (() => undefined),
+      onSuspects: (suspects) => packets.poll(suspects),
+    },
+    loggerOf,
+  );
+  const readEncryption = () => loadEncryption(daemon.config.file, daemon.config.totem.transport);
+  const keysSeen = (seen: readonly KeyId[]): void => {
+    const cfg = cfgOf(daemon);
+    if (cfg === undefined) return;
+    daemon.get(recorderPart).command('keysSeen', { wanted: keys.wanted, seen }, () => cfg.keyRotation.seen(seen));
+  };
+  const [totem, now] = [() => daemon.config.totem, () => nodeClock.now()];
+  const packets: PacketWatch = new PacketWatch({ keys, totem, readEncryption, keysSeen, now, log: loggerOf('KNET') });
+  const options = { ...nodeOptionsOf(config, transport.packetMost), tuning: tuningLimitsOf(config, transport) };
+  return {
+    keys,
+    links: knet?.transport,
+    readEncryption,
+    bindings: { transport, options },
+    status: {
+      sealing: () => keys.name,
+      keys: () => {
+        const { sending, wanted, accepted } = keys;
+        return { sending, wanted, accepted, stalledBy: cfgOf(daemon)?.keyRotation.stalledBy ?? [] };
+      },
+      rejected: () => packets.rejected.view,
+      links: () => knet?.transport.status,
+      onLinkChange: (listener) => knet?.transport.links.onChange(listener),
+    },
+    prepareReload: (next) => knet?.prepare(next),
+    commitReload: (next, sockets: NewSockets | undefined) => knet?.reconfigure(next, sockets),
+    abortReload: (sockets: NewSockets | undefined, committed) => {
+      if (!committed) for (const socket of sockets?.values() ?? []) socket.close();
+    },
+    retune: (next) => knet?.reconfigure(next),
+  };
+});
+
+/** The nodes that may be on the ring, listed or not, and the thread that exchanges leases with them. */
+export const peersPart = definePart('peers', (daemon) => {
+  const { keys, bindings } = daemon.get(networkPart);
+  const listeners: (() => void)[] = [];
+  const unlisted = new Strangers(() => {
+    for (const listener of listeners) listener();
+    reconfigureRing();
+  });
+  const leaseNetwork = () => ({ ...witnessOptionsOf(daemon.config, unlisted.met), keys: keys.leaseKeys });
+  const leases = new LeaseThread(daemon.config.localNode.nodeId, leaseNetwork, daemon.loggerOf('TOTEM'));
+  keys.keysChanged = () => leases.reconfigure();
+  const peers = () => unlisted.beside(daemon.config);
+  const reconfigureRing = (): void => {
+    leases.reconfigure();
+    daemon.node.reconfigure(peers(), ringParametersOf(daemon.config.totem));
+  };
+  return {
+    unlisted: unlisted.met,
+    onUnlisted: (listener: () => void) => listeners.push(listener),
+    bindings: { transport: unlisted.on(bindings.transport, daemon.config), leases },
+    status: { peers },
+    commitReload: reconfigureRing,
+    retune: () => daemon.get(recorderPart).out(reconfigureRing),
+  };
+});
+
+/** Detects the end of another daemon's process before the token timeout. */
+export const failureDetectorPart = definePart('failure detector', (daemon) => {
+  const { unlisted, onUnlisted } = daemon.get(peersPart);
+  const witness = new TcpFailureDetector(witnessOptionsOf(daemon.config), daemon.log);
+  const configure = (config = daemon.config): void => witness.configure(witnessOptionsOf(config, unlisted));
+  onUnlisted(configure);
+  return { bindings: { witness }, status: { witness }, commitReload: configure };
+});

@@ -1,0 +1,139 @@
+import type { Clock } from '../../base/clock.js';
+import type { Logger, LoggerOf } from '../../base/logger.js';
+import type { ClusterConfig } from '../../config/model.js';
+import type { Capabilities } from '../../host/capabilities.js';
+import { Container } from '../../host/container.js';
+import type { ServiceIdentifier } from '../../host/container.js';
+import type { Plugin } from '../../host/plugin.js';
+import type { OverviewSurroundings } from '../../monitoring/overview/node-overview.js';
+import type { ChoraleNode, NodeBindings } from '../../node/node.js';
+import { Icmap } from '../../services/cmap/index.js';
+import type { DaemonCommands } from '../flight-recorder.js';
+import type { ImportedServices } from '../node-plugins.js';
+
+/** One feature of a daemon. It has only the members that it needs; they are called in the order of the role's list. */
+export interface Part<Prepared = unknown> {
+  /** What the node is built from. A later part's binding replaces an earlier one's. */
+  readonly bindings?: Partial<NodeBindings>;
+  readonly services?: readonly Plugin[];
+  readonly capabilities?: Capabilities;
+  /** The part's sources for `chorale status` and the metrics. */
+  readonly status?: Partial<OverviewSurroundings>;
+  /** The node is built and not started. */
+  attach?(node: ChoraleNode): void;
+  start?(): void | Promise<void>;
+  /** Rejects if a reload to this configuration would. Acquires nothing. */
+  checkReload?(next: ClusterConfig): Promise<unknown>;
+  /** Does everything that can fail, and changes nothing. */
+  prepareReload?(next: ClusterConfig): Prepared | Promise<Prepared>;
+  commitReload?(next: ClusterConfig, prepared: Prepared): void;
+  /** Another part has failed the reload, before or after this part's commit. */
+  abortReload?(prepared: Prepared, committed: boolean): void;
+  /** A reload has changed `Composition.config`. A replay repeats this call, but none of the reload steps. */
+  configChanged?(config: ClusterConfig): void;
+  /** A client has changed a Totem parameter through cmap. */
+  retune?(config: ClusterConfig): void;
+  /** Called in reverse order, after the node has ended or failed to start. */
+  stop?(): void | Promise<void>;
+}
+
+/** A key of the daemon's container. */
+export interface Key<T> {
+  readonly token: ServiceIdentifier<T>;
+}
+
+type Factory<T> = (daemon: Composition) => T | Promise<T>;
+
+export interface PartDefinition<P extends Part = Part> extends Key<P> {
+  readonly create: Factory<P>;
+  /** What a replay builds instead. Missing: nothing, since the part's effects on the node are in the recording. */
+  readonly replay?: Factory<Part> | undefined;
+}
+
+export function defineKey<T>(name: string): Key<T> {
+  return { token: Symbol(name) };
+}
+
+export function definePart<P extends Part>(
+  name: string,
+  create: Factory<P>,
+  replay?: Factory<Part>,
+): PartDefinition<P> {
+  return { ...defineKey<P>(name), create, replay };
+}
+
+/** A part that does no I/O, so that a replay builds it as it is. */
+export function definePurePart<P extends Part>(name: string, create: Factory<P>): PartDefinition<P> {
+  return definePart(name, create, create);
+}
+
+/** How parts act on the node. A flight recorder records each call; without one, `action` just runs. */
+export interface NodeAccess {
+  readonly clock: Clock;
+  command<Name extends keyof DaemonCommands>(name: Name, data: DaemonCommands[Name], action: () => void): void;
+  /** For what a service makes the daemon do to the node. */
+  out(action: () => void): void;
+}
+
+/** The parts of one daemon, or of its replay, in an inversify container, and the state that they share. */
+export class Composition {
+  readonly map = new Icmap();
+  readonly parts: Part[] = [];
+  readonly log: Logger;
+  /** Set by `attach`. */
+  node!: ChoraleNode;
+  private readonly container = new Container({ defaultScope: 'Singleton' });
+
+  /** @param configured the services of the configuration's `service` sections */
+  constructor(
+    public config: ClusterConfig,
+    readonly loggerOf: LoggerOf,
+    readonly configured: ImportedServices,
+  ) {
+    this.log = loggerOf('MAIN');
+  }
+
+  /** Binds a dependency. If the key is a part's, the value replaces that part. */
+  bind<T>({ token }: Key<T>, value: T): void {
+    this.container.bind(token).toConstantValue(value);
+  }
+
+  /** Builds a part on first use. A part with an asynchronous factory must be listed before those that get it. */
+  get<T>({ token }: Key<T>): T {
+    return this.container.get(token);
+  }
+
+  find<T>({ token }: Key<T>): T | undefined {
+    return this.container.get(token, { optional: true });
+  }
+
+  /** Builds the parts, and returns the bindings that they contribute to the node. */
+  async build(definitions: readonly PartDefinition[], mode: 'create' | 'replay') {
+    const { container, parts } = this;
+    for (const { token, [mode]: factory } of definitions) {
+      if (factory !== undefined && !container.isBound(token)) container.bind(token).toDynamicValue(() => factory(this));
+    }
+    for (const { token } of definitions) if (container.isBound(token)) parts.push(await container.getAsync(token));
+    const services = parts.flatMap((part) => part.services ?? []).map((plugin) => ({ plugin }));
+    return {
+      ...this.merged('bindings'),
+      loggerOf: this.loggerOf,
+      plugins: [...services, ...this.configured.map(({ request }) => request)],
+      capabilities: this.merged('capabilities'),
+    };
+  }
+
+  merged<Name extends 'bindings' | 'capabilities' | 'status'>(name: Name): NonNullable<Part[Name]> {
+    return Object.assign({}, ...this.parts.map((part) => part[name]));
+  }
+
+  attach(node: ChoraleNode): void {
+    this.node = node;
+    for (const part of this.parts) part.attach?.(node);
+  }
+
+  useConfig(config: ClusterConfig): void {
+    this.config = config;
+    for (const part of this.parts) part.configChanged?.(config);
+  }
+}

@@ -1,0 +1,38 @@
+import { ChoraleNode } from '../../node/node.js';
+import type { NodeBindings } from '../../node/node.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import { RecordedNode } from '../../recorder/recorded-node.js';
+import { openFlightRecorder } from '../flight-recorder.js';
+import { networkPart } from './network.js';
+import { definePart } from './part.js';
+import type { NodeAccess, Part, PartDefinition } from './part.js';
+
+export interface RecorderPart extends NodeAccess, Part {
+  /** Whether the node's inputs are recorded or replayed, which excludes inputs in shared memory. */
+  readonly isRecording: boolean;
+  createNode(bindings: NodeBindings): ChoraleNode;
+}
+
+export const NO_RECORDER: RecorderPart = {
+  isRecording: false,
+  clock: nodeClock,
+  command: (_name, _data, action) => action(),
+  out: (action) => action(),
+  createNode: (bindings) => new ChoraleNode(bindings),
+};
+
+/** The flight recorder, if one is configured. It wraps the node's bindings. */
+export const recorderPart: PartDefinition<RecorderPart> = definePart<RecorderPart>('recorder', (daemon) => {
+  const { keys, bindings } = daemon.get(networkPart);
+  const { options, transport } = bindings;
+  const recorder = openFlightRecorder(daemon.config, keys.wanted, options, transport.frames, daemon.log);
+  if (recorder === undefined) return NO_RECORDER;
+  return {
+    isRecording: true,
+    clock: recorder.clock,
+    command: (name, data, action) => recorder.command(name, data, action),
+    out: (action) => recorder.out(action),
+    createNode: (all) => new RecordedNode(all, recorder),
+    stop: () => recorder.close(),
+  };
+});

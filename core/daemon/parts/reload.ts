@@ -1,0 +1,122 @@
+import { CsErrorCode, messageOf } from '../../base/errors.js';
+import { loadConfig } from '../../config/load.js';
+import type { ClusterConfig } from '../../config/model.js';
+import { reloadConfig } from '../../config/reload.js';
+import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
+import { withoutKey } from '../flight-recorder.js';
+import type { DaemonCommands } from '../flight-recorder.js';
+import { NodePlugins } from '../node-plugins.js';
+import type { PluginChanges } from '../node-plugins.js';
+import { dependencies } from './dependencies.js';
+import { cfgOf, networkPart } from './network.js';
+import { definePart } from './part.js';
+import type { Composition, NodeAccess, Part } from './part.js';
+import { recorderPart } from './recorder.js';
+
+/** The services that the configuration names or an operator loads. */
+export const pluginsPart = definePart('plugins', (daemon): Part<PluginChanges> & { plugins: NodePlugins } => {
+  const plugins = new NodePlugins(daemon, (...command) => daemon.get(recorderPart).command(...command));
+  return {
+    plugins,
+    attach: (node) => node.onSynchronized(() => plugins.synchronized()),
+    checkReload: (next) => plugins.changesFor(next),
+    prepareReload: (next) => plugins.changesFor(next),
+    commitReload: (_next, changes) => plugins.apply(changes),
+  };
+});
+
+/** Runs reloads. Its own commit switches `Composition.config`, so later parts of the list commit with the new one in use. */
+export const reloadPart = definePart('reload', (daemon) => new Reloader(daemon, daemon.get(recorderPart)));
+
+class Reloader implements Part {
+  /** The result of the last reload, for the operator. */
+  private outcome = '';
+  private reading: Promise<void> = Promise.resolve();
+
+  constructor(
+    private readonly daemon: Composition,
+    private readonly access: NodeAccess,
+  ) {}
+
+  commitReload(config: ClusterConfig): void {
+    this.access.command('reloadConfig', { config: withoutKey(config) }, () => this.daemon.useConfig(config));
+  }
+
+  /** Goes through the cfg service, so that votequorum and clients that track `config.*` keys notice. */
+  request(): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const cfg = cfgOf(this.daemon)!;
+      // The service queues reloads, and calls this at the end of ours.
+      const done = (error: number, problem = this.outcome): void =>
+        error === CsErrorCode.OK ? resolve(this.outcome) : reject(new Error(problem));
+      this.access.command('reloadHere', null, () => cfg.reloadHere(done));
+    });
+  }
+
+  /** Reads and checks the configuration for a service. Calls are answered in order. */
+  readonly readNext: NonNullable<CfgEffects['readNext']> = (done) => {
+    this.reading = this.reading.then(async () => {
+      const read = await this.check();
+      const recorded = { ...read, ...(read.config && { config: withoutKey(read.config) }) };
+      this.access.command('nextRead', recorded, () => done(read.config, read.problem));
+    });
+  };
+
+  /** @param read what `readNext` gave; missing: the configuration is read now */
+  async run(progress: ReloadProgress, read?: ClusterConfig): Promise<void> {
+    const { daemon, access } = this;
+    const finish = (error: number, problem?: string): void =>
+      access.command('reloadFinished', { error, ...(problem !== undefined && { problem }) }, () =>
+        progress.finished(error, problem),
+      );
+    try {
+      // Before anything slow: the other nodes change their keys now.
+      const { keys, readEncryption } = daemon.get(networkPart);
+      keys.load(await readEncryption());
+      access.command('reloadKey', { wanted: keys.wanted }, () => progress.keyLoaded());
+      const { config, changes, notApplied } = reloadConfig(daemon.config, read ?? (await this.read()));
+      await reloadParts(daemon.parts, config, () => access.command('reloadParsed', null, () => progress.parsed()));
+      for (const line of notApplied) daemon.log.log('warning', line);
+      const waiting =
+        notApplied.length > 0 ? `; ${notApplied.length} wait for a restart of the node (see the log)` : '';
+      this.outcome = `configuration reloaded from ${config.file}: ${changes.length} keys changed${waiting}`;
+      daemon.log.log('notice', this.outcome);
+      finish(CsErrorCode.OK);
+    } catch (error) {
+      this.outcome = `the configuration in use stays: ${messageOf(error)}`;
+      daemon.log.log('error', this.outcome);
+      finish(CsErrorCode.ERR_INVALID_PARAM, this.outcome);
+    }
+  }
+
+  private async check(): Promise<DaemonCommands['nextRead']> {
+    let config: ClusterConfig | undefined;
+    try {
+      config = await this.read();
+      const next = reloadConfig(this.daemon.config, config).config;
+      for (const part of this.daemon.parts) await part.checkReload?.(next);
+      return { config };
+    } catch (error) {
+      return { ...(config && { config }), problem: messageOf(error) };
+    }
+  }
+
+  private async read(): Promise<ClusterConfig> {
+    const { readConfig } = this.daemon.get(dependencies.options);
+    return readConfig ? readConfig() : (await loadConfig(this.daemon.config.file)).config;
+  }
+}
+
+/** Prepares all parts, then commits all in one turn. If a step fails, the prepared parts are aborted. */
+export async function reloadParts(parts: readonly Part[], next: ClusterConfig, onPrepared: () => void): Promise<void> {
+  const prepared: unknown[] = [];
+  let committed = 0;
+  try {
+    for (const part of parts) prepared.push(await part.prepareReload?.(next));
+    onPrepared();
+    for (; committed < parts.length; committed++) parts[committed]!.commitReload?.(next, prepared[committed]);
+  } catch (error) {
+    prepared.forEach((value, i) => parts[i]!.abortReload?.(value, i < committed));
+    throw error;
+  }
+}

@@ -1,0 +1,60 @@
+import type { ClusterConfig } from '../../config/model.js';
+import { rulesOf } from '../../config/satellite-keys.js';
+import { loadNative } from '../../platform/native.js';
+import { sodiumCipher } from '../../platform/sodium-cipher.js';
+import type { Plugin } from '../../host/plugin.js';
+import type { LinkTimes, SatelliteLinks, ServerRules } from '../../satellites/server/messages.js';
+import { SATELLITE_LINKS, satellitesPlugin } from '../../services/satellites/index.js';
+import type { TuningEngine } from '../../services/tuning/index.js';
+import { usable } from '../node-transport.js';
+import { ServerThread } from '../satellites/server-thread.js';
+import { portsPart } from './machine.js';
+import { definePart } from './part.js';
+import type { Composition, Part } from './part.js';
+
+/** Serves satellites, if the configuration has a `satellites` section. */
+export const satelliteServerPart = definePart(
+  'satellite server',
+  (daemon): Part<ServerRules | undefined> => {
+    const { satellites, localNode } = daemon.config;
+    if (satellites === undefined) return {};
+    const { ports } = daemon.get(portsPart);
+    const server = usable(() => new ServerThread(localNode.nodeId, satellites, ports, loadNative(), daemon.log));
+    return {
+      services: servicesOf(daemon),
+      capabilities: { [SATELLITE_LINKS]: (user) => server.linksOf(user) },
+      prepareReload: (next) => next.satellites && rulesOf(sodiumCipher, next.satellites),
+      commitReload: (_next, rules) => rules && server.setRules(rules),
+    };
+  },
+  (daemon) => ({
+    services: servicesOf(daemon),
+    capabilities: {
+      [SATELLITE_LINKS]: (user): SatelliteLinks => ({
+        open: (listener) => {
+          daemon.get(portsPart).ports.open(user, 'a report of satellites', listener);
+          return { order: () => undefined, close: () => undefined };
+        },
+      }),
+    },
+  }),
+);
+
+function servicesOf(daemon: Composition): Plugin[] {
+  const { satellites, quorum } = daemon.config;
+  if (satellites === undefined) return [];
+  const plugin = satellitesPlugin({
+    counted: quorum.provider === 'corosync_votequorum',
+    times: () => linkTimesOf(daemon.config),
+    isChorale: (member) => (daemon.node.host.service('tuning')!.engine as TuningEngine).hasSpoken(member),
+    clients: () => daemon.node.clients,
+    address: `${satellites.host}:${satellites.port}`,
+  });
+  return [plugin];
+}
+
+/** A reload that removes the section takes effect at the next start, so it is still there. */
+function linkTimesOf({ totem: { tokenMs }, satellites }: ClusterConfig): LinkTimes {
+  const { beatMs, leaseMs, goneMs } = satellites!;
+  return { tokenMs, beatMs, leaseMs, goneMs };
+}

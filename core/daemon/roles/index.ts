@@ -1,0 +1,8 @@
+import type { ClusterConfig } from '../../config/model.js';
+import { ringNode } from './ring-node.js';
+import type { Role } from './role.js';
+import { isSatellite, satellite } from './satellite.js';
+
+export function roleOf(config: ClusterConfig): Role {
+  return isSatellite(config) ? satellite : ringNode;
+}

@@ -1,0 +1,121 @@
+import type { ClusterConfig } from '../../config/model.js';
+import type { Plugin } from '../../host/plugin.js';
+import { loadNative } from '../../platform/native.js';
+import { cfgPlugin } from '../../services/cfg/index.js';
+import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../../services/clustermap/index.js';
+import { replaceEntries } from '../../services/cmap/index.js';
+import { cpgPlugin } from '../../services/cpg/index.js';
+import type { ZeroCopyMemory } from '../../services/cpg/index.js';
+import { evsPlugin } from '../../services/evs/index.js';
+import { monPlugin } from '../../services/mon/index.js';
+import { ploadPlugin } from '../../services/pload/index.js';
+import { quorumPlugin } from '../../services/quorum/index.js';
+import { tuningPlugin } from '../../services/tuning/index.js';
+import { votequorumPlugin } from '../../services/votequorum/index.js';
+import { wdPlugin } from '../../services/wd/index.js';
+import { ZeroCopyFiles } from '../machine/zero-copy-files.js';
+import { openNodeTransport } from '../node-transport.js';
+import { controlPart, httpPart, ipcPart } from '../parts/clients.js';
+import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../parts/machine.js';
+import { failureDetectorPart, networkPart, peersPart } from '../parts/network.js';
+import { definePart } from '../parts/part.js';
+import type { Composition, Part } from '../parts/part.js';
+import { recorderPart } from '../parts/recorder.js';
+import { pluginsPart, reloadPart } from '../parts/reload.js';
+import { satelliteServerPart } from '../parts/satellite-server.js';
+import { cmapPart, effectsPart, nodePart } from '../parts/services.js';
+import type { Role } from './role.js';
+
+/** Corosync's exit code after a pload run. */
+const PLOAD_DONE = 99;
+
+const OPEN_RING =
+  'The ring is not encrypted: who reaches its network can read and forge messages. "secauth: on" with "transport: knet", and a key ' +
+  'on every node ("chorale keygen"), close it';
+
+const servicesPart = definePart(
+  'ring services',
+  (daemon) => {
+    const files = new ZeroCopyFiles(loadNative());
+    if (!daemon.get(recorderPart).isRecording) return ringServices(daemon, files);
+    // A recording cannot hold what clients write into their buffers.
+    return ringServices(daemon, { remove: (file) => files.remove(file), tidy: () => files.tidy() });
+  },
+  (daemon) => ringServices(daemon),
+);
+
+const encryptionNoticePart = definePart('encryption notice', ({ config, log }): Part => ({
+  start: () => void (config.totem.keySource ?? log.log('notice', OPEN_RING)),
+}));
+
+/** A member of the Totem ring. */
+export const ringNode: Role = {
+  parts: [
+    ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, failureDetectorPart, reloadPart, peersPart],
+    ...[effectsPart, portsPart, cmapPart, servicesPart, satelliteServerPart, capabilitiesPart],
+    ...[controlPart, ipcPart, nodePart, encryptionNoticePart, httpPart],
+  ],
+  openTransport: openNodeTransport,
+  isLatencyCritical: true,
+  isInNodelist: true,
+  describe: ({ nodes, totem, localNode }) =>
+    `${nodes.length === 1 ? 'one node' : `${nodes.length} nodes`} over ${totem.transport}; ` +
+    `this is node ${localNode.nodeId} (${localNode.address})`,
+  statusLine: (_config, ring, members, synchronized) =>
+    synchronized ? `On ring ${ring} with nodes ${members}` : `Synchronizing ring ${ring}, nodes ${members}`,
+};
+
+function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
+  const { keys, network, service } = daemon.get(cmapPart);
+  const { effects } = daemon.get(effectsPart);
+  const { provider } = daemon.config.quorum;
+  keys.showRing(daemon.config);
+  return {
+    services: [
+      service(false),
+      cfgPlugin(effects, network),
+      cpgPlugin(zeroCopy),
+      quorumPlugin(provider !== 'none'),
+      ...(provider === 'corosync_votequorum' ? [votequorumPlugin()] : []),
+      ploadPlugin(undefined, (result) => {
+        daemon.log.log('notice', result);
+        effects.shutdown(PLOAD_DONE, 'the load is over, which ends every daemon that took part in it');
+      }),
+      monPlugin(),
+      wdPlugin(),
+      evsPlugin(),
+      tuningPlugin(() => daemon.node),
+      ...clusterMap(daemon),
+    ],
+    configChanged: (config) => {
+      replaceEntries(daemon.map, config.entries);
+      keys.showRing(config);
+    },
+  };
+}
+
+/** Recordings of nodes from before the cluster map do not have the setting. */
+function clusterMap(daemon: Composition): Plugin[] {
+  const { system, quorum, totem } = daemon.config;
+  if (!system.clusterMap) return [];
+  const others = daemon.configured.map(({ request }) => request.plugin.service);
+  const other = others.find(({ id }) => id === CLUSTER_MAP_SERVICE_ID);
+  if (other !== undefined) {
+    const text = `service ${other.name} has id ${other.id}, by which nodes share cmap's keys under "cluster."`;
+    daemon.log.log(
+      'warning',
+      `${text}: these are this node's own now. Give it another id, or say system.cluster_map: no`,
+    );
+    return [];
+  }
+  const listedNodes = (): number => (quorum.provider === 'none' ? daemon.config.nodes.length : 0);
+  let read: ClusterConfig['entries'] = [];
+  let own = new Set<string>();
+  const isConfigured = (key: string): boolean => {
+    const { entries } = daemon.config;
+    if (entries !== read) own = new Set(entries.map(({ path }) => path).filter((path) => path.startsWith('cluster.')));
+    read = entries;
+    return own.has(key);
+  };
+  return [clusterMapPlugin({ clusterName: totem.clusterName, listedNodes, isConfigured })];
+}

@@ -1,0 +1,76 @@
+import type { ClusterConfig } from '../../config/model.js';
+import { readOwnKey } from '../../config/satellite-keys.js';
+import { AloneTransport } from '../../net/alone-transport.js';
+import { FrameMemory } from '../../net/frame-memory.js';
+import { slotBytesFor } from '../../net/options.js';
+import { NodeStreams } from '../../platform/node-streams.js';
+import { sodiumCipher } from '../../platform/sodium-cipher.js';
+import { cfgPlugin } from '../../services/cfg/index.js';
+import { SATELLITE_PREFIXES, replaceEntries } from '../../services/cmap/index.js';
+import { monPlugin } from '../../services/mon/index.js';
+import { quorumPlugin } from '../../services/quorum/index.js';
+import { Tunnel, satelliteCpgPlugin, satellitePlugin } from '../../services/satellites/index.js';
+import { votequorumObserverPlugin } from '../../services/votequorum/index.js';
+import { wdPlugin } from '../../services/wd/index.js';
+import { readKeys, usable } from '../node-transport.js';
+import { controlPart, httpPart, ipcPart } from '../parts/clients.js';
+import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../parts/machine.js';
+import { networkPart, peersPart } from '../parts/network.js';
+import { definePurePart } from '../parts/part.js';
+import type { Part } from '../parts/part.js';
+import { recorderPart } from '../parts/recorder.js';
+import { pluginsPart, reloadPart } from '../parts/reload.js';
+import { cmapPart, effectsPart, nodePart } from '../parts/services.js';
+import { ParentNetwork } from '../satellites/parent-network.js';
+import type { Role } from './role.js';
+
+export const isSatellite = (config: ClusterConfig): boolean => config.satellite !== undefined;
+const sectionOf = (config: ClusterConfig) => config.satellite!;
+
+/** These services show the parent's ring, or the local machine. */
+const servicesPart = definePurePart('satellite services', (daemon): Part => {
+  const tunnel = new Tunnel();
+  const link = {
+    streams: new NodeStreams(),
+    cipher: sodiumCipher,
+    key: usable(() => readOwnKey(sectionOf(daemon.config))),
+    name: sectionOf(daemon.config).name,
+    parents: () => sectionOf(daemon.config).parents,
+    prefers: () => sectionOf(daemon.config).prefers,
+  };
+  return {
+    services: [
+      daemon.get(cmapPart).service(true),
+      cfgPlugin(daemon.get(effectsPart).effects, new ParentNetwork(daemon.map)),
+      satelliteCpgPlugin(),
+      quorumPlugin(true, true),
+      votequorumObserverPlugin(),
+      monPlugin(),
+      wdPlugin(),
+      satellitePlugin(link, tunnel),
+    ],
+    attach: ({ hub }) => tunnel.services.forEach((service) => hub.register(service)),
+    configChanged: ({ entries }) => replaceEntries(daemon.map, entries, SATELLITE_PREFIXES),
+  };
+});
+
+/** A node outside the ring, linked to a parent over TCP. Its own services run on a ring of one. */
+export const satellite: Role = {
+  parts: [
+    ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
+    ...[effectsPart, portsPart, servicesPart, cmapPart, capabilitiesPart],
+    ...[controlPart, ipcPart, nodePart, httpPart],
+  ],
+  openTransport: async (config, _extras, loggerOf, keys = readKeys(config, loggerOf('KNET'))) => {
+    const frames = FrameMemory.create(slotBytesFor(config.totem.netMtu), 1024, 4);
+    return { transport: new AloneTransport(frames, config.localNode.nodeId), keys };
+  },
+  isLatencyCritical: false,
+  isInNodelist: false,
+  describe: (config) => {
+    const { nodeId, name, parents } = sectionOf(config);
+    return `this is satellite ${nodeId} (${name}), its first parent one of ${parents.map(({ host }) => host).join(' ')}`;
+  },
+  statusLine: (config, _ring, _members, synchronized) =>
+    synchronized ? `Satellite ${sectionOf(config).nodeId} (${sectionOf(config).name})` : undefined,
+};
