@@ -25,10 +25,16 @@ const CIPHERS = [
 const HARMLESS_MS = 1500;
 /** Every fifth round has one fault only, which lasts. */
 const LASTING_EVERY = 5;
+const MAX_MAP_KEYS = 1500;
 
 function commandFor(modes: readonly string[]): string {
   const variables = `FAULTS_SEED=${SEED} FAULTS_ROUNDS=${ROUNDS} FAULTS_NODES=${NODES} FAULTS_MODES=${modes.join()}`;
   return `${variables} npx mocha --no-parallel spec-tests/long/faults.long.ts`;
+}
+
+/** The interval between a client's changes of the cluster map: all clients together add at most MAX_MAP_KEYS keys in a run. */
+function mapIntervalMs(roundMs: number): number {
+  return Math.max(100, (NODES * ROUNDS * roundMs) / MAX_MAP_KEYS);
 }
 
 async function playRounds(run: Run, cluster: FaultyCluster, random: Random, { roundMs, bounds }: Mode): Promise<void> {
@@ -36,6 +42,7 @@ async function playRounds(run: Run, cluster: FaultyCluster, random: Random, { ro
   await run.tolerate(new Schedule(random.split('harmless'), cluster.hosts).harmless(), HARMLESS_MS);
   for (let round = 1; (await run.calm()) && round <= ROUNDS; round++) {
     const schedule = new Schedule(random.split(`round ${round}`), cluster.hosts);
+    for (const client of cluster.livingClients) client.allowKeys(Math.floor(roundMs / mapIntervalMs(roundMs)));
     if (round === 1) await run.play(schedule.failover(roundMs, cluster.application.copies.at(-1)!.node));
     else if (round % LASTING_EVERY === 0) await run.endure(schedule.lasting(), bounds.answerMs + 10_000);
     else await run.play(schedule.mixed(roundMs));
@@ -66,8 +73,7 @@ describe('a cluster under faults', function () {
           ...mode.settings,
           encryption: random.pick(CIPHERS),
           totem: [...(mode.settings.totem ?? []), `link_mode: ${random.pick(['passive', 'active', 'rr'])}`],
-          // The map has room for 5000 keys.
-          mapEveryMs: Math.max(100, (NODES * ROUNDS * mode.roundMs) / 1500),
+          mapEveryMs: mapIntervalMs(mode.roundMs),
         });
         const run = new Run(cluster, mode.bounds);
         steps = run.steps;

@@ -50,6 +50,10 @@ export class ClientProcess {
     this.child.kill(name);
   }
 
+  allowKeys(count: number): void {
+    this.child.stdin!.write(`${count}\n`);
+  }
+
   /** Makes the program stop writing and sending. */
   quiet(): void {
     this.child.stdin!.write('quiet\n');

@@ -64,6 +64,10 @@ export class FaultyCluster {
     return this.daemons.slice(0, this.options.nodes);
   }
 
+  get livingClients(): ClientProcess[] {
+    return this.clients.filter(({ isKilled }) => !isKilled);
+  }
+
   /** The id of the key in the nodes' key file. */
   get fileKey(): string {
     return keyIdOf(...this.options.encryption, readFileSync(this.lab.keyFile));

@@ -1,8 +1,9 @@
 /**
  * A client program of the fault runs: `program ARGUMENTS` (JSON) uses the services of a node's daemon without end, and records what it
- * did and saw (history.ts), a JSON line each. It reconnects whenever the daemon restarts. After a line on its standard input it
- * requests nothing new and only reads.
+ * did and saw (history.ts), a JSON line each. It reconnects whenever the daemon restarts. A number on its standard input is how many
+ * keys it may add to the cluster map; after `quiet` it requests nothing new and only reads.
  */
+import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { daemonBindings } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
@@ -35,6 +36,7 @@ const user: User = {
   random: new Random(options.number),
   quorum,
   quiet: false,
+  keysLeft: 0,
 };
 
 async function forever(use: (user: User) => Promise<void>): Promise<never> {
@@ -49,5 +51,8 @@ async function forever(use: (user: User) => Promise<void>): Promise<never> {
 const onRing = isOnSatellite(user) ? [] : [useLock, useRegisters, useQueueToSend, useQueueToRead, useMap];
 for (const use of [(): Promise<void> => quorum.follow(), useGroup, ...onRing]) void forever(use);
 
-process.stdin.on('data', () => (user.quiet = true));
-process.stdin.on('end', () => process.exit(0));
+for await (const line of createInterface({ input: process.stdin })) {
+  if (line === 'quiet') user.quiet = true;
+  else user.keysLeft = Number(line);
+}
+process.exit(0);

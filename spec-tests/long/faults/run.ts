@@ -61,7 +61,7 @@ export class Run {
     let hasReloaded = false;
     const hasRecovered = await this.reached(async () => {
       await this.restartCrashed();
-      if (!cluster.clients.every((client) => client.isKilled || client.isServedSince(from))) return false;
+      if (!cluster.livingClients.every((client) => client.isServedSince(from))) return false;
       const views = await Promise.all(cluster.ringDaemons.map(overviewOf));
       keys = views.map((view, i) => ({ ...view.keys!, node: i + 1 }));
       if (!views.every(({ status }) => status.state === 'operational' && status.members.length === views.length))
@@ -86,12 +86,13 @@ export class Run {
   /** The clients stop writing, and read what is left. */
   async finish(): Promise<History> {
     const { cluster } = this;
-    const living = cluster.clients.filter(({ isKilled }) => !isKilled);
+    const living = cluster.livingClients;
     for (const client of living) client.quiet();
-    let history = this.history;
+    let history: History | undefined;
     await this.reached(async () => {
       await this.restartCrashed();
-      const isDrained = living.every(({ isIdle }) => isIdle) && (await isQueueEmpty(cluster.daemons[0]!));
+      if (!living.every(({ isIdle }) => isIdle)) return false;
+      const isDrained = await isQueueEmpty(cluster.daemons[0]!);
       this.maps = await Promise.all(
         cluster.ringDaemons.map(async (daemon) => ({ node: daemon.host, changes: await mapOf(daemon) })),
       );
@@ -101,7 +102,8 @@ export class Run {
       const missing = [...everyMessage(history), ...queues(history)].filter((text) => /never|ends with/.test(text));
       return isDrained && hasOneMap && missing.length === 0;
     });
-    return history;
+    if (history !== undefined) return history;
+    throw new Error(['A client still waits for an answer, or a daemon cannot be read.', ...this.steps].join('\n'));
   }
 
   /** Waits for a condition, and returns whether it came in the promised time. If not, the checks report what is missing. */

@@ -7,7 +7,6 @@ import type { User } from './writing.js';
 
 /** All programs overwrite this key, and follow it. */
 const SHARED_KEY = 'cluster.shared';
-const REFUSALS = ['CS_ERR_FAILED_OPERATION', 'CS_ERR_NO_SPACE'];
 let changes = 0;
 
 /** Changes the cluster map. Most changes add a key of their own, so that no later change hides their loss. */
@@ -18,7 +17,7 @@ export async function useMap(user: User): Promise<void> {
   });
   for (;;) {
     await restIfQuiet(user, 'cmap');
-    await change(cmap, `${user.number}.${++changes}`, changes % 3 !== 0);
+    await change(cmap, `${user.number}.${++changes}`, changes % 3 !== 0 && user.keysLeft-- > 0);
     await setTimeout(user.mapEveryMs);
   }
 }
@@ -32,7 +31,7 @@ async function change(cmap: CmapClient, change: string, addsKey: boolean): Promi
     served('cmap', entry.from);
   } catch (thrown) {
     const { spec } = thrown as CsError;
-    if (REFUSALS.includes(spec)) write({ ...entry, result: 'refused', to: now() });
+    if (spec === 'CS_ERR_FAILED_OPERATION') write({ ...entry, result: 'refused', to: now() });
     else if (spec !== 'CS_ERR_INTERRUPT') throw thrown;
   }
 }

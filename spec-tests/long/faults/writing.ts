@@ -20,6 +20,8 @@ export interface User extends ProgramArguments {
   readonly quorum: Quorum;
   /** Nothing new is asked for any more. */
   quiet: boolean;
+  /** How many more keys the program may add to the cluster map, which is limited. */
+  keysLeft: number;
 }
 
 /** Milliseconds of the machine's monotonic clock. */
