@@ -18,8 +18,9 @@ const layers = {
   ipc: ['base', 'platform', 'protocol', 'host'],
   replication: ['base', 'sync', 'host', 'protocol'],
   supervision: ['base'],
-  satellites: ['base'],
-  services: ['base', 'sync', 'host', 'protocol', 'replication', 'satellites'],
+  relay: ['base'],
+  satellites: ['base', 'relay'],
+  services: ['base', 'sync', 'host', 'protocol', 'replication', 'relay', 'satellites'],
   sdk: [
     ...['base', 'platform', 'protocol', 'client', 'sync', 'host', 'node', 'replication', 'supervision'],
     ...['services', 'cli'],
@@ -45,7 +46,7 @@ const layers = {
 };
 
 /** These layers get clock, entropy, store, log and transport by injection, so that the simulator can run them. */
-const pureLayers = ['base', 'knet', 'totem', 'sync', 'replication', 'supervision', 'satellites', 'services'];
+const pureLayers = ['base', 'knet', 'totem', 'sync', 'replication', 'relay', 'supervision', 'satellites', 'services'];
 
 const impureGlobals = [
   'process',

@@ -2,11 +2,11 @@ import { rethrowViolation } from '../base/invariant.js';
 import { toByteParts } from '../base/bytes.js';
 import { REQUEST_HEADER } from '../protocol/packet.js';
 import type { Clock } from '../base/clock.js';
+import { RateLimit } from '../base/log-limits.js';
 import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
 import { Guarantee } from '../base/ring.js';
 import type { GroupAppender, GroupProxy, Position, Ring, RingGroup } from '../base/ring.js';
-import { RateLimitedLog } from './rate-limit.js';
 import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
 import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
 
@@ -66,18 +66,17 @@ export class Router {
   synchronizing = false;
   /** Which services the members have; the host sets it. */
   servicesOf: NonNullable<ServiceRing['servicesOf']> = () => undefined;
-  private readonly limited: RateLimitedLog;
+  private readonly limit = new RateLimit(1);
   private readonly group: RingGroup;
   private waiting: (() => void)[] = [];
 
   constructor(
     readonly ring: Ring,
-    clock: Clock,
-    log: Logger,
+    private readonly clock: Clock,
+    private readonly log: Logger,
     /** This node's byte order, in which it writes; true if not given. */
     private readonly littleEndian = true,
   ) {
-    this.limited = new RateLimitedLog(log, clock);
     this.group = ring.join(SERVICE_GROUP, (message, sender) => this.receive(message, sender));
   }
 
@@ -132,7 +131,7 @@ export class Router {
     const fn = id & 0xffff;
     if (fn >= target.functions) {
       this.counters.unknownFunction++;
-      this.limited.write('warning', `fn ${service} ${sender}`, () => {
+      this.warn(`fn ${service} ${sender}`, () => {
         const has = `${target.name} of this node has functions 0 to ${target.functions - 1}`;
         return `node ${sender} sent message ${fn} of service ${target.name}: ignored (${has}; is that node newer?)`;
       });
@@ -144,15 +143,21 @@ export class Router {
     } catch (error) {
       rethrowViolation(error);
       this.counters.malformed++;
-      this.limited.write('warning', `malformed ${id} ${sender}`, () => {
+      this.warn(`malformed ${id} ${sender}`, () => {
         return `node ${sender} sent a malformed message ${fn} of service ${target.name}, dropped: ${(error as Error).message}`;
       });
     }
   }
 
+  private warn(key: string, text: () => string): void {
+    const suppressed = this.limit.suppressed(key);
+    if (!this.limit.admits(key, this.clock.now())) return;
+    this.log.log('warning', text() + (suppressed > 0 ? ` (and ${suppressed} more like it since the last line)` : ''));
+  }
+
   private badHeader(sender: number, what: string): void {
     this.counters.badHeader++;
-    this.limited.write('warning', `header ${sender}`, () => `message from node ${sender} dropped: ${what}`);
+    this.warn(`header ${sender}`, () => `message from node ${sender} dropped: ${what}`);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
-import { isPowerOfTwo } from '../base/sparse-log.js';
+import { isPowerOfTwo } from '../base/log-limits.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
 import type { LinkSocket, PacketBatch } from '../net/link-socket.js';

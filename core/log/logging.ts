@@ -1,9 +1,9 @@
+import { RATE_LIMIT_PERIOD_MS, RateLimit } from '../base/log-limits.js';
 import { subsystemKey } from '../base/subsystems.js';
 import { ConfigError } from '../config/errors.js';
 import { FileSink, StderrSink, tryFile } from './file-sink.js';
 import { formatLine, rankOf } from './line.js';
 import { LogTarget } from './log-target.js';
-import { RepeatFilter } from './repeat-filter.js';
 import { FACILITY_NUMBERS, SyslogSink } from './syslog-sink.js';
 import type { Logger, LoggerOf, Severity } from '../base/logger.js';
 import type { LoggingConfig, LogTargets } from '../config/model.js';
@@ -85,7 +85,12 @@ const SYSLOG = 'syslog';
 class TargetedLogging implements Logging {
   private targets = new Map<string, LogTarget>();
   private readonly loggers = new Map<string, SubsystemLogger>();
-  private readonly repeats = new RepeatFilter((line) => this.loggerOf(line.subsystem).write(line));
+  /** Five equal lines are written in a period; a flood of bad input could cause any number. */
+  private readonly repeats = new RateLimit<LogLine>(5, (line, count) =>
+    this.loggerOf(line.subsystem).write({ ...line, timeMs: Date.now(), text: `(${count} more times) ${line.text}` }),
+  );
+  private repeatsTimer: NodeJS.Timeout | undefined;
+  private suppressed = 0;
   private lostBefore = 0;
   private closed = false;
   /** Targets that a reload removed, until their last lines are written. */
@@ -103,7 +108,7 @@ class TargetedLogging implements Logging {
   readonly loggerOf = (subsystem: string): SubsystemLogger => {
     let logger = this.loggers.get(subsystem);
     if (logger === undefined) {
-      logger = new SubsystemLogger(subsystem, this.repeats);
+      logger = new SubsystemLogger(subsystem, (line) => this.admits(line));
       logger.routes = this.closed ? [] : this.routesOf(subsystem);
       logger.recent = this.kept;
       this.loggers.set(subsystem, logger);
@@ -114,7 +119,7 @@ class TargetedLogging implements Logging {
   get counters(): LogCounters {
     const lost = [...this.targets.values()].reduce((sum, target) => sum + target.lost, this.lostBefore);
     const failure = [...this.targets.values()].find((target) => target.failure !== undefined)?.failure;
-    return { lost, suppressed: this.repeats.suppressed, ...(failure === undefined ? {} : { failure }) };
+    return { lost, suppressed: this.suppressed, ...(failure === undefined ? {} : { failure }) };
   }
 
   reconfigure(logging: LoggingConfig): void {
@@ -140,12 +145,12 @@ class TargetedLogging implements Logging {
   }
 
   async flush(): Promise<void> {
-    this.repeats.report();
+    this.reportRepeats();
     await Promise.all([...[...this.targets.values()].map((target) => target.flush()), ...this.closing]);
   }
 
   async close(): Promise<void> {
-    this.repeats.report();
+    this.reportRepeats();
     this.closed = true;
     for (const logger of this.loggers.values()) logger.routes = [];
     await Promise.all([...[...this.targets.values()].map((target) => target.close()), ...this.closing]);
@@ -212,6 +217,19 @@ class TargetedLogging implements Logging {
     for (const [other, target] of this.targets) if (other !== key) target.push(line);
   }
 
+  private admits(line: LogLine): boolean {
+    if (this.repeats.admits(`${line.rank} ${line.subsystem} ${line.text}`, line.timeMs, line)) return true;
+    this.suppressed++;
+    this.repeatsTimer ??= setTimeout(() => this.reportRepeats(), RATE_LIMIT_PERIOD_MS).unref();
+    return false;
+  }
+
+  private reportRepeats(): void {
+    clearTimeout(this.repeatsTimer);
+    this.repeatsTimer = undefined;
+    this.repeats.flush();
+  }
+
   private routesOf(subsystem: string): Route[] {
     const settings = this.logging.subsystems.get(subsystemKey(subsystem)) ?? this.logging;
     const facility = FACILITY_NUMBERS[settings.syslogFacility] ?? FACILITY_NUMBERS['daemon']!;
@@ -272,7 +290,7 @@ class SubsystemLogger implements Logger {
 
   constructor(
     private readonly subsystem: string,
-    private readonly repeats: RepeatFilter,
+    private readonly admits: (line: LogLine) => boolean,
   ) {}
 
   set routes(routes: readonly Route[]) {
@@ -297,7 +315,7 @@ class SubsystemLogger implements Logger {
     const rank = rankOf(severity);
     if (rank > this.leastSevere) return;
     const line = newLine(this.subsystem, rank, text);
-    if (rank >= DEBUG_RANK || this.repeats.admits(line)) this.write(line);
+    if (rank >= DEBUG_RANK || this.admits(line)) this.write(line);
   }
 
   /** Writes a line, bypassing the repeat filter. */

@@ -1,4 +1,5 @@
 import { CsErrorCode } from '../base/errors.js';
+import { isPowerOfTwo } from '../base/log-limits.js';
 import type { Logger } from '../base/logger.js';
 import { MalformedMessage } from '../base/message-view.js';
 import type { Client, RequestHandler } from '../host/service-engine.js';
@@ -15,10 +16,7 @@ export class Refusals {
   constructor(private readonly logger: Logger) {}
 
   note(what: string): void {
-    this.count++;
-    if ((this.count & (this.count - 1)) === 0) {
-      this.logger.log('warning', `${what} (ignored; ${this.count} such so far)`);
-    }
+    if (isPowerOfTwo(++this.count)) this.logger.log('warning', `${what} (ignored; ${this.count} such so far)`);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
-import { isPowerOfTwo } from '../base/sparse-log.js';
+import { isPowerOfTwo } from '../base/log-limits.js';
 import { Guarantee, formatRingId } from '../base/ring.js';
 import type { Configuration, OrderedMulticast, RingGroup, RingId } from '../base/ring.js';
 import {

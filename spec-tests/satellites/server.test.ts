@@ -5,7 +5,7 @@ import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { EntryWriter } from '../../core/satellites/link/entries.js';
 import { Wish, sealHello } from '../../core/satellites/link/greeting.js';
 import { satelliteKey } from '../../core/satellites/link/keys.js';
-import { NOWHERE } from '../../core/satellites/place.js';
+import { NOWHERE } from '../../core/relay/place.js';
 import { MASTER, PORT, World, hostOf, word } from './world.js';
 import type { TestParent } from './world.js';
 

@@ -5,7 +5,7 @@ import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { LinkTimes, SatelliteLinks, ServerRules } from '../../satellites/server/messages.js';
 import { SATELLITE_LINKS, satellitesPlugin } from '../../services/satellites/index.js';
-import type { TuningEngine } from '../../services/tuning/index.js';
+import { isChorale } from '../../services/tuning/index.js';
 import { usable } from '../node-transport.js';
 import { ServerThread } from '../satellites/server-thread.js';
 import { portsPart } from './machine.js';
@@ -46,7 +46,7 @@ function servicesOf(daemon: Composition): Plugin[] {
   const plugin = satellitesPlugin({
     counted: quorum.provider === 'corosync_votequorum',
     times: () => linkTimesOf(daemon.config),
-    isChorale: (member) => (daemon.node.host.service('tuning')!.engine as TuningEngine).hasSpoken(member),
+    isChorale: (member) => isChorale(daemon.node.host, member),
     clients: () => daemon.node.clients,
     address: `${satellites.host}:${satellites.port}`,
   });

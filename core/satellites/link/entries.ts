@@ -1,8 +1,10 @@
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
-import { PLACE_BYTES, readPlace, writePlace } from '../place.js';
-import type { Place } from '../place.js';
+import type { Place } from '../../relay/place.js';
 import { Writer } from './writer.js';
+
+/** Bytes of a place in a message. */
+export const PLACE_BYTES = 16;
 
 /*
  * What a frame holds, opened. To a satellite: flags, a zero byte, and the place up to which it has everything when it has applied the
@@ -213,3 +215,12 @@ export const KEYS_ANEW = 1;
 
 /** What a satellite may ask its parent. */
 export const Question = { SATELLITES: 7, PROCESSES: 8 } as const;
+
+export function writePlace(writer: Writer, { ringId, frame }: Place): void {
+  writer.u32(frame).u32(ringId.representative).u64(ringId.seq);
+}
+
+export function readPlace(message: MessageView, at: number): Place {
+  const ringId = { representative: message.u32(at + 4), seq: Number(message.u64(at + 8)) };
+  return { ringId, frame: message.u32(at) };
+}

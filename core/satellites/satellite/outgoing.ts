@@ -1,7 +1,7 @@
 import { concat } from '../../base/bytes.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
-import { isAfter } from '../place.js';
+import { isAfter } from '../../relay/place.js';
 
 /** What may be under way: then programs wait. One message may be longer. */
 const MESSAGES_MOST = 64;

@@ -5,13 +5,13 @@ import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Stream, StreamAddress, Streams } from '../../base/streams.js';
 import { ByteQueue } from '../link/byte-queue.js';
-import { EntryType, EntryWriter, UNIT_HEAD, entriesOf, readUnitHead } from '../link/entries.js';
+import { EntryType, EntryWriter, UNIT_HEAD, entriesOf, readUnitHead, writePlace } from '../link/entries.js';
 import type { Entry } from '../link/entries.js';
 import { FrameReader, FrameSealer } from '../link/frames.js';
 import { isTaken, sealHello, takeWelcome } from '../link/greeting.js';
 import type { Hello, LinkKeys, Welcome } from '../link/greeting.js';
-import { NOWHERE, writePlace } from '../place.js';
-import type { Place } from '../place.js';
+import { NOWHERE } from '../../relay/place.js';
+import type { Place } from '../../relay/place.js';
 
 const CONNECT_MS = 1000;
 const GREETING_MS = 2000;

@@ -3,7 +3,7 @@ import type { Entropy } from '../../base/entropy.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
-import { isPowerOfTwo } from '../../base/sparse-log.js';
+import { isPowerOfTwo } from '../../base/log-limits.js';
 import type { StreamAddress } from '../../base/streams.js';
 import {
   EntryType,
@@ -14,6 +14,7 @@ import {
   numbersFrom,
   readKeys,
   readQuorum,
+  writePlace,
 } from '../link/entries.js';
 import type { Entry, KeyNews, QuorumWord } from '../link/entries.js';
 import { Answer, Wish } from '../link/greeting.js';
@@ -21,8 +22,8 @@ import type { ParentInfo, Welcome } from '../link/greeting.js';
 import { writeName } from '../link/group-entries.js';
 import { readTunnel, writeTunnel } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
-import { NOWHERE, writePlace } from '../place.js';
-import type { Place } from '../place.js';
+import { NOWHERE } from '../../relay/place.js';
+import type { Place } from '../../relay/place.js';
 import { Lease } from './lease.js';
 import { ParentLink } from './parent-link.js';
 import type { LinkOwner, LinkSurroundings, ReceivedUnit } from './parent-link.js';

@@ -2,7 +2,7 @@ import type { Cipher } from '../../base/cipher.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import type { MessageView } from '../../base/message-view.js';
 import { printable } from '../../base/printable.js';
-import { isPowerOfTwo } from '../../base/sparse-log.js';
+import { isPowerOfTwo } from '../../base/log-limits.js';
 import type { Stream, StreamListener } from '../../base/streams.js';
 import { ByteQueue } from '../link/byte-queue.js';
 import { Answer, isTaken, openHello, sealWelcome, takeHello } from '../link/greeting.js';

@@ -3,8 +3,8 @@ import type { RingId } from '../../base/ring.js';
 import type { KeyNews, QuorumWord } from '../link/entries.js';
 import type { ParentInfo } from '../link/greeting.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
-import type { Place } from '../place.js';
-import type { OrderChunk } from './order-log.js';
+import type { Place } from '../../relay/place.js';
+import type { OrderChunk } from '../../relay/order-log.js';
 
 /*
  * What the ring's side of a parent and the server of its satellites say to each other. Plain data: the server may run on a thread of

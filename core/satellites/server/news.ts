@@ -1,7 +1,7 @@
 import { u32Bytes } from '../../base/bytes.js';
 import { EntryType, EntryWriter, FRAME_BYTES, KEYS_ANEW, UNIT_HEAD, writeKey, writeQuorum } from '../link/entries.js';
 import type { KeyNews, MoveReason } from '../link/entries.js';
-import { beginOf } from '../place.js';
+import { beginOf } from '../../relay/place.js';
 import type { ClusterPicture, LinkTimes } from './messages.js';
 
 /** cmap's type of a u32. */

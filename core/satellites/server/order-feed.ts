@@ -1,17 +1,19 @@
 import type { MessageView } from '../../base/message-view.js';
 import { nameText } from '../link/group-entries.js';
-import { PLACE_BYTES, isNowhere, readPlace } from '../place.js';
-import type { Place } from '../place.js';
+import { isNowhere } from '../../relay/place.js';
+import { PLACE_BYTES, readPlace } from '../link/entries.js';
+import type { Place } from '../../relay/place.js';
 import { Batches } from './batches.js';
 import type { Feed } from './feed.js';
-import { OrderLog } from './order-log.js';
-import type { OrderChunk } from './order-log.js';
-import { OrderReader } from './order-reader.js';
+import { OrderLog } from '../../relay/order-log.js';
+import type { OrderChunk } from '../../relay/order-log.js';
+import { OrderReader, indexed } from './order-reader.js';
+import type { LoggedChunk } from './order-reader.js';
 import type { Session } from './session.js';
 
 /** Gives satellites what their groups go through, each at its own pace: nothing is queued for one but what its socket has. */
 export class OrderFeed {
-  private readonly log: OrderLog;
+  private readonly log: OrderLog<LoggedChunk>;
   /** Satellites get nothing: they are to find a better parent first. */
   isHeld = false;
 
@@ -34,7 +36,7 @@ export class OrderFeed {
   }
 
   add(chunk: OrderChunk): void {
-    this.log.add(chunk);
+    this.log.add(indexed(chunk));
   }
 
   passed(place: Place): void {

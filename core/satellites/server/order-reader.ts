@@ -1,9 +1,21 @@
+import { MessageView } from '../../base/message-view.js';
 import { formatRingId, sameRing } from '../../base/ring.js';
-import { EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
-import { isAfter, isNowhere } from '../place.js';
-import type { Place } from '../place.js';
-import { firstBehind } from './order-log.js';
-import type { LoggedChunk, OrderLog } from './order-log.js';
+import { ENTRY_HEAD, EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
+import { isAfter, isNowhere } from '../../relay/place.js';
+import type { Place } from '../../relay/place.js';
+import { firstBehind } from '../../relay/order-log.js';
+import type { OrderChunk, OrderLog } from '../../relay/order-log.js';
+import { audienceOf } from '../link/group-entries.js';
+
+/** A chunk with what readers choose by. */
+export interface LoggedChunk extends OrderChunk {
+  /** The group that each entry is about; empty: it is for all. */
+  readonly groups: readonly string[];
+  /** The satellite that each entry is for; 0: for all that are in the group. */
+  readonly satellites: Uint32Array;
+}
+
+const FOR_ONE: ReadonlySet<number> = new Set([EntryType.GROUP, EntryType.LEFT, EntryType.CONFIRM]);
 
 /** A unit that was read, and where its reader is behind it. */
 export interface Reading {
@@ -28,7 +40,7 @@ export class OrderReader {
    * @param groups that it is in there
    */
   constructor(
-    private readonly log: OrderLog,
+    private readonly log: OrderLog<LoggedChunk>,
     private readonly satellite: number,
     private next: number,
     private place: Place,
@@ -137,4 +149,22 @@ function typeAt(chunk: LoggedChunk, i: number): number {
 
 function entryAt(chunk: LoggedChunk, i: number): Uint8Array {
   return chunk.bytes.subarray(startOf(chunk, i), chunk.ends[i]);
+}
+
+export function indexed(chunk: OrderChunk): LoggedChunk {
+  const { ends, bytes } = chunk;
+  const groups: string[] = [];
+  const satellites = new Uint32Array(ends.length);
+  const whole = MessageView.over(bytes);
+  const body = new MessageView();
+  const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  let at = 0;
+  ends.forEach((end, i) => {
+    body.set(bytes, data, at + ENTRY_HEAD, end - at - ENTRY_HEAD, true);
+    const { group, satellite } = audienceOf(body, FOR_ONE.has(whole.u8(at)));
+    groups.push(group);
+    satellites[i] = satellite;
+    at = end;
+  });
+  return { ...chunk, groups, satellites };
 }

@@ -10,7 +10,7 @@ import { Answer, Wish } from '../link/greeting.js';
 import type { Hello, ParentInfo, Welcome } from '../link/greeting.js';
 import { readTunnel, writeTunnel } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
-import { beginOf, isNowhere } from '../place.js';
+import { beginOf, isNowhere } from '../../relay/place.js';
 import { Batches } from './batches.js';
 import { Feed } from './feed.js';
 import { Greeter } from './greeter.js';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
-import { isPowerOfTwo } from '../../base/sparse-log.js';
+import { isPowerOfTwo } from '../../base/log-limits.js';
 import { ringExtension } from '../../host/service-engine.js';
 import { Reason, RingFn, processBody } from '../../protocol/cpg.js';
 import type { Address } from '../../protocol/cpg.js';
@@ -19,7 +19,7 @@ import {
 import { isNewer } from '../../satellites/server/messages.js';
 import { Writer } from '../../satellites/link/writer.js';
 import type { LinkName, SentMessage } from '../../satellites/server/messages.js';
-import type { OrderChunk } from '../../satellites/server/order-log.js';
+import type { OrderChunk } from '../../relay/order-log.js';
 import type { CpgEngine } from '../cpg/engine.js';
 import { setMark } from '../cpg/outside.js';
 import type { DeliveredMessage, OutsideMark, OutsideNodes, OutsideVoice } from '../cpg/outside.js';

@@ -2,9 +2,9 @@ import type { Clock } from '../../base/clock.js';
 import type { Position, RingId } from '../../base/ring.js';
 import type { EntryType } from '../../satellites/link/entries.js';
 import { Writer } from '../../satellites/link/writer.js';
-import { isAfter } from '../../satellites/place.js';
-import type { Place } from '../../satellites/place.js';
-import type { OrderChunk, Section } from '../../satellites/server/order-log.js';
+import { isAfter } from '../../relay/place.js';
+import type { Place } from '../../relay/place.js';
+import type { OrderChunk, Section } from '../../relay/order-log.js';
 
 /** Of an entry that stands before the first message of its ring. */
 const AT_BEGIN = -1;

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { RingId } from '../../base/ring.js';
 import type { KeyNews, QuorumWord } from '../../satellites/link/entries.js';
-import type { Place } from '../../satellites/place.js';
+import type { Place } from '../../relay/place.js';
 import type { LinkTimes, ServerOrder } from '../../satellites/server/messages.js';
 import { TrackEvent } from '../../protocol/cmap.js';
 import type { Icmap } from '../cmap/icmap.js';

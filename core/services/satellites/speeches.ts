@@ -1,6 +1,6 @@
 import type { SpeechRecord } from '../../protocol/satellites.proto.js';
 import type { LinkName } from '../../satellites/server/messages.js';
-import { isAfter } from '../../satellites/place.js';
+import { isAfter } from '../../relay/place.js';
 
 /** A ring node that speaks for satellites: its id, and the life of its engine. */
 export interface Speaker {

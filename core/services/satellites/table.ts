@@ -1,7 +1,7 @@
 import { isNewer } from '../../satellites/server/messages.js';
 import type { LinkName } from '../../satellites/server/messages.js';
 import type { SatelliteRecord, SpeechRecord } from '../../protocol/satellites.proto.js';
-import { isAfter } from '../../satellites/place.js';
+import { isAfter } from '../../relay/place.js';
 import { Speeches } from './speeches.js';
 
 /** Of a satellite that has to begin anew: none of its own can go on as this one. */

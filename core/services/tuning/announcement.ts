@@ -1,4 +1,5 @@
 import type { MessageView } from '../../base/message-view.js';
+import { sameRing } from '../../base/ring.js';
 import type { RingId, RingTuning } from '../../base/ring.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';
 
@@ -51,4 +52,31 @@ export function decodeAnnouncement(message: MessageView): Announcement | string 
     ringId: { representative: message.u32(20), seq: Number(message.u64(24)) },
     tuning: { windowSize, maxMessages },
   };
+}
+
+/**
+ * The announcements on the current ring. Every Chorale node announces itself on each ring and no Corosync node does, so they
+ * tell the two apart. Window tuning is only one reader of them.
+ */
+export class Announcements {
+  /** The latest of each member. */
+  readonly byMember = new Map<number, RingTuning>();
+  private ringId: RingId | undefined;
+
+  /** @param ringId undefined between two rings */
+  reset(ringId: RingId | undefined): void {
+    this.ringId = ringId;
+    this.byMember.clear();
+  }
+
+  isChorale(member: number): boolean {
+    return this.byMember.has(member);
+  }
+
+  /** False: the announcement is for an earlier ring, and waited for the token while this one was formed. */
+  add(sender: number, { ringId, tuning }: Announcement): boolean {
+    if (this.ringId === undefined || !sameRing(ringId, this.ringId)) return false;
+    this.byMember.set(sender, tuning);
+    return true;
+  }
 }

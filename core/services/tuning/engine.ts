@@ -3,11 +3,10 @@ import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
-import { sameRing } from '../../base/ring.js';
 import type { Configuration, MessageReceiver, RingId, RingTuning, TuningLimits } from '../../base/ring.js';
 import { Refusals, ringHandlers } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
-import { ANNOUNCEMENT_BYTES, decodeAnnouncement, encodeAnnouncement } from './announcement.js';
+import { ANNOUNCEMENT_BYTES, Announcements, decodeAnnouncement, encodeAnnouncement } from './announcement.js';
 import { AdaptiveWindow } from './window.js';
 
 /** Far from Corosync's services (0 to 31) and from those that Chorale's plugins have: Corosync ignores its messages. */
@@ -52,13 +51,12 @@ export class TuningEngine implements ServiceEngine {
   readonly priority = 50;
   readonly version = 1;
   readonly messages: readonly MessageReceiver[];
+  readonly announcements = new Announcements();
   private readonly refusals: Refusals;
   private readonly outbox: Outbox;
   private readonly timer: Timer;
   private window: AdaptiveWindow | undefined;
   private configuration: Configuration | undefined;
-  /** What each member of the present ring said last. */
-  private readonly said = new Map<number, RingTuning>();
   private agreed: RingTuning | undefined;
   /** This node's last announcement is on its way. */
   private announcing = false;
@@ -83,7 +81,7 @@ export class TuningEngine implements ServiceEngine {
   configurationChanged(configuration: Configuration): void {
     const limits = this.dependencies.node().tuningLimits;
     this.configuration = configuration.kind === 'regular' ? configuration : undefined;
-    this.said.clear();
+    this.announcements.reset(this.configuration?.ringId);
     this.agreed = undefined;
     this.timer.stop();
     if (limits === undefined || this.configuration === undefined) return;
@@ -92,15 +90,10 @@ export class TuningEngine implements ServiceEngine {
     this.timer.start(LOOK_MS);
   }
 
-  /** Whether a member of the ring has announced itself: every Chorale node does, and no Corosync node. */
-  hasSpoken(member: number): boolean {
-    return this.said.has(member);
-  }
-
   dump(): unknown {
     return {
       agreed: this.agreed ?? null,
-      said: Object.fromEntries(this.said),
+      said: Object.fromEntries(this.announcements.byMember),
       refused: this.refusals.count,
     };
   }
@@ -118,17 +111,15 @@ export class TuningEngine implements ServiceEngine {
       this.refusals.note(`the announcement of node ${sender} ${announcement}`);
       return;
     }
-    // One that waited for the token while another ring was formed.
-    if (configuration === undefined || !sameRing(announcement.ringId, configuration.ringId)) return;
+    if (configuration === undefined || !this.announcements.add(sender, announcement)) return;
     if (sender === this.dependencies.ring.nodeId) this.announcing = false;
-    this.said.set(sender, announcement.tuning);
-    if (this.said.size === configuration.members.length) this.agree(configuration);
+    if (this.announcements.byMember.size === configuration.members.length) this.agree(configuration);
   }
 
   /** All members have said what they can: the same message tells each of them, and all use the same from here. */
   private agree({ ringId }: Configuration): void {
-    const { dependencies, said } = this;
-    const all = [...said.values()];
+    const { dependencies } = this;
+    const all = [...this.announcements.byMember.values()];
     const tuning = {
       windowSize: Math.min(...all.map(({ windowSize }) => windowSize)),
       maxMessages: Math.min(...all.map(({ maxMessages }) => maxMessages)),

@@ -1,11 +1,17 @@
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
+import type { PluginHost } from '../../host/plugin-host.js';
 import type { RingId, RingTuning } from '../../base/ring.js';
 import { TUNING_SERVICE_ID, TuningEngine } from './engine.js';
 import type { TunedNode } from './engine.js';
 
 export { TUNING_SERVICE_ID, TuningEngine } from './engine.js';
 export type { TunedNode } from './engine.js';
+
+/** Whether a member of the current ring runs Chorale, of any version, and not Corosync. */
+export function isChorale(host: PluginHost, member: number): boolean {
+  return (host.service('tuning')!.engine as TuningEngine).announcements.isChorale(member);
+}
 
 /**
  * The plugin that has the members of a ring agree on its windows. `node` is asked for once the node runs; `tuned` is told

@@ -1,6 +1,6 @@
 import { MalformedMessage, MessageView } from '../../base/message-view.js';
 import type { Logger } from '../../base/logger.js';
-import { isPowerOfTwo } from '../../base/sparse-log.js';
+import { isPowerOfTwo } from '../../base/log-limits.js';
 import type { MessageReceiver } from '../../base/ring.js';
 import type { PackingCounters } from './counters.js';
 

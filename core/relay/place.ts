@@ -1,6 +1,4 @@
-import type { MessageView } from '../base/message-view.js';
 import type { RingId } from '../base/ring.js';
-import type { Writer } from './link/writer.js';
 
 /** A point of the ring's one order, by a name that all members know it by: behind everything that ends in a frame. */
 export interface Place {
@@ -8,9 +6,6 @@ export interface Place {
   /** Totem's sequence number, which wraps around. */
   readonly frame: number;
 }
-
-/** Bytes of a place in a message. */
-export const PLACE_BYTES = 16;
 
 /** Whoever has seen nothing is here. */
 export const NOWHERE: Place = { ringId: { representative: 0, seq: 0 }, frame: 0 };
@@ -27,13 +22,4 @@ export function isAfter(frame: number, other: number): boolean {
 
 export function isNowhere({ ringId }: Place): boolean {
   return ringId.seq === 0 && ringId.representative === 0;
-}
-
-export function writePlace(writer: Writer, { ringId, frame }: Place): void {
-  writer.u32(frame).u32(ringId.representative).u64(ringId.seq);
-}
-
-export function readPlace(message: MessageView, at: number): Place {
-  const ringId = { representative: message.u32(at + 4), seq: Number(message.u64(at + 8)) };
-  return { ringId, frame: message.u32(at) };
 }

@@ -1,10 +1,7 @@
-import { MessageView } from '../../base/message-view.js';
-import type { RingId } from '../../base/ring.js';
-import { sameRing } from '../../base/ring.js';
-import { ENTRY_HEAD, EntryType } from '../link/entries.js';
-import { audienceOf } from '../link/group-entries.js';
-import { isAfter } from '../place.js';
-import type { Place } from '../place.js';
+import type { RingId } from '../base/ring.js';
+import { sameRing } from '../base/ring.js';
+import { isAfter } from './place.js';
+import type { Place } from './place.js';
 
 /** Bytes that a log keeps besides its entries, for each and for each chunk. */
 const ENTRY_COST = 32;
@@ -17,13 +14,13 @@ export interface Section {
   readonly first: number;
 }
 
-/** A piece of the order that every member of the ring has: what satellites may be told. */
+/** A piece of the order that every member of the ring has: what may be relayed. */
 export interface OrderChunk {
   /** The rings that its entries belong to, the oldest first. */
   readonly sections: readonly Section[];
   /** It leads from one ring to the next: all of it or nothing. */
   readonly isStep: boolean;
-  /** Satellites that have said something before its end which is not in here: only another side of the ring has heard it. */
+  /** Readers whose own messages are missing before its end: only another partition received them. */
   readonly unheard: readonly number[];
   /** On the last of the rings there is nothing before the end of this frame that is not here, or was before. */
   readonly through: number;
@@ -33,23 +30,13 @@ export interface OrderChunk {
   readonly bytes: Uint8Array;
 }
 
-/** A chunk with what readers choose by. */
-export interface LoggedChunk extends OrderChunk {
-  /** The group that each entry is about; empty: it is for all. */
-  readonly groups: readonly string[];
-  /** The satellite that each entry is for; 0: for all that are in the group. */
-  readonly satellites: Uint32Array;
-}
-
-const FOR_ONE: ReadonlySet<number> = new Set([EntryType.GROUP, EntryType.LEFT, EntryType.CONFIRM]);
-
-/** A parent's memory of what the ring has ordered last, for satellites that come from another parent or are slow. */
-export class OrderLog {
-  private readonly chunks: LoggedChunk[] = [];
+/** The latest part of the ring's order, for readers outside the ring that are slow or come from another ring node. */
+export class OrderLog<Chunk extends OrderChunk> {
+  private readonly chunks: Chunk[] = [];
   /** Number of the first chunk that is kept. */
   first = 0;
   private bytes = 0;
-  /** Numbers of the last chunks that lack something that a satellite has said. */
+  /** Numbers of the last chunks that lack something that a reader has said. */
   private readonly unheard = new Map<number, number>();
   /** Where the order begins for those who have nothing. */
   private head: Place | undefined;
@@ -68,34 +55,34 @@ export class OrderLog {
     return this.head;
   }
 
-  at(number: number): LoggedChunk {
+  at(number: number): Chunk {
     return this.chunks[number - this.first]!;
   }
 
-  add(chunk: OrderChunk): void {
+  add(chunk: Chunk): void {
     const { ringId } = chunk.sections.at(-1)!;
-    for (const satellite of chunk.unheard) this.unheard.set(satellite, this.end);
-    this.chunks.push(indexed(chunk));
+    for (const reader of chunk.unheard) this.unheard.set(reader, this.end);
+    this.chunks.push(chunk);
     this.bytes += costOf(chunk);
     this.head = { ringId, frame: chunk.through };
     while (this.bytes > this.most && this.chunks.length > 1) this.forgetFirst();
   }
 
-  /** Nothing has come up to this place that satellites would be told. */
+  /** Nothing has come up to this place that would be relayed. */
   passed(place: Place): void {
     this.begin ??= place;
     this.head = place;
   }
 
-  /** Whether all that a satellite needs is here from a chunk on: nothing is forgotten, and nothing that it has said is missing. */
-  has(satellite: number, from: number): boolean {
-    return from >= this.first && from > (this.unheard.get(satellite) ?? -1);
+  /** Whether all that a reader needs is here from a chunk on: nothing is forgotten, and nothing that it has said is missing. */
+  has(reader: number, from: number): boolean {
+    return from >= this.first && from > (this.unheard.get(reader) ?? -1);
   }
 
-  /** Number of the chunk from which on a satellite reads that has everything up to a place; undefined: what it lacks is not known. */
-  find(place: Place, satellite: number): number | undefined {
+  /** Number of the chunk from which on a reader reads that has everything up to a place; undefined: what it lacks is not known. */
+  find(place: Place, reader: number): number | undefined {
     const from = this.behind(place);
-    return from !== undefined && this.has(satellite, from) ? from : undefined;
+    return from !== undefined && this.has(reader, from) ? from : undefined;
   }
 
   private behind(place: Place): number | undefined {
@@ -144,22 +131,4 @@ export function firstBehind({ sections, frames }: OrderChunk, place: Place): num
 
 function costOf({ bytes, frames }: OrderChunk): number {
   return bytes.length + ENTRY_COST * frames.length + CHUNK_COST;
-}
-
-function indexed(chunk: OrderChunk): LoggedChunk {
-  const { ends, bytes } = chunk;
-  const groups: string[] = [];
-  const satellites = new Uint32Array(ends.length);
-  const whole = MessageView.over(bytes);
-  const body = new MessageView();
-  const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  let at = 0;
-  ends.forEach((end, i) => {
-    body.set(bytes, data, at + ENTRY_HEAD, end - at - ENTRY_HEAD, true);
-    const { group, satellite } = audienceOf(body, FOR_ONE.has(whole.u8(at)));
-    groups.push(group);
-    satellites[i] = satellite;
-    at = end;
-  });
-  return { ...chunk, groups, satellites };
 }
