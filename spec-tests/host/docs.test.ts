@@ -97,8 +97,8 @@ describe('the plugin tutorial and reference', () => {
       writeBlocks(folder);
       writePrograms(folder);
       writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-      // Whatever a program can import, and each declaration that it reaches.
-      const names = Object.keys(PACKAGE.exports).filter((name) => !name.endsWith('.json'));
+      // Every export and the declarations that it reaches, except `sdk/cli`: its API has Node's streams, as plugins.md says.
+      const names = Object.keys(PACKAGE.exports).filter((name) => !name.endsWith('.json') && name !== './sdk/cli');
       expect(names).to.include('./sdk');
       const imports = names.map((name, i) => `import * as library${i} from 'chorale${name.slice(1)}';`);
       const used = names.map((_, i) => `library${i}`).join(', ');
