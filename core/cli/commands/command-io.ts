@@ -1,15 +1,31 @@
 import type { Command } from 'commander';
 import type { DemoOptions } from '../demo/options.js';
 import type { DaemonChoice, Output } from './context.js';
+import type { Terminal } from './screen.js';
 import type { Style } from './style.js';
 
-/** A terminal as `chorale top` draws on it. */
-export type DrawingTerminal = Pick<NodeJS.WriteStream, 'write' | 'columns' | 'rows' | 'on' | 'off'>;
+// These types are part of the SDK, which has to compile without the type declarations of Node.js.
+
+/** A terminal whose size can change. */
+export interface DrawingTerminal extends Terminal {
+  on(event: 'resize', listener: () => void): unknown;
+  off(event: 'resize', listener: () => void): unknown;
+}
+
+/** The part of `process.stdin` that commands use. */
+export interface StandardInput extends AsyncIterable<Uint8Array> {
+  readonly isTTY: boolean;
+  setRawMode(isRaw: boolean): this;
+  resume(): unknown;
+  pause(): unknown;
+  on(event: 'data' | 'end', listener: (bytes: Uint8Array) => void): unknown;
+  off(event: 'data' | 'end', listener: (bytes: Uint8Array) => void): unknown;
+}
 
 /** The input and output of a command. */
 export interface CommandIo extends Output {
   readonly style: Style;
-  readonly stdin: NodeJS.ReadStream;
+  readonly stdin: StandardInput;
   /** The terminal that standard output is; missing when it is a pipe or a file. */
   readonly terminal?: DrawingTerminal;
   /** Bytes to standard output, as they are. */

@@ -1,5 +1,3 @@
-import type { WriteStream } from 'node:tty';
-
 const ENTER = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const LEAVE = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 /** Terminals that know it show a frame only when it is whole. */
@@ -9,7 +7,11 @@ const CLEAR = '\u001b[2J';
 const CLEAR_LINE = '\u001b[K';
 
 /** The part of a terminal that a screen needs. */
-export type Terminal = Pick<WriteStream, 'write' | 'columns' | 'rows'>;
+export interface Terminal {
+  readonly columns: number;
+  readonly rows: number;
+  write(text: string): unknown;
+}
 
 /**
  * Draws whole frames on a terminal's alternate screen: only lines that differ from the last frame are written, so that

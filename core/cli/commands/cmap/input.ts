@@ -20,7 +20,7 @@ const LONG: Readonly<Record<string, CmapTypeName>> = {
 };
 
 /** Reads a value that a person wrote; for `bin` it is the name of a file. Rejects with a CommandError. */
-export async function inputOf(typeText: string, text: string, stdin: NodeJS.ReadableStream): Promise<TypedInput> {
+export async function inputOf(typeText: string, text: string, stdin: AsyncIterable<Uint8Array>): Promise<TypedInput> {
   const type = LONG[typeText] ?? typeText;
   if (type !== 'binary') return plainInput(typeText, text);
   try {

@@ -16,7 +16,7 @@ export type KeyOrder =
   | { readonly kind: 'delete'; readonly key: string; readonly prefix: boolean };
 
 /** Reads a key file whole, `-` is standard input. Rejects with a CommandError that names the line. */
-export async function readKeyFile(file: string, stdin: NodeJS.ReadableStream): Promise<KeyOrder[]> {
+export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>): Promise<KeyOrder[]> {
   let content: DecodedText;
   try {
     content = file === '-' ? decodeText(await buffer(stdin)) : await readTextFile(file);

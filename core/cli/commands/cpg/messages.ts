@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { openCpg } from '../../../client/cpg/index.js';
 import type { CpgEvent, CpgMember, CpgMemberChange } from '../../../client/cpg/index.js';
 import { followService } from '../context.js';
@@ -37,9 +37,9 @@ export async function send(
 }
 
 /** The lines of a stream, for `send` without texts. */
-export async function linesOf(input: Readable): Promise<string[]> {
+export async function linesOf(input: AsyncIterable<Uint8Array>): Promise<string[]> {
   const lines: string[] = [];
-  for await (const line of createInterface({ input })) lines.push(line);
+  for await (const line of createInterface({ input: Readable.from(input) })) lines.push(line);
   return lines;
 }
 

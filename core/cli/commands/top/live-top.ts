@@ -54,7 +54,7 @@ export class LiveTop {
     try {
       await new Promise<void>((resolve) => {
         this.quit = resolve;
-        stdin.on('end', resolve);
+        stdin.on('end', () => resolve());
         stop.addEventListener('abort', () => resolve(), { once: true });
         if (stop.aborted) resolve();
         this.take(first);
@@ -104,8 +104,8 @@ export class LiveTop {
     if (++this.shown === this.options.count) this.quit();
   }
 
-  private readonly typed = (bytes: Buffer): void => {
-    const text = bytes.toString();
+  private readonly typed = (bytes: Uint8Array): void => {
+    const text = Buffer.from(bytes).toString();
     // Arrow keys and the like come as escape sequences, which mean nothing here.
     if (text.startsWith('\u001b')) return;
     for (const key of text) this.key(key);
