@@ -8,15 +8,15 @@ BUILD ?= ../build/direct
 CXXFLAGS ?= -O2 -g -flto=auto
 
 LIBRARY = $(BUILD)/libchorale-direct.so.1
-SOURCES = $(wildcard *.cc) $(addprefix ../src/,address.cc interfaces.cc mapping.cc openssl.cc session_sealing.cc verbs_abi.cc verbs_device.cc \
-  verbs_library.cc verbs_queues.cc)
-OBJECTS = $(addprefix $(BUILD)/,$(notdir $(SOURCES:.cc=.o)))
-VPATH = ../src
+SOURCES = $(wildcard *.cc) address.cc interfaces.cc mapping.cc openssl.cc session_sealing.cc verbs_abi.cc verbs_device.cc verbs_library.cc \
+  verbs_queues.cc
+OBJECTS = $(addprefix $(BUILD)/,$(SOURCES:.cc=.o))
+VPATH = $(addprefix ../src/,crypto ipc udp verbs)
 
 $(LIBRARY): $(OBJECTS)
 	$(CXX) $(CXXFLAGS) -shared -Wl,-soname,libchorale-direct.so.1 -o $@ $^ $(LDFLAGS) -lcpg -lcfg -lcmap -lcorosync_common -ldl -pthread
 
-$(BUILD)/%.o: %.cc $(wildcard *.h ../src/*.h) Makefile
+$(BUILD)/%.o: %.cc $(wildcard *.h ../src/*.h ../src/*/*.h) Makefile
 	@mkdir -p $(BUILD)
 	$(CXX) -std=c++17 -Wall -Wextra -fPIC -fvisibility=hidden -D_GNU_SOURCE $(CPPFLAGS) $(CXXFLAGS) -c -o $@ $<
 
