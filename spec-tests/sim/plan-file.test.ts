@@ -18,7 +18,7 @@ describe('sim: plan files', () => {
   const loss = { at: 0, until: null, fault: { kind: 'loss', probability: 1 } };
   const steady = plan.traffic.find(({ kind }) => kind === 'steady')!;
   const wrong: [string, string | object, RegExp][] = [
-    ['no JSON', '{', /no JSON/],
+    ['no JSON', '{', /not valid JSON/],
     ['no object', '7', /the plan: expected an object/],
     ['a missing field', { ...plan, netmtu: undefined }, /netmtu is missing/],
     ['a number that is none', { ...plan, seed: 'x' }, /seed has to be a whole number from 0 to \d+, not "x"/],
