@@ -162,7 +162,7 @@ describe('daemon: the page (needs chromium)', () => {
       void dialog.accept();
     });
     await page.keyboard.press('Enter');
-    await page.getByText('has begun').waitFor();
+    await page.getByText(/has begun$/).waitFor();
     const name = 'safSu=a,safSg=web,safApp=shop';
     expect(questions).to.deep.equal([`lock ${name}?`]);
     const asked = served.daemon.asked.filter(([what]) => what === 'operate');

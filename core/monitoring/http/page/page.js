@@ -25,7 +25,7 @@ async function look() {
   try {
     const answer = await ask('cluster.json');
     if (answer.status === 401) return letIn();
-    if (!answer.ok) throw new Error(await answer.text());
+    if (!answer.ok) throw new Error((await answer.text()).trimEnd());
     picture = await answer.json();
   } catch (error) {
     document.body.classList.add('stale');
@@ -96,7 +96,7 @@ at('plugins').addEventListener('click', async ({ target }) => {
   try {
     const { service } = target.closest('[data-service]').dataset;
     const answer = await ask(service, { method: 'POST', body: JSON.stringify({ ...target.dataset }) });
-    show(at('outcome'), await answer.text());
+    show(at('outcome'), (await answer.text()).trimEnd());
   } catch (error) {
     show(at('outcome'), `${plain(operation)} ${name}: ${error.message}`);
   }
