@@ -3,7 +3,7 @@ import { messageOf } from '../base/errors.js';
 import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { FrameMemory } from '../net/frame-memory.js';
-import { IdleTransport } from '../net/idle-transport.js';
+import { AloneTransport } from '../net/alone-transport.js';
 import { slotBytesFor } from '../net/options.js';
 import type { ChoraleNode, NodeBindings } from '../node/node.js';
 import { socketPath } from '../protocol/socket-path.js';
@@ -78,7 +78,10 @@ export async function tryDaemonNode(options: DaemonOptions, portsAreFree: boolea
   });
   await attempt(async () => {
     const daemon = new RunningDaemon(options, await importServices(config, config.services));
-    const transport = new IdleTransport(FrameMemory.create(slotBytesFor(config.totem.netMtu), 64, 1));
+    const transport = new AloneTransport(
+      FrameMemory.create(slotBytesFor(config.totem.netMtu), 64, 1),
+      config.localNode.nodeId,
+    );
     daemon.bind(recorderPart, NO_RECORDER);
     await daemon.assemble(async () => ({ transport, keys }));
     const services = daemon.node.hub.serviceNames;

@@ -3,7 +3,7 @@ import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
 import { responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import type { MessageView } from '../base/message-view.js';
-import type { ClientService } from '../host/client-hub.js';
+import { LocalService } from '../host/local-service.js';
 import type { NodeStatus } from '../protocol/node-status.js';
 import type { Client } from '../host/service-engine.js';
 import {
@@ -37,72 +37,46 @@ export interface ControlActions {
   leave(): Promise<string>;
 }
 
-/** The daemon's own service, for `chorale status` and the like. It is there before the node is on a ring. */
-export class ControlService implements ClientService {
-  readonly name = CONTROL_SERVICE;
-  readonly alwaysOpen = true;
-
-  constructor(private readonly actions: ControlActions) {}
-
-  isFlowControlled(): boolean {
-    return false;
+/** The daemon's own service, for `chorale status` and the like. Only the socket's owner can connect to it. */
+export class ControlService extends LocalService {
+  constructor(private readonly actions: ControlActions) {
+    super(CONTROL_SERVICE);
   }
 
-  isUnanswered(): boolean {
-    return false;
-  }
-
-  isKept(): boolean {
-    return false;
-  }
-
-  clientConnected(): void {
-    // Whoever can connect may command the daemon: the socket is its owner's alone.
-  }
-
-  clientDisconnected(): void {
-    // Nothing is kept for a client; what it asked for is done all the same.
-  }
-
-  request(id: number, client: Client, request: MessageView): void {
+  override readonly request = (id: number, client: Client, request: MessageView): void => {
     switch (id) {
       case ControlRequest.STATUS:
-        client.respond([responseMessage(id, StatusReply.encode(statusReply(this.actions.status())))]);
-        return;
+        return client.respond([responseMessage(id, StatusReply.encode(statusReply(this.actions.status())))]);
       case ControlRequest.DUMP:
-        client.respond([responseMessage(id, DumpReply.encode({ json: JSON.stringify(this.actions.dump(), plain) }))]);
-        return;
+        return client.respond([
+          responseMessage(id, DumpReply.encode({ json: JSON.stringify(this.actions.dump(), plain) })),
+        ]);
       case ControlRequest.RELOAD:
-        this.answer(client, id, this.actions.reload());
-        return;
+        return this.answer(client, id, this.actions.reload());
       case ControlRequest.LOAD: {
         const { specifier, typedIn } = decode(LoadRequest, request);
-        this.answer(client, id, this.actions.load(specifier, typedIn));
-        return;
+        return this.answer(client, id, this.actions.load(specifier, typedIn));
       }
       case ControlRequest.UNLOAD:
-        this.answer(client, id, this.actions.unload(decode(ServiceRequest, request).service));
-        return;
+        return this.answer(client, id, this.actions.unload(decode(ServiceRequest, request).service));
       case ControlRequest.RESTART: {
         const { service, fresh } = decode(ServiceRequest, request);
-        this.answer(client, id, this.actions.restart(service, fresh));
-        return;
+        return this.answer(client, id, this.actions.restart(service, fresh));
       }
       case ControlRequest.OVERVIEW: {
         const { status, ...rest } = this.actions.overview();
-        client.respond([responseMessage(id, OverviewReply.encode({ ...rest, status: statusReply(status) }))]);
-        return;
+        return client.respond([responseMessage(id, OverviewReply.encode({ ...rest, status: statusReply(status) }))]);
       }
       case ControlRequest.LOG:
-        client.respond([responseMessage(id, LogReply.encode(this.actions.log(decode(LogRequest, request).after)))]);
-        return;
+        return client.respond([
+          responseMessage(id, LogReply.encode(this.actions.log(decode(LogRequest, request).after))),
+        ]);
       case ControlRequest.LEAVE:
-        this.answer(client, id, this.actions.leave());
-        return;
+        return this.answer(client, id, this.actions.leave());
       default:
         throw new CsError('ERR_INVALID_PARAM', `the control service has no request ${id}; match the versions`);
     }
-  }
+  };
 
   private answer(client: Client, id: number, work: Promise<string>): void {
     work.then(

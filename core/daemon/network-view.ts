@@ -1,34 +1,29 @@
 import { CsErrorCode } from '../base/errors.js';
 import { ipBytes } from '../base/ip-address.js';
-import type { ClusterConfig } from '../config/model.js';
 import type { CfgNetwork, NodeLinks, OwnLink } from '../services/cfg/index.js';
 import type { LinkReadings } from './machine/machine-store.js';
 import { payloadBytesOf } from './node-options.js';
+import type { Composition } from './parts/part.js';
 
 /** What Corosync shows as the mtu of a node's way to itself. */
 const OWN_MTU = 65_535;
 
-export interface NetworkSurroundings {
-  config(): ClusterConfig;
-  /** With knet. */
-  links(): LinkReadings;
-  isMember(nodeId: number): boolean;
-  isInterfaceUp(): boolean;
-}
-
 /** The nodes' addresses and links as clients of cfg and cmap see them. */
 export class NetworkView implements CfgNetwork {
-  constructor(private readonly surroundings: NetworkSurroundings) {}
+  constructor(
+    private readonly daemon: Composition,
+    private readonly links: () => LinkReadings,
+  ) {}
 
   get unknownNode(): number {
     return this.isKnet ? CsErrorCode.ERR_FAILED_OPERATION : CsErrorCode.OK;
   }
 
   get ownLinks(): readonly OwnLink[] {
-    const { localNode, nodes } = this.surroundings.config();
+    const { localNode, nodes } = this.daemon.config;
     if (!this.isKnet) return [{ name: `0 ${localNode.address}`, status: 'OK' }];
     const ids = nodes.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
-    return this.surroundings.links().status.map(({ link, address, hosts }) => ({
+    return this.links().status.map(({ link, address, hosts }) => ({
       name: `${link} ${address}`,
       // A digit for each node: 1 for a link that is there, and 2 more for one that works.
       status: ids
@@ -48,16 +43,15 @@ export class NetworkView implements CfgNetwork {
   }
 
   linksOf(nodeId: number): NodeLinks | undefined {
-    const { surroundings } = this;
-    const config = surroundings.config();
+    const config = this.daemon.config;
     const node = config.nodes.find((one) => one.nodeId === nodeId);
     if (node === undefined) return undefined;
     const { address } = node;
     if (!this.isKnet) {
-      const reachable = surroundings.isMember(nodeId);
+      const reachable = this.daemon.node.members.includes(nodeId);
       const link = {
         link: 0,
-        enabled: surroundings.isInterfaceUp(),
+        enabled: this.daemon.node.interfaceUp,
         connected: reachable,
         mtu: payloadBytesOf(config),
       };
@@ -67,7 +61,7 @@ export class NetworkView implements CfgNetwork {
       const link = { link: 0, enabled: true, connected: true, mtu: OWN_MTU };
       return { reachable: true, links: [{ ...link, source: address, destination: address }] };
     }
-    const links = surroundings.links().status.flatMap(({ link, address: source, hosts }) =>
+    const links = this.links().status.flatMap(({ link, address: source, hosts }) =>
       hosts
         .filter((host) => host.nodeId === nodeId)
         .map(({ isUp: connected, mtu, address: destination }) => {
@@ -78,11 +72,11 @@ export class NetworkView implements CfgNetwork {
   }
 
   private get isKnet(): boolean {
-    return this.surroundings.config().totem.transport === 'knet';
+    return this.daemon.config.totem.transport === 'knet';
   }
 
   private textsOf(nodeId: number): [number, string][] | undefined {
-    const node = this.surroundings.config().nodes.find((one) => one.nodeId === nodeId);
+    const node = this.daemon.config.nodes.find((one) => one.nodeId === nodeId);
     if (node === undefined) return undefined;
     const { address, addresses = [address] } = node;
     return addresses.flatMap((one, link): [number, string][] => (one === undefined ? [] : [[link, one]]));

@@ -11,7 +11,7 @@ import type { PluginStatus } from '../protocol/node-status.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
 import { checkManifest } from './plugin.js';
 import type { Plugin } from './plugin.js';
-import { hostTokens } from './tokens.js';
+import { hostDependencies } from './tokens.js';
 import { createInstance, describePlugin, publish, rehearsalContainer, withdraw } from './plugin-instance.js';
 import type { LoadRequest, PluginInstance } from './plugin-instance.js';
 import type { Router } from './router.js';
@@ -240,7 +240,7 @@ export class PluginHost {
 
   /** Capabilities of the node itself. */
   private get ofNode(): readonly string[] {
-    return Object.keys(this.container.get(hostTokens.Capabilities));
+    return Object.keys(this.container.get(hostDependencies).capabilities ?? {});
   }
 
   private plan(

@@ -14,7 +14,7 @@ import { ScopedStore } from './scoped-store.js';
 import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import type { ServiceEngine } from './service-engine.js';
 import { ServiceGate } from './service-gate.js';
-import { capability, hostTokens, tokens } from './tokens.js';
+import { capability, hostDependencies, tokens } from './tokens.js';
 import { WorkWatch } from './work-watch.js';
 
 /** A plugin to load and how. */
@@ -48,23 +48,18 @@ export function createInstance(
   const { plugin } = request;
   const { id, name } = plugin.service;
   const gate = new ServiceGate();
-  const identity = node.get(hostTokens.Identity);
+  const { ring, identity, clock: nodeClock, entropy, store, loggerOf, stopwatch } = node.get(hostDependencies);
   const { nodeId } = identity;
-  const log = node.get(hostTokens.LoggerOf)(subsystemKey(name));
-  const clock = new ClockScope(node.get(hostTokens.Clock), (callback) => gate.run(callback));
-  const store = node.get(hostTokens.Store);
-  const watch = new WorkWatch({
-    stopwatch: node.get(hostTokens.Stopwatch),
-    tokenMs: () => router.ring.failureTimeoutMs,
-    log: node.get(hostTokens.LoggerOf)('MAIN'),
-  });
+  const log = loggerOf(subsystemKey(name));
+  const clock = new ClockScope(nodeClock, (callback) => gate.run(callback));
+  const watch = new WorkWatch({ stopwatch, tokenMs: () => ring.failureTimeoutMs, log: loggerOf('MAIN') });
   const belongings = new Belongings();
   belongings.add(() => clock.close());
 
   const container = new Container({ parent: node });
   container.bind(tokens.NodeId).toConstantValue(nodeId);
   container.bind(tokens.Clock).toConstantValue(clock);
-  container.bind(tokens.Entropy).toConstantValue(node.get(hostTokens.Entropy));
+  container.bind(tokens.Entropy).toConstantValue(entropy);
   container.bind(tokens.Store).toConstantValue(id < FIRST_OWN_SERVICE_ID ? store : new ScopedStore(store, name));
   container.bind(tokens.Machine).toConstantValue(new StoredPluginMachine(identity, store, clock));
   container.bind(tokens.Logger).toConstantValue(log);
@@ -115,10 +110,10 @@ class Belongings {
 /** The node's container for engines that are made to see whether they can be: no timer of theirs runs. */
 export function rehearsalContainer(node: Container): Container {
   const container = new Container({ parent: node });
-  const clock = node.get(hostTokens.Clock);
+  const real = node.get(hostDependencies);
   const idle: Timer = { running: false, start: () => undefined, stop: () => undefined };
-  container.bind(hostTokens.Clock).toConstantValue({ now: () => clock.now(), timer: () => idle });
-  container.bind(hostTokens.Entropy).toConstantValue({ below: () => 0 });
+  const clock = { now: () => real.clock.now(), timer: () => idle };
+  container.bind(hostDependencies).toConstantValue({ ...real, clock, entropy: { below: () => 0 } });
   return container;
 }
 
@@ -139,7 +134,7 @@ export function describePlugin(plugin: Plugin): string {
 
 /** Gives a plugin what it requires of the node itself; what another plugin provides is in the node's container. */
 function bindCapabilities(node: Container, container: Container, plugin: Plugin, user: CapabilityUser): void {
-  const capabilities = node.get(hostTokens.Capabilities);
+  const { capabilities = {} } = node.get(hostDependencies);
   for (const name of plugin.requires ?? []) {
     if (node.isBound(capability(name)) || !Object.hasOwn(capabilities, name)) continue;
     container.bind(capability(name)).toConstantValue(capabilities[name]!(user));

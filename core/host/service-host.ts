@@ -11,7 +11,7 @@ import { Container } from './container.js';
 import { PluginHost } from './plugin-host.js';
 import type { NodeIdentity } from './plugin-machine.js';
 import { Router } from './router.js';
-import { hostTokens } from './tokens.js';
+import { hostDependencies } from './tokens.js';
 
 export interface ServiceHostDependencies {
   /** Not started yet. Its owner starts it, and then the host. */
@@ -46,13 +46,7 @@ export class ServiceHost {
   constructor(dependencies: ServiceHostDependencies) {
     const { ring, clock, loggerOf, littleEndian } = dependencies;
     const container = new Container();
-    container.bind(hostTokens.Identity).toConstantValue(dependencies.identity);
-    container.bind(hostTokens.Clock).toConstantValue(clock);
-    container.bind(hostTokens.Entropy).toConstantValue(dependencies.entropy);
-    container.bind(hostTokens.Store).toConstantValue(dependencies.store);
-    container.bind(hostTokens.LoggerOf).toConstantValue(loggerOf);
-    container.bind(hostTokens.Capabilities).toConstantValue(dependencies.capabilities ?? {});
-    container.bind(hostTokens.Stopwatch).toConstantValue(dependencies.stopwatch);
+    container.bind(hostDependencies).toConstantValue(dependencies);
     this.router = new Router(ring, clock, loggerOf('SERV'), littleEndian);
     this.hub = new ClientHub(this.router, ring);
     this.plugins = new PluginHost(container, this.router, this.hub, loggerOf('SERV'), {

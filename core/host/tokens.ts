@@ -1,12 +1,11 @@
 import type { ServiceIdentifier } from './container.js';
 import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
-import type { Logger, LoggerOf } from '../base/logger.js';
-import type { Stopwatch } from '../base/stopwatch.js';
+import type { Logger } from '../base/logger.js';
 import type { Store } from '../base/store.js';
-import type { Capabilities } from './capabilities.js';
 import type { PluginContext, PluginSettings, QuorumView } from './plugin.js';
-import type { NodeIdentity, PluginMachine } from './plugin-machine.js';
+import type { PluginMachine } from './plugin-machine.js';
+import type { ServiceHostDependencies } from './service-host.js';
 import type { ServiceEngine, ServiceRing } from './service-engine.js';
 
 /** A token of inversify: the type is for the compiler only. `Symbol.for`, so that two copies of the SDK agree. */
@@ -14,18 +13,8 @@ function token<T>(name: string): ServiceIdentifier<T> {
   return Symbol.for(`chorale:${name}`);
 }
 
-/** The bindings of the host's container, which is the parent of each plugin's container. */
-export const hostTokens = {
-  Identity: token<NodeIdentity>('Identity'),
-  Clock: token<Clock>('Clock'),
-  Entropy: token<Entropy>('Entropy'),
-  Store: token<Store>('Store'),
-  LoggerOf: token<LoggerOf>('LoggerOf'),
-  /** The capabilities that the node itself provides to plugins. */
-  Capabilities: token<Capabilities>('Capabilities'),
-  /** Undefined: slow services are not reported. */
-  Stopwatch: token<Stopwatch | undefined>('Stopwatch'),
-} as const;
+/** In the host's container, which is the parent of each plugin's container. */
+export const hostDependencies = token<ServiceHostDependencies>('HostDependencies');
 
 /**
  * What a plugin's module may inject. Each plugin has its own: its clock's timers end with it, its log carries its name,

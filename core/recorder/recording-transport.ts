@@ -1,5 +1,6 @@
 import { FrameMemory } from '../net/frame-memory.js';
-import type { FrameBatch, FrameReceiver, Peer, Transport } from '../net/transport.js';
+import { ForwardingTransport } from '../net/forwarding-transport.js';
+import type { FrameBatch, Transport } from '../net/transport.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { plentyOf, Tag } from './format.js';
 import { Output } from './output-digest.js';
@@ -37,74 +38,48 @@ class RecordingFrameMemory extends FrameMemory {
 }
 
 /** The node's transport: what comes in is recorded, what goes out is digested. */
-export class RecordingTransport implements Transport, FrameReceiver {
-  readonly frames: FrameMemory;
-  readonly counters: Readonly<Record<string, number>>;
-  private receiver: FrameReceiver | undefined;
-
+export class RecordingTransport extends ForwardingTransport {
   constructor(
-    private readonly inner: Transport,
+    inner: Transport,
     private readonly recorder: FlightRecorder,
   ) {
-    this.frames = new RecordingFrameMemory(inner.frames, recorder);
-    this.counters = inner.counters;
+    super(inner, new RecordingFrameMemory(inner.frames, recorder));
   }
 
-  open(receiver: FrameReceiver): void {
-    this.receiver = receiver;
-    this.inner.open(this);
-  }
-
-  receive(batch: FrameBatch): void {
+  override receive(batch: FrameBatch): void {
     this.recorder.received(batch, this.frames);
     try {
-      this.receiver!.receive(batch);
+      super.receive(batch);
     } finally {
       this.recorder.end();
     }
   }
 
-  interfaceChanged(up: boolean): void {
+  override interfaceChanged(up: boolean): void {
     this.recorder.input(
       Tag.INTERFACE,
       () => this.recorder.number(up ? 1 : 0),
-      () => this.receiver!.interfaceChanged(up),
+      () => super.interfaceChanged(up),
     );
   }
 
-  setPeers(peers: readonly Peer[]): void {
-    this.inner.setPeers(peers);
-  }
-
-  multicast(frame: number, length: number, toSelf: boolean): void {
+  override multicast(frame: number, length: number, toSelf: boolean): void {
     if (this.recorder.on) this.sent(toSelf ? 1 : 0, frame, length);
-    this.inner.multicast(frame, length, toSelf);
+    super.multicast(frame, length, toSelf);
   }
 
-  unicast(frame: number, length: number, nodeId: number): boolean {
+  override unicast(frame: number, length: number, nodeId: number): boolean {
     if (this.recorder.on) this.sent(nodeId, frame, length);
-    const taken = this.inner.unicast(frame, length, nodeId);
+    const taken = super.unicast(frame, length, nodeId);
     this.recorder.called();
     if (!taken && this.recorder.asking) this.recorder.unusual(0);
     return taken;
   }
 
-  flush(): void {
-    this.inner.flush();
-  }
-
-  expect(members: number): void {
-    this.inner.expect?.(members);
-  }
-
-  discardPending(): number {
-    const discarded = this.inner.discardPending();
+  override discardPending(): number {
+    const discarded = super.discardPending();
     if (this.recorder.asking) this.recorder.value(Tag.DISCARDED, discarded);
     return discarded;
-  }
-
-  close(): void {
-    this.inner.close();
   }
 
   private sent(to: number, frame: number, length: number): void {

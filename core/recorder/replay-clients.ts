@@ -1,5 +1,5 @@
 import { CsError } from '../base/errors.js';
-import type { ClientChannel, ClientGate, ClientPort, ClientService, Credentials } from '../host/client-hub.js';
+import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
 import { ClientDigest } from './client-digest.js';
 import type { ReplayFeed } from './replay-feed.js';
 
@@ -65,36 +65,5 @@ export class ReplayClients {
     this.connections.delete(number);
     if (connection === undefined) this.feed.differ('inputs', `connection ${number} ends, which is not there`);
     else connection.port.close();
-  }
-}
-
-/** Stands for a service of the program around the recorded node: clients come and go, nothing is answered. */
-export class OutsideService implements ClientService {
-  readonly alwaysOpen = true;
-
-  constructor(readonly name: string) {}
-
-  isFlowControlled(): boolean {
-    return false;
-  }
-
-  isUnanswered(): boolean {
-    return true;
-  }
-
-  isKept(): boolean {
-    return false;
-  }
-
-  clientConnected(): void {
-    // Its clients are counted with the others; that is all the node knows of them.
-  }
-
-  clientDisconnected(): void {
-    // As above.
-  }
-
-  request(): void {
-    // Requests to it are not in the recording.
   }
 }

@@ -14,7 +14,8 @@ import type { Recording } from './recording.js';
 import { BadRecord } from './record-cursor.js';
 import { replayedLeases } from './recorded-leases.js';
 import { ReplayClock, ReplayEntropy, ReplayStore, ReplayTransport, ReplayWitness } from './replay-bindings.js';
-import { OutsideService, ReplayClients } from './replay-clients.js';
+import { LocalService } from '../host/local-service.js';
+import { ReplayClients } from './replay-clients.js';
 import { ReplayFeed } from './replay-feed.js';
 import type { Difference } from './replay-feed.js';
 import { ReplayedNode } from './replayed-node.js';
@@ -112,7 +113,7 @@ export class Replay {
     feed.depth--;
     this.made = node;
     this.clients = new ReplayClients(node.hub, feed, header.outside, () => this.out());
-    for (const name of header.outside) node.hub.register(new OutsideService(name));
+    for (const name of header.outside) node.hub.register(new LocalService(name));
     node.onConfiguration((configuration) => {
       hashConfiguration(feed.digest, configuration);
       bindings.configured?.(configuration);

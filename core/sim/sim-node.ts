@@ -212,11 +212,6 @@ export class SimNode {
     this.transport?.checkInterface(delayMs);
   }
 
-  /** Frames that the current incarnation uses. */
-  get framesInUse(): number {
-    return this.frames?.inUse ?? 0;
-  }
-
   /** The run is over: memory goes to later nodes. */
   dispose(): void {
     this.checkMemory();

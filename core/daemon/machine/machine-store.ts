@@ -93,22 +93,17 @@ export class StoredFiles implements Files {
   constructor(private readonly store: Store) {}
 
   get configuration(): string {
-    return this.text('configuration') ?? '';
+    return textOf(this.store, 'configuration') ?? '';
   }
 
   variable(name: string): string | undefined {
-    return this.text(`${VARIABLE}${name}`);
+    return textOf(this.store, `${VARIABLE}${name}`);
   }
 
   read(path: string): string | undefined {
-    const { text, problem } = JSON.parse(this.text(`${FILE}${path}`) ?? '{}') as FileReading;
+    const { text, problem } = JSON.parse(textOf(this.store, `${FILE}${path}`) ?? '{}') as FileReading;
     if (problem !== undefined) throw new Error(problem);
     return text;
-  }
-
-  private text(name: string): string | undefined {
-    const bytes = this.store.load(PREFIX + name);
-    return bytes === undefined ? undefined : decoder.decode(bytes);
   }
 }
 
@@ -125,20 +120,15 @@ export class StoredLinks implements LinkReadings {
   constructor(private readonly store: Store) {}
 
   get status(): readonly LinkStatus[] {
-    return this.read<readonly LinkStatus[]>('links') ?? [];
+    return readingOf<readonly LinkStatus[]>(this.store, 'links') ?? [];
   }
 
   get handling(): Handling {
-    return this.read<Handling>('handling') ?? new Handling();
+    return readingOf<Handling>(this.store, 'handling') ?? new Handling();
   }
 
   statistics(nodeId: number, link: number): LinkStatistics | undefined {
-    return this.read<LinkStatistics>(`link.${nodeId}.${link}`);
-  }
-
-  private read<Reading>(name: string): Reading | undefined {
-    const bytes = this.store.load(PREFIX + name);
-    return bytes === undefined ? undefined : (JSON.parse(decoder.decode(bytes)) as Reading);
+    return readingOf<LinkStatistics>(this.store, `link.${nodeId}.${link}`);
   }
 }
 
@@ -147,36 +137,40 @@ export class StoredMachine implements Machine {
   constructor(private readonly store: Store) {}
 
   memoryUsedPercent(): number | undefined {
-    return this.number('memory_used');
+    return readingOf(this.store, 'memory_used', Number);
   }
 
   load15(): number | undefined {
-    return this.number('load_15min');
+    return readingOf(this.store, 'load_15min', Number);
   }
 
   monotonicNs(): bigint {
-    return BigInt(this.text('monotonic') ?? 0);
+    return BigInt(textOf(this.store, 'monotonic') ?? 0);
   }
 
   epochMs(): number {
-    return this.number('epoch') ?? 0;
+    return readingOf(this.store, 'epoch', Number) ?? 0;
   }
 
   userId(): number {
-    return this.number('user') ?? 0;
+    return readingOf(this.store, 'user', Number) ?? 0;
   }
 
   processName(pid: number): string {
-    return this.text(`process.${pid}`) ?? '';
+    return textOf(this.store, `process.${pid}`) ?? '';
   }
+}
 
-  private number(name: string): number | undefined {
-    const text = this.text(name);
-    return text === undefined ? undefined : Number(text);
-  }
+function textOf(store: Store, name: string): string | undefined {
+  const bytes = store.load(PREFIX + name);
+  return bytes && decoder.decode(bytes);
+}
 
-  private text(name: string): string | undefined {
-    const bytes = this.store.load(PREFIX + name);
-    return bytes === undefined ? undefined : decoder.decode(bytes);
-  }
+function readingOf<Reading>(
+  store: Store,
+  name: string,
+  parse: (text: string) => Reading = JSON.parse,
+): Reading | undefined {
+  const text = textOf(store, name);
+  return text === undefined ? undefined : parse(text);
 }

@@ -3,7 +3,6 @@ import type { ClusterConfig } from '../../config/model.js';
 import type { Logging } from '../../log/logging.js';
 import type { RecentLines } from '../../log/recent-lines.js';
 import type { CfgEffects } from '../../services/cfg/index.js';
-import type { RingEffects } from '../keys/daemon-keys.js';
 import type { Triggers } from '../keys/trigger-keys.js';
 import type { TransportExtras, openNodeTransport } from '../node-transport.js';
 import { defineKey } from './part.js';
@@ -25,7 +24,10 @@ export interface DaemonOptions {
 }
 
 /** What services make the daemon do. */
-export type Effects = CfgEffects & Triggers & RingEffects;
+export interface Effects extends CfgEffects, Triggers {
+  /** Switches to this configuration, which differs from the one in use only in Totem's parameters. */
+  retune(config: ClusterConfig): void;
+}
 
 /** The dependencies of parts that are not parts themselves. A replay binds none of them. */
 export const dependencies = {

@@ -1,18 +1,11 @@
 import { CsErrorCode } from '../../base/errors.js';
-import type { Machine } from '../../base/machine.js';
 import type { ClusterConfig } from '../../config/model.js';
-import type { Plugin } from '../../host/plugin.js';
 import { FlightData } from '../../monitoring/overview/flight-data.js';
-import type { ChoraleNode } from '../../node/node.js';
-import { cmapPlugin } from '../../services/cmap/index.js';
-import { DaemonKeys } from '../keys/daemon-keys.js';
-import { StoredLinks, StoredMachine } from '../machine/machine-store.js';
-import { NetworkView } from '../network-view.js';
 import { stateLines } from '../process/state-dump.js';
 import { dependencies } from './dependencies.js';
 import type { Effects } from './dependencies.js';
 import { networkPart } from './network.js';
-import { definePart, definePurePart } from './part.js';
+import { definePart } from './part.js';
 import type { Part } from './part.js';
 import { recorderPart } from './recorder.js';
 import { reloadPart } from './reload.js';
@@ -52,39 +45,6 @@ export const effectsPart = definePart('effects', (daemon): Part & { readonly eff
       },
     },
   };
-});
-
-/** The cmap service, with the keys and statistics that the daemon itself fills. */
-export const cmapPart = definePurePart('cmap', (daemon) => {
-  const { map, log } = daemon;
-  const { effects } = daemon.get(effectsPart);
-  const { clock } = daemon.get(recorderPart);
-  let machine: Machine;
-  let storedLinks: StoredLinks;
-  const [config, links] = [() => daemon.config, () => storedLinks];
-  const keys = new DaemonKeys({ clock, machine: () => machine, links, map, log, config, effects });
-  const network = new NetworkView({
-    config,
-    links,
-    isMember: (nodeId) => daemon.node.members.includes(nodeId),
-    isInterfaceUp: () => daemon.node.interfaceUp,
-  });
-  /** @param isElsewhere the map shows another ring than this node's own */
-  const service = (isElsewhere: boolean): Plugin =>
-    cmapPlugin({
-      map,
-      statistics: keys.statistics,
-      entries: daemon.config.entries,
-      addressOf: (nodeId) => network.textOf(nodeId),
-      isElsewhere,
-      begin: (context) => {
-        machine = new StoredMachine(context.store);
-        storedLinks = new StoredLinks(context.store);
-        keys.watchPauses(context.clock);
-      },
-      shutdown: (reason) => effects.shutdown(0, reason),
-    });
-  return { keys, network, service, attach: (node: ChoraleNode) => keys.attach(node) };
 });
 
 /** Starts the node: parts before it in the list are ready when its services start. */

@@ -23,7 +23,8 @@ import type { Composition, Part } from '../parts/part.js';
 import { recorderPart } from '../parts/recorder.js';
 import { pluginsPart, reloadPart } from '../parts/reload.js';
 import { satelliteServerPart } from '../parts/satellite-server.js';
-import { cmapPart, effectsPart, nodePart } from '../parts/services.js';
+import { cmapPart } from '../parts/cmap.js';
+import { effectsPart, nodePart } from '../parts/services.js';
 import type { Role } from './role.js';
 
 /** Corosync's exit code after a pload run. */
@@ -66,10 +67,10 @@ export const ringNode: Role = {
 };
 
 function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
-  const { keys, network, service } = daemon.get(cmapPart);
+  const { showRing, network, service } = daemon.get(cmapPart);
   const { effects } = daemon.get(effectsPart);
   const { provider } = daemon.config.quorum;
-  keys.showRing(daemon.config);
+  showRing(daemon.config);
   return {
     services: [
       service(false),
@@ -89,7 +90,7 @@ function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
     ],
     configChanged: (config) => {
       replaceEntries(daemon.map, config.entries);
-      keys.showRing(config);
+      showRing(config);
     },
   };
 }

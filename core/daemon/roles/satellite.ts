@@ -20,7 +20,8 @@ import { definePurePart } from '../parts/part.js';
 import type { Part } from '../parts/part.js';
 import { recorderPart } from '../parts/recorder.js';
 import { pluginsPart, reloadPart } from '../parts/reload.js';
-import { cmapPart, effectsPart, nodePart } from '../parts/services.js';
+import { cmapPart } from '../parts/cmap.js';
+import { effectsPart, nodePart } from '../parts/services.js';
 import { ParentNetwork } from '../satellites/parent-network.js';
 import type { Role } from './role.js';
 

@@ -8,7 +8,6 @@ export const CONNECTION_RESPONSE_BYTES = 12328;
 const AUTHENTICATE = -1;
 
 export const ConnectionType = { SOCKET: 0, SHM: 1 } as const;
-export type ConnectionTypeNumber = (typeof ConnectionType)[keyof typeof ConnectionType];
 
 /** The server's response: `error` 0 and the other fields, or only a negative errno. */
 export interface ConnectionResponse {

@@ -1,0 +1,84 @@
+import type { Machine } from '../../base/machine.js';
+import { typeOfKey } from '../../config/cmap-keys.js';
+import { runtimeEntries } from '../../config/entries.js';
+import type { ClusterConfig, CmapEntry } from '../../config/model.js';
+import type { Plugin } from '../../host/plugin.js';
+import { StatisticsMap, cmapPlugin, requireTypes, setEntries } from '../../services/cmap/index.js';
+import { ClientKeys } from '../keys/client-keys.js';
+import { LinkKeys } from '../keys/link-keys.js';
+import { PauseKeys } from '../keys/pause-keys.js';
+import { RingKeys } from '../keys/ring-keys.js';
+import { showServices } from '../keys/service-keys.js';
+import { showTriggers } from '../keys/trigger-keys.js';
+import { followTunables } from '../keys/tunable-keys.js';
+import { StoredLinks, StoredMachine } from '../machine/machine-store.js';
+import { NetworkView } from '../network-view.js';
+import { definePurePart } from './part.js';
+import { recorderPart } from './recorder.js';
+import { effectsPart } from './services.js';
+
+/** The cmap service, with the keys that the daemon itself fills: the values in use, its services, and all statistics. */
+export const cmapPart = definePurePart('cmap', (daemon) => {
+  const { map, log } = daemon;
+  const { effects } = daemon.get(effectsPart);
+  const { clock } = daemon.get(recorderPart);
+  // Both read through the node's store, which is there when the service is made.
+  let machine: Machine;
+  let storedLinks: StoredLinks;
+  const statistics: StatisticsMap = new StatisticsMap(clock, (kind) => {
+    for (const [name, keys] of Object.entries({ totem, knet, ipc, schedmiss })) {
+      if (kind === 'all' || kind === name) keys.clear();
+    }
+  });
+  const totem = new RingKeys(clock, statistics);
+  const knet = new LinkKeys(statistics, () => storedLinks);
+  const ipc = new ClientKeys(statistics, (pid) => machine.processName(pid));
+  const schedmiss = new PauseKeys(statistics);
+  const network = new NetworkView(daemon, () => storedLinks);
+  knet.show(daemon.config);
+  requireTypes(map, typeOfKey);
+  return {
+    network,
+    /** @param isElsewhere the map shows another ring than this node's own */
+    service: (isElsewhere: boolean): Plugin =>
+      cmapPlugin({
+        map,
+        statistics,
+        entries: daemon.config.entries,
+        addressOf: (nodeId) => network.textOf(nodeId),
+        isElsewhere,
+        begin: ({ store, clock }) => {
+          machine = new StoredMachine(store);
+          storedLinks = new StoredLinks(store);
+          schedmiss.start({ clock, log, epochMs: () => machine.epochMs(), tokenMs: () => daemon.config.totem.tokenMs });
+        },
+        shutdown: (reason) => effects.shutdown(0, reason),
+      }),
+    /** Shows the ring's parameters and links as they are in use. */
+    showRing: (config: ClusterConfig): void => {
+      setEntries(map, [...runtimeEntries(config), ...portEntries(config)]);
+      knet.show(config);
+    },
+    attach: (node) => {
+      showServices(map, node.host);
+      totem.attach(node);
+      ipc.attach(node);
+      showTriggers(map, effects);
+      const retuned = (next: ClusterConfig): void => {
+        effects.retune(next);
+        setEntries(map, runtimeEntries(next));
+      };
+      followTunables({ map, log, config: () => daemon.config, retuned });
+    },
+  };
+});
+
+/** The port of each knet link, as Corosync 3.1.10 shows it. */
+function portEntries({ totem }: ClusterConfig): CmapEntry[] {
+  if (totem.transport !== 'knet') return [];
+  return (totem.links ?? []).map(({ link, mcastPort }) => ({
+    path: `runtime.config.totem.interface.${link}.mcastport`,
+    type: 'u16',
+    value: mcastPort,
+  }));
+}
