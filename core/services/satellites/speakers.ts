@@ -64,6 +64,7 @@ export class Speakers {
     );
     const speakers = new Map(lost.map((speech) => [`${speech.speaker} ${speech.speakerLife}`, speech]));
     if ([...participants().keys()][0] === nodeId) for (const speaker of speakers.values()) silence(speaker);
+    this.releaseOldLinks();
     for (const satellite of table().satellites.keys()) this.pass(satellite);
     for (const satellite of [...this.unheard]) this.opened(satellite);
     if (haveJoined || wasHeld) this.openAll();
@@ -74,6 +75,18 @@ export class Speakers {
     if (!this.isHeld) return;
     this.isHeld = false;
     this.openAll();
+  }
+
+  /**
+   * A merge may take the table of a side that never got this node's release of a link. The satellite's new parent would wait for that
+   * release forever, so this node repeats it.
+   */
+  private releaseOldLinks(): void {
+    const { table, finish } = this.options;
+    for (const { nodeId, run, link } of this.speeches.of(({ speaker }) => speaker === this.options.nodeId)) {
+      const current = table().satellites.get(nodeId);
+      if (current !== undefined && (current.run !== run || current.link !== link)) finish({ nodeId, run, link });
+    }
   }
 
   private openAll(): void {

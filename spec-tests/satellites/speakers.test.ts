@@ -1,0 +1,50 @@
+import { expect } from 'chai';
+import type { LinkName } from '../../core/satellites/server/messages.js';
+import type { SatelliteGroups } from '../../core/services/satellites/groups.js';
+import { Speakers } from '../../core/services/satellites/speakers.js';
+import type { SpeakersOptions } from '../../core/services/satellites/speakers.js';
+import { SatelliteTable } from '../../core/services/satellites/table.js';
+
+const OLD: LinkName = { nodeId: 1001, run: 7, link: 1 };
+const NEW: LinkName = { ...OLD, link: 2 };
+
+/** A table in which node 3 sends for the satellite's old link. */
+function tableWith(link: LinkName, parent: number): SatelliteTable {
+  const table = new SatelliteTable();
+  table.attach({ ...link, parent, name: 'satellite', address: '', sinceMs: 0 });
+  table.speeches.take(OLD, { speaker: 3, speakerLife: 30 });
+  return table;
+}
+
+/** The links that node 3 releases when a ring with this table is activated. */
+function releasedWith(table: SatelliteTable): LinkName[] {
+  const released: LinkName[] = [];
+  const groups: Partial<SatelliteGroups> = { close: () => undefined, open: () => 1, deafMembers: [] };
+  const participants = new Map([1, 2, 3].map((node) => [node, { run: 10 * node }]));
+  const options = {
+    nodeId: 3,
+    groups,
+    table: () => table,
+    participants: () => participants,
+    finish: (link: LinkName) => released.push(link),
+    tell: () => undefined,
+  };
+  new Speakers(options as unknown as SpeakersOptions).activated(true, true);
+  return released;
+}
+
+describe('the ring node that sends for a satellite', () => {
+  it('keeps the current link in a new ring', () => {
+    expect(releasedWith(tableWith(OLD, 3))).to.deep.equal([]);
+  });
+
+  it('releases an old link again if a merge has undone the release', () => {
+    const [majority, alone] = [tableWith(NEW, 1), tableWith(NEW, 1)];
+    alone.speeches.release(OLD, 3);
+    const merged = SatelliteTable.merged([
+      { nodes: [1, 2], state: majority },
+      { nodes: [3], state: alone },
+    ]);
+    expect(releasedWith(merged)).to.deep.equal([OLD]);
+  });
+});
