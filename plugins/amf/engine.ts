@@ -57,7 +57,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly followers = new Set<OwnerId>();
   private readonly loader: Loader;
   /** Calls of this node's clients that wait for a proposal. */
-  private loading: ReplyTo[] = [];
+  private loading: (ReplyTo & { plan?: string[] })[] = [];
   private hasRead = false;
   /** This node's own configuration, once it is known to be valid, until the cluster has one. */
   private initial: ConfigurationText | undefined;
@@ -216,7 +216,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       if (this.generation === 0) this.loaded(client, this.loader.parseNow(source));
       else {
         this.loader.propose({ ...source, id: context.sequence, ...(client && { client }), checkedBy: [] });
-        if (client !== undefined && this.isLocal(client.owner)) this.loading.push(client);
+        if (client !== undefined && this.isLocal(client.owner)) this.loading.push({ ...client });
       }
       return LATER;
     });
@@ -228,10 +228,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.serveLocal(Operations.preview, (source, to) => {
       if (this.loader.isBusy) throw new SaError('ERR_TRY_AGAIN', 'other configurations are being checked; try again');
       this.loader.parse(source, (result) => {
-        const { model } = this.state;
         if (result instanceof SaError) this.refuseWith(to, result);
-        else
-          this.reply(to, Operations.preview, { lines: model === undefined ? ['AMF begins'] : planOf(model, result) });
+        else this.reply(to, Operations.preview, { lines: this.planFor(result) });
       });
       return LATER;
     });
@@ -332,28 +330,32 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return component;
   }
 
-  private configure(configuration: ClusterConfiguration): string[] {
+  private planFor(configuration: ClusterConfiguration): string[] {
+    return this.state.model === undefined ? ['AMF begins'] : planOf(this.state.model, configuration);
+  }
+
+  private configure(configuration: ClusterConfiguration): void {
     const { state } = this;
     if (state.model !== undefined) {
-      const lines = planOf(state.model, configuration);
       state.next = configuration;
       for (const component of state.model.cluster.components.values()) this.crashLoops.reset(component);
-      return lines;
+      return;
     }
     state.configure(configuration, this.effectsOf(state));
     state.model!.start();
     this.membersChanged(undefined);
-    return ['AMF begins'];
   }
 
   /** `client`: undefined for a node's own file, which counts only where nobody has given one. */
   private loaded(client: ReplyTo | undefined, result: ClusterConfiguration | SaError): void {
+    const plan = this.loading.find((one) => isSameCall(one, client))?.plan;
     this.loading = this.loading.filter((one) => !isSameCall(one, client));
     if (result instanceof SaError) {
       if (client === undefined) this.cannotStart(result.advice);
       else this.refuseWith(client, result);
     } else if (client !== undefined || this.state.configuration === undefined) {
-      const lines = this.configure(result);
+      const lines = client !== undefined && this.isLocal(client.owner) ? (plan ?? this.planFor(result)) : [];
+      this.configure(result);
       this.settle();
       if (client !== undefined) this.reply(client, Operations.configure, { lines });
     }
@@ -406,6 +408,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       workers: this.context.capability<Workers>('workers'),
       proposals: () => this.state.proposals,
       members: () => [...this.participants.keys()],
+      // Ahead of the turn that puts it to use, which is long enough without the plan.
+      parsed: ({ client }, configuration) => {
+        for (const call of this.loading) if (isSameCall(call, client)) call.plan = this.planFor(configuration);
+      },
       announce: (checked) => this.command(Operations.checked, checked),
       decided: ({ client }, result) => this.loaded(client, result),
     });
@@ -425,15 +431,15 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private settle(): void {
     const { state } = this;
     const effects = this.effectsOf(state);
-    state.model?.settle();
+    let changed = state.model?.settle() ?? [];
     while (state.reconfigure(effects)) {
       state.model!.members(this.servingNodes, () => false);
-      state.model!.settle();
+      changed = state.model!.settle();
     }
     const { model } = state;
     if (model === undefined) return;
     this.groups.look(model);
-    this.duty.look(model.cluster);
+    this.duty.look(model.cluster, changed);
   }
 
   private newDuty(): NodeDuty {

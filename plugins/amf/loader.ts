@@ -21,6 +21,8 @@ export interface LoaderDependencies {
   readonly workers: Workers;
   proposals(): Proposal[];
   members(): readonly number[];
+  /** This node has parsed it, and the others may still be at it. */
+  parsed(proposal: Proposal, configuration: ClusterConfiguration): void;
   /** Multicasts the result of this node's check. */
   announce(checked: Checked): void;
   /** Called on all members at the same point of the message order. */
@@ -33,7 +35,7 @@ export interface LoaderDependencies {
  */
 export class Loader {
   /** The proposal that this node is parsing, or has parsed. */
-  private current: { readonly proposal: Proposal; configuration?: ClusterConfiguration } | undefined;
+  private current: { readonly proposal: Proposal; isDone?: true; configuration?: ClusterConfiguration } | undefined;
   /** A file is often parsed twice in a row: for a preview or at the start, and then as a proposal. */
   private last: (ConfigurationText & { readonly parsed: Parsed }) | undefined;
   private running = 0;
@@ -88,7 +90,9 @@ export class Loader {
   /** After a synchronization all members check again: some are new, and results may have been lost. */
   restart(): void {
     for (const proposal of this.dependencies.proposals()) proposal.checkedBy = [];
-    this.current = undefined;
+    const [first] = this.dependencies.proposals();
+    const parsing = this.current?.isDone ? undefined : this.current?.proposal;
+    if (parsing === undefined || parsing.id !== first?.id || parsing.text !== first.text) this.current = undefined;
     this.check();
   }
 
@@ -114,8 +118,12 @@ export class Loader {
     const current: Loader['current'] = (this.current = { proposal });
     this.parse(proposal, (result) => {
       if (this.current !== current) return;
+      current.isDone = true;
       const error = result instanceof SaError ? result : undefined;
-      if (!(result instanceof SaError)) current.configuration = result;
+      if (!(result instanceof SaError)) {
+        current.configuration = result;
+        this.dependencies.parsed(proposal, result);
+      }
       const isTemporary = error?.spec === 'SA_AIS_ERR_NO_RESOURCES';
       this.dependencies.announce({ id: proposal.id, problem: error?.advice ?? '', isTemporary });
     });

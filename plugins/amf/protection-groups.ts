@@ -43,7 +43,8 @@ export class ProtectionGroups {
 /** The components that have a piece of work. Who works on it has rank 0. */
 export function protectionGroupOf({ cluster }: AmfModel, work: string): ProtectionGroup {
   const instance = cluster.works.get(work);
-  const members = [...cluster.components.values()].flatMap(({ name, state, unit }) => {
+  const components = instance?.group.units.flatMap((unit) => unit.components) ?? [];
+  const members = components.flatMap(({ name, state, unit }) => {
     const ha = state.held[work];
     if (ha === undefined) return [];
     const rank = ha === HaState.STANDBY ? (unit.state.assignments[instance!.name]?.rank ?? 0) : 0;

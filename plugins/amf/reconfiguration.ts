@@ -205,9 +205,10 @@ export function sameText(one: unknown, other: unknown): boolean {
   if (Array.isArray(one) && Array.isArray(other)) {
     return one.length === other.length && one.every((item, at) => sameText(item, other[at]));
   }
-  const [keys, otherKeys] = [Object.keys(one), Object.keys(other)];
-  const [values, otherValues] = [Object.values(one), Object.values(other)];
-  return sameText(keys, otherKeys) && sameText(values, otherValues);
+  const keys = Object.keys(other);
+  let at = 0;
+  for (const key in one) if (key !== keys[at++] || !sameText(one[key as never], other[key as never])) return false;
+  return at === keys.length;
 }
 
 function hasSameLife(before: UnitConfiguration, next: UnitConfiguration): boolean {

@@ -28,10 +28,13 @@ export class AmfState {
   lastId = 0;
 
   configure(configuration: ClusterConfiguration, effects: Effects): void {
-    const states = this.model?.states ?? {};
+    const before = this.model?.cluster.all();
     this.configuration = configuration;
     this.model = new AmfModel(configuration, effects);
-    this.model.restore(states);
+    if (before === undefined) return;
+    const states = new Map<string, object>();
+    for (const { name, state } of before) states.set(name, state);
+    this.model.restore((name) => states.get(name));
   }
 
   /** Goes towards the next configuration as far as it can be by now. True: something has changed. */
@@ -86,6 +89,6 @@ export class AmfState {
     this.proposals = proposals;
     if (configuration === undefined) return;
     this.configure(configuration, effects);
-    this.model!.restore(states ?? {});
+    this.model!.restore((name) => states?.[name]);
   }
 }

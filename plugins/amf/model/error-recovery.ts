@@ -7,6 +7,9 @@ import { isFailed } from './life-cycle.js';
 
 /** What follows an error: the recovery that was asked for, or a stronger one when that has not helped before. */
 export class Recovery {
+  /** How many recoveries have concerned a whole node, and so all applications. */
+  nodeRecoveries = 0;
+
   constructor(
     private readonly cluster: Cluster,
     private readonly effects: Effects,
@@ -31,6 +34,7 @@ export class Recovery {
     this.effects.failed?.(component);
     switch (wanted) {
       case 'node_switchover':
+        this.nodeRecoveries++;
         node.state.disabled = true;
         this.fail(component);
         break;
@@ -53,8 +57,10 @@ export class Recovery {
 
   /** The time is over in which something counted. */
   forget(what: string, name: string): void {
-    if (what === 'node') this.cluster.nodes.find((node) => node.name === name)!.state.failovers = 0;
-    const unit = [...this.cluster.units()].find((one) => one.name === name);
+    // A new configuration may have removed either.
+    const node = what === 'node' ? this.cluster.nodes.find((one) => one.name === name) : undefined;
+    if (node !== undefined) node.state.failovers = 0;
+    const unit = this.cluster.units().find((one) => one.name === name);
     if (unit !== undefined && what === 'restarts') unit.state.restarts = 0;
     if (unit !== undefined && what === 'unit') unit.state.unitRestarts = 0;
   }
@@ -62,12 +68,13 @@ export class Recovery {
   /** Everything on a node is ended at once, and its work goes elsewhere. */
   nodeFailover(node: AmfNode): void {
     this.effects.log('error', node, `${node.name} fails over: all that runs there is ended`);
+    this.nodeRecoveries++;
     node.state.disabled = true;
     for (const { components } of node.units) for (const component of components) this.end(component);
   }
 
-  /** Units and nodes whose work has gone elsewhere are used again. True: something has changed. */
-  repair(): boolean {
+  /** Nodes whose work has gone elsewhere are used again. True: something has changed. */
+  repairNodes(): boolean {
     let changed = false;
     for (const node of this.cluster.nodes) {
       if (!node.state.disabled || !node.isUp || !node.units.every(isEmpty)) continue;
@@ -78,14 +85,16 @@ export class Recovery {
       this.effects.log('notice', node, `${node.name} is used again`);
       changed = true;
     }
-    for (const unit of this.cluster.units()) {
-      const { state, group, node } = unit;
-      if (!state.disabled || node.state.disabled || !node.isUp || !group.configuration.autoRepair) continue;
-      if (!isEmpty(unit) || unit.components.some(isFailed)) continue;
-      this.repaired(unit);
-      changed = true;
-    }
     return changed;
+  }
+
+  /** The same for a unit. */
+  repairUnit(unit: Unit): boolean {
+    const { state, group, node } = unit;
+    if (!state.disabled || node.state.disabled || !node.isUp || !group.configuration.autoRepair) return false;
+    if (!isEmpty(unit) || unit.components.some(isFailed)) return false;
+    this.repaired(unit);
+    return true;
   }
 
   /** What was wrong with a unit has been dealt with. */
@@ -180,6 +189,7 @@ export class Recovery {
 
   private reboot(node: AmfNode): void {
     this.effects.log('error', node, `${node.name} has to be restarted`);
+    this.nodeRecoveries++;
     node.state.reboots = true;
   }
 }

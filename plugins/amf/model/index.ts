@@ -1,20 +1,22 @@
 import { RECOVERIES } from '../configuration/types.js';
-import type { ClusterConfiguration } from '../configuration/types.js';
+import type { ClusterConfiguration, Recovery as Reaction } from '../configuration/types.js';
 import { AssignmentState, HaState } from '../states.js';
 import { Administration } from './administration.js';
 import type { AdminOperation } from '../states.js';
 import { Calls } from './calls.js';
 import type { Effects } from './effects.js';
 import { Cluster } from './entities.js';
-import type { AmfNode, Component, Group, Instance, Unit } from './entities.js';
+import type { AmfNode, Application, Component, Group, Instance, Unit } from './entities.js';
 import { GroupPlan } from './group-plan.js';
 import { LifeCycle } from './life-cycle.js';
 import { Recovery } from './error-recovery.js';
-import type { Call } from './records.js';
+import type { Call, Order } from './records.js';
 import { isSettled } from './work-state.js';
 
 /** More rounds than any change takes: what goes on for ever is a mistake of this program. */
 const MOST_ROUNDS = 10_000;
+/** These only reset a counter of errors, from which nothing follows. */
+const COUNTER_TIMERS = ['node', 'unit', 'restarts'];
 
 /**
  * What AMF keeps up, and what happens to it. It is the same on every node: it changes by ordered events alone, and after each it
@@ -27,6 +29,8 @@ export class AmfModel {
   private readonly calls: Calls;
   private readonly plan: GroupPlan;
   private readonly recovery: Recovery;
+  /** The applications that events have concerned since the last `settle`. Nothing can follow in the others. */
+  private touched: Set<Application> | 'all' = 'all';
 
   constructor(
     configuration: ClusterConfiguration,
@@ -53,6 +57,7 @@ export class AmfModel {
 
   /** Who is there, by the names that they have; `fresh`: those that have said that nothing runs there. */
   members(members: ReadonlyMap<number, string>, fresh: (member: number) => boolean): void {
+    this.touched = 'all';
     const wasAlive = this.cluster.nodes.some(({ isUp }) => isUp);
     for (const node of this.cluster.nodes) {
       const [member] = [...members].find(([id, name]) => [name, `${id}`].includes(node.configuration.host)) ?? [];
@@ -101,8 +106,9 @@ export class AmfModel {
     const component = this.cluster.components.get(name);
     const order = component?.state.order;
     if (component === undefined || order?.id !== id) return;
+    this.touch(component);
     if (cancelled && !this.effects.hasOlderMembers?.()) this.lifeCycle.cancelled(component);
-    else this.lifeCycle.done(component, order, ok);
+    else this.done(component, order, ok);
   }
 
   /** All states by name, as plain data. */
@@ -111,16 +117,14 @@ export class AmfModel {
   }
 
   /** Goes on with the states that things of these names had elsewhere. They are kept as they are. */
-  restore(states: Readonly<Record<string, object>>): void {
-    for (const entity of this.cluster.all()) {
-      const state = states[entity.name];
-      if (state !== undefined) Object.assign(entity.state, state);
-    }
+  restore(stateOf: (name: string) => object | undefined): void {
+    for (const { name, state } of this.cluster.all()) Object.assign(state, stateOf(name));
   }
 
   /** The process of a component has told that it is there. */
   registered(component: Component, owner: string, proxy: string | undefined, namedWork = false): void {
     const { state } = component;
+    this.touch(component);
     state.owner = owner;
     if (namedWork && !this.effects.hasOlderMembers?.()) state.namedFor = owner;
     if (proxy !== undefined) state.proxy = proxy;
@@ -144,6 +148,7 @@ export class AmfModel {
     const found = this.callOf(id);
     if (found === undefined) return !completes && this.orderAnswered(id, ok);
     const { component, call } = found;
+    this.touch(component);
     if (ok && completes !== (call.accepted === true)) return false;
     if (!ok) this.failedCall(component, call);
     else if (call.ha === HaState.QUIESCING && !completes) {
@@ -156,11 +161,12 @@ export class AmfModel {
     const component = [...this.cluster.components.values()].find(({ state }) => state.order?.id === id);
     const order = component?.state.order;
     if (component === undefined || order === undefined || !component.isAsked(order.kind)) return false;
-    if (!ok) this.lifeCycle.done(component, order, false);
+    this.touch(component);
+    if (!ok) this.done(component, order, false);
     else if (order.accepted) return false;
     // What it begins or ends itself is done when its process has come, or gone.
     else if (order.kind === 'instantiate' || !component.isProxied) component.state.order = { ...order, accepted: true };
-    else this.lifeCycle.done(component, order, true);
+    else this.done(component, order, true);
     return true;
   }
 
@@ -169,6 +175,7 @@ export class AmfModel {
     for (const component of this.cluster.components.values()) {
       const { state } = component;
       if (state.owner === undefined || !isGone(state.owner)) continue;
+      this.touch(component);
       delete state.owner;
       delete state.proxy;
       if (component.isProxied) this.effects.log('notice', component.unit.node, `${component.name} has no proxy`);
@@ -180,6 +187,7 @@ export class AmfModel {
   /** A component says that it is none any more. Its process is to end; AMF starts it again if it is needed. */
   unregister(component: Component): void {
     const { state } = component;
+    this.touch(component);
     delete state.owner;
     delete state.proxy;
     if (component.isProxied) return;
@@ -188,23 +196,28 @@ export class AmfModel {
   }
 
   /** What was wrong with a component has been dealt with. */
-  cleared({ unit }: Component): void {
+  cleared(component: Component): void {
+    const { unit } = component;
+    this.touch(component);
     if (unit.state.disabled) this.recovery.repaired(unit);
   }
 
   /** `life`: the one that it happened in, if that is known; an error of an earlier one counts for nothing. */
   error(component: Component, recommended: number, cause: string, life = component.state.life): void {
     if (life !== component.state.life) return;
-    this.recovery.error(component, RECOVERIES[recommended - 1]!, cause);
+    this.recover(component, RECOVERIES[recommended - 1]!, cause);
   }
 
   /** A time that was awaited has come. */
   expired(key: string): void {
     const [what, name = ''] = [key.slice(0, key.indexOf(' ')), key.slice(key.indexOf(' ') + 1)];
+    if (!COUNTER_TIMERS.includes(what) && what !== 'attempt') this.touched = 'all';
     if (key === 'start') this.cluster.state.started = true;
     else if (what === 'attempt') {
       const component = this.cluster.components.get(name);
-      if (component !== undefined) this.lifeCycle.resume(component);
+      if (component === undefined) return;
+      this.touch(component);
+      this.lifeCycle.resume(component);
     } else if (what === 'tolerance') {
       const instance = this.cluster.instances.get(name);
       if (instance?.state.tolerates) instance.state.unsponsored = true;
@@ -219,12 +232,21 @@ export class AmfModel {
 
   administer(operation: AdminOperation, name: string): void {
     this.administration.begin(operation, name);
+    this.touched = 'all';
   }
 
-  /** Has everything follow from what has happened. */
-  settle(): void {
+  /** Has everything follow from what has happened. Returns the applications in which something may have changed. */
+  settle(): readonly Application[] {
+    const { applications } = this.cluster;
+    let concerned: readonly Application[] | undefined;
     for (let round = 0; round < MOST_ROUNDS; round++) {
-      if (!this.advance()) return;
+      if (this.recovery.repairNodes()) this.touched = 'all';
+      const { touched } = this;
+      const due = touched === 'all' ? applications : applications.filter((one) => touched.has(one));
+      if (concerned === undefined || touched === 'all') concerned = due;
+      if (touched !== 'all' && touched.size === 0) return concerned;
+      this.touched = this.advance(due);
+      if (this.cluster.state.started && this.administration.advance()) this.touched = 'all';
     }
     throw new Error('the work of AMF moves for ever');
   }
@@ -254,23 +276,48 @@ export class AmfModel {
     // Who does not let go must not be given it again.
     const mustLetGo = call.ha === HaState.QUIESCED || call.ha === HaState.QUIESCING;
     const recovery = mustLetGo ? 'component_failover' : configuration.recovery;
-    this.recovery.error(component, recovery, `it did not do what it was told (invocation ${call.id})`);
+    this.recover(component, recovery, `it did not do what it was told (invocation ${call.id})`);
   }
 
-  private advance(): boolean {
-    let changed = this.recovery.repair();
-    for (const unit of this.cluster.units()) {
-      if (!unit.isInService) delete unit.state.admitted;
-      if (this.lifeCycle.advance(unit)) changed = true;
+  private done(component: Component, order: Order, ok: boolean): void {
+    this.lifeCycle.done(component, order, ok);
+    if (component.unit.node.state.reboots) this.touched = 'all';
+  }
+
+  private recover(component: Component, recovery: Reaction, cause: string): void {
+    this.touch(component);
+    const { nodeRecoveries } = this.recovery;
+    this.recovery.error(component, recovery, cause);
+    if (this.recovery.nodeRecoveries !== nodeRecoveries) this.touched = 'all';
+  }
+
+  private touch(component: Component): void {
+    if (this.touched !== 'all') this.touched.add(component.unit.group.application);
+  }
+
+  /** One round. Each phase goes through all that are due before the next begins, so that ids are given as by every release. */
+  private advance(due: readonly Application[]): Set<Application> {
+    const changed = new Set<Application>();
+    const groups = due.flatMap((application) => application.groups);
+    for (const { units, application } of groups) {
+      for (const unit of units) if (this.recovery.repairUnit(unit)) changed.add(application);
+    }
+    for (const { units, application } of groups) {
+      for (const unit of units) {
+        if (unit.state.admitted && !unit.isInService) delete unit.state.admitted;
+        if (this.lifeCycle.advance(unit)) changed.add(application);
+      }
     }
     if (!this.cluster.state.started) return changed;
-    for (const instance of this.cluster.instances.values()) if (this.sponsor(instance)) changed = true;
-    for (const group of this.cluster.groups()) {
-      if (this.plan.advance(group)) changed = true;
-      this.adjust(group);
-      for (const unit of group.units) if (unit.node.isUp && this.calls.advance(unit)) changed = true;
+    for (const application of due) {
+      for (const instance of application.instances) if (this.sponsor(instance)) changed.add(application);
     }
-    return this.administration.advance() || changed;
+    for (const group of groups) {
+      if (this.plan.advance(group)) changed.add(group.application);
+      this.adjust(group);
+      for (const unit of group.units) if (unit.node.isUp && this.calls.advance(unit)) changed.add(group.application);
+    }
+    return changed;
   }
 
   /** Follows what an instance depends on. */

@@ -1,6 +1,6 @@
 import type { Clock, OwnerId, Timer } from 'chorale/sdk/engine';
 import type { Callback } from '../messages.proto.js';
-import type { Cluster, Component, Instance } from '../model/entities.js';
+import type { Component, Instance } from '../model/entities.js';
 import { proxyOf } from '../model/life-cycle.js';
 import type { Call, Order } from '../model/records.js';
 import { CallbackKind } from '../operations.js';
@@ -26,7 +26,8 @@ interface Asked {
 
 /** Asks the programs of this node, once each, and notices who does not answer in time. */
 export class Callbacks {
-  private readonly asked = new Map<number, Asked>();
+  /** By component and invocation. */
+  private readonly asked = new Map<string, Map<number, Asked>>();
 
   constructor(
     private readonly clock: Clock,
@@ -36,23 +37,18 @@ export class Callbacks {
     private readonly late: (invocation: number) => void,
   ) {}
 
-  look(cluster: Cluster): void {
-    const open = new Set<number>();
-    for (const component of cluster.components.values()) {
-      for (const question of this.questionsFor(component)) {
-        open.add(question.id);
-        this.ask(question);
-      }
-    }
-    for (const [id, { timer }] of this.asked) {
-      if (open.has(id)) continue;
-      timer.stop();
-      this.asked.delete(id);
-    }
+  look(component: Component): void {
+    const questions = this.questionsFor(component);
+    const before = this.asked.get(component.name);
+    if (before === undefined && questions.length === 0) return;
+    const open = new Map(questions.map((question) => [question.id, this.ask(question, before?.get(question.id))]));
+    for (const [id, { timer }] of before ?? []) if (!open.has(id)) timer.stop();
+    if (open.size > 0) this.asked.set(component.name, open);
+    else this.asked.delete(component.name);
   }
 
   clear(): void {
-    for (const { timer } of this.asked.values()) timer.stop();
+    for (const open of this.asked.values()) for (const { timer } of open.values()) timer.stop();
     this.asked.clear();
   }
 
@@ -74,20 +70,18 @@ export class Callbacks {
     return questions;
   }
 
-  private ask({ id, owner, accepted, limit, callback }: Question): void {
-    const known = this.asked.get(id);
+  private ask({ id, owner, accepted, limit, callback }: Question, known: Asked | undefined): Asked {
     if (known?.owner === owner) {
-      if (accepted === known.accepted) return;
+      if (accepted !== known.accepted) known.timer.start(limit);
       known.accepted = accepted;
-      known.timer.start(limit);
-      return;
+      return known;
     }
     // A proxy that takes over is asked anew.
     known?.timer.stop();
     const timer = this.clock.timer(() => this.late(id));
     timer.start(limit);
-    this.asked.set(id, { owner, timer, accepted });
     this.tell(owner, { invocation: id, ...callback() });
+    return { owner, timer, accepted };
   }
 }
 

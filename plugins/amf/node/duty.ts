@@ -1,7 +1,7 @@
 import { QuorumGate } from 'chorale/sdk/engine';
-import type { Clock, Logger, OwnerId, Power, Processes, QuorumView } from 'chorale/sdk/engine';
+import type { Clock, Logger, OwnerId, Power, Processes, QuorumView, Timer } from 'chorale/sdk/engine';
 import type { Callback, ErrorReport, Report } from '../messages.proto.js';
-import type { Cluster } from '../model/entities.js';
+import type { Application, Cluster, Component } from '../model/entities.js';
 import { RecommendedRecovery } from '../states.js';
 import { Backoff } from './backoff.js';
 import { Callbacks } from './callbacks.js';
@@ -10,6 +10,9 @@ import { HealthChecks } from './health-checks.js';
 import { Monitors } from './monitors.js';
 import { Reports } from './reports.js';
 import { Supervisor } from './supervisor.js';
+
+/** Components with an order or a call that are handled in one turn of the event loop. */
+const MAX_BUSY_PER_TURN = 100;
 
 /** What a node's duty needs of its engine. */
 export interface DutySurroundings {
@@ -50,6 +53,9 @@ export class NodeDuty {
   private readonly callbacks: Callbacks;
   private readonly backoff: Backoff;
   private cluster: Cluster | undefined;
+  /** Components whose records may have changed since they were handled. */
+  private readonly pending = new Set<Component>();
+  private readonly nextTurn: Timer;
 
   constructor(private readonly surroundings: DutySurroundings) {
     const { clock, processes } = surroundings;
@@ -63,8 +69,13 @@ export class NodeDuty {
     this.backoff = new Backoff({
       ...surroundings,
       report: (report) => reports.add(report),
-      due: () => this.look(this.cluster!),
+      due: ({ name }) => {
+        const component = this.cluster!.components.get(name);
+        if (component !== undefined) this.pending.add(component);
+        this.handlePending();
+      },
     });
+    this.nextTurn = clock.timer(() => this.handlePending());
     this.supervisor = new Supervisor({
       ...surroundings,
       backoff: this.backoff,
@@ -91,12 +102,16 @@ export class NodeDuty {
   }
 
   /** Does what the model says, if it may. */
-  look(cluster: Cluster): void {
+  look(cluster: Cluster, changed: readonly Application[]): void {
+    const isNew = cluster !== this.cluster;
+    if (isNew) this.pending.clear();
     this.cluster = cluster;
+    for (const { groups } of isNew ? cluster.applications : changed) {
+      for (const { units } of groups)
+        for (const { components } of units) for (const one of components) this.pending.add(one);
+    }
     if (!this.gate.isOpen) return;
-    for (const component of cluster.components.values()) this.backoff.look(component);
-    this.callbacks.look(cluster);
-    this.supervisor.look(cluster);
+    if (!this.nextTurn.running) this.handlePending();
     const { power, nodeId } = this.surroundings;
     if (!cluster.nodes.some(({ state }) => state.member === nodeId && state.reboots)) return;
     power?.restartMachine();
@@ -105,5 +120,18 @@ export class NodeDuty {
 
   stop(): void {
     this.supervisor.stop(() => undefined);
+  }
+
+  private handlePending(): void {
+    if (!this.gate.isOpen) return;
+    let busy = 0;
+    for (const component of this.pending) {
+      const { order, calls } = component.state;
+      if ((order !== undefined || calls.length > 0) && ++busy > MAX_BUSY_PER_TURN) return this.nextTurn.start(1);
+      this.pending.delete(component);
+      this.backoff.look(component);
+      this.callbacks.look(component);
+      this.supervisor.look(component);
+    }
   }
 }

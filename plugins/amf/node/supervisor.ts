@@ -1,6 +1,6 @@
 import { ProgramSupervisor } from 'chorale/sdk/engine';
 import type { ActionDone, Clock, Logger, Processes, SupervisedProgram } from 'chorale/sdk/engine';
-import type { Cluster, Component } from '../model/entities.js';
+import type { Component } from '../model/entities.js';
 import { proxyOf } from '../model/life-cycle.js';
 import type { Order } from '../model/records.js';
 import { HaState } from '../states.js';
@@ -38,25 +38,19 @@ export class Supervisor {
     );
   }
 
-  look(cluster: Cluster): void {
-    for (const node of cluster.nodes) {
-      if (node.state.member !== this.effects.nodeId) continue;
-      for (const { components } of node.units) for (const component of components) this.lookAt(component);
-    }
+  look(component: Component): void {
+    const { order } = component.state;
+    if (order === undefined || component.unit.node.state.member !== this.effects.nodeId) return;
+    if (this.begun.get(component.name) === order.id || !isOurs(component, order)) return;
+    if (order.kind === 'instantiate' && !this.effects.backoff.admits(component, order.id)) return;
+    this.begun.set(component.name, order.id);
+    this.carryOut(component, order);
   }
 
   /** Ends everything at once: another node may do it soon. */
   stop(gone: () => void): void {
     this.begun.clear();
     this.programs.killAll(gone);
-  }
-
-  private lookAt(component: Component): void {
-    const { order } = component.state;
-    if (order === undefined || this.begun.get(component.name) === order.id || !isOurs(component, order)) return;
-    if (order.kind === 'instantiate' && !this.effects.backoff.admits(component, order.id)) return;
-    this.begun.set(component.name, order.id);
-    this.carryOut(component, order);
   }
 
   private carryOut(component: Component, { id, kind }: Order): void {

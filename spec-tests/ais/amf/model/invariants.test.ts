@@ -63,7 +63,8 @@ class Story {
       if ('admin' in one.state) one.state.admin = AdminState.UNLOCKED;
     }
     for (const unit of this.world.model.cluster.units()) this.repaired(unit.name);
-    this.world.model.settle();
+    // The model has not seen the unlocking; this has it look at everything.
+    this.world.nodes(...range(this.units));
     this.settle();
     this.complete();
   }
@@ -120,7 +121,13 @@ class Story {
 
   /** What holds at any moment. */
   private check(): void {
-    const { cluster } = this.world.model;
+    const { model, members } = this.world;
+    const { cluster } = model;
+    // Earlier releases go through all applications after each event, and must find nothing that was left undone.
+    const settled = JSON.stringify(model.states);
+    model.members(members, () => false);
+    model.settle();
+    if (JSON.stringify(model.states) !== settled) expect.fail('a second pass has changed the model');
     for (const instance of cluster.instances.values()) {
       for (const { name } of instance.works) {
         const holders = [...cluster.components.values()].filter(({ state }) => state.held[name] === HaState.ACTIVE);

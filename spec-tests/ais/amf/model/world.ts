@@ -21,7 +21,7 @@ export class World {
   /** What these words begin is refused, once each. */
   readonly refused = new Set<string>();
   private ids = 0;
-  private readonly members = new Map<number, string>();
+  readonly members = new Map<number, string>();
 
   /** `more`: settings of the group; `instances`: their names. */
   constructor(model: string, units: number, instances: readonly string[], more: object = {}, components = ['c']) {
