@@ -131,7 +131,7 @@ describe('the system log', () => {
     for (let i = 0; i < 20; i++) await sink.write(full).catch((error: Error) => failures.push(error.message));
     expect(performance.now() - began).to.be.within(1900, 10_000);
     expect(failures).to.have.length(20);
-    expect(failures[0]).to.contain('does not read');
+    expect(failures[0]).to.contain('is not reading');
     syslog.signal('SIGCONT');
     await syslog.count(1);
     await sink.write(['<30>again']);
