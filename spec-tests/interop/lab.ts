@@ -253,7 +253,7 @@ export class Daemon {
     return join(this.directory, 'run', this.runName, 'choraled.sock');
   }
 
-  private get runName(): string {
+  get runName(): string {
     return this.lab.settings.clientsOutside === true ? 'lab' : 'chorale';
   }
 
@@ -308,7 +308,12 @@ export class Client {
         ? [daemon.lab.cpgClient, group]
         : [process.execPath, ...programFile(join(CHECKOUT, 'spec-tests/interop/chorale-client.ts')), group];
     const inNamespaces = ['nsenter', '-t', `${daemon.pid}`, '-m', '-n', '--uts', ...command];
-    const child = spawn(inNamespaces[0]!, inNamespaces.slice(1), { cwd: CHECKOUT, stdio: ['pipe', 'pipe', 'pipe'] });
+    const env = { ...process.env, CHORALE_RUN_DIR: `/run/${daemon.runName}` };
+    const child = spawn(inNamespaces[0]!, inNamespaces.slice(1), {
+      cwd: CHECKOUT,
+      env,
+      stdio: ['pipe', 'pipe', 'pipe'],
+    });
     const client = new Client(daemon, child);
     child.stdout.on('data', (chunk: Buffer) => client.output.add(chunk));
     child.stderr.on('data', (chunk: Buffer) => client.output.add(chunk));
