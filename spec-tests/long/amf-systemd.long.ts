@@ -17,6 +17,7 @@ quorum {
 }
 system {
   sched_rr: no
+  http: 127.0.0.1:9165
 }
 service {
   name: chorale/amf
@@ -98,6 +99,23 @@ describe("AMF with Debian's nginx and PostgreSQL, under the shipped systemd unit
     await hosts.exec(1, 'chorale amf lock safSu=n1,safSg=db,safApp=db');
     expect(await pidsOf(1, 'postgres')).to.deep.equal([]);
     await answers(2);
+  });
+
+  it('shows a crash loop in /metrics, and locks its unit at once', async () => {
+    const crasher = {
+      nodes: ['n1'],
+      restartMax: 100,
+      components: { crasher: { command: ['sh', '-c', 'sleep 0.1; exit 1'] } },
+    };
+    await hosts.write(1, '/tmp/next.json', JSON.stringify({ applications: { ...APPLICATIONS, crasher } }));
+    await hosts.exec(1, 'chorale amf load /tmp/next.json');
+    const scrape = 'curl -sf 127.0.0.1:9165/metrics | grep ^chorale_amf_';
+    await hosts.untilShown(1, scrape, 'chorale_amf_components_crash_looping{application="crasher"} 1\n');
+    const metrics = await hosts.exec(1, scrape);
+    expect(metrics).to.include('chorale_amf_components_crash_looping{application="probes"} 0\n');
+    expect(Number(/_failures_total{application="crasher"} (\d+)/.exec(metrics)![1])).to.be.at.least(3);
+    await hosts.exec(1, 'chorale amf lock safSu=n1,safSg=crasher,safApp=crasher');
+    await hosts.untilShown(1, scrape, 'chorale_amf_instances_assigned{application="crasher"} 0\n');
   });
 
   it('leaves nothing running when the daemon and its helper are killed', async () => {
