@@ -63,9 +63,10 @@ describe('names in the documents', () => {
     }
   });
 
-  it('ARCHITECTURE.md has every room', () => {
+  it('ARCHITECTURE.md has every folder of core/', () => {
     const text = textOf('ARCHITECTURE.md');
-    for (const room of readdirSync(join(ROOT, 'core'))) expect(text).to.match(new RegExp(`^\\| \`core/${room}/`, 'm'));
+    for (const folder of readdirSync(join(ROOT, 'core')))
+      expect(text).to.match(new RegExp(`^\\| \`core/${folder}/`, 'm'));
   });
 
   it('docs/README.md links to every page of the manual', () => {
