@@ -1,16 +1,16 @@
 /**
- * Puts files that tsc has made together, for a quicker start of the daemon: Node takes about a millisecond for each module, and the
- * daemon has 700 with its libraries.
+ * Bundles the output of tsc so that the daemon starts faster: Node.js takes about a millisecond per module, and the daemon has 700
+ * including its libraries.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, normalize, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 
-/** Each becomes one file with the library that it stands for. */
+/** Each of these wrappers is bundled with its library. */
 const LIBRARIES = ['dist/core/host/container.js', 'dist/core/log/winston.js'];
 const DAEMON = 'dist/core/daemon/process/main.js';
 const BUNDLE = 'dist/core/daemon/bundle';
-/** They make nodes of their own, which have no class or state in common with the daemon's node. */
+/** These create their own nodes, which share no class or state with the daemon's. */
 const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
 
 const common = { bundle: true, format: 'esm', platform: 'node', logLevel: 'warning', tsconfigRaw: {} };
@@ -34,7 +34,7 @@ async function bundleLibraries() {
   });
 }
 
-/** The files that a plugin can import. They stay files: a plugin's CsError has to be the daemon's. */
+/** The files that a plugin can import. They are not bundled, so that a plugin's CsError is the daemon's class. */
 async function sharedWithPlugins() {
   const { exports } = JSON.parse(readFileSync('package.json', 'utf8'));
   const isShared = (file) => !OTHER_NODES.includes(file);
@@ -55,7 +55,7 @@ async function bundleDaemon(shared) {
       const file = relative('.', resolve(resolveDir, path));
       return shared.has(file) ? { path: relative(BUNDLE, file), external: true } : undefined;
     });
-    // A module finds its threads and files from where it was.
+    // A module locates its workers and files relative to its original path.
     onLoad({ filter: /\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8')
         .replaceAll('import.meta.url', `new URL('${relative(BUNDLE, path)}', import.meta.url).href`)

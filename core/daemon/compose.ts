@@ -20,7 +20,7 @@ import { reloadPart } from './parts/reload.js';
 import { roleOf } from './roles/index.js';
 import type { Role } from './roles/role.js';
 
-/** How a daemon ended: its exit code, and why if it was not asked to. */
+/** The daemon's exit code, with a reason unless the shutdown was requested. */
 export interface DaemonEnd {
   readonly exitCode: number;
   readonly reason?: string;
@@ -29,22 +29,19 @@ export interface DaemonEnd {
 /** A running daemon: a node on real sockets, files and time, and the socket its clients use. */
 export interface Daemon {
   readonly node: ChoraleNode;
-  /** What clients name it by. */
+  /** The path by which clients address this daemon. */
   readonly socketPath: string;
   /** The configuration in use. */
   readonly config: ClusterConfig;
-  /** Reads the configuration file again and applies it; resolves to a line for the person, rejects if it has errors. */
+  /** Rereads and applies the configuration. Resolves to a message for the operator; rejects if the configuration has errors. */
   reload(): Promise<string>;
-  /** Leaves the ring politely and closes everything. A second call waits for the first. */
+  /** Leaves the ring gracefully and closes everything. A second call waits for the first. */
   leave(): Promise<void>;
   /** Resolves when the daemon has ended, for whatever reason. */
   readonly ended: Promise<DaemonEnd>;
 }
 
-/**
- * Puts a daemon together from its configuration and starts it. Rejects with a StartError that has the exit code;
- * nothing is left running then.
- */
+/** Builds and starts a daemon. On failure it leaves nothing running and rejects with a StartError that carries the exit code. */
 export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> {
   const { config } = options;
   checkStateDirectory(config.system.stateDir);
@@ -55,9 +52,9 @@ export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> 
 }
 
 /**
- * Goes as far as a start can without touching anything outside this process but, for a moment, the node's ports: plugins,
- * services, sockets. Resolves to the errors that the start would end with.
- * @param portsAreFree false: a daemon has them, which may be this one
+ * A dry run of the start: loads plugins and services and checks sockets. Its only external effect is to bind the node's ports briefly.
+ * Resolves to the errors that a real start would fail with.
+ * @param portsAreFree false if a running daemon, possibly this one, holds the ports
  */
 export async function tryDaemonNode(options: DaemonOptions, portsAreFree: boolean): Promise<StartError[]> {
   const { config } = options;
@@ -71,7 +68,7 @@ export async function tryDaemonNode(options: DaemonOptions, portsAreFree: boolea
     }
   };
   const { loggerOf } = options.logging;
-  // Without its key the node still shows what else is wrong.
+  // If the key cannot be read, continue without it to find the other errors.
   let keys = new KeyRing(loggerOf('KNET'));
   await attempt(async () => {
     keys = readKeys(config, loggerOf('KNET'));
@@ -139,7 +136,7 @@ class RunningDaemon extends Composition implements Daemon {
     return (this.leaving ??= this.node.leave().then(() => this.stop({ exitCode: 0 })));
   }
 
-  /** All parts stop in this turn, so that none serves a node that has ended; then their pending work is awaited. */
+  /** Stops all parts synchronously, so that none serves a stopped node, and then awaits their pending work. */
   private async stop(end: DaemonEnd): Promise<void> {
     await Promise.all([...this.parts].reverse().map((part) => part.stop?.()));
     this.end(end);

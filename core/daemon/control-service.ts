@@ -18,22 +18,21 @@ import {
 } from '../protocol/control.proto.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
-/** What the daemon does for its operator. Each resolves to a line for the person, or rejects with why not. */
+/** Operator commands. The asynchronous ones resolve to a message for the operator, or reject with the reason. */
 export interface ControlActions {
   status(): NodeStatus;
   overview(): Overview;
   /** Plain data. */
   dump(): unknown;
-  /** The last records of the log with a higher number than `after`, oldest first, as many as fit an answer. */
+  /** The latest log records numbered above `after`, oldest first, as many as fit in one response. */
   log(after: number): LogPage;
-  /** Reads the configuration again and applies it. */
   reload(): Promise<string>;
-  /** Loads a plugin into the running node; `typedIn` is the directory in which a person named it. */
+  /** Loads a plugin into the running node; `typedIn` is the operator's working directory. */
   load(specifier: string, typedIn?: string): Promise<string>;
   unload(service: string): Promise<string>;
-  /** Makes the service's engine anew; `fresh` reads its plugin's file again. */
+  /** Recreates the service's engine; `fresh` also rereads the plugin's file. */
   restart(service: string, fresh: boolean): Promise<string>;
-  /** Leaves the ring politely and ends; resolves before it begins. */
+  /** Leaves the ring gracefully and exits. Resolves before the shutdown begins. */
   leave(): Promise<string>;
 }
 
@@ -114,7 +113,7 @@ function statusReply(status: NodeStatus): StatusReply {
   };
 }
 
-/** What JSON has no form for. */
+/** JSON replacer for bigint, Map and Set. */
 function plain(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
   if (value instanceof Map) return Object.fromEntries(value);

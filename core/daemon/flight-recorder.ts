@@ -11,7 +11,7 @@ import type { KeyId } from '../services/cfg/index.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import { packageVersion } from '../platform/version.js';
 
-/** What a replay needs to put the daemon's node together again. */
+/** The data from which a replay rebuilds the daemon's node. */
 export interface DaemonComposition {
   readonly kind: 'choraled';
   readonly config: ClusterConfig;
@@ -19,33 +19,36 @@ export interface DaemonComposition {
   readonly key?: KeyId;
 }
 
-/** What the daemon does to its node, as a recording has it: the name of each command and its data. */
+/** The daemon's recorded commands to its node, by name, with the data of each. */
 export interface DaemonCommands {
-  /** A plugin is loaded that an operator named. */
+  /** An operator loads a plugin. */
   load: { readonly specifier: string };
   unload: { readonly service: string };
-  /** With `specifier` its file is read again first. */
+  /** With `specifier`, the plugin's file is reread first. */
   restart: { readonly service: string; readonly specifier?: string };
-  /** The version before is back, because the new one failed. */
+  /** The previous version is restored because the new one failed. */
   revert: { readonly service: string };
-  /** A service asked what the configuration says: this, or nothing that can be read; `problem` says why the node cannot use it. */
+  /**
+   * The result of a service's request to read the configuration. `config` is missing if it is unreadable; `problem` is why it is
+   * unusable.
+   */
   nextRead: { readonly config?: ClusterConfig; readonly problem?: string };
-  /** A signal, or a command, asked for a reload. */
+  /** A signal or a command requested a reload. */
   reloadHere: null;
-  /** The reload under way: the file is read and good; services change; the rest changes; it is done. */
+  /** The steps of a reload, in order: key loaded, file validated, services changed, configuration applied, finished. */
   reloadKey: { readonly wanted: KeyId } | null;
   reloadParsed: null;
   reloadServices: {
     readonly gone: readonly ServiceConfig[];
     readonly added: readonly ServiceConfig[];
-    /** Names of the services that go; missing in old recordings: those of `gone`. */
+    /** Names of the unloaded services. Old recordings lack it, and use those of `gone`. */
     readonly unloaded?: readonly string[];
   };
   reloadConfig: { readonly config: ClusterConfig };
   reloadFinished: { readonly error: number; readonly problem?: string };
   /** Packets have arrived with keys that this node does not send with. */
   keysSeen: { readonly wanted: KeyId; readonly seen: readonly KeyId[] };
-  /** A process, or a socket, that a service engine has outside. */
+  /** An event from a process or socket of a service engine. */
   outside: OutsideEvent;
 }
 
@@ -64,10 +67,7 @@ export function withoutKey(config: ClusterConfig): ClusterConfig {
   return { ...config, entries, totem: { ...config.totem, ...(isInline && { keySource: { text } }) } };
 }
 
-/**
- * Opens the flight recorder that the configuration asks for. Without it the node runs all the same, so what is wrong with
- * its file is only logged.
- */
+/** Opens the flight recorder if one is configured. The node can run without it, so a file error is only logged. */
 export function openFlightRecorder(
   config: ClusterConfig,
   key: KeyId,

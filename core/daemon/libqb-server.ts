@@ -11,19 +11,18 @@ import { LibqbServer, TAKEN } from '../ipc/server.js';
 import { prepareDirectory } from '../protocol/socket-path.js';
 import type { Icmap } from '../services/cmap/index.js';
 
-/** What the server of libqb's clients needs of the daemon. */
 export interface LibqbSurroundings {
   readonly node: ChoraleNode;
   readonly map: Icmap;
   readonly config: ClusterConfig;
   readonly log: Logger;
-  /** Of the daemon: see `socketPath`. */
+  /** The daemon's `socketPath`. */
   readonly path: string;
 }
 
 /**
- * Serves programs with Corosync's client libraries: a socket for every service that takes requests, also for those that
- * are loaded later, as long as they are loaded. Throws an Error that says what to do if a name is taken.
+ * Serves Corosync's client libraries: one socket for each loaded service that takes requests, including services loaded later. Throws
+ * an Error that includes the remedy if a socket name is in use.
  */
 export function openLibqbServer({ node, map, config, log, path }: LibqbSurroundings): LibqbServer {
   const { qbIpcType, ipcQueueBytes, ipcAllQueuesBytes, schedRr } = config.system;
@@ -63,7 +62,7 @@ export function openLibqbServer({ node, map, config, log, path }: LibqbSurroundi
   return server;
 }
 
-/** Throws the StartError of a start whose services' sockets have names that are taken. Opens none. */
+/** Throws the StartError that a start would fail with if a service's socket name is in use. Opens no socket. */
 export function checkClientSockets(services: readonly string[], path: string): void {
   const taken = new Set(readFileSync('/proc/net/unix', 'utf8').split(/\s+/));
   const service = services.find((one) => taken.has(socketName(one, { path })));

@@ -5,7 +5,7 @@ import type { LinkReadings } from './machine/machine-store.js';
 import { payloadBytesOf } from './node-options.js';
 import type { Composition } from './parts/part.js';
 
-/** What Corosync shows as the mtu of a node's way to itself. */
+/** The MTU that Corosync reports for a node's loopback link. */
 const OWN_MTU = 65_535;
 
 /** The nodes' addresses and links as clients of cfg and cmap see them. */
@@ -25,7 +25,7 @@ export class NetworkView implements CfgNetwork {
     const ids = nodes.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
     return this.links().status.map(({ link, address, hosts }) => ({
       name: `${link} ${address}`,
-      // A digit for each node: 1 for a link that is there, and 2 more for one that works.
+      // One digit per node: 1 for an enabled link, plus 2 if it is connected.
       status: ids
         .map((id) => (id === localNode.nodeId ? 'n' : hosts.find(({ nodeId }) => nodeId === id)?.isUp ? '3' : '1'))
         .join(''),
@@ -36,7 +36,7 @@ export class NetworkView implements CfgNetwork {
     return this.textsOf(nodeId)?.map(([, address]) => ipBytes(address)!);
   }
 
-  /** As `runtime.members.ID.ip` has them. */
+  /** The format of `runtime.members.ID.ip`. */
   textOf(nodeId: number): string {
     const addresses = this.textsOf(nodeId) ?? [[0, 'unknown']];
     return addresses.map(([link, address]) => `r(${link}) ip(${address}) `).join('');

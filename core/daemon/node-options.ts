@@ -9,7 +9,6 @@ import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import { MCAST_OVERHEAD } from '../totem/wire/mcast.js';
 
-/** What the transport of the configured node is opened with. */
 export function transportOptionsOf(config: ClusterConfig): TransportOptions {
   const { totem, localNode } = config;
   const link = totem.interface;
@@ -31,7 +30,6 @@ export function transportOptionsOf(config: ClusterConfig): TransportOptions {
   };
 }
 
-/** What the configured node runs with. `packetMost`: see Transport. */
 export function nodeOptionsOf(config: ClusterConfig, packetMost?: number): NodeOptions {
   return {
     nodeId: config.localNode.nodeId,
@@ -43,8 +41,8 @@ export function nodeOptionsOf(config: ClusterConfig, packetMost?: number): NodeO
 }
 
 /**
- * What frames are measured by: Corosync's, for IPv4. The longest of an IPv6 ring are as much shorter as its header is longer;
- * else each would leave in two pieces. Peers take shorter frames as they come, and this node takes their longer ones.
+ * The MTU that limits frames. It is Corosync's for IPv4. For IPv6 it is reduced by the longer header, or every full frame would be
+ * fragmented. Peers accept the shorter frames, and this node accepts their longer ones.
  */
 function netmtuOf({ totem }: ClusterConfig, packetMost = Infinity): number {
   if (totem.transport === 'knet') return totem.netMtu;
@@ -59,8 +57,8 @@ export function peersOf(config: ClusterConfig): Peer[] {
 }
 
 /**
- * Where the other daemons are, on every link.
- * @param strangers nodes that no nodelist names
+ * The addresses of the other daemons on every link.
+ * @param unlisted nodes that are not in the nodelist
  */
 export function witnessOptionsOf(
   { totem, nodes, localNode }: ClusterConfig,
@@ -82,14 +80,13 @@ export function witnessOptionsOf(
   };
 }
 
-/** What the ring protocol is tuned with. */
 export function ringParametersOf(totem: TotemConfig): RingParameters {
   const all: Readonly<Record<string, unknown>> = { ...totem, failRecvConst: totem.failToReceiveConst };
   const names = [...Object.keys(DEFAULT_RING_PARAMETERS), 'hostTimeoutMs', 'detectsExits'];
   return Object.fromEntries(names.map((name) => [name, all[name]])) as unknown as RingParameters;
 }
 
-/** Bytes of payload in a frame: what tools show as a link's mtu. */
+/** Payload bytes per frame, which tools show as the link's MTU. */
 export function payloadBytesOf(config: ClusterConfig): number {
   return netmtuOf(config) - MCAST_OVERHEAD;
 }

@@ -10,33 +10,33 @@ import { describePlugin } from '../host/plugin-instance.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
 import type { Composition, NodeAccess } from './parts/part.js';
 
-/** A service that is not in every cluster, and where it comes from. */
+/** An optional service and its origin. */
 export interface NodePlugin {
   readonly service: string;
-  /** What `locatePlugin` gave for it. */
+  /** The result of `locatePlugin`. */
   readonly place: string;
-  /** The section of the configuration that names it; missing: an operator loaded it. */
+  /** Its section in the configuration; missing if an operator loaded it. */
   readonly section?: ServiceConfig;
 }
 
 export type ImportedServices = readonly { readonly plugin: NodePlugin; readonly request: LoadRequest }[];
 
-/** What a reload will change, with everything imported and tried that can be. */
+/** The plugin changes of a reload, already imported and checked by a dry run. */
 export interface PluginChanges {
   readonly gone: readonly NodePlugin[];
   readonly added: ImportedServices;
-  /** Services that an operator loaded and that the configuration names now: they run on. */
+  /** Services that an operator loaded and that the configuration now lists. They keep running. */
   readonly adopted: readonly NodePlugin[];
 }
 
-/** Longest time that a command waits for its service to have its state: people wait, and give up after 10 s. */
+/** Maximum time that a command waits for its service to synchronize. The client gives up after 10 s. */
 const SERVING_MS = 4000;
 
 export function sameService(a: ServiceConfig, b: ServiceConfig): boolean {
   return isDeepStrictEqual([a.specifier, a.version, a.settings], [b.specifier, b.version, b.settings]);
 }
 
-/** Imports the plugins that sections name. Rejects with a StartError. */
+/** Imports the plugins of the given `service` sections. Rejects with a StartError. */
 export async function importServices(
   config: ClusterConfig,
   services: readonly ServiceConfig[],
@@ -59,7 +59,7 @@ export async function importServices(
   return imported;
 }
 
-/** The plugins of a running daemon: what its configuration names, and what an operator loads, unloads and renews. */
+/** The plugins of a running daemon, both configured and loaded by an operator. */
 export class NodePlugins {
   private readonly waiting = new Set<() => void>();
   private plugins: readonly NodePlugin[];
@@ -71,12 +71,12 @@ export class NodePlugins {
     this.plugins = daemon.configured.map(({ plugin }) => plugin);
   }
 
-  /** All services are synchronized. */
+  /** Call when all services are synchronized. */
   synchronized(): void {
     for (const look of this.waiting) look();
   }
 
-  /** Loads a plugin that a person names in `typedIn`. Resolves to a line for the person when it serves. */
+  /** Loads a plugin, given the operator's working directory `typedIn`. Resolves to a message for the operator once it serves. */
   async load(named: string, typedIn: string | undefined): Promise<string> {
     const { directory } = this;
     const place = locatePlugin(named, { directory, ...(typedIn === undefined ? {} : { typedIn }) });
@@ -103,12 +103,12 @@ export class NodePlugins {
       throw new Error(`service ${service} belongs to Chorale itself and cannot be unloaded; it can be restarted`);
     }
     this.command('unload', { service }, () => this.daemon.node.host.unload(service));
-    // A reload brings it back if the file still names it.
+    // A reload restores it if the configuration still lists it.
     this.plugins = this.plugins.filter((plugin) => plugin.service !== service);
     return `service ${service} unloaded`;
   }
 
-  /** Makes the service's engine anew; `fresh` with the plugin as it is on disk now. */
+  /** Recreates the service's engine; `fresh` also rereads the plugin from disk. */
   async restart(service: string, fresh: boolean): Promise<string> {
     const { host } = this.daemon.node;
     if (!fresh) {
@@ -139,7 +139,7 @@ export class NodePlugins {
     );
   }
 
-  /** What the next configuration changes. Rejects if something of it cannot be, and nothing has changed then. */
+  /** Computes the changes for the next configuration without applying them. Rejects if any would fail. */
   async changesFor(next: ClusterConfig): Promise<PluginChanges> {
     const gone = this.plugins.filter(
       ({ section }) => section !== undefined && !next.services.some((other) => sameService(section, other)),
@@ -164,7 +164,7 @@ export class NodePlugins {
     return { gone, added, adopted };
   }
 
-  /** All or nothing; throws a PluginError. */
+  /** Atomic; throws a PluginError. */
   apply({ gone, added, adopted }: PluginChanges): void {
     const { host } = this.daemon.node;
     const unloaded = gone.map(({ service }) => service);
@@ -200,7 +200,7 @@ export class NodePlugins {
     return this.daemon.node.host.service(service)?.engine.version;
   }
 
-  /** How a service that was loaded came out, when it has its state or has failed; or that it takes long. */
+  /** Describes a loaded service once it has synchronized or failed, or after a timeout. */
   private outcome(name: string): Promise<string> {
     return new Promise((resolve) => {
       const look = (): void => {

@@ -10,7 +10,7 @@ import { KeyRing } from './encryption/key-ring.js';
 import { KnetDriver } from './knet/knet-driver.js';
 import { transportOptionsOf } from './node-options.js';
 
-/** What a transport is opened with besides the configuration; what is missing is as usual. */
+/** Transport options that do not come from the configuration. Missing ones have defaults. */
 export type TransportExtras = Partial<
   Pick<
     TransportOptions,
@@ -18,15 +18,14 @@ export type TransportExtras = Partial<
   >
 >;
 
-/** The transport that a configuration names. */
 export interface NodeTransport {
   readonly transport: Transport;
   readonly keys: KeyRing;
-  /** With `transport: knet`: what changes its links. */
+  /** Present with `transport: knet`, to reconfigure its links. */
   readonly knet?: KnetDriver;
 }
 
-/** Rejects with a StartError that says what to do if a port or a key cannot be used. */
+/** Rejects with a StartError that includes the remedy if a port or a key cannot be used. */
 export async function openNodeTransport(
   config: ClusterConfig,
   extras: TransportExtras,
@@ -39,7 +38,7 @@ export async function openNodeTransport(
     if (!isKnet) {
       const options = {
         ...transportOptionsOf(config),
-        // Corosync's wait before its first frame is of no use without links that have to come up.
+        // Corosync's delay before the first frame only serves links that need time to come up.
         firstCheck: 0,
         ...usual,
         sealer: keys.sealer,
@@ -54,7 +53,7 @@ export async function openNodeTransport(
   }
 }
 
-/** The keys of a configuration, in use. Throws a StartError that says what to do. */
+/** Loads and activates the configured keys. Throws a StartError that includes the remedy. */
 export function readKeys({ totem }: ClusterConfig, log: Logger): KeyRing {
   const keys = new KeyRing(log);
   usable(() => keys.start(totem));

@@ -3,19 +3,19 @@ import type { TuningLimits } from '../base/ring.js';
 import { DEFAULT_SLOTS, KNET_LARGE_SLOTS, slotBytesFor } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
 
-/** More brought nothing on small rings; on large ones each member needs its part of it (docs/internals/flow-control.md). */
+/** A larger window gains nothing on small rings; on large ones each member needs its share (docs/internals/flow-control.md). */
 const WINDOW_MOST = 160;
 const WINDOW_OF_EACH = 40;
-/** What the kernel charges a socket for a frame at most, besides its bytes, in the unit of the buffer it reports. */
+/** The kernel's maximum overhead per frame, in the unit of the reported socket buffer size. */
 const FRAME_OVERHEAD = 640;
-/** Rotations that may wait in a receive buffer: a member that has not read one lets the token no further than the next. */
+/** Rotations that can queue in a receive buffer: a member that has not read one stops the token in the next. */
 const ROTATIONS_BUFFERED = 2;
-/** Share of the frame memory for a rotation: frames stay until the token has been around twice more, and some wait to be sent. */
+/** One rotation may use 1/16 of the frame memory: frames are kept for two more rotations, and others wait to be sent. */
 const MEMORY_SHARE = 16;
 
 /**
- * What this node can bear if all members of the ring agree: windows that neither overflow its receive buffer nor its frame
- * memory. What the configuration file sets itself is not exceeded.
+ * The limits that this node offers in window negotiation, chosen so that neither its receive buffer nor its frame memory overflows.
+ * Explicitly configured values are not exceeded.
  */
 export function tuningLimitsOf(
   { totem, nodes, entries }: ClusterConfig,

@@ -5,13 +5,13 @@ x-node: &node
   build:
     context: ../..
     dockerfile: packaging/container/Containerfile
-  # Ends what the node's programs leave behind.
+  # Reaps orphaned processes.
   init: true
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
-  # Real-time priority and locked memory, which it does without where they are not granted.
+  # Real-time priority and locked memory, both optional.
   ulimits: { rtprio: 99, memlock: -1 }
-  # 1 to 3 MB a client.
+  # 1 to 3 MB per client.
   shm_size: 256m
   stop_grace_period: 15s
   volumes: ['./corosync.conf:/etc/corosync/corosync.conf:ro']

@@ -1,6 +1,6 @@
 import type { CapabilityUser } from '../../host/capabilities.js';
 
-/** Something that happened outside the node and that an engine is told: plain data, as a flight recorder writes it. */
+/** An external event for an engine. It is plain data, so that the flight recorder can write it. */
 export interface OutsideEvent {
   readonly port: number;
   readonly event: unknown;
@@ -8,19 +8,19 @@ export interface OutsideEvent {
 
 export interface EventPort<Event> {
   tell(event: Event): void;
-  /** Nothing follows. */
+  /** Later events are dropped. */
   close(): void;
 }
 
 /**
- * Where events from outside enter a node. Ports are numbered as engines open them, so that a replayed node, whose engines do
- * the same, gets each event of the recording where it belongs.
+ * Entry points for external events. Ports are numbered in the order in which engines open them, so a replayed node, whose engines do
+ * the same, delivers each recorded event to the right listener.
  */
 export class EventPorts {
   private readonly listeners = new Map<number, (event: unknown) => void>();
   private opened = 0;
 
-  /** `enter` has the event happen, and a recorder know of it. */
+  /** `enter` records the event, if a recorder is active, and dispatches it. */
   constructor(private readonly enter: (event: OutsideEvent, happen: () => void) => void) {}
 
   open<Event>(user: CapabilityUser, what: string, listener: (event: Event) => void): EventPort<Event> {

@@ -14,7 +14,6 @@ import { LocalWorkers } from './local-workers.js';
 import type { TaskEnd } from './local-workers.js';
 import { MapConfiguration } from './map-configuration.js';
 
-/** What a daemon provides to the engines that require it. */
 export function daemonCapabilities(map: Icmap, power: Power, ports: EventPorts, helper: ProcessHelper): Capabilities {
   return {
     ...inside(map),
@@ -25,7 +24,7 @@ export function daemonCapabilities(map: Icmap, power: Power, ports: EventPorts, 
   };
 }
 
-/** The same for a replayed node: nothing is done outside, and what happened there comes out of the recording by the same ports. */
+/** The capabilities of a replayed node: they have no external effects, and their events come from the recording through the same ports. */
 export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilities {
   const nothing = (): void => undefined;
   const power: Power = {
@@ -64,7 +63,7 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
   };
 }
 
-/** What the node has itself. */
+/** Capabilities that need only the node's cmap and store. */
 function inside(map: Icmap): Capabilities {
   return {
     configuration: (user) => new MapConfiguration(map, user),

@@ -5,9 +5,9 @@ import type { EndEvent } from '../process-helper/messages.js';
 import { signalGroup } from '../process-helper/signals.js';
 import type { EventPorts } from './event-ports.js';
 
-/** Programs that an engine runs on this machine, each in a process group of its own, by the daemon's helper. */
+/** Runs an engine's programs through the process helper, each in its own process group. */
 export class LocalProcesses implements Processes {
-  /** Groups that end with the engine. */
+  /** Process groups that are killed when the engine stops. */
   private readonly ours = new Set<number>();
   private hasStarted = false;
 
@@ -18,7 +18,7 @@ export class LocalProcesses implements Processes {
   ) {
     user.onEnd(() => {
       if (!this.hasStarted) return;
-      // At once: others may begin what these do.
+      // Kill immediately: other nodes may take over their work.
       for (const pid of this.ours) signalGroup(pid, 'SIGKILL');
       this.helper.ask({ kind: 'end', mark: this.engineMark }, () => undefined);
     });
@@ -67,7 +67,7 @@ export class LocalProcesses implements Processes {
           return;
         }
         this.helper.forget(id);
-        // A helper that died leaves it to the next one.
+        // The helper has died: repeat the request with its successor.
         if (event.kind === 'closed') ask();
         if (event.kind !== 'gone') return;
         port.tell(event);
@@ -94,7 +94,7 @@ export class LocalProcesses implements Processes {
     return `${this.helper.mark}/${this.user.service}/`;
   }
 
-  /** A stroke ends each name, so that none is the beginning of another one. */
+  /** The trailing slash keeps one name from being a prefix of another. */
   private markOf(name = ''): string {
     return `${this.engineMark}${name}/`;
   }

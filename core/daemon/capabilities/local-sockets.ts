@@ -6,7 +6,7 @@ import type { CapabilityUser } from '../../host/capabilities.js';
 import { removeDeadSocket } from '../../platform/dead-socket.js';
 import type { EventPort, EventPorts } from './event-ports.js';
 
-/** Of what is written, as much may wait for a program to read it. */
+/** A connection is closed when more output than this is waiting for its program. */
 const UNREAD_MOST = 4 << 20;
 
 /** Unix stream sockets at which an engine listens on this machine. */
@@ -53,7 +53,7 @@ class LocalSocket implements ListeningSocket {
   write(connection: number, bytes: Uint8Array): void {
     const socket = this.connections.get(connection);
     if (socket === undefined) return;
-    // The engine may use its buffer again.
+    // Copied because the engine may reuse its buffer.
     socket.write(new Uint8Array(bytes));
     if (socket.writableLength > UNREAD_MOST) socket.destroy();
   }
@@ -71,7 +71,7 @@ class LocalSocket implements ListeningSocket {
   }
 
   private begin(): void {
-    // Between two tries the engine may have ended.
+    // The engine may have stopped between two attempts.
     if (this.isClosed) return;
     const { path, everybody = false } = this.options;
     const name = path.startsWith('@') ? `\0${path.slice(1)}` : path;
@@ -90,7 +90,7 @@ class LocalSocket implements ListeningSocket {
     });
   }
 
-  /** A file that a killed daemon has left is in nobody's way. */
+  /** Removes a stale socket file left by a killed daemon and retries; reports any other error. */
   private failed(error: NodeJS.ErrnoException): void {
     const { path } = this.options;
     const give = (): void => this.port.tell({ kind: 'failed', why: error.message });

@@ -5,7 +5,7 @@ import { loadNative } from '../../platform/native.js';
 import type { EventPorts } from './event-ports.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './worker-main.ts' : './worker-main.js', import.meta.url);
-/** A task that needs more fails; the daemon goes on. */
+/** A task that exceeds this limit fails; the daemon keeps running. */
 const MEMORY = { maxOldGenerationSizeMb: 512 };
 
 interface Job {
@@ -14,7 +14,7 @@ interface Job {
   readonly done: (result: WorkerResult<unknown>) => void;
 }
 
-/** Runs an engine's tasks on a thread that exists only while there are some. */
+/** Runs an engine's tasks on a thread that exists only while tasks are pending. */
 export class LocalWorkers implements Workers {
   /** The first one is running. */
   private readonly jobs: Job[] = [];
@@ -35,7 +35,7 @@ export class LocalWorkers implements Workers {
     input: Input,
     done: (result: WorkerResult<Output>) => void,
   ): void {
-    // The flight recorder is not given the output, which can be megabytes: a replay computes it again.
+    // The output can be megabytes, so it is not recorded: a replay recomputes it.
     let output: unknown;
     const port = this.ports.open<TaskEnd>(this.user, 'a task', ({ failure }) =>
       done(failure === undefined ? { output: output as Output } : { failure }),
@@ -84,7 +84,7 @@ export class LocalWorkers implements Workers {
     this.finish({ failure: String(error) });
   }
 
-  /** In a later turn of the event loop: copying the output has taken this one. */
+  /** Deferred to a later event loop iteration, because copying the output has used up this one. */
   private finish(result: WorkerResult<unknown>): void {
     setTimeout(() => {
       const job = this.jobs.shift();
@@ -94,7 +94,7 @@ export class LocalWorkers implements Workers {
   }
 }
 
-/** What a recording has of a task. */
+/** The recorded result of a task. */
 export interface TaskEnd {
   readonly failure?: string;
 }

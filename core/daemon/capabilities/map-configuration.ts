@@ -4,7 +4,7 @@ import type { CapabilityUser } from '../../host/capabilities.js';
 import { TrackEvent } from '../../services/cmap/index.js';
 import type { Icmap } from '../../services/cmap/index.js';
 
-/** The node's cmap, as an engine may read it. */
+/** An engine's read-only view of the node's cmap. */
 export class MapConfiguration implements ConfigurationView {
   constructor(
     private readonly map: Icmap,

@@ -7,7 +7,7 @@ type Counted = 'handled' | 'responses' | 'events' | 'delayed' | 'invalid';
 
 interface Shown {
   readonly keys: readonly string[];
-  /** What each counter was when it was last cleared. */
+  /** The counter values at the last clear. */
   base: Readonly<Partial<Record<Counted, number>>>;
 }
 
@@ -30,7 +30,7 @@ export class ClientKeys implements ClientFollower {
   }
 
   connected(session: ClientSession): void {
-    // The daemon's own commands are no service of the cluster.
+    // The control service is not a cluster service.
     const id = this.node?.host.service(session.service.name)?.id;
     if (id === undefined) return;
     const prefix = `stats.ipcs.service${id}.${session.pid}.0x${session.id.toString(16)}`;
@@ -44,7 +44,7 @@ export class ClientKeys implements ClientFollower {
     const counter = (name: string, counted: Counted): void =>
       number(name, ValueType.U64, () => session[counted] - (shown.base[counted] ?? 0));
     const procname = this.processName(session.pid);
-    // In the order in which Corosync's come: who follows them hears of each.
+    // Keys are added in Corosync's order, because trackers are notified of each.
     number('queueing', ValueType.I32, () => Number((session.load?.queued ?? 0) > 0));
     number('queued', ValueType.U32, () => session.load?.queued ?? 0);
     counter('invalid_request', 'invalid');
@@ -69,7 +69,7 @@ export class ClientKeys implements ClientFollower {
     for (const key of shown.keys) this.statistics.withdraw(key);
   }
 
-  /** Counters begin at 0 anew for who reads them. */
+  /** Resets the counters that clients see. */
   clear(): void {
     this.closed = 0;
     for (const [session, shown] of this.shown) {

@@ -12,7 +12,7 @@ const { U8, U32, U64 } = ValueType;
 type Read = (link: LinkStatistics) => number;
 type Row = readonly [name: string, type: NumericType, read: Read];
 
-/** Packets and bytes of one way, of each kind and all. */
+/** Packet and byte counters of one direction, per kind and in total. */
 function trafficRows(way: 'tx' | 'rx', of: 'sent' | 'received'): Row[] {
   return (['packets', 'bytes'] as const).flatMap((unit): Row[] => [
     ...KINDS.map((kind): Row => [`${way}_${kind}_${unit}`, U64, (link) => link[of][kind][unit]]),
@@ -20,7 +20,7 @@ function trafficRows(way: 'tx' | 'rx', of: 'sent' | 'received'): Row[] {
   ]);
 }
 
-/** What is not there to be counted: a packet leaves, or its socket's buffer is full, which is counted for all links together. */
+/** Always zero: a send fails only when the socket buffer is full, and that is counted for all links together. */
 const NOTHING: readonly Row[] = [
   ...KINDS.flatMap((kind): Row[] => [
     [`tx_${kind}_errors`, U32, () => 0],
@@ -48,7 +48,7 @@ const STATES: readonly Row[] = [
   ...NOTHING,
 ];
 
-/** What is not measured: the clock would cost as much as the work. */
+/** Not measured: reading the clock would cost as much as the operation. */
 const TIMES = ['tx_compress', 'rx_compress', 'tx_crypt', 'rx_crypt'].flatMap(
   (what): [string, () => number | bigint][] => [
     [`${what}_time_ave`, () => 0],
@@ -81,13 +81,13 @@ export class LinkKeys {
     private readonly links: () => LinkReadings,
   ) {}
 
-  /** Shows the links of this configuration, and no others. */
+  /** Publishes the links of this configuration and removes all others. */
   show({ totem, nodes, localNode }: ClusterConfig): void {
     const shown = new Set<string>();
     if (totem.links !== undefined) this.showHandling(shown);
     for (const { link } of totem.links ?? []) {
       for (const { nodeId } of nodes) {
-        // A node's way to itself is shown as its first link.
+        // A node's loopback is published as its first link.
         if (nodeId !== localNode.nodeId || link === totem.links![0]!.link) this.showLink(nodeId, link, shown);
       }
     }
@@ -99,7 +99,7 @@ export class LinkKeys {
     this.keys = shown;
   }
 
-  /** Counters begin at 0 anew for who reads them. */
+  /** Resets the counters that clients see. */
   clear(): void {
     for (const key of this.keys) {
       const [, nodeId, link, name] = /^stats\.knet\.node(\d+)\.link(\d+)\.(.*)$/.exec(key) ?? [];

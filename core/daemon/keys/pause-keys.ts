@@ -3,13 +3,12 @@ import type { Logger } from '../../base/logger.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { StatisticsMap } from '../../services/cmap/index.js';
 
-/** What the watch needs of the daemon. */
 export interface PauseWatch {
   readonly clock: Clock;
   readonly log: Logger;
   /** Milliseconds since 1970. */
   epochMs(): number;
-  /** Of the configuration in use. */
+  /** The current token timeout. */
   tokenMs(): number;
 }
 
@@ -18,13 +17,13 @@ interface Pause {
   readonly delayMs: number;
 }
 
-/** Pauses shown at most, the newest first. */
+/** Number of pauses that are published, newest first. */
 const SHOWN = 10;
-/** A pause of this share of the token's time-out is shown; it is looked for this often in that time. */
+/** A pause longer than this fraction of the token timeout is reported. */
 const NOTABLE = 0.8;
 const LOOKS = 3;
 
-/** Times this process did not run though it wanted to: `stats.schedmiss.*`, and a line in the log for each. */
+/** Detects scheduling pauses of this process. Each is logged and published under `stats.schedmiss.*`. */
 export class PauseKeys {
   private pauses: Pause[] = [];
   private watch: PauseWatch | undefined;

@@ -5,7 +5,7 @@ import { ValueType } from '../../services/cmap/index.js';
 import type { StatisticsMap } from '../../services/cmap/index.js';
 import type { RingStatistics } from '../../totem/srp/statistics.js';
 
-/** Corosync's name of each counter, and what of ours it is. */
+/** Each Corosync counter, and the ring statistics whose sum it is. */
 const COUNTERS: Readonly<Record<string, readonly (keyof RingStatistics)[]>> = {
   orf_token_tx: ['tokensOriginated'],
   orf_token_rx: ['tokensReceived'],
@@ -38,7 +38,7 @@ const SEND_FAILURES = ['sendErrors', 'sendUnreachable', 'sendForbidden'];
 export class RingKeys {
   private readonly bases = new Map<string, number>();
   private node: ChoraleNode | undefined;
-  /** Send failures, and tokens, when a token had last come. */
+  /** The counts of send failures and tokens when a new token was last seen. */
   private failuresBefore = 0;
   private tokensBefore = 0;
 
@@ -73,17 +73,17 @@ export class RingKeys {
     tuning('agreed', () => Number(node.tuning !== undefined));
     tuning('window_size', () => node.window.windowSize);
     tuning('max_messages', () => node.window.maxMessages);
-    // For scripts that read every key there was.
+    // Kept for scripts that read the keys of earlier releases.
     tuning('accelerated', () => 0);
   }
 
-  /** Counters begin at 0 anew for who reads them; the ring's own go on. */
+  /** Resets the counters that clients see; the ring's own are unaffected. */
   clear(): void {
     if (this.node === undefined) return;
     for (const name of Object.keys(COUNTERS)) this.bases.set(name, this.sum(name));
   }
 
-  /** While tokens come, what was sent has arrived: failures count from the last reading that saw a new one. */
+  /** A received token proves that sending works, so failures count from the last reading that saw a new token. */
   private failuresSinceToken(): number {
     const { ring, transport } = this.node!.ringCounters;
     const failures = SEND_FAILURES.reduce((sum, name) => sum + (transport[name] ?? 0), 0);

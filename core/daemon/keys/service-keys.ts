@@ -4,16 +4,16 @@ import { FIRST_OWN_SERVICE_ID } from '../../host/service-engine.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { Icmap } from '../../services/cmap/index.js';
 
-/** What of a service the map shows now. */
+/** The cmap keys of one service. */
 interface Shown {
   readonly service: HostedService;
-  /** Set in the map. */
+  /** Keys stored in the map. */
   readonly set: readonly string[];
-  /** Read when they are asked for. */
+  /** Keys computed on each read. */
   readonly supplied: readonly string[];
 }
 
-/** Keeps `internal_configuration.service.*` and `runtime.services.*` in the map as services come and go. */
+/** Updates `internal_configuration.service.*` and `runtime.services.*` as services are loaded and unloaded. */
 export function showServices(map: Icmap, host: PluginHost): void {
   let shown: Shown[] = [];
   const refresh = (): void => {

@@ -1,13 +1,13 @@
 import { TrackEvent } from '../../services/cmap/index.js';
 import type { Icmap } from '../../services/cmap/index.js';
 
-/** What clients set off by writing to a key. */
+/** Actions that clients trigger by writing a key. */
 export interface Triggers {
   /** Writes the node's state to the log. */
   dumpState(): void;
-  /** Says in the log where the flight recorder's file is. */
+  /** Saves the blackbox data and logs the location of the flight recorder's file. */
   dumpFlightData(): void;
-  /** Forms the ring anew. */
+  /** Re-forms the ring. */
   reform(): void;
 }
 
@@ -15,7 +15,7 @@ const DUMP_FLIGHT_DATA = 'runtime.blackbox.dump_flight_data';
 const DUMP_STATE = 'runtime.blackbox.dump_state';
 const FORCE_GATHER = 'runtime.force_gather';
 
-/** Keys that do something when they change. As in Corosync only `runtime.force_gather` goes back to `no`. */
+/** Creates the trigger keys. As in Corosync, only `runtime.force_gather` is reset to `no`. */
 export function showTriggers(map: Icmap, triggers: Triggers): void {
   for (const key of [DUMP_FLIGHT_DATA, DUMP_STATE, FORCE_GATHER]) map.setString(key, 'no');
   map.track(DUMP_FLIGHT_DATA, TrackEvent.MODIFY, () => triggers.dumpFlightData());

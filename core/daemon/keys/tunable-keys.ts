@@ -5,20 +5,19 @@ import { isTunable, retune } from '../../config/retune.js';
 import { entryOf, TrackEvent } from '../../services/cmap/index.js';
 import type { Icmap } from '../../services/cmap/index.js';
 
-/** What the tunables need of the daemon. */
 export interface Tunables {
   readonly map: Icmap;
   readonly log: Logger;
   config(): ClusterConfig;
-  /** Another tuning is to be in use from now on. */
+  /** Applies the changed Totem parameters. */
   retuned(config: ClusterConfig): void;
 }
 
 const RELOADING = 'config.reload_in_progress';
 
 /**
- * The ring follows the tunable keys of `totem.` at once when clients set or delete them, as Corosync's does. Values that do
- * not fit together are logged and not used (Corosync logs and uses them). A reload brings back what the file has.
+ * Applies tunable `totem.` keys as soon as clients set or delete them, as Corosync does. Inconsistent values are logged and ignored
+ * (Corosync logs and uses them). A reload restores the values of the file.
  */
 export function followTunables({ map, log, config, retuned }: Tunables): void {
   const { ADD, DELETE, MODIFY, PREFIX } = TrackEvent;

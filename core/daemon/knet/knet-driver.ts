@@ -11,12 +11,12 @@ import type { FrameBuffers, NativeSealer, SuspectSender } from '../../platform/n
 import type { KeyRing } from '../encryption/key-ring.js';
 import { compressionName, knetOptionsOf } from './knet-options.js';
 
-/** A packet of every usual network fits, and of a jumbo one where the interface has them. */
+/** A slot holds a packet of a standard MTU, or a jumbo frame if the interface supports those. */
 const SLOT_BYTES = 2048;
 const JUMBO_SLOT_BYTES = 9216;
 const MTU_OF_A_SLOT = 2000;
 
-/** What links are opened with besides the configuration. */
+/** Options that do not come from the configuration. */
 export interface KnetExtras {
   readonly slots: number;
   readonly largeSlots: number;
@@ -27,10 +27,10 @@ export interface KnetExtras {
   readonly onSuspects?: (suspects: readonly SuspectSender[]) => void;
 }
 
-/** Sockets of new links, opened before anything changes. */
+/** Sockets of added links, opened before the reload is committed. */
 export type NewSockets = ReadonlyMap<number, UdpLinkSocket>;
 
-/** The links of a running node on real sockets, with their keys: what reads the configuration for them. */
+/** Configures the knet transport of a running node, with real sockets and its encryption keys. */
 export class KnetDriver {
   readonly transport: KnetTransport;
 
@@ -59,7 +59,7 @@ export class KnetDriver {
             `install the library of ${compressionName(method)}, or set "knet_compression_model: none" on every node`,
         },
         ...(beforeFrames !== undefined && { beforeFrames }),
-        // Always given: with other fields than in the rehearsal, the code that was compiled there is thrown away.
+        // Always passed: if the object's shape differs from that of the JIT warm-up, V8 discards the compiled code.
         firstFramesMs: firstCheck,
         looked: () => {
           const suspects = this.transport.links.own.flatMap(({ socket }) => (socket as UdpLinkSocket).takeSuspects());
@@ -73,7 +73,7 @@ export class KnetDriver {
     keys.sealingChanged = () => this.reconfigure(this.config);
   }
 
-  /** Rejects with an Error that says what to do if a port cannot be used. */
+  /** Rejects with an Error that includes the remedy if a port cannot be bound. */
   static async open(config: ClusterConfig, keys: KeyRing, extras: KnetExtras, log: Logger): Promise<KnetDriver> {
     const native = loadNative();
     const longest = Math.max(
@@ -85,13 +85,12 @@ export class KnetDriver {
     return new KnetDriver(config, arena, keys, extras, log, sockets);
   }
 
-  /** Opens the sockets of the links that a configuration has more. Rejects as `open` does; then nothing has changed. */
+  /** Opens sockets for the links that `next` adds. Rejects like `open`, with nothing changed. */
   prepare(next: ClusterConfig): Promise<NewSockets> {
     const known = new Set(this.config.totem.links!.map(({ link }) => link));
     return openSockets(next, known, this.arena, this.keys.sealer, this.extras);
   }
 
-  /** Goes over to a configuration. */
   reconfigure(next: ClusterConfig, sockets: ReadonlyMap<number, LinkSocket> = new Map()): void {
     this.config = next;
     this.transport.reconfigure(knetOptionsOf(next, this.keys.sealing), sockets);

@@ -3,11 +3,11 @@ import { heartbeatOf } from '../../config/links.js';
 import type { KnetOptions } from '../../knet/options.js';
 import type { Sealing } from '../../knet/sizes.js';
 
-/** As packets name them. */
+/** The compression method numbers used in packets. */
 const METHODS = { none: 0, zlib: 1, lz4: 2, lz4hc: 3, lzo2: 4, lzma: 5, bzip2: 6, zstd: 7 } as const;
 const USUAL_THRESHOLD = 100;
 
-/** What the links of a configured node are told. `sealing`: of the packets that it sends now. */
+/** The knet options of the configured node, given the encryption of its outgoing packets. */
 export function knetOptionsOf({ totem, nodes, localNode }: ClusterConfig, sealing: Sealing): KnetOptions {
   const { knetCompressionModel: model, knetCompressionLevel: level, knetCompressionThreshold: threshold } = totem;
   return {
@@ -30,7 +30,6 @@ export function knetOptionsOf({ totem, nodes, localNode }: ClusterConfig, sealin
   };
 }
 
-/** The method that packets with this number are compressed with. */
 export function compressionName(method: number): string {
   return Object.entries(METHODS).find(([, number]) => number === method)?.[0] ?? `${method}`;
 }

@@ -5,8 +5,8 @@ import type { SharedTable } from './shared-table.js';
 const POLL_MS = 100;
 
 /**
- * Calls `expired` each time that the daemon's lease expires from now on, also if the daemon is stopped. For another process than the
- * daemon; it does not keep that process alive.
+ * Calls `expired` on each future expiry of the daemon's lease, even while the daemon is stopped. It runs in a separate process, and
+ * does not keep that process alive.
  */
 export function watchLeaseExpiry(shared: SharedTable, expired: () => void): void {
   const table = new LeaseTable(shared);

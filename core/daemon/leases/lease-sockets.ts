@@ -10,9 +10,9 @@ import type { LeaseMessage } from '../../totem/failure/lease-agent.js';
 import { decodePacket, encodePacket, PACKET_BYTES } from './packet.js';
 import type { LeaseKey } from './packet.js';
 
-/** Where lease packets go, and how they are authenticated. */
+/** The destinations and authentication keys of lease packets. */
 export interface LeaseNetwork extends FailureDetectorOptions {
-  /** All that are accepted; packets are sent with the first. */
+  /** All accepted keys; packets are sent with the first. */
   readonly keys: readonly LeaseKey[];
 }
 
@@ -75,7 +75,7 @@ export class LeaseSockets {
         priority: SOCKET_PRIORITY,
         typeOfService: dscp ? dscp << 2 : LOW_DELAY,
         freeBind: true,
-        // GRO looks a flow's socket up by hash, not by content: without this the ring's frames would lose it.
+        // GRO finds a flow's socket by hash, not by content, so without this option the ring's frames would lose GRO.
         coalesce: true,
       });
       const family = isIPv6(address) ? 6 : 4;
@@ -101,7 +101,7 @@ export class LeaseSockets {
   private arrived(link: Link, packet: Buffer, source: string): void {
     const message = decodePacket(packet, this.keys);
     if (message === undefined) return;
-    // Without a key the address is all that shows who has sent it.
+    // Without a key, only the source address identifies the sender.
     if (this.keys.includes(null) && link.addresses.get(message.from)?.source !== canonicalAddress(source)) return;
     const grant = this.receive(message);
     if (grant !== undefined) this.send(link, grant);

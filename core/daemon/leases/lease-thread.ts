@@ -39,7 +39,7 @@ export class LeaseThread implements LeaseBinding {
     this.reconfigure();
   }
 
-  /** Links, peers or keys have changed. */
+  /** Call when links, peers or keys have changed. */
   reconfigure(): void {
     this.worker?.postMessage(this.network());
   }

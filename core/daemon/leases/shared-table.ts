@@ -2,7 +2,7 @@ import type { SharedCells } from '../../base/leases.js';
 import { loadNative } from '../../platform/native.js';
 import { LEASE_TABLE_CELLS } from '../../totem/failure/lease-table.js';
 
-/** Behind the table: CLOCK_MONOTONIC in nanoseconds when the daemon's clock read 0. */
+/** The cell after the table: CLOCK_MONOTONIC in nanoseconds when the daemon's clock read 0. */
 const ORIGIN = LEASE_TABLE_CELLS;
 const BYTES = (LEASE_TABLE_CELLS + 1) * BigInt64Array.BYTES_PER_ELEMENT;
 
@@ -15,10 +15,10 @@ export class SharedTable implements SharedCells {
     this.words = new BigInt64Array(new (loadNative().SharedMemory)(fd, BYTES).buffer);
   }
 
-  /** `nowMs`: what the daemon's clock reads now. */
+  /** `nowMs` reads the daemon's clock. */
   static create(nowMs: () => number): SharedTable {
     const table = new SharedTable(loadNative().createMemoryFile(BYTES));
-    // The narrowest of a few readings: the process may be preempted between the two clocks.
+    // Take the tightest of several readings: the process may be preempted between the two clock reads.
     const origins = Array.from({ length: 5 }, () => process.hrtime.bigint() - BigInt(Math.round(nowMs() * 1e6)));
     table.words[ORIGIN] = origins.reduce((a, b) => (a > b ? a : b));
     return table;

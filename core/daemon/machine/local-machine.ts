@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import type { Machine } from '../../base/machine.js';
 
-/** The machine this process runs on, by Linux' `/proc`. */
+/** Reads the local machine's state from `/proc`. */
 export class LocalMachine implements Machine {
   memoryUsedPercent(): number | undefined {
     const text = read('/proc/meminfo');
@@ -15,7 +15,7 @@ export class LocalMachine implements Machine {
     if (total === undefined || free === undefined) return undefined;
     const swap = kilobytes('SwapTotal') ?? 0;
     const freeSwap = kilobytes('SwapFree') ?? 0;
-    // What Linux keeps of files is free for whoever needs memory, as Corosync's libstatgrab counts it.
+    // The page cache counts as free memory, as in libstatgrab, which Corosync uses.
     const cached = kilobytes('Cached') ?? 0;
     const all = total + swap;
     return all === 0 ? undefined : Math.trunc(((all - free - cached - freeSwap) * 100) / all);

@@ -4,10 +4,10 @@ import { messageOf } from '../../base/errors.js';
 import type { Power, Watchdog } from '../../base/power.js';
 import { SysrqCommand, triggerSysrq } from '../../platform/sysrq.js';
 
-/** Written last, it lets a watchdog device be closed without a restart. */
+/** Written before closing, it disarms the watchdog. */
 const MAGIC_CLOSE = 'V';
 
-/** The machine's own watchdog device, and its power. */
+/** The local watchdog device and power control. */
 export class LocalPower implements Power {
   constructor(private readonly log: Logger) {}
 
@@ -36,7 +36,7 @@ export class LocalPower implements Power {
   }
 }
 
-/** A device that any written byte keeps alive. Its timeout is the driver's: changing it needs an ioctl, which Node lacks. */
+/** Any write resets the watchdog's timer. The timeout is the driver's: changing it needs an ioctl, which Node.js lacks. */
 class DeviceWatchdog implements Watchdog {
   constructor(
     private readonly file: number,

@@ -7,10 +7,7 @@ import type { Kept, Store } from '../../base/store.js';
 import type { LinkStatistics, LinkStatus } from '../../knet/status.js';
 import { Handling } from '../../knet/traffic.js';
 
-/*
- * Readings of the machine go through the node's store: so a flight recorder has them, and a replayed node reads what the
- * recorded one read.
- */
+/* Machine readings go through the node's store, so that the flight recorder captures them and a replay gets the same values. */
 
 const PREFIX = 'machine.';
 const EPOCH = 'machine.epoch';
@@ -19,9 +16,9 @@ const VARIABLE = 'variable.';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** A store whose keys `machine.*` are readings of the machine, made when they are loaded. */
+/** A store whose `machine.*` keys are read from the machine on each load. */
 export class MachineStore implements Store {
-  /** The calendar's last reading: many messages of a millisecond ask for it. */
+  /** The last wall clock reading, cached because many messages read it within one millisecond. */
   private epochMs = -1;
   private epoch = new Uint8Array(0);
 
@@ -29,7 +26,7 @@ export class MachineStore implements Store {
     private readonly files: Store,
     private readonly machine: Machine,
     private readonly links: LinkReadings | undefined,
-    /** The node's file, in whose folder relative paths begin. */
+    /** The configuration file; relative paths are resolved from its directory. */
     private readonly configuration: string,
   ) {}
 
@@ -88,7 +85,7 @@ interface FileReading {
   readonly problem?: string;
 }
 
-/** Files as a node's store shows them. */
+/** Reads files through the node's store. */
 export class StoredFiles implements Files {
   constructor(private readonly store: Store) {}
 
@@ -107,7 +104,6 @@ export class StoredFiles implements Files {
   }
 }
 
-/** What the links of a node tell of themselves. */
 export interface LinkReadings {
   readonly status: readonly LinkStatus[];
   readonly handling: Handling;
@@ -115,7 +111,7 @@ export interface LinkReadings {
   statistics(nodeId: number, link: number): LinkStatistics | undefined;
 }
 
-/** The links as a node's store shows them. */
+/** Reads link status and statistics through the node's store. */
 export class StoredLinks implements LinkReadings {
   constructor(private readonly store: Store) {}
 
@@ -132,7 +128,7 @@ export class StoredLinks implements LinkReadings {
   }
 }
 
-/** The machine as a node's store shows it. */
+/** Reads the machine's state through the node's store. */
 export class StoredMachine implements Machine {
   constructor(private readonly store: Store) {}
 

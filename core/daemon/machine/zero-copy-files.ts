@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import type { NativeIpc } from '../../platform/native-ipc.js';
 import type { ZeroCopyFile, ZeroCopyMapping, ZeroCopyMemory } from '../../services/cpg/index.js';
 
-/** Where Corosync's library makes the files of its zero-copy buffers, and how it names them. */
+/** Directories and name pattern of the zero-copy buffer files of Corosync's library. */
 const DIRECTORIES = ['/dev/shm', '/run', '/var/run'];
 const NAME = /^corosync_zerocopy-[A-Za-z0-9]{6}$/;
-/** How long after a client's end it is looked for what it left: many may end at once. */
+/** Delay before files of disconnected clients are removed, so that one scan covers many clients. */
 const TIDY_MS = 200;
 
 /**
- * Zero-copy buffers as Corosync's library offers them: files in memory. It leaves it to the daemon to take their names away,
- * whatever comes of the request.
+ * The zero-copy buffers of Corosync's library, which are files in memory. The library expects the daemon to unlink them, whether or
+ * not the request succeeds.
  */
 export class ZeroCopyFiles implements ZeroCopyMemory {
   private due: NodeJS.Timeout | undefined;
@@ -25,7 +25,7 @@ export class ZeroCopyFiles implements ZeroCopyMemory {
   map({ path, length, uid }: ZeroCopyFile): ZeroCopyMapping {
     if (!isBuffer(path)) throw new Error(`${JSON.stringify(path)} is not where the library makes such files`);
     check(path, length, uid, lstatSync(path));
-    // Checked again there: meanwhile the client can have put another file in its place.
+    // The addon checks again: the client may have replaced the file meanwhile.
     const memory = new this.native.SharedMemory(path, length, { owner: uid });
     return { bytes: new Uint8Array(memory.buffer), close: () => memory.close() };
   }
@@ -44,7 +44,7 @@ export class ZeroCopyFiles implements ZeroCopyMemory {
     }, TIDY_MS).unref();
   }
 
-  /** Who has made a file maps it until it ends. */
+  /** A file's creator keeps it mapped until it exits, so a file without a writer is stale. */
   private async tidyIn(directory: string): Promise<void> {
     const names = await readdir(directory).catch(() => []);
     for (const name of names) {
@@ -69,6 +69,6 @@ function attempt(act: () => void): void {
   try {
     act();
   } catch {
-    // It is gone, or no file.
+    // Already removed, or not a file.
   }
 }

@@ -65,7 +65,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
         unload: async (name) => plugins.unload(name),
         restart: (name, fresh) => plugins.restart(name, fresh),
         leave: async () => {
-          // The answer goes out before the sockets close.
+          // Delayed so that the response is sent before the sockets close.
           setTimeout(() => daemon.get(dependencies.shutdown)(0, 'requested'), 50);
           return `node ${node.nodeId} leaves the ring`;
         },

@@ -22,7 +22,7 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
   const { map, log } = daemon;
   const { effects } = daemon.get(effectsPart);
   const { clock } = daemon.get(recorderPart);
-  // Both read through the node's store, which is there when the service is made.
+  // Both read through the node's store, which exists once the service is created.
   let machine: Machine;
   let storedLinks: StoredLinks;
   const statistics: StatisticsMap = new StatisticsMap(clock, (kind) => {
@@ -39,7 +39,7 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
   requireTypes(map, typeOfKey);
   return {
     network,
-    /** @param isElsewhere the map shows another ring than this node's own */
+    /** @param isElsewhere the map describes the parent's ring, not this node's own */
     service: (isElsewhere: boolean): Plugin =>
       cmapPlugin({
         map,
@@ -54,7 +54,7 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
         },
         shutdown: (reason) => effects.shutdown(0, reason),
       }),
-    /** Shows the ring's parameters and links as they are in use. */
+    /** Publishes the ring parameters and links that are in use. */
     showRing: (config: ClusterConfig): void => {
       setEntries(map, [...runtimeEntries(config), ...portEntries(config)]);
       knet.show(config);

@@ -23,7 +23,7 @@ export interface DaemonOptions {
   readonly clientsWoken?: readonly (() => void)[];
 }
 
-/** What services make the daemon do. */
+/** Daemon actions that services can trigger. */
 export interface Effects extends CfgEffects, Triggers {
   /** Switches to this configuration, which differs from the one in use only in Totem's parameters. */
   retune(config: ClusterConfig): void;

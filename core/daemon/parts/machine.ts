@@ -46,12 +46,12 @@ export const machinePart = definePart('machine', (daemon): Part => {
   };
 });
 
-/** Where events of processes, sockets and threads enter the node. */
+/** The entry points for events from processes, sockets and threads. */
 export const portsPart = definePurePart('ports', (daemon): Part & { readonly ports: EventPorts } => ({
   ports: new EventPorts((event, happen) => daemon.get(recorderPart).command('outside', event, happen)),
 }));
 
-/** What plugins may require of the machine. */
+/** The capabilities that plugins may require. */
 export const capabilitiesPart = definePart(
   'capabilities',
   (daemon): Part => {

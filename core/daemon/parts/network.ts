@@ -91,7 +91,7 @@ export const peersPart = definePart('peers', (daemon) => {
   };
 });
 
-/** Detects the end of another daemon's process before the token timeout. */
+/** Detects the exit of another daemon before the token timeout. */
 export const failureDetectorPart = definePart('failure detector', (daemon) => {
   const { unlisted, onUnlisted } = daemon.get(peersPart);
   const witness = new TcpFailureDetector(witnessOptionsOf(daemon.config), daemon.log);

@@ -13,7 +13,7 @@ import type { ImportedServices } from '../node-plugins.js';
 
 /** One feature of a daemon. It has only the members that it needs; they are called in the order of the role's list. */
 export interface Part<Prepared = unknown> {
-  /** What the node is built from. A later part's binding replaces an earlier one's. */
+  /** The bindings that the node is built from. A later part's binding replaces an earlier one's. */
   readonly bindings?: Partial<NodeBindings>;
   readonly services?: readonly Plugin[];
   readonly capabilities?: Capabilities;
@@ -46,7 +46,7 @@ type Factory<T> = (daemon: Composition) => T | Promise<T>;
 
 export interface PartDefinition<P extends Part = Part> extends Key<P> {
   readonly create: Factory<P>;
-  /** What a replay builds instead. Missing: nothing, since the part's effects on the node are in the recording. */
+  /** The factory for a replay. If missing, a replay omits the part, since its effects on the node are in the recording. */
   readonly replay?: Factory<Part> | undefined;
 }
 
@@ -67,11 +67,11 @@ export function definePurePart<P extends Part>(name: string, create: Factory<P>)
   return definePart(name, create, create);
 }
 
-/** How parts act on the node. A flight recorder records each call; without one, `action` just runs. */
+/** The access of parts to the node. A flight recorder records each call; without one, `action` just runs. */
 export interface NodeAccess {
   readonly clock: Clock;
   command<Name extends keyof DaemonCommands>(name: Name, data: DaemonCommands[Name], action: () => void): void;
-  /** For what a service makes the daemon do to the node. */
+  /** Wraps an action on the node that a service has triggered. */
   out(action: () => void): void;
 }
 

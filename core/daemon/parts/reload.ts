@@ -62,7 +62,7 @@ class Reloader implements Part {
     });
   };
 
-  /** @param read what `readNext` gave; missing: the configuration is read now */
+  /** @param read the result of `readNext`; if missing, the configuration is read now */
   async run(progress: ReloadProgress, read?: ClusterConfig): Promise<void> {
     const { daemon, access } = this;
     const finish = (error: number, problem?: string): void =>

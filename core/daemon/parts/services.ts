@@ -10,7 +10,7 @@ import type { Part } from './part.js';
 import { recorderPart } from './recorder.js';
 import { reloadPart } from './reload.js';
 
-/** What the built-in services make the daemon do. A replay binds its own. */
+/** Daemon actions that the built-in services trigger. A replay binds its own. */
 export const effectsPart = definePart('effects', (daemon): Part & { readonly effects: Effects } => {
   const { log } = daemon;
   const { logging, recent } = daemon.get(dependencies.options);
@@ -30,7 +30,7 @@ export const effectsPart = definePart('effects', (daemon): Part & { readonly eff
       },
       dumpState: () => {
         for (const line of stateLines(daemon.node.dump())) log.log('notice', line);
-        // corosync-blackbox asks for this first, and reads the file as soon as it has asked for the flight data.
+        // corosync-blackbox triggers this first, and reads the file immediately after triggering the flight data dump.
         flightData.keep();
       },
       dumpFlightData: () => {

@@ -5,24 +5,24 @@ import type { NativeAddon } from '../../platform/native.js';
 import type { HelperAnswer, HelperRequest } from './messages.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
-/** It has little to remember. */
+/** The helper keeps little state. */
 const MEMORY = ['--max-old-space-size=64', '--max-semi-space-size=1'];
 
 type Listener = (event: HelperAnswer['event']) => void;
 
-/** The daemon's end of its helper, which is started when it is first needed, and again when it has died. */
+/** The daemon's side of the process helper, which is started on first use and again after it has died. */
 export class ProcessHelper {
   private child: ChildProcess | undefined;
   private readonly listeners = new Map<number, Listener>();
   private lastId = 0;
 
   /**
-   * Tells the daemon's processes from those of others, over restarts. In containers several may listen at the same path, and see each
-   * other's processes.
+   * Identifies this daemon's processes across restarts. It includes the network namespace, because daemons in containers may share a
+   * socket path and see each other's processes.
    */
   readonly mark: string;
 
-  /** `socket`: where the daemon listens. `leases`: the helper kills its programs when the node's lease expires. */
+  /** `socket`: the daemon's socket path. `leases`: the helper kills its programs when the node's lease expires. */
   constructor(
     private readonly socket: string,
     private readonly native: Pick<NativeAddon, 'setChildrenOrdinary'>,
@@ -31,7 +31,7 @@ export class ProcessHelper {
     this.mark = `${socket}@${statSync('/proc/self/ns/net').ino}`;
   }
 
-  /** Makes a request; gives its id. What follows is told until `forget`. */
+  /** Sends a request and returns its id. The listener receives events until `forget`. */
   ask(request: WithoutId<HelperRequest>, listener: Listener): number {
     const id = ++this.lastId;
     this.listeners.set(id, listener);
@@ -52,7 +52,7 @@ export class ProcessHelper {
   }
 
   private begin(): ChildProcess {
-    // The daemon's real-time priority is its own.
+    // The helper must not inherit the daemon's real-time priority.
     this.native.setChildrenOrdinary(true);
     try {
       const tableFd = this.leases?.tableFd;
@@ -75,7 +75,7 @@ export class ProcessHelper {
     }
   }
 
-  /** The next one kills what this one has left, before it does anything else. */
+  /** The next helper begins by killing the processes that this one has left. */
   private died(child: ChildProcess): void {
     if (this.child !== child) return;
     this.child = undefined;

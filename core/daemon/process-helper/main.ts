@@ -8,9 +8,8 @@ import { Programs } from './programs.js';
 import { WatchedProcesses } from './watched-processes.js';
 
 /*
- * The daemon's helper: a process of its own that starts programs, so that the daemon, which turns a ring in real time, never forks.
- * When the daemon is gone, however it ended, the helper kills what it started, and ends. It does the same, and goes on, when the
- * node's lease expires.
+ * The process helper starts programs on behalf of the daemon, so that the real-time daemon never forks. When the daemon exits for any
+ * reason, the helper kills those programs and exits. When the node's lease expires, it kills them and keeps running.
  */
 
 const [socket = '', daemon = '', leaseTable] = process.argv.slice(2);
@@ -38,16 +37,16 @@ function take(request: HelperRequest): void {
 }
 
 if (leaseTable !== undefined) {
-  // The others go on soon after the lease has expired, and a daemon that is stopped cannot end its programs itself.
+  // Other nodes take over soon after the lease has expired, and a stopped daemon cannot kill its programs itself.
   watchLeaseExpiry(new SharedTable(Number(leaseTable)), () => programs.killAllPrograms());
   closeSync(Number(leaseTable));
 }
 
 process.title = `chorale: processes of ${socket}`;
-// Signals of a terminal are for the daemon.
+// Terminal signals are meant for the daemon.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 process.on('disconnect', () => {
-  // At once: another node may begin what they do.
+  // Kill immediately: another node may take over their work.
   programs.killAllPrograms();
   process.exit();
 });

@@ -44,12 +44,12 @@ export class Orphans {
     return [...this.known.values()];
   }
 
-  /** While true, no program may start: it would be taken for one of the earlier helper. */
+  /** While true, no program may start: it would be mistaken for an orphan of the previous helper. */
   get isRecovering(): boolean {
     return this.searched !== undefined;
   }
 
-  /** Kills what an earlier helper of this daemon has left. */
+  /** Kills the processes that a previous helper of this daemon has left. */
   recover(daemon: string, cgroup: string | undefined): void {
     this.searched = daemon;
     this.collect(cgroup);
@@ -72,7 +72,7 @@ export class Orphans {
       const isSignalled = signal(pid, origin.isSubreaper ? 'SIGCONT' : 'SIGKILL') || killed.includes(pid);
       this.known.set(identity, { ...origin, pid, isDenied: !isSignalled && isLate });
     }
-    // What survives this long is stuck in the kernel, or may not be killed: only its own program has to wait for it.
+    // A process that survives this long is stuck in the kernel or may not be killed. Only its own program has to wait for it.
     if (found.size === 0 || isLate) {
       this.searched = undefined;
       this.cgroups.forEach(removeCgroup);

@@ -1,7 +1,7 @@
-/** More than a service says, and little enough for a daemon that has a ring to turn. */
+/** More than a service normally logs, and little enough not to delay the ring. */
 const BYTES_A_SECOND = 1 << 20;
 
-/** Passes on what a program prints, up to a limit; of the rest it tells how much it was. */
+/** Rate-limits a program's output, and reports the number of dropped bytes. */
 export class OutputLimit {
   private room = BYTES_A_SECOND;
   private left = 0;
@@ -23,7 +23,7 @@ export class OutputLimit {
     this.pass(bytes);
   }
 
-  /** Nothing follows, or a second is over. */
+  /** Starts a new interval. Called after each second and at the end of the output. */
   begin(): void {
     this.since = this.now();
     this.room = BYTES_A_SECOND;

@@ -7,7 +7,7 @@ import { Orphans } from './orphans.js';
 import { Subreaper } from './subreaper.js';
 
 export interface ProgramsOptions {
-  /** Where the daemon listens. */
+  /** The daemon's socket path. */
   readonly socket: string;
   /** The mark of the daemon. Those of its programs begin with it and a slash. */
   readonly daemon: string;
@@ -28,12 +28,12 @@ interface StartRequest {
 interface EndRequest {
   readonly mark: string;
   readonly listener: (event: EndEvent) => void;
-  /** Those that are still running; later programs with the same mark do not count. */
+  /** The subreapers that are still running; later programs with the same mark do not count. */
   readonly subreapers: Set<Subreaper>;
   isDenied: boolean;
 }
 
-/** All programs of a daemon. Begins by killing what an earlier helper has left. */
+/** All programs of a daemon. The constructor kills the processes that a previous helper has left. */
 export class Programs {
   private readonly subreapers = new Set<Subreaper>();
   private readonly orphans: Orphans;

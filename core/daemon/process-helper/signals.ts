@@ -1,4 +1,4 @@
-/** Sends a signal to a process group. Failure proves nothing: only `Processes.end` says whether its processes are gone. */
+/** Sends a signal to a process group. Failure proves nothing: only `Processes.end` confirms that its processes are gone. */
 export function signalGroup(group: number, name: string): void {
   signal(-group, name);
 }

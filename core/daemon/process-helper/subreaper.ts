@@ -17,14 +17,14 @@ import { signalGroup } from './signals.js';
 export const PROGRAM_MARK = 'CHORALE_PROCESS';
 export const SUBREAPER_MARK = 'CHORALE_SUBREAPER';
 
-/** Where programs are looked for when the daemon has no PATH. */
+/** The search path when the daemon has no PATH. */
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const USER_VARIABLES = ['HOME', 'USER', 'LOGNAME'];
 const NEWLINE = 10;
 
 export interface Launch {
   readonly command: ProcessCommand;
-  /** Of the daemon, for a program that is its client. */
+  /** The daemon's socket path, for programs that are its clients. */
   readonly socket: string;
   /** Undefined: the program outlives the daemon. */
   readonly mark: string | undefined;
@@ -41,7 +41,7 @@ export interface SubreaperListener {
 
 /** One program with all its descendants, below a process of native/src/subreaper. */
 export class Subreaper {
-  /** Of the program itself, while it runs. */
+  /** Set while the program's main process runs. */
   programPid: number | undefined;
   /** A process that may not be killed. */
   deniedPid: number | undefined;

@@ -10,12 +10,12 @@ interface Watch {
   readonly known: Set<number>;
 }
 
-/** Processes that others have started, by what the kernel shows of them. */
+/** Watches arbitrary processes by polling /proc. */
 export class WatchedProcesses {
   private readonly watches = new Map<number, Watch>();
   private timer: NodeJS.Timeout | undefined;
 
-  /** `isProgram`: the helper started it, and has yet to learn how it ended. */
+  /** `isProgram`: the helper started the process, and has not received its exit status yet. */
   constructor(private readonly isProgram: (pid: number) => boolean) {}
 
   watch(id: number, pid: number, depth: number, tell: (end: WatchedEnd) => void): void {
@@ -27,7 +27,7 @@ export class WatchedProcesses {
     this.watches.delete(id);
   }
 
-  /** One of the helper's own has ended: how is known. */
+  /** Reports the exit of one of the helper's own programs, whose status is known. */
   ended(pid: number, how: ProcessEnd): void {
     for (const { known, tell } of this.watches.values()) if (known.delete(pid)) tell({ pid, ...how });
   }

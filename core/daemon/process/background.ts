@@ -11,8 +11,8 @@ import type { StartMessage } from './start-report.js';
 const FORWARDED: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT', 'SIGHUP'];
 
 /**
- * Starts the daemon in the background: a process in a session of its own, with its standard streams on /dev/null. Resolves
- * to this process's exit code: 0 when the daemon has started, otherwise the daemon's own, its error printed.
+ * Starts the daemon in its own session, with its standard streams on /dev/null. Resolves to this process's exit code: 0 once the
+ * daemon has started, otherwise the daemon's, after printing its error.
  * @param args the arguments of this process
  */
 export async function startInBackground(args: readonly string[]): Promise<number> {
@@ -34,13 +34,13 @@ export async function startInBackground(args: readonly string[]): Promise<number
     child.unref();
     return DaemonExit.OK;
   }
-  // Whoever starts it again at once finds nothing of it.
+  // Wait for the exit, so that an immediate retry does not collide with this daemon.
   if (child.exitCode === null && child.signalCode === null && child.pid !== undefined) await once(child, 'exit');
   await reportToStderr.failed(message.exitCode, message.text);
   return message.exitCode;
 }
 
-/** The first thing the process says, or how it ended without a word. */
+/** The child's first message, or a failure if it exits without one. */
 function answerOf(child: ChildProcess): Promise<StartMessage> {
   return new Promise((resolve) => {
     const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
@@ -56,7 +56,7 @@ function answerOf(child: ChildProcess): Promise<StartMessage> {
     child.on('exit', (code, signal) => {
       const text = `the daemon ended before it had started (${signal ?? `exit code ${code}`}); see its log`;
       const silent: StartMessage = { kind: 'failed', exitCode: code || DaemonExit.FORK, text };
-      // What it said last may still be in the channel.
+      // The child's last message may still be in the channel.
       if (child.connected) child.once('disconnect', () => settle(silent));
       else settle(silent);
     });

@@ -17,13 +17,13 @@ import { roleOf } from '../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
 import { doubtsOnHost, missingOnHost, pidFilePath } from './requirements.js';
 
-/** What `choraled -t` says: the lines to print, and the exit code. */
+/** The output and exit code of `choraled -t`. */
 export interface CheckResult {
   readonly exitCode: number;
   readonly lines: readonly string[];
 }
 
-/** Reads a configuration and asks the host for all that a start needs, as the daemon would; starts and makes nothing. */
+/** Checks a configuration and the host's prerequisites as the daemon would, without starting or creating anything. */
 export async function checkConfiguration(file: string, instance: string | undefined): Promise<CheckResult> {
   try {
     const host = thisHost(instance);
@@ -51,11 +51,11 @@ export async function checkConfiguration(file: string, instance: string | undefi
   }
 }
 
-/** What is wrong with files of plugins: the node starts, and they have nothing to do. */
+/** Problems in plugins' files. They leave the plugin idle, but do not prevent the start. */
 async function doubtsOfPlugins(config: ClusterConfig): Promise<string[]> {
   const nothing = { load: () => undefined, save: () => undefined };
   const files = new StoredFiles(new MachineStore(nothing, new LocalMachine(), undefined, config.file));
-  // A plugin that cannot be imported is told of as what the start ends with.
+  // A plugin that cannot be imported is reported by the dry run as a start error.
   const all = await importServices(config, config.services).catch(() => []);
   return all.flatMap(({ request: { plugin, settings = {} } }) =>
     (plugin.check?.({ files, settings }) ?? []).map((text) => `service ${plugin.service.name}: ${text}`),
@@ -77,7 +77,7 @@ const silent: Logging = {
   close: () => Promise.resolve(),
 };
 
-/** The process that has locked the pid file: a daemon of this name, which has its ports and sockets. */
+/** The pid of a running daemon of this name, which holds the pid file's lock, the ports and the sockets. */
 function pidOfRunning(config: ClusterConfig): number | undefined {
   const path = pidFilePath(config);
   if (!existsSync(path)) return undefined;

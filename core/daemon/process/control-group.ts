@@ -2,8 +2,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * The control groups that grant processor time. Version 1 has a hierarchy for each controller, version 2 one for all; only
- * version 1 rations real time.
+ * The cgroup that controls this process's CPU time. Version 1 has one hierarchy per controller, version 2 a unified one; only version
+ * 1 limits real-time runtime.
  */
 export class ControlGroup {
   private readonly processorTime: string;
@@ -16,12 +16,12 @@ export class ControlGroup {
     this.processorTime = existsSync(join(cpu, 'cgroup.procs')) ? cpu : root;
   }
 
-  /** Moves the process, all its threads, to the root group; throws where that is not allowed. */
+  /** Moves the process with all its threads to the root cgroup. Throws if that is not permitted. */
   leave(): void {
     writeFileSync(join(this.processorTime, 'cgroup.procs'), `${process.pid}`);
   }
 
-  /** The file that says how much real time the process's group has, if it has none: then no privilege helps. */
+  /** The path of the cgroup's `cpu.rt_runtime_us` if it is 0, in which case no privilege grants real-time priority. */
   get withoutRealTime(): string | undefined {
     try {
       const [, own] = /^\d+:(?:[^:]*,)?cpu(?:,[^:]*)?:(.*)$/m.exec(readFileSync(this.ownGroups, 'utf8')) ?? [];

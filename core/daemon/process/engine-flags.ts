@@ -1,11 +1,11 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
-/** Bytes of the space of new objects, both halves. */
+/** Target size of V8's new space in bytes, both semispaces together. */
 const NEW_SPACE = 4 * 1024 * 1024;
-/** So much stays at most: a smaller space may have been asked for. */
+/** Bounds the allocation, in case a smaller new space was requested. */
 const LISTS = 500;
 const LIST_LENGTH = 1000;
-/** Node has these compiled, for the flags that it was built with: once one is set, it compiles them from their sources. */
+/** Loaded first: Node.js has a code cache for these, which it rejects once a V8 flag has changed. */
 const BUILT_IN = [
   'child_process',
   'crypto',
@@ -20,21 +20,18 @@ const BUILT_IN = [
   'zlib',
 ];
 
-/*
- * Imported before all else, while the heap is small. The flags are known to be read each time by V8 11 (Node 20); what later ones make
- * of them is not known here.
- */
+/* Imported first, while the heap is small. V8 11 (Node.js 20) is known to honor these flags at run time; later versions are untested. */
 if (process.versions.v8.startsWith('11.')) {
   for (const name of BUILT_IN) process.getBuiltinModule(name);
   growNewSpace();
-  // Code that was compiled for a class goes with the class's last object, after two collections: that of a client's connection
-  // would be compiled again for each client that comes alone.
+  // V8 discards a class's optimized code two collections after its last instance, so the connection code would be recompiled for each
+  // client that connects alone.
   setFlagsFromString('--retain-maps-for-n-gc=1000000');
 }
 
 /**
- * V8 lets the space of new objects grow to 48 MiB while enough of them stay, as they do while a daemon starts. Later it keeps hardly any
- * of what it makes, and fills the space with garbage; with this much the pauses are as short and come often enough.
+ * V8 grows the new space to 48 MiB while many objects survive, as during startup. Later almost none survive and the space only holds
+ * garbage, so it is fixed at a size that gives equally short pauses.
  */
 function growNewSpace(): void {
   const kept: number[][] = [];

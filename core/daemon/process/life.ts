@@ -10,18 +10,18 @@ import { DaemonExit } from './exit-codes.js';
 import { stateLines } from './state-dump.js';
 import type { Systemd } from './systemd.js';
 
-/** Longest time a polite leave may take; then the process ends, and the others notice by their time-outs. */
+/** Time limit for a graceful shutdown. After it the process exits, and the other nodes detect that by timeout. */
 const LEAVE_DEADLINE_MS = 5000;
 
 const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGQUIT'];
 
-/** A running daemon as a process: its signals, what systemd is told, its end. */
+/** Handles the signals, systemd notifications and shutdown of a running daemon. */
 export class DaemonLife {
   private readonly log: Logger;
   private readonly stopped: Promise<DaemonEnd>;
   private reloading: Promise<void> = Promise.resolve();
 
-  /** @param stdin leave when it ends; missing: it means nothing */
+  /** @param stdin if given, the node leaves the ring when it closes */
   constructor(
     private readonly daemon: Daemon,
     private readonly logging: Logging,
@@ -57,7 +57,7 @@ export class DaemonLife {
     return exitCode;
   }
 
-  /** Reads the configuration again, after the reloads that were asked for before. */
+  /** Queues a reload behind those already requested. */
   requestReload(): void {
     this.reloading = this.reloading.then(() => this.reload());
   }
@@ -78,7 +78,7 @@ export class DaemonLife {
     return Promise.race([left, sleep(LEAVE_DEADLINE_MS, late, { ref: false })]);
   }
 
-  /** Something was thrown that nothing expected: what this node holds may be wrong, so the others get no more of it. */
+  /** After an uncaught exception the node's state may be corrupt, so it stops without sending anything more. */
   private bug(error: unknown): DaemonEnd {
     this.daemon.node.crash();
     const trace = error instanceof Error ? error.stack : String(error);

@@ -1,7 +1,7 @@
 import { startInBackground } from './background.js';
 import { readDaemonArguments } from './options.js';
 
-/** What `choraled` does; resolves to its exit code. Each way loads what it needs, as a process in the background starts another one. */
+/** Runs `choraled` and resolves to its exit code. Each mode imports lazily, so that the parent of a background daemon loads little. */
 export async function main(args: readonly string[]): Promise<number> {
   const call = readDaemonArguments(args, process.env);
   if ('variables' in call) Object.assign(process.env, call.variables);
@@ -29,7 +29,7 @@ export async function main(args: readonly string[]): Promise<number> {
   }
 }
 
-/** Writes all of the text before the process may end. */
+/** Resolves once the text is written, so that the process can exit. */
 function print(stream: NodeJS.WriteStream, text: string, exitCode: number): Promise<number> {
   return new Promise((resolve) => stream.write(text, () => resolve(exitCode)));
 }

@@ -3,34 +3,34 @@ import { JOIN_SCHEME } from '../../config/sources/join.js';
 import { usualSource } from '../../config/sources/usual.js';
 import { Command, CommanderError, Option } from 'commander';
 
-/** What `choraled` was called for. */
+/** The parsed command line of `choraled`. */
 export type DaemonCall =
   | { readonly kind: 'run'; readonly options: RunOptions; readonly variables?: Variables }
   | { readonly kind: 'check'; readonly config: string; readonly instance?: string; readonly variables?: Variables }
   | { readonly kind: 'version' }
-  /** Help was asked for, or the command line is wrong: `text` is what to print, `exitCode` how to end. */
+  /** Help or a usage error: print `text` and exit with `exitCode`. */
   | { readonly kind: 'text'; readonly text: string; readonly exitCode: 0 | 1 };
 
-/** What options say as cman_tool says it to the engine that it starts: in variables of the environment. */
+/** Options that are passed on as the environment variables that cman_tool would set. */
 type Variables = Readonly<Record<string, string>>;
 
 export interface RunOptions {
   /** A file, or another source of the configuration. */
   readonly config: string;
-  /** Names one of several nodes of this host; wins over `system.instance`. */
+  /** Selects one of several nodes on this host; overrides `system.instance`. */
   readonly instance?: string;
   readonly foreground: boolean;
   /** A second pid file, at the path that the caller expects. */
   readonly pidFile?: string;
-  /** No real-time priority, whatever the configuration says. */
+  /** Disables real-time priority regardless of the configuration. */
   readonly plainPriority?: true;
   /** Leave the ring when standard input ends. */
   readonly withStdin: boolean;
-  /** This is the process in the background that another choraled waits for. */
+  /** This is the background process, whose parent waits for its start report. */
   readonly background: boolean;
 }
 
-/** The flag by which the process in the background knows what it is. */
+/** Passed to the background process to mark it as such. */
 export const BACKGROUND_FLAG = '--in-background';
 
 interface Flags {
@@ -50,8 +50,8 @@ interface Flags {
 }
 
 /**
- * Reads the arguments behind the program's name.
- * @param environment says where the configuration is, if no argument does
+ * Parses the arguments after the program name.
+ * @param environment locates the configuration if no argument does
  */
 export function readDaemonArguments(
   args: readonly string[],
@@ -100,7 +100,6 @@ function variablesOf({ join, node, key, multicast }: Flags): Variables {
   return Object.fromEntries(Object.entries(all).filter((entry): entry is [string, string] => entry[1] !== undefined));
 }
 
-/** The command line of `choraled`. */
 export function daemonProgram(): Command {
   return new Command('choraled')
     .description('Runs a node of a cluster, as its configuration says. Without -f it goes to the background.')

@@ -5,11 +5,11 @@ import { prepareDirectory } from '../../protocol/socket-path.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { DaemonExit } from './exit-codes.js';
 
-/** A pid file, locked for the life of the process: two daemons of one name never run at once. */
+/** A pid file, locked for the life of the process so that two daemons of one name never run at once. */
 export class PidFile {
   private constructor(readonly path: string) {}
 
-  /** Creates and locks the file. Throws a StartError when another daemon has it, or it cannot be made. */
+  /** Creates and locks the file. Throws a StartError if another daemon holds it or it cannot be created. */
   static lock(path: string, native: Pick<NativeAddon, 'lockPidFile'>, isNamedByOption = false): PidFile {
     let holder: { locked: boolean; pid: number };
     try {
@@ -33,7 +33,7 @@ export class PidFile {
     try {
       unlinkSync(this.path);
     } catch {
-      // Somebody removed it, or the directory: there is nothing left to clean up.
+      // The file or its directory is already gone.
     }
   }
 }

@@ -4,7 +4,6 @@ import { messageOf } from '../../base/errors.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { ControlGroup } from './control-group.js';
 
-/** What is asked of the system here. */
 export type PriorityCalls = Pick<NativeAddon, 'roundRobinRange' | 'setRoundRobin' | 'setNice' | 'lockMemory'>;
 
 type OwnGroup = Pick<ControlGroup, 'leave' | 'withoutRealTime'>;
@@ -13,9 +12,8 @@ const MOST_URGENT = -20;
 const LEAST_URGENT = 19;
 
 /**
- * Gives the process the priority that the `system` section asks for and keeps it in memory, so that other work of the
- * machine delays the token as little as possible. What is not allowed is logged with what to do about it; the daemon
- * runs all the same.
+ * Sets the configured priority and locks memory, so that other load on the machine delays the token as little as possible. A step that
+ * is not permitted is logged with its remedy, and the daemon runs without it.
  */
 export function raisePriority(
   system: SystemConfig,
@@ -44,7 +42,7 @@ function setRoundRobin(system: SystemConfig, native: PriorityCalls, log: Logger,
   };
   let failure = attempt();
   if (failure !== undefined && system.moveToRootCgroup === 'auto') {
-    // A control group without real-time run time refuses it even to root.
+    // A cgroup without real-time runtime refuses SCHED_RR even to root.
     leaveGroup(group, log);
     failure = attempt();
   }

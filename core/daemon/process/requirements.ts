@@ -18,19 +18,19 @@ const { W_OK, X_OK } = constants;
 const CAP_IPC_LOCK = 14n;
 const CAP_SYS_NICE = 23n;
 
-/** What the command line adds to the configuration. */
+/** Command line options that affect the checks. */
 export interface Call {
   /** `-i NAME`. */
   readonly instance?: string | undefined;
 }
 
-/** Throws a StartError that says what is missing, a line each. Creates nothing. */
+/** Throws a StartError with one line per problem. Creates nothing. */
 type Requirement = (config: ClusterConfig, call: Call) => void;
 
-/** What a node needs of its host before it makes anything there; `choraled -t` asks for the same. */
+/** The host's prerequisites, checked before the node creates anything, and by `choraled -t`. */
 const REQUIREMENTS: readonly Requirement[] = [nodeOfThatName, logFiles, addon, runDirectory, stateDirectory, httpFiles];
 
-/** All that is missing; empty if nothing is. */
+/** One error for each unmet prerequisite. */
 export function missingOnHost(config: ClusterConfig, call: Call): StartError[] {
   return REQUIREMENTS.flatMap((requirement) => {
     try {
@@ -43,7 +43,7 @@ export function missingOnHost(config: ClusterConfig, call: Call): StartError[] {
   });
 }
 
-/** What a start goes on with, and probably should not: lines for a person. */
+/** Warnings about problems that do not prevent a start. */
 export function doubtsOnHost(config: ClusterConfig, call: Call): string[] {
   const { system, totem } = config;
   const doubts = doubtfulName(config, call);
@@ -86,7 +86,7 @@ export function doubtsOnHost(config: ClusterConfig, call: Call): string[] {
     );
   }
   const recording = system.flightRecorder?.file;
-  // The state directory is looked at by itself, and may still have to be made.
+  // The state directory is checked separately, and may not exist yet.
   if (recording !== undefined && dirname(recording) !== system.stateDir) {
     try {
       writableFile(recording);
@@ -97,7 +97,7 @@ export function doubtsOnHost(config: ClusterConfig, call: Call): string[] {
   return doubts;
 }
 
-/** The file gives this host a name, and no node has it. Released configurations do so. */
+/** Warns if `system.instance` matches no node. It is not an error, because earlier releases accepted it. */
 export function doubtfulName(config: ClusterConfig, call: Call): string[] {
   const { file, nodes, localNode, system } = config;
   const { instance } = system;
@@ -120,18 +120,18 @@ export function throwMissing(missing: readonly StartError[]): void {
   if (first !== undefined) throw new StartError(first.exitCode, missing.map(messageOf).join('\n'));
 }
 
-/** Whether the file would mean another thing to Corosync's main branch. A cluster on one machine has no Corosync nodes. */
+/** Whether Corosync's main branch would interpret the file differently. A cluster on one machine has no Corosync nodes. */
 function reliesOnDefaultOfSecauth({ entries, nodes, totem }: ClusterConfig): boolean {
   const isWritten = entries.some(({ path }) => /^totem\.(secauth|crypto_cipher|crypto_hash)$/.test(path));
   return !isWritten && totem.transport !== 'iba' && nodes.slice(1).some(({ address }) => !isLoopback(address));
 }
 
-/** Where the daemon's pid file is; the sockets are beside it. */
+/** The pid file is in the same directory as the sockets. */
 export function pidFilePath({ system }: ClusterConfig): string {
   return join(dirname(resolve(socketPath(system.runName))), `${system.runName}.pid`);
 }
 
-/** Whether the configuration names the state directory; the usual one is made if it is not there. */
+/** Whether the configuration sets the state directory. Only the default one is created if missing. */
 export function namesStateDirectory({ entries }: ClusterConfig): boolean {
   return entries.some(({ path }) => path === 'system.state_dir');
 }
@@ -198,7 +198,7 @@ function stateDirectory(config: ClusterConfig): void {
     if (!namesStateDirectory(config)) while (!statSync(place, { throwIfNoEntry: false })) place = dirname(place);
     writableDirectory(place);
   } catch (error) {
-    // The node runs without a disk that takes nothing; what it is not allowed to write is a mistake.
+    // The node can run on a read-only file system, but missing permissions are a configuration error.
     if ((error as NodeJS.ErrnoException).code !== 'EROFS') throw stateDirectoryError(stateDir, error);
   }
 }
@@ -215,7 +215,6 @@ function namesOf(nodes: ClusterConfig['nodes']): string {
   return nodes.flatMap(({ name }) => name ?? []).join(', ') || 'none has a name';
 }
 
-/** By its capabilities or its limit. */
 function hasCapability(number: bigint): boolean {
   const capabilities = /^CapEff:\s*([0-9a-f]+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? '0';
   return ((BigInt(`0x${capabilities}`) >> number) & 1n) === 1n;
@@ -231,7 +230,7 @@ function mayHaveRealTimePriority(): boolean {
   return !/^Max realtime priority\s+0\s/m.test(readFileSync('/proc/self/limits', 'utf8'));
 }
 
-/** Also one that is not there yet. */
+/** Also accepts a file that does not exist yet but can be created. */
 function writableFile(path: string): void {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats?.isDirectory()) throw new Error('it is a directory');

@@ -36,9 +36,9 @@ import {
 import { releaseStandardError, reportToStderr, startReport } from './start-report.js';
 import { Systemd, notifyEnvironment } from './systemd.js';
 
-/** Longest wait at the end for log lines that a target does not take. */
+/** Maximum wait at exit for a blocked log target. */
 const LOG_DEADLINE_MS = 3000;
-/** Longest time from the end of the node to that of the process, whatever its disks do. */
+/** Maximum time from the node's stop to the process's exit, even if a disk hangs. */
 const END_DEADLINE_MS = 10_000;
 
 /** Runs the daemon in this process until it ends; resolves to its exit code. */
@@ -58,13 +58,13 @@ export async function runDaemon(options: RunOptions): Promise<number> {
   }
 }
 
-/** What a daemon holds of its host: log, pid file, and the node itself. */
+/** Owns the daemon's resources: log, pid files and node. */
 class DaemonProcess {
   private logging: Logging | undefined;
   private config: ClusterConfig | undefined;
   private pidFile: PidFile | undefined;
   private namedPidFile: PidFile | undefined;
-  /** Kept while the node is made: see Rehearsal. */
+  /** Referenced until the node is created: see WarmUp. */
   rehearsal: Rehearsal | undefined;
   private readonly recent = new RecentLines();
 
@@ -72,7 +72,7 @@ class DaemonProcess {
 
   /** Rejects with a StartError or a ConfigError. */
   async start(): Promise<DaemonLife> {
-    // Relative paths stay what they were, also at a reload: the daemon's own working directory is its state directory.
+    // Captured now, so that a reload resolves relative paths the same way after the daemon has changed to its state directory.
     const environment = thisHost(this.options.instance);
     const { config, warnings } = await loadConfig(this.options.config, environment);
     const identity = { program: 'choraled', hostname: hostname(), pid: process.pid };
@@ -89,11 +89,12 @@ class DaemonProcess {
     const native = loadNative();
     const socket = resolve(socketPath(config.system.runName));
     this.pidFile = PidFile.lock(pidFilePath(config), native);
-    // The usual file stays: it guards the clients' sockets beside it.
+    // The default pid file is locked too: it guards the client sockets beside it.
     if (this.options.pidFile !== undefined)
       this.namedPidFile = PidFile.lock(resolve(this.options.pidFile), native, true);
     enterStateDirectory(config);
-    // Half of what a start touches is never needed again. The rehearsal brings back what a node needs, before it is locked.
+    // Half of the pages touched during startup are never needed again. The JIT warm-up faults the needed ones back in before memory is
+    // locked.
     native.releaseMemory();
     const { isLatencyCritical } = roleOf(config);
     if (config.system.rehearsal && isLatencyCritical) {
@@ -120,7 +121,6 @@ class DaemonProcess {
     return life;
   }
 
-  /** What it returns is kept until the node is made: see Rehearsal. */
   private async rehearse(directory: string, { totem, system }: ClusterConfig, log: Logger): Promise<Rehearsal> {
     const rehearsal = new Rehearsal(directory, undefined, undefined, totem.transport, system.schedRr);
     try {
@@ -136,7 +136,7 @@ class DaemonProcess {
     return rehearsal;
   }
 
-  /** Logs why the daemon cannot run; false if no log would show it to who started the daemon. */
+  /** Logs a startup failure. Returns false if the log does not go to standard error. */
   logFailure(text: string): boolean {
     if (this.logging === undefined) return false;
     const log: Logger = this.logging.loggerOf('MAIN');
@@ -156,7 +156,7 @@ class DaemonProcess {
     return exitCode;
   }
 
-  /** What the log held when the daemon failed, for `chorale blackbox --file`. */
+  /** Saves the recent log records of a failed daemon for `chorale blackbox --file`. */
   private keepBlackbox(): void {
     if (this.config?.logging.blackbox !== true || this.pidFile === undefined) return;
     try {
@@ -168,8 +168,8 @@ class DaemonProcess {
 }
 
 /**
- * Makes the state directory this process's own. The usual one is made if it is not there; one that the configuration
- * names has to be: a directory that is not mounted must not be taken for an empty one.
+ * Changes to the state directory. The default one is created if missing, but a configured one must exist: an unmounted file system
+ * must not be mistaken for an empty directory.
  */
 function enterStateDirectory(config: ClusterConfig): void {
   const { stateDir } = config.system;

@@ -1,18 +1,18 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 
-/** What the process in the background tells the one that started it. */
+/** The background process's report to its parent. */
 export type StartMessage =
   { readonly kind: 'started' } | { readonly kind: 'failed'; readonly exitCode: number; readonly text: string };
 
-/** Who wants to know whether the daemon has started. */
+/** The recipient of the start result. */
 export interface StartReport {
-  /** The node runs: it takes commands and forms a ring. */
+  /** The node accepts commands and is forming a ring. */
   started(): void;
-  /** It does not, and ends with `exitCode`. Resolves when the text is on its way to the person. */
+  /** The daemon is about to exit with `exitCode`. Resolves when the text has been sent. */
   failed(exitCode: number, text: string): Promise<void>;
 }
 
-/** To whoever has started this process: itself in the foreground, cman_tool, or a person. */
+/** Selects the recipient: the parent choraled, cman_tool, or standard error. */
 export function startReport(inBackground: boolean, variables: NodeJS.ProcessEnv): StartReport {
   if (inBackground) return reportToParent;
   const cmanPipe = variables['CMAN_PIPE'];
@@ -20,8 +20,8 @@ export function startReport(inBackground: boolean, variables: NodeJS.ProcessEnv)
 }
 
 /**
- * `cman_tool -z join` leaves the daemon its caller's standard error, and whoever captures that would wait for the daemon's end.
- * Call it before any file is opened: Node.js has no dup2, so /dev/null must get the lowest free descriptor.
+ * `cman_tool -z join` passes its caller's standard error to the daemon, so a caller that captures it would wait until the daemon
+ * exits. Call this before any file is opened: Node.js has no dup2, so /dev/null must get the lowest free descriptor.
  */
 export function releaseStandardError(variables: NodeJS.ProcessEnv): void {
   if (variables['CMAN_PIPE'] === undefined || variables['CMAN_NOSTDERR_DEBUG'] === undefined) return;
@@ -29,7 +29,6 @@ export function releaseStandardError(variables: NodeJS.ProcessEnv): void {
   openSync('/dev/null', 'w');
 }
 
-/** The person at the terminal, or the journal. */
 export const reportToStderr: StartReport = {
   started: () => undefined,
   failed: (_exitCode, text) =>
@@ -38,20 +37,19 @@ export const reportToStderr: StartReport = {
     }),
 };
 
-/** The process that waits for this one to start. */
 const reportToParent: StartReport = {
   started: () => void tell({ kind: 'started' }),
   failed: (exitCode, text) => tell({ kind: 'failed', exitCode, text }),
 };
 
-/** `cman_tool join`, which has started this process and reads a pipe: its descriptor, as CMAN_PIPE has it. */
+/** `cman_tool join` reads the result from the pipe whose descriptor is in CMAN_PIPE. */
 function reportToCmanTool(descriptor: number): StartReport {
   const say = (text: string): void => {
     try {
       writeSync(descriptor, `${text}\0`);
       closeSync(descriptor);
     } catch {
-      // It has not waited.
+      // cman_tool has not waited for the result.
     }
   };
   return {
@@ -60,7 +58,7 @@ function reportToCmanTool(descriptor: number): StartReport {
   };
 }
 
-/** Characters, in bytes at most, that cman_tool takes at once. */
+/** Number of characters that are sure to fit in cman_tool's single read. */
 const CMAN_TOOL_READS = 250;
 
 function tell(message: StartMessage): Promise<void> {

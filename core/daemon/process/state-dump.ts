@@ -1,6 +1,6 @@
 import { asText } from '../../base/plain-json.js';
 
-/** A node's state as lines for the log: one a part, and one a service. */
+/** Formats a node's state for the log: one line per component and per service. */
 export function stateLines(dump: Readonly<Record<string, unknown>>): string[] {
   const { services, ...parts } = dump;
   const line = (name: string, value: unknown): string => `State of ${name}: ${asText(value)}`;

@@ -2,7 +2,7 @@ import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { NativeAddon } from '../../platform/native.js';
 
-/** The environment systemd gives; see sd_notify(3) and sd_watchdog_enabled(3). */
+/** The environment set by systemd; see sd_notify(3) and sd_watchdog_enabled(3). */
 export interface NotifyEnvironment {
   readonly watchdogUsec?: string | undefined;
   readonly watchdogPid?: string | undefined;
@@ -11,7 +11,6 @@ export interface NotifyEnvironment {
   monotonicUsec(): bigint;
 }
 
-/** This process's. */
 export function notifyEnvironment(): NotifyEnvironment {
   return {
     watchdogUsec: process.env['WATCHDOG_USEC'],
@@ -21,13 +20,13 @@ export function notifyEnvironment(): NotifyEnvironment {
   };
 }
 
-/** How long systemd may take to read before it is asked again to take more. */
+/** Retry interval while systemd's socket is full. */
 const AGAIN_MS = 50;
 
-/** Tells systemd how the daemon is: does nothing where the daemon was started otherwise. */
+/** Sends sd_notify messages. Does nothing unless systemd started the daemon. */
 export class Systemd {
   private isReady = false;
-  /** What systemd had no room for yet: it waits for READY=1, however busy it is. */
+  /** Messages that got EAGAIN. They must not be lost, because systemd waits for READY=1. */
   private waiting: string[] = [];
   private again: NodeJS.Timeout | undefined;
   private failed = false;
@@ -40,12 +39,12 @@ export class Systemd {
   ) {
     const periodMs = this.watchdogPeriodMs();
     if (periodMs === undefined) return;
-    // Sent by the loop that passes the token: if it hangs, so does the node.
+    // Sent from the event loop that passes the token, so a hung node misses it.
     this.watchdog = setInterval(() => this.send('WATCHDOG=1'), periodMs);
     this.watchdog.unref();
   }
 
-  /** The services of this node can be used, for the first time. */
+  /** Call when the node's services are usable; only the first call counts. */
   ready(): void {
     if (this.isReady) return;
     this.isReady = true;
@@ -57,7 +56,7 @@ export class Systemd {
     this.send(`STATUS=${text.replaceAll('\n', ' ')}`);
   }
 
-  /** The configuration is being read again; `reloaded` ends it. */
+  /** Marks the start of a reload; `reloaded` marks its end. */
   reloading(): void {
     if (this.isReady) this.send(`RELOADING=1\nMONOTONIC_USEC=${this.environment.monotonicUsec()}`);
   }
@@ -72,7 +71,7 @@ export class Systemd {
   }
 
   private send(state: string): void {
-    // Of what it is told again and again, the newest is enough.
+    // Only the newest message of each kind matters.
     this.waiting = [...this.waiting.filter((other) => kindOf(other) !== kindOf(state)), state];
     this.sendWaiting();
   }

@@ -1,12 +1,12 @@
 /**
- * What V8 takes for granted about a process until it happens for the first time; then it throws away all compiled code that
- * relied on it. So it happens now.
+ * V8 assumes that certain things never happen in a process, and discards all code that relied on an assumption when it first fails.
+ * This function invalidates those assumptions before anything is compiled.
  */
 export function settleProcess(): void {
-  // That no ArrayBuffer is ever detached: the memory of the first client that goes is.
+  // Assumption: no ArrayBuffer is ever detached. The first client disconnect detaches one.
   const buffer = new ArrayBuffer(8);
   structuredClone(buffer, { transfer: [buffer] });
-  // That no array has a property besides its elements: those that streams write from do.
+  // Assumption: arrays have no named properties. The write buffers of streams have some.
   const array = new Array<object>(1);
   array[0] = {};
   Object.assign(array, { named: true });

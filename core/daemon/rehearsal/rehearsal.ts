@@ -16,54 +16,53 @@ import { settleProcess } from './process-state.js';
 import { RehearsedClient } from './rehearsed-client.js';
 import { goRoundRing } from './ring-rounds.js';
 
-/** How often each client of a rehearsal sends: in the scenes of what is rare, and in the last ones. */
+/** Exchanges per client: in the phases that exercise rare paths, and in the final ones. */
 export interface Exchanges {
   readonly rare: number;
   readonly last: number;
 }
 
-/** Long enough for the ring to become idle, and to look for others. */
+/** Long enough for the ring to become idle and send merge detection frames. */
 const QUIET_MS = 35;
 const EXCHANGES: Exchanges = { rare: 32, last: 128 };
 const DEADLINE_MS = 4000;
 /**
- * Nodes that start together may lose a token before their ring has formed. What a member does on a quiet ring, and with
- * datagrams of strangers, is rehearsed too; and times that are no whole numbers.
+ * Nodes that start together may lose a token before their ring has formed. These settings also exercise an idle ring, the check for
+ * unlisted senders, and non-integer timeouts.
  */
 const TOTEM = ['token: 301', 'merge: 30', 'block_unlisted_ips: no'];
 const UDPU = ['transport: udpu'];
-/** On the loopback interface no frame would be cut into packets. */
+/** With the loopback interface's MTU, no frame would be fragmented. */
 const KNET = ['transport: knet', 'knet_mtu: 1500'];
-/** The nodes are there by the time that a ring is begun. Much memory would have V8 collect garbage all the time. */
+/** No initial delay, since all nodes exist before a ring forms. More slots would make V8 collect garbage constantly. */
 const TRANSPORT = { firstCheck: 0, slots: 4096, largeSlots: 32 };
 const NOWHERE = { toStderr: false, toSyslog: false, toLogfile: false, subsystems: new Map(), blackbox: false };
 
 /**
- * Three daemons inside this process, on the loopback interface, with clients that send messages, so that V8 has compiled the
- * way of the token and of a message before a real token comes. A daemon that compiles while it is on the ring is slow for its
- * first thousands of messages: code that is not compiled is ten times slower, and compiling takes processor time from what
- * else runs on the machine.
+ * JIT warm-up: runs three daemons and their clients in this process, on the loopback interface, so that V8 has optimized the token and
+ * message paths before the node joins a real ring. Otherwise the first few thousand messages are slow: unoptimized code is ten times
+ * slower, and compilation competes for the CPU.
  */
 export class Rehearsal {
-  /** Messages of its clients that came back. */
+  /** Client messages that were delivered. */
   messages = 0;
   milliseconds = 0;
-  /** Kept: code that was compiled for objects goes with them. */
+  /** Referenced because V8 discards optimized code together with the objects it was compiled for. */
   readonly daemons: Daemon[] = [];
   private client: RehearsedClient | undefined;
   private clients = 0;
 
-  /** `directory` is for its files: it is made, and gone afterwards. */
+  /** `directory` holds temporary files; it is created and removed. */
   constructor(
     private readonly directory: string,
     private readonly exchanges = EXCHANGES,
     private readonly deadlineMs = DEADLINE_MS,
     private readonly transport: TransportName = 'udpu',
-    /** Clients are served as with `sched_rr`; the priority stays what it is. */
+    /** Serve clients as with `sched_rr`, without changing the priority. */
     private readonly schedRr = false,
   ) {}
 
-  /** Nothing of it goes on when this has settled. Rejects with an Error that says what is missing here. */
+  /** Nothing is left running once this settles. Rejects if the host lacks a prerequisite. */
   async run(): Promise<void> {
     const begin = performance.now();
     const over = new AbortController();
@@ -74,28 +73,28 @@ export class Rehearsal {
       await mkdir(this.directory, { mode: 0o700 });
       goRoundRing(join(this.directory, 'ring'));
       const played = this.play(over.signal);
-      // Where it is cut short its client loses the connection.
+      // At the deadline the client loses its connection, which is not an error.
       played.catch(() => undefined);
       await Promise.race([played, delay(this.deadlineMs, undefined, { signal: over.signal })]);
     } finally {
       over.abort();
       compile('usual');
       await Promise.all(this.daemons.map(end));
-      // One that was cut short may be making its places still.
+      // After the deadline the scenario may still be creating files, hence the retries.
       await rm(this.directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 20 });
       this.milliseconds = performance.now() - begin;
     }
   }
 
   /**
-   * V8 compiles what it has seen, and throws it away when something else happens: a node is made after others have run, a service
-   * stops, another node has clients. So what is rare comes first, and nothing is compiled while nodes are made.
+   * V8 optimizes for the cases it has seen and deoptimizes on a new one: a node is created after others have run, a service stops,
+   * another node has clients. So the rare cases come first, and the optimizer is off while nodes are created.
    */
   private async play(over: AbortSignal): Promise<void> {
     const { rare, last } = this.exchanges;
-    // Broadcasts of a rehearsal would reach others: to this node's own code they are like what goes to each.
+    // Multicast would reach other hosts, so udpu stands in for it; the node's code is the same.
     const places = await makeLayout(this.directory, [...(this.transport === 'knet' ? KNET : UDPU), ...TOTEM]);
-    // Read ahead: the first nodes are made in one turn then, and none begins a ring of its own.
+    // Loaded in advance, so that the first two nodes are created in one event loop iteration and neither forms a ring alone.
     const configs = await Promise.all(NODE_IDS.map((id) => configOf(places, id, this.schedRr)));
     const first = await this.start(places, configs[0]!, over);
     const second = await this.start(places, configs[1]!, over);
@@ -107,12 +106,12 @@ export class Rehearsal {
     over.throwIfAborted();
     compile('eagerly');
     await withLosses(first, () => this.exchange(rare));
-    // The representative holds the token then, and has to be asked for it.
+    // On the idle ring the representative holds the token, which exercises the hold cancel.
     await delay(QUIET_MS);
     await this.connect(third, true);
     await this.exchange(rare);
     await Promise.all([onNewRing([second, third]), first.leave()]);
-    // Two nodes bring the same code to its last form as three, and sooner.
+    // Two nodes optimize the same code as three, and faster.
     for (const [daemon, usesLists] of [
       [third, true],
       [second, false],
@@ -132,7 +131,7 @@ export class Rehearsal {
     return daemon;
   }
 
-  /** The client before it goes. */
+  /** Replaces the previous client. */
   private async connect({ socketPath }: Daemon, usesLists: boolean): Promise<void> {
     this.client?.close();
     this.client = new RehearsedClient(await connect('cpg', { path: socketPath }), ++this.clients, usesLists);
@@ -144,7 +143,7 @@ export class Rehearsal {
   }
 }
 
-/** Meanwhile the node forgets the last one, which has to ask the others for its messages. */
+/** Runs `action` while the node omits its last peer, which then has to request retransmissions. */
 async function withLosses<T>({ node, config }: Daemon, does: () => Promise<T>): Promise<T> {
   const peers = peersOf(config);
   const parameters = ringParametersOf(config.totem);
@@ -154,7 +153,7 @@ async function withLosses<T>({ node, config }: Daemon, does: () => Promise<T>): 
   return result;
 }
 
-/** Resolves when these are on a new ring, and all synchronized: a node lets clients in only then. */
+/** Resolves when these daemons have formed and synchronized a new ring; only then do they accept clients. */
 async function onNewRing(members: readonly Daemon[]): Promise<void> {
   const synchronized = ({ node }: Daemon): Promise<void> =>
     new Promise((resolve) => {

@@ -9,14 +9,14 @@ import type { ServiceConnection } from '../../protocol/service-connection.js';
 
 const GROUP = nameField(new TextEncoder().encode('rehearsal'));
 const SHORT = messageOf(64);
-/** More than a frame or a packet holds. */
+/** Longer than a frame or a packet. */
 const LONG = messageOf(3000);
-/** One exchange in so many is one of as many messages, of which the last is long. */
+/** Every BURST-th exchange is a burst of BURST messages, of which the last is long. */
 const BURST = 16;
-/** One answer in so many does not come in time. */
+/** One in this many replies is skipped, as if it were late. */
 const SILENT = 4;
 
-/** What is multicast, and the request with which libcpg does that. */
+/** A payload, and the libcpg request that multicasts it. */
 interface Message {
   readonly data: Uint8Array;
   readonly request: Uint8Array;
@@ -27,15 +27,15 @@ export class RehearsedClient {
   private heard: (messages: number) => void = () => undefined;
   private readonly entry = new MulticastEntry(CpgGuarantee.AGREED);
   private readonly reader = new MessageReader();
-  /** Messages that have not come back yet. */
+  /** Messages sent but not yet delivered. */
   private awaited = 0;
-  /** Chances to answer, and answers of this exchange. */
+  /** Opportunities to reply, and replies sent in this exchange. */
   private chances = 0;
   private answers = 0;
 
   /**
-   * @param pid what the group knows it by
-   * @param usesLists as `chorale/cpg` does; false: each message goes by itself, as with libcpg
+   * @param pid the client's pid in the group
+   * @param usesLists send message lists like `chorale/cpg`, not single messages like libcpg
    */
   constructor(
     private readonly connection: ServiceConnection,
@@ -45,18 +45,18 @@ export class RehearsedClient {
     connection.onEvent((event) => this.heard(this.messagesIn(event)));
   }
 
-  /** Resolves when the daemon takes its messages. */
+  /** Resolves when the client has joined its group. */
   async join(): Promise<void> {
     const local = request(RequestId.LOCAL_GET, Size.LOCAL_GET_WITH_LISTS).u32(16, this.usesLists ? LISTS : 0);
     await this.connection.request(local.bytes);
     const join = request(RequestId.JOIN, 168).put(16, GROUP).u32(152, this.pid).bytes;
-    // On a busy machine the ring may just be formed anew.
+    // On a busy machine the ring may be re-forming.
     while (MessageView.over(await this.connection.request(join)).i32(16) === CsErrorCode.ERR_TRY_AGAIN);
   }
 
   /**
-   * Sends a message, or some, each time that all before have come back; resolves to how many that were, without answers.
-   * Rejects when the connection has ended.
+   * Sends a message or a burst `times` times, each after all earlier messages were delivered. Resolves to the number of messages, not
+   * counting replies. Rejects if the connection has ended.
    */
   exchange(times: number): Promise<number> {
     this.answers = 0;
@@ -82,13 +82,13 @@ export class RehearsedClient {
     });
   }
 
-  /** Sends another message before the last one is read, as a program of its own has by now; not always. */
+  /** Usually sends another message before the last one is read, as a client in a separate process would have by now. */
   answer(): void {
     if (this.awaited === 0 || this.chances++ % SILENT === 0) return;
     this.answers++;
     this.awaited++;
     this.send(SHORT);
-    // The daemon is not told at the end of this turn: it is waiting in it.
+    // Wake the daemon now: it is waiting within this event loop iteration.
     clientPoller().wakeups.flush();
   }
 
@@ -101,7 +101,7 @@ export class RehearsedClient {
     if (!isSent) this.connection.send(message.request);
   }
 
-  /** None in what tells of the group or the ring. */
+  /** Returns 0 for group and ring membership events. */
   private messagesIn(event: Uint8Array): number {
     if (event[0] !== ResponseId.DELIVERIES) return event[0] === ResponseId.DELIVER_EVENT ? 1 : 0;
     const messages = this.reader.read(MessageView.over(event));

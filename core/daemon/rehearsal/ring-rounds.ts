@@ -4,12 +4,12 @@ import { loadNative } from '../../platform/native.js';
 
 const ROUNDS = 500;
 const MESSAGE_BYTES = 1000;
-/** Longer than what has memory at first. */
+/** Larger than the initially allocated part of a ring buffer. */
 const RING_BYTES = 100_000;
 
 /**
- * Messages over the end of a short ring. Those of the rehearsed clients go round no ring, which is ten times longer: code that has
- * never seen a ring's end, or one that needs more memory, is thrown away when it comes to it.
+ * Wraps a small ring buffer. The warm-up clients' buffers are ten times larger and never wrap, and V8 would deoptimize code that has
+ * never seen a buffer wrap or grow.
  */
 export function goRoundRing(base: string): void {
   const [uid, gid] = [process.getuid!(), process.getgid!()];

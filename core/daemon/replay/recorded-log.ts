@@ -5,8 +5,8 @@ import type { LoggingConfig, LogTargets } from '../../config/model.js';
 import { rankOf } from '../../log/line.js';
 
 /**
- * The loggers of a replayed node: a line is shown if the recorded node's configuration let it into its log file or on
- * standard error, whether or not there was one.
+ * The loggers of a replayed node. They apply the recorded node's log file priority and debug settings, whether or not it had a log
+ * file.
  */
 export function recordedLog(
   logging: () => LoggingConfig,

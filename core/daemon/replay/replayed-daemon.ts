@@ -25,15 +25,15 @@ export interface ReplayedDaemonOptions {
   readonly verify: boolean;
   /** Import the service engines that the recording names. */
   readonly plugins: boolean;
-  /** Asked for when the configuration is known. */
+  /** Called once the configuration is known. */
   readonly loggerOf: (daemon: ReplayedDaemon) => LoggerOf;
   readonly configured: (configuration: Configuration) => void;
 }
 
-/** What the recorded daemon did to its node, done again. */
+/** Handlers that repeat the recorded daemon's commands. */
 type Commands = { readonly [Name in keyof DaemonCommands]: (data: DaemonCommands[Name]) => void | Promise<void> };
 
-/** The node of a recorded daemon, put together as the daemon did, and what the daemon did around it. */
+/** Rebuilds the node of a recorded daemon, and repeats the daemon's commands to it. */
 export class ReplayedDaemon {
   readonly replay: Replay;
   private readonly initial: ClusterConfig;
@@ -41,7 +41,7 @@ export class ReplayedDaemon {
   private daemon!: Composition;
   private configured: ImportedServices = [];
   private progress: ReloadProgress | undefined;
-  /** Who asked what the configuration says, and is not answered yet. */
+  /** Pending `readNext` callbacks. */
   private readonly readers: Parameters<NonNullable<CfgEffects['readNext']>>[0][] = [];
 
   private constructor(
@@ -53,7 +53,7 @@ export class ReplayedDaemon {
     this.replay = new Replay(recording, options.verify);
   }
 
-  /** Puts the node together. Rejects with a RecordingError that says what is missing. */
+  /** Builds the node. Rejects with a RecordingError. */
   static async create(recording: Recording, options: ReplayedDaemonOptions): Promise<ReplayedDaemon> {
     const daemon = new ReplayedDaemon(recording, options);
     await daemon.begin().catch(cannotCompose);
@@ -127,7 +127,7 @@ export class ReplayedDaemon {
     outside: (event) => this.daemon.get(portsPart).ports.happen(event),
   };
 
-  /** A plugin that was loaded into the running node; rejects with a RecordingError. */
+  /** Imports a plugin that was loaded at run time; rejects with a RecordingError. */
   private async import(specifier: string): Promise<Plugin> {
     this.refusePlugins([{ name: specifier }]);
     return importPlugin(specifier, { directory: dirname(this.config.file), fresh: true }).catch(cannotCompose);

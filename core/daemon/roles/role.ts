@@ -12,6 +12,6 @@ export interface Role {
   readonly isInNodelist: boolean;
   /** For `choraled -t`. */
   describe(config: ClusterConfig): string;
-  /** The status line for systemd on a ring that is synchronized, or not yet. Undefined: the last one stays. */
+  /** The status line for systemd. Undefined keeps the previous one. */
   statusLine(config: ClusterConfig, ring: string, members: string, synchronized: boolean): string | undefined;
 }

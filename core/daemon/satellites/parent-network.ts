@@ -3,7 +3,7 @@ import { ipBytes } from '../../base/ip-address.js';
 import type { CfgNetwork, NodeLinks, OwnLink } from '../../services/cfg/index.js';
 import type { Icmap } from '../../services/cmap/index.js';
 
-/** The ring's nodes as clients of cfg see them on a satellite, by the keys that it has from its parent. */
+/** The ring's nodes as cfg clients see them on a satellite, read from the cmap keys that the parent supplies. */
 export class ParentNetwork implements CfgNetwork {
   readonly isElsewhere = true;
   readonly unknownNode = CsErrorCode.OK;
@@ -30,7 +30,7 @@ export class ParentNetwork implements CfgNetwork {
     return { reachable, links: [] };
   }
 
-  /** `r(0) ip(10.0.0.1) r(1) ip(...)`. */
+  /** Parses `r(0) ip(10.0.0.1) r(1) ip(...)`. */
   private textsOf(nodeId: number): string[] {
     const text = this.map.string(`runtime.members.${nodeId}.ip`) ?? '';
     return [...text.matchAll(/ip\(([^)]*)\)/g)].map(([, address]) => address!);

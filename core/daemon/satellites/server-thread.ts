@@ -17,20 +17,17 @@ import type { EventPort, EventPorts } from '../capabilities/event-ports.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);
 const MEMORY = { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 16 };
-/** Before a thread that has died is started again. */
+/** Delay before a failed thread is restarted. */
 const PAUSE_MS = 5000;
 
 export type ThreadOrder = ServerOrder | { readonly kind: 'rules'; readonly rules: ServerRules };
 
-/**
- * The satellites of this node, served by a thread of their own: thousands of connections, their keys and their writes never delay the
- * ring's token.
- */
+/** Serves this node's satellites on a separate thread, so that thousands of connections and their encryption never delay the token. */
 export class ServerThread {
   private rules: ServerRules;
   private readonly open = new Set<ServerRun>();
 
-  /** Throws an Error that says what to do if the key cannot be used. */
+  /** Throws an Error that includes the remedy if the key cannot be used. */
   constructor(
     private readonly nodeId: number,
     private readonly config: SatellitesConfig,
@@ -41,7 +38,7 @@ export class ServerThread {
     this.rules = rulesOf(sodiumCipher, config);
   }
 
-  /** What an engine gets. */
+  /** The capability that an engine gets. */
   linksOf(user: CapabilityUser): SatelliteLinks {
     return {
       open: (listener) => {
@@ -57,7 +54,7 @@ export class ServerThread {
     };
   }
 
-  /** Other satellites may come from now on. */
+  /** Changes which satellites may connect. */
   setRules(rules: ServerRules): void {
     this.rules = rules;
     for (const run of this.open) run.order({ kind: 'rules', rules });
@@ -80,7 +77,7 @@ export class ServerThread {
   }
 }
 
-/** The thread of one life of the engine, started again if it dies. */
+/** The thread of one engine instance, restarted if it dies. */
 class ServerRun implements SatelliteLinksPort {
   private thread: Worker | undefined;
   private again: NodeJS.Timeout | undefined;
@@ -98,7 +95,7 @@ class ServerRun implements SatelliteLinksPort {
     this.thread?.postMessage(order);
   }
 
-  /** The thread goes on until satellites had time to go elsewhere, or the process ends. */
+  /** The thread keeps running until its satellites have had time to switch parents, or the process exits. */
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;

@@ -7,22 +7,22 @@ import { peersOf } from '../node-options.js';
 import { ListeningTransport } from './listening-transport.js';
 
 /**
- * Nodes that take part though no nodelist names them: where the configuration does not block them, and their ids say their
- * addresses, as those of nodes without a number of their own do.
+ * Members that are not in the nodelist. They are accepted if the configuration does not block them; their address is derived from
+ * their node id, as for automatically generated ids.
  */
 export class Strangers {
   readonly met: Peer[] = [];
 
-  /** @param changed the peers are others now */
+  /** @param changed called when the set of peers has changed */
   constructor(private readonly changed: () => void) {}
 
-  /** The configured nodes, and those that were met. */
+  /** The configured nodes and the discovered ones. */
   beside(config: ClusterConfig): Peer[] {
     const peers = peersOf(config);
     return [...peers, ...this.met.filter(({ nodeId }) => !peers.some((peer) => peer.nodeId === nodeId))];
   }
 
-  /** The transport that the node gets. */
+  /** Wraps the transport if unlisted nodes are allowed. */
   on(transport: Transport, config: ClusterConfig): Transport {
     const { totem, localNode } = config;
     if (totem.transport !== 'udp' || totem.blockUnlistedIps || !isIPv4(localNode.address)) return transport;
@@ -35,7 +35,7 @@ export class Strangers {
     const isPeer = peers.some((peer) => peer.nodeId === nodeId);
     if (isPeer || reachOf(address) === 'nowhere' || peers.length >= MAX_MEMBERS) return;
     this.met.push({ nodeId, address });
-    // The frames that tell of it are with the ring still, which hears it again soon.
+    // Deferred because the ring is still handling this batch of frames. The node will send again soon.
     setImmediate(this.changed);
   }
 }
