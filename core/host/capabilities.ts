@@ -1,20 +1,23 @@
 import type { Logger } from '../base/logger.js';
 import type { Store } from '../base/store.js';
 
-/** One engine of a plugin that requires what the node provides, as far as that needs to know it. */
+/** A capability's view of the engine that uses it. */
 export interface CapabilityUser {
-  /** Name of its service. */
+  /** The service name. */
   readonly service: string;
   readonly log: Logger;
   readonly store: Store;
-  /** Runs a callback of the engine: one that throws isolates it, and after its end nothing runs. `what` is for the log. */
+  /**
+   * Runs a callback of the engine, unless the engine has ended. An exception isolates the engine. `what` names the callback in the
+   * log.
+   */
   run(what: string, callback: () => void): void;
   /** Called when the engine has ended, for whatever reason. */
   onEnd(callback: () => void): void;
 }
 
 /**
- * What a node provides to the plugins that require it, by name: each engine gets its own. A plugin of the node that provides
- * the same name comes first.
+ * The node's capabilities by name, as factories: each engine gets its own instance. A plugin that provides the same name takes
+ * precedence.
  */
 export type Capabilities = Readonly<Record<string, (user: CapabilityUser) => unknown>>;

@@ -7,7 +7,7 @@ import type { Ring } from '../base/ring.js';
 import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestRoom } from './service-engine.js';
 
-/** What a service's message may be longer than the request it comes from. */
+/** A service's message may be this much longer than the request that causes it. */
 const ROOM_TO_SPARE_BYTES = 256;
 
 /** Up to this length a request is copied byte by byte: that is cheaper than a view for TypedArray.set. */
@@ -16,61 +16,61 @@ const SHORT_BYTES = 256;
 /** A service as its clients see it: a service engine, or a part of the daemon that needs no ring. */
 export interface ClientService {
   readonly name: string;
-  /** Clients are let in before the node has synchronized for the first time. */
+  /** Clients are accepted before the node's first synchronization. */
   readonly alwaysOpen: boolean;
-  /** Request `id` multicasts: it waits, or is refused, while the ring takes nothing. */
+  /** Request `id` multicasts, so it is held or refused while the send queue is full or services synchronize. */
   isFlowControlled(id: number): boolean;
   /** Request `id` never has a response. */
   isUnanswered(id: number): boolean;
-  /** Request `id` is kept while the ring takes nothing; others are refused. */
+  /** Under flow control, request `id` is held rather than refused. */
   isKept(id: number): boolean;
-  /** Request `id` waits while the ring has enough to send; false if missing. */
+  /** See `ServiceEngine.bulk`. Default: false. */
   isBulk?(id: number): boolean;
-  /** Request `id` may be shown in memory that the client can change; false if missing. */
+  /** See `ServiceEngine.readOnce`. Default: false. */
   readsOnce?(id: number): boolean;
-  /** What its flow controlled requests wait for, if not this node's ring. */
+  /** The queue that flow-controlled requests wait for. Default: this node's ring. */
   readonly requestRoom?: RequestRoom | undefined;
   /** Throws a CsError to refuse the client. */
   clientConnected(client: Client): void;
   clientDisconnected(client: Client): void;
   /**
-   * Throws a CsError that becomes the response; a RequestFailure ends the connection besides. An unanswered request that multicasts is kept at
-   * ERR_TRY_AGAIN.
+   * A thrown CsError becomes the response; a RequestFailure also closes the connection. On ERR_TRY_AGAIN, a flow-controlled request
+   * that has no response is held.
    */
   request(id: number, client: Client, request: MessageView): void;
 }
 
-/** Who a client is. A transport that cannot ask the kernel gives what it knows and says so in its documentation. */
+/** The client's identity. A transport that cannot get it from the kernel must document what it supplies instead. */
 export interface Credentials {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
 }
 
-/** What a channel says of its queues: libqb's connection statistics. */
+/** A channel's queue statistics, as in libqb's connection statistics. */
 export interface ChannelLoad {
-  /** Events that wait for the client. */
+  /** Events queued for the client. */
   readonly queued: number;
-  /** Times that a message to the client, or one of it, had to be tried again. */
+  /** Retries of sending to and receiving from the client. */
   readonly sendRetries: number;
   readonly receiveRetries: number;
 }
 
-/** What a transport of clients offers for one connection. */
+/** The transport's side of one client connection. */
 export interface ClientChannel {
   /** Sends one response; the parts are copied before it returns. */
   respond(parts: readonly Uint8Array[]): void;
-  /** Queues one event; the parts are copied before it returns. `joined`: see Client.event; a channel may give each by itself. */
+  /** Queues one event; the parts are copied before it returns. For `joined` see `Client.event`; a channel may ignore it. */
   event(parts: readonly Uint8Array[], joined?: boolean): void;
   /** Missing for a channel that queues nothing itself. */
   readonly load?: ChannelLoad;
-  /** A request that had to wait may go now: offer it again, then the later ones. */
+  /** A held request may proceed: the channel must submit it again, followed by the later ones. */
   resume(): void;
-  /** The host ends the connection: what was answered so far may still be sent. */
+  /** The host closes the connection. Pending responses may still be sent. */
   end(reason: CsError): void;
 }
 
-/** One client's connection as what carries it sees it. */
+/** The host's side of one client connection, as the transport sees it. */
 export interface ClientPort {
   readonly service: { readonly name: string };
   readonly pid: number;
@@ -80,37 +80,36 @@ export interface ClientPort {
   close(): void;
 }
 
-/** Where what carries clients lets them in. */
+/** The entry point through which transports connect clients. */
 export interface ClientGate {
-  /** Connects a client. Throws a CsError that says why not; nothing is left behind then. */
+  /** Throws a CsError with the reason if the client is refused, and then keeps no state. */
   open(service: string, credentials: Credentials, channel: ClientChannel): ClientPort;
 }
 
-/** A request handler threw what it may not throw: the client is answered ERR_LIBRARY and cut off. */
+/** A request handler threw an unexpected error: the client gets ERR_LIBRARY and is disconnected. */
 export class RequestFailure extends CsError {
   constructor(advice: string) {
     super('ERR_LIBRARY', advice);
   }
 }
 
-/** What is told of clients that connect and go. */
 export interface ClientFollower {
   connected(session: ClientSession): void;
   disconnected(session: ClientSession): void;
 }
 
 /**
- * All client connections of a node, whatever carries them: who may connect, which request may be handled now, and what
- * a client is told if not. The order of the checks is that of Corosync's IPC layer.
+ * All client connections of a node, on any transport: admission, flow control and error responses. The checks run in the order of
+ * Corosync's IPC layer.
  */
 export class ClientHub implements ClientGate {
-  /** The first synchronization is complete: clients are let in from now on. */
+  /** The first synchronization is complete, so clients are accepted. */
   ready = false;
   private readonly services = new Map<string, ClientService>();
-  /** Services that have failed, by name, with what their clients are told. */
+  /** By name of a failed service: the error that its clients get. */
   private readonly failed = new Map<string, CsError>();
   private readonly sessions = new Set<ClientSession>();
-  /** @internal The one view that all requests are shown through, in turn. */
+  /** @internal One view, reused for all requests. */
   readonly view = new MessageView();
   private scratch: { readonly bytes: Uint8Array; readonly data: DataView } | undefined;
   private held: ClientSession[] = [];
@@ -118,7 +117,7 @@ export class ClientHub implements ClientGate {
   private lastId = 0;
   private follower: ClientFollower | undefined;
 
-  /** `queue`: whether more in the queue to the ring would only wait longer. Missing: never. */
+  /** `queue` reports when more bulk messages would only add latency. By default it never does. */
   constructor(
     readonly room: RequestRoom,
     readonly queue: Pick<Ring, 'hasEnoughQueued' | 'extensions'> = { hasEnoughQueued: false, extensions: {} },
@@ -129,35 +128,35 @@ export class ClientHub implements ClientGate {
     this.services.set(service.name, service);
   }
 
-  /** A service has failed: its clients are disconnected, and who comes is told so until it is there again or unregistered. */
+  /** Disconnects the clients of a failed service, and refuses new ones with `reason` until it is registered again or unregistered. */
   fail(service: ClientService, reason: CsError): void {
     this.unregister(service, reason);
     this.failed.set(service.name, reason);
   }
 
-  /** Clients are refused from now on; those it has are disconnected. */
+  /** Disconnects the service's clients and refuses new ones. */
   unregister(service: ClientService, reason: CsError): void {
     this.failed.delete(service.name);
     if (this.services.get(service.name) === service) this.services.delete(service.name);
     for (const session of this.sessions) if (session.service === service) session.end(reason);
   }
 
-  /** The names that clients are answered at, also those of services that have failed. */
+  /** Includes failed services. */
   get serviceNames(): string[] {
     return [...this.services.keys(), ...this.failed.keys()];
   }
 
-  /** Everyone who is connected, the longest first. */
+  /** The oldest connection comes first. */
   get clients(): Iterable<ClientSession> {
     return this.sessions;
   }
 
-  /** One may follow who connects and who goes. */
+  /** Sets the only listener for connects and disconnects. */
   follow(follower: ClientFollower): void {
     this.follower = follower;
   }
 
-  /** How many clients are connected to `service`, or to all. */
+  /** The number of clients of `service`, or of all services. */
   clientCount(service?: ClientService): number {
     if (service === undefined) return this.sessions.size;
     let count = 0;
@@ -165,7 +164,6 @@ export class ClientHub implements ClientGate {
     return count;
   }
 
-  /** Connects a client. Throws a CsError that says why not; nothing is left behind then. */
   open(name: string, credentials: Credentials, channel: ClientChannel): ClientSession {
     const failure = this.failed.get(name);
     if (failure !== undefined) throw failure;
@@ -184,7 +182,7 @@ export class ClientHub implements ClientGate {
     return session;
   }
 
-  /** Synchronization is complete or the ring has room: waiting requests go, those first that got nothing last time. */
+  /** Retries the held requests. Clients that made no progress last time go first. */
   resume(): void {
     const held = this.held;
     this.held = [];
@@ -200,7 +198,7 @@ export class ClientHub implements ClientGate {
     this.wait();
   }
 
-  /** @internal The view over a copy of what it shows. */
+  /** @internal Copies the viewed bytes to private memory and points the view there. */
   copied(view: MessageView): MessageView {
     const { bytes, offset, length } = view;
     const { bytes: own, data } = (this.scratch ??= newScratch());
@@ -235,14 +233,14 @@ export class ClientHub implements ClientGate {
 
 /** One client of one service. */
 export class ClientSession implements Client, ClientPort {
-  /** A request of it waits for the ring. */
+  /** One of its requests is held by flow control. */
   waiting = false;
   /** Requests handled so far. */
   handled = 0;
   /** Responses and events given to the channel. */
   responses = 0;
   events = 0;
-  /** Requests that had to wait for the ring or were refused because it took nothing, and those that were malformed. */
+  /** Counts of requests that flow control held or refused, and of malformed ones. */
   delayed = 0;
   invalid = 0;
   private open = true;
@@ -267,7 +265,6 @@ export class ClientSession implements Client, ClientPort {
     return this.credentials.gid;
   }
 
-  /** What the channel says of its queues. */
   get load(): ChannelLoad | undefined {
     return this.channel.load;
   }
@@ -285,22 +282,22 @@ export class ClientSession implements Client, ClientPort {
   }
 
   /**
-   * Handles one request, header included: `length` bytes from `offset` of `bytes`, which `data` is a DataView over. False:
-   * it has to wait; offer it again when the channel's `resume` is called, and nothing else before. True: it is done,
-   * answered or not, and its bytes are free. `shared`: the client can change the bytes at any time.
+   * Handles one request, header included: `length` bytes at `offset` of `bytes`, over which `data` is a DataView. Returns true when
+   * the request is done and its bytes may be reused. Returns false when it is held: submit it again, before any other, when the
+   * channel's `resume` is called. `shared` means that the client can change the bytes at any time.
    */
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared = false): boolean {
     if (!this.open) return true;
     if (length < REQUEST_HEADER_BYTES) return this.malformed();
     let request = this.hub.view.set(bytes, data, offset, length, true);
-    // Whatever is decided by the id is decided by this one reading of it.
+    // The client may change shared memory, so all decisions use a single read of the id.
     let id = request.u32(0);
     if (shared && this.service.readsOnce?.(id) !== true) {
       request = this.hub.copied(request);
       id = request.u32(0);
     }
     if (request.i32(8) !== length) return this.malformed();
-    // After a pause the answer must not come from a membership that is over. A multicast is only queued, and needs no check.
+    // After a stall the response must not come from a stale membership. A multicast is only queued, and needs no check.
     if (!this.service.isUnanswered(id)) this.hub.queue.extensions.membershipHints?.checkLease();
     if (this.service.isFlowControlled(id) && !this.ringTakes(id, length)) {
       this.delayed++;
@@ -344,7 +341,6 @@ export class ClientSession implements Client, ClientPort {
     this.service.clientDisconnected(this);
   }
 
-  /** The request waits for the ring. */
   private keep(): false {
     this.waiting = true;
     this.hub.hold(this);
@@ -364,7 +360,7 @@ export class ClientSession implements Client, ClientPort {
     return room.canMulticast(length + ROOM_TO_SPARE_BYTES);
   }
 
-  /** A response of the host itself: id 0, no body. */
+  /** Sends the host's own response: id 0, no body. */
   private answer(code: number): void {
     this.respond([responseMessage(0, undefined, code)]);
   }

@@ -4,8 +4,8 @@ import type { Clock, Timer } from '../base/clock.js';
 export type Guard = (callback: () => void) => void;
 
 /**
- * A clock whose timers all end together: when a plugin is unloaded or a node crashes, nothing of it may run any more.
- * Only running timers are remembered, so that an engine may make as many as it likes.
+ * A clock whose timers are cancelled together, so that none fires after a plugin is unloaded or a node crashes. It references only
+ * running timers, so that idle ones can be garbage collected.
  */
 export class ClockScope implements Clock {
   private readonly runningTimers = new Set<ScopedTimer>();

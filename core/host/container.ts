@@ -1,6 +1,6 @@
 /**
- * The container library. The build puts its 200 files into the one that this becomes (esbuild.config.js): loading them took a fifth
- * of the time in which a daemon starts.
+ * The build bundles inversify's 200 files into this module (esbuild.config.js): loading them separately took a fifth of the daemon's
+ * startup time.
  */
 export { Container, ContainerModule, inject, injectable } from 'inversify';
 export type { ServiceIdentifier } from 'inversify';

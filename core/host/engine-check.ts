@@ -3,7 +3,7 @@ import { describe } from './plugin.js';
 import type { Plugin } from './plugin.js';
 import type { ServiceEngine } from './service-engine.js';
 
-/** Checks that what a plugin made is the engine its manifest announces. Throws a PluginError. */
+/** Checks that a plugin created the engine that its manifest declares. Throws a PluginError. */
 export function checkEngine(
   plugin: Plugin,
   value: unknown,

@@ -20,7 +20,7 @@ export const PLUGIN_ERROR_CODES = [
 ] as const;
 export type PluginErrorCode = (typeof PLUGIN_ERROR_CODES)[number];
 
-/** A plugin cannot be loaded, started or unloaded. The message says which one, what was found and what to do. */
+/** A plugin cannot be loaded, started or unloaded. The message names the plugin, the cause and the remedy. */
 export class PluginError extends Error {
   constructor(
     readonly code: PluginErrorCode,
@@ -36,7 +36,7 @@ export class PluginError extends Error {
 export const ExitCode = {
   /** The transport's sockets could not be bound. */
   TRANSPORT: 1,
-  /** The configuration cannot be used, or the key that it names. */
+  /** The configuration or its authentication key is unusable. */
   CONFIGURATION: 8,
   /** There is no state directory. */
   STATE_DIRECTORY: 16,

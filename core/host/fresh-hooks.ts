@@ -2,7 +2,8 @@ import { freshUrl } from './fresh-url.js';
 import type { FreshRules } from './fresh-url.js';
 
 /*
- * What Node 20 loads into a thread of its own to ask where modules are. Newer versions ask in place, see import-module.ts.
+ * Module resolution hooks for Node.js 20, which runs them on a separate thread. Newer versions use the synchronous hooks in
+ * import-module.ts.
  */
 
 interface Resolved {

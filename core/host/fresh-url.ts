@@ -4,32 +4,31 @@ import { fileURLToPath } from 'node:url';
 import { decodeText } from '../base/text-encoding.js';
 
 /*
- * Node keeps a module for ever under its URL. New code of a plugin gets URLs of its own, `file:...?fresh=N`, and what such a
- * module imports gets the same mark, so that the whole plugin is new and not its entry file alone.
+ * Node.js caches a module by its URL forever. A reloaded plugin therefore gets a new URL, `file:...?fresh=N`. Its imports inherit that
+ * mark, so that the whole plugin is reloaded and not only its entry file.
  */
 
 const MARK = 'fresh';
 
-/** The URL that a file's code of import number `mark` is loaded under. */
 export function markedUrl(url: string, mark: string): string {
   const marked = new URL(url);
   marked.searchParams.set(MARK, mark);
   return marked.href;
 }
 
-/** A text of Node's about such modules, without their marks: for people. */
+/** Removes the marks from a Node.js error message. */
 export function withoutMarks(text: string): string {
   return text.replace(/\?fresh=\w+/g, '');
 }
 
 export interface FreshRules {
-  /** What this Chorale runs stays one instance: the folder of its code. */
+  /** The directory of Chorale's own code, which is never reloaded. */
   readonly ownCode: string;
-  /** When the first plugin was imported, in milliseconds since 1970: installed packages that changed later are read again. */
+  /** The Unix time of the first plugin import. Installed packages that changed later are reloaded. */
   readonly sinceMs: number;
 }
 
-/** What a module imports and where Node found it; gives where it is loaded from. */
+/** Maps the `url` that Node.js resolved for an import to the URL to load. */
 export function freshUrl(
   specifier: string,
   parentUrl: string | undefined,
@@ -47,12 +46,12 @@ export function freshUrl(
   return changed > sinceMs ? markedUrl(url, `at${Math.ceil(changed)}`) : url;
 }
 
-/** The folder of the installed package that a file belongs to; undefined for what is in no node_modules folder. */
+/** The directory of the installed package that contains the file; undefined outside node_modules. */
 export function packageFolder(file: string): string | undefined {
   return /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/s.exec(file)?.[0];
 }
 
-/** When anything of an installed package, or of the packages that it depends on, was last written or replaced. */
+/** The latest change of any file in an installed package or its dependencies. */
 export function changedMs(folder: string, seen = new Set<string>()): number {
   if (seen.has(folder)) return 0;
   seen.add(folder);
@@ -64,7 +63,7 @@ export function changedMs(folder: string, seen = new Set<string>()): number {
   return latest;
 }
 
-/** By the time of change, which installers cannot set. */
+/** Uses ctime, because installers can set mtime. */
 function newestIn(folder: string): number {
   let latest = statSync(folder).ctimeMs;
   for (const entry of readdirSync(folder, { withFileTypes: true })) {

@@ -17,22 +17,22 @@ import type { WorkWatch } from './work-watch.js';
 const NONE: ReadonlySet<number> = new Set();
 
 /**
- * One service of a node: its engine, and the fence around it. Whatever an engine throws stays here:
- * - a MalformedMessage from a message handler is the sender's fault: the router counts it and drops the message;
- * - a CsError from a request handler is the answer to the client;
- * - any other exception of a request handler or of clientConnected is a bug that costs the client its connection, no
- *   more, because requests change no replicated state;
- * - any other exception anywhere else leaves the engine's state unknown. It is isolated: it gets no more messages,
- *   requests or configurations, its timers and clients end, and its synchronization phases are barriers only, so that
- *   the ring goes on. The ring forms again, so that the others learn of it. A restart makes a new engine, which gets its
- *   state from the others.
+ * One service of a node: its engine, with error isolation. Only an InvariantViolation propagates and stops the node.
+ *
+ * A MalformedMessage from a message handler is the sender's fault: the router counts it and drops the message.
+ *
+ * A CsError from a request handler is the response to the client. Any other exception from a request handler or from `clientConnected`
+ * is a bug that only closes that client's connection, because requests change no replicated state.
+ *
+ * Any other exception leaves the engine's state unknown, so the engine is isolated: it gets no more messages, requests or
+ * configurations, its timers are cancelled, its clients are disconnected, and its synchronization phases become plain barriers. The
+ * ring is re-formed to inform the other nodes. A restart creates a new engine, which gets its state from them.
  */
 export class HostedService implements MessageTarget, SyncParticipant, ClientService {
   readonly alwaysOpen = false;
   state: ServiceState = 'loaded';
-  /** Exceptions of the engine that were its own fault. */
+  /** The number of unexpected exceptions from the engine. */
   bugs = 0;
-  /** Why it failed. */
   failure: string | undefined;
   readonly counters: FunctionCounters;
   readonly id: number;
@@ -44,15 +44,15 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   private readonly unanswered: ReadonlySet<number>;
   private readonly bulk: ReadonlySet<number>;
   private readonly readOnce: ReadonlySet<number>;
-  /** No synchronization has given this engine its state yet, though the node may have come from an older ring. */
+  /** The engine has not been synchronized yet, even if the node was on an earlier ring. */
   private fresh = true;
-  /** From a new ring on until the engine is synchronized: what it does with a message may take long, and is watched. */
+  /** True while the engine synchronizes. Its message handlers may be slow then, so they are timed. */
   private synchronizing = false;
 
   /**
-   * @param belongings what ends with the engine: its timers, and what it has outside the node
-   * @param watch measures what the engine does, but for ordinary messages and requests
-   * @param failed told once when the engine is isolated
+   * @param resources the engine's timers and external resources, released when it ends
+   * @param watch times the engine's callbacks, except for ordinary messages and requests
+   * @param failed called once when the engine is isolated
    */
   constructor(
     readonly plugin: Plugin,
@@ -75,7 +75,6 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.readOnce = engine.readOnce ?? NONE;
   }
 
-  /** Whether request `id` waits for the ring, and the client with it. */
   isKept(id: number): boolean {
     return this.isUnanswered(id) || (this.engine.patient?.has(id) ?? false);
   }
@@ -89,27 +88,22 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     return this.state === 'running';
   }
 
-  /** Whether clients can connect to it at all. */
   get hasClients(): boolean {
     return this.requests.length > 0;
   }
 
-  /** Whether request `id` multicasts, so that it has to wait for room on the ring and for synchronization. */
   isFlowControlled(id: number): boolean {
     return this.flowControlled.has(id);
   }
 
-  /** Whether request `id` never has a response. */
   isUnanswered(id: number): boolean {
     return this.unanswered.has(id);
   }
 
-  /** Whether request `id` waits sooner than others: see ServiceEngine.bulk. */
   isBulk(id: number): boolean {
     return this.bulk.has(id);
   }
 
-  /** Whether the handler of request `id` may be shown memory that the client can change. */
   readsOnce(id: number): boolean {
     return this.readOnce.has(id);
   }
@@ -120,7 +114,6 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.guarded('start', () => this.engine.start?.());
   }
 
-  /** Ends the engine: it is asked to release everything, then its belongings are. */
   stop(): void {
     if (this.state === 'running') {
       try {
@@ -133,7 +126,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.release();
   }
 
-  /** Ends what belongs to the engine, which is not asked. */
+  /** Releases the engine's resources without calling the engine. */
   release(): void {
     this.belongings.close();
   }
@@ -149,7 +142,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     }
   }
 
-  /** A waiting service starts with a regular configuration, in which, for it, everybody is new. */
+  /** A waiting service starts with the next regular configuration, and sees all members as having joined. */
   configurationChanged(configuration: Configuration): void {
     if (this.state === 'waiting' && configuration.kind === 'regular') {
       this.start();
@@ -173,7 +166,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     return ballot;
   }
 
-  /** The engine's state as plain data, or what went wrong in asking for it. */
+  /** The engine's state as plain data, or an error message. */
   dump(most?: number): unknown {
     try {
       return this.engine.dump?.(most);
@@ -232,8 +225,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   /**
-   * Hands a request to its handler. Throws a CsError that is the answer; one with ERR_LIBRARY means that the handler has a
-   * bug, the client's state is unknown and its connection has to end.
+   * Dispatches a request. A thrown CsError is the response. A RequestFailure means that the handler has a bug: the client's state is
+   * unknown, so its connection must be closed.
    */
   request(id: number, client: Client, request: MessageView): void {
     const handler = this.requests[id];
@@ -251,7 +244,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     }
   }
 
-  /** Runs a timer's or the ring's callback of the engine, unless the engine has ended; an exception isolates it. */
+  /** Runs a timer or ring callback, unless the engine has ended. An exception isolates the engine. */
   fenced(what: string, callback: () => void): void {
     if (this.state === 'failed' || this.state === 'stopped') return;
     try {
@@ -305,7 +298,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 }
 
-/** By name, so that a plugin with its own copy of the SDK is understood too. */
+/** Also compares by name, because a plugin may have its own copy of the SDK. */
 function isMalformed(error: unknown): boolean {
   return error instanceof MalformedMessage || (error instanceof Error && error.name === 'MalformedMessage');
 }

@@ -21,26 +21,26 @@ type RegisterHooks = (hooks: {
 type Exports = Record<string, unknown>;
 type CommonJs = NodeJS.Dict<NodeJS.Module>;
 
-/** The folder of Chorale's code that runs: it stays one instance. */
+/** The directory of Chorale's own code, which is never reloaded. */
 const OWN_CODE = dirname(import.meta.dirname);
-/** Modules in CommonJS, by file: they have no URL. */
+/** CommonJS modules are cached by file name, not by URL. */
 const CACHE: CommonJs = createRequire(import.meta.url).cache;
-/** When installed packages in CommonJS were loaded, by folder; missing: with the first plugin, or before. */
+/** The load time of installed CommonJS packages, by directory. Those without an entry were loaded no later than the first plugin. */
 const loadedMs = new Map<string, number>();
 
 let rules: FreshRules | undefined;
 let isMarking = false;
 let imports = 0;
 
-/** Imports a file as Node does: once. */
+/** Imports a file through the module cache. */
 export async function importOnce(url: string): Promise<Exports> {
   rules ??= { ownCode: OWN_CODE, sinceMs: Date.now() };
   return (await import(url)) as Exports;
 }
 
 /**
- * Imports a file, and all of the plugin that it belongs to, as it is on disk now. What stays as it was loaded: Chorale itself,
- * installed packages that have not changed, and native addons. Node keeps what was loaded before until the process ends.
+ * Imports a file and the rest of its plugin from disk, bypassing the module cache. Chorale itself, unchanged installed packages and
+ * native addons are not reloaded. Node.js keeps the old code in memory until the process exits.
  */
 export async function importFresh(file: string): Promise<Exports> {
   const startedMs = Date.now();
@@ -54,20 +54,20 @@ export async function importFresh(file: string): Promise<Exports> {
     for (const folder of Object.keys(CACHE).map(packageFolder)) {
       if (folder !== undefined && !kept.has(folder)) loadedMs.set(folder, startedMs);
     }
-    // Parts of other plugins, which may ask for them again, stay as they were.
+    // Restore the modules of other plugins, which may require them again.
     const own = projectOf(entry);
     for (const [file, loaded] of Object.entries(old)) {
       if (packageFolder(file) === undefined && !file.startsWith(own + sep)) CACHE[file] ??= loaded;
     }
     return exports;
   } catch (error) {
-    // The old version runs on, and may still ask for its own.
+    // The old version keeps running and may still require its modules.
     Object.assign(CACHE, old);
     throw error;
   }
 }
 
-/** The folder that a plugin's files are in: that of its package.json, else its entry's. */
+/** The plugin's root: the nearest directory with a package.json, or else that of the entry file. */
 function projectOf(entry: string): string {
   for (let folder = dirname(entry); ; folder = dirname(folder)) {
     if (existsSync(join(folder, 'package.json'))) return folder;
@@ -91,7 +91,7 @@ function markModules(data: FreshRules): void {
   });
 }
 
-/** Has Node read the files of the plugin in `home`, and installed packages that changed, again. Gives what it had. */
+/** Evicts the package in `home` and all changed packages from the CommonJS cache. Returns the evicted modules. */
 function dropCommonJs(home: string | undefined, sinceMs: number): CommonJs {
   const changes = new Map<string, number>();
   const isStale = (folder: string): boolean => {

@@ -14,18 +14,18 @@ import { syntaxErrorPlace } from './syntax-error-place.js';
 
 export interface ImportOptions extends Surroundings {
   /**
-   * Reads the plugin again even if it was imported before, with all its own files and what changed of its packages: for one
-   * that was changed on disk. Node keeps the old code in memory.
+   * Reloads a plugin that changed on disk: all its own files, and those of its packages that changed. Node.js keeps the old code in
+   * memory.
    */
   readonly fresh?: boolean;
 }
 
-/** Imports a plugin that a configuration or a person names, see `locatePlugin`. Rejects with a PluginError that says what to do. */
+/** Imports a plugin by the name given in the configuration or on the command line (see `locatePlugin`). Rejects with a PluginError. */
 export async function importPlugin(named: string, options: ImportOptions): Promise<Plugin> {
   const where = locatePlugin(named, options);
   let namespace: Record<string, unknown>;
   try {
-    // What comes with Chorale changes with Chorale, so the daemon is restarted for it anyway.
+    // Bundled plugins change only with a Chorale upgrade, which restarts the daemon anyway.
     if (!isAbsolute(where)) namespace = await importOnce(where);
     else namespace = await (options.fresh === true ? importFresh(where) : importOnce(pathToFileURL(where).href));
   } catch (error) {

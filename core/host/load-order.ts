@@ -8,9 +8,8 @@ export function provided(plugin: Plugin): readonly string[] {
 }
 
 /**
- * Orders plugins so that each comes after those whose capabilities it requires; otherwise their order is kept.
- * `present` are those that are loaded already, `ofNode` names that the node itself provides. Throws a PluginError on a
- * conflict, a requirement that nobody provides, or a cycle.
+ * Sorts plugins so that each follows those that it requires, and otherwise keeps their order. `present` are already loaded; `ofNode`
+ * are the node's own capabilities. Throws a PluginError on a conflict, an unmet requirement or a cycle.
  */
 export function loadOrder<T extends { readonly plugin: Plugin }>(
   added: readonly T[],

@@ -6,13 +6,13 @@ import type { CsError } from '../base/errors.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from './client-hub.js';
 
-/** Requests that may wait in the wire before the connection holds them back. */
+/** The number of queued requests at which back-pressure starts. */
 const WIRE_MESSAGES = 64;
 
 /**
- * A connection to a service of a node in the same process: for tests, the simulator and programs that embed a node.
- * Requests are handled and events handed out on a turn of their own, never inside a call of the application or of an
- * engine. Throws a CsError when the service takes no clients now.
+ * Connects to a service of a node in the same process: for tests, the simulator and programs that embed a node. Requests and events
+ * are dispatched from a timer, never inside a call from the application or an engine. Throws a CsError if the service does not accept
+ * clients now.
  */
 export function connectLocally(
   gate: ClientGate,

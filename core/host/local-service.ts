@@ -1,6 +1,6 @@
 import type { ClientService } from './client-hub.js';
 
-/** A service of the daemon that needs no ring and keeps nothing for a client, so it is open before the first synchronization. */
+/** A daemon service that needs no ring and keeps no client state, so it is available before the first synchronization. */
 export class LocalService implements ClientService {
   readonly alwaysOpen = true;
   readonly isFlowControlled = (): boolean => false;
@@ -11,6 +11,6 @@ export class LocalService implements ClientService {
 
   constructor(readonly name: string) {}
 
-  /** Without an override nothing is answered. */
+  /** The default handler never responds. */
   readonly request: ClientService['request'] = () => undefined;
 }

@@ -8,26 +8,26 @@ import { messageOf } from '../base/errors.js';
 import { describe } from './plugin.js';
 
 export interface Surroundings {
-  /** Paths are relative to it and packages are looked for from it: the directory of the configuration file. */
+  /** The directory of the configuration file: the base for relative paths and package lookup. */
   readonly directory: string;
-  /** The directory in which a person typed the name: what is there comes first. Missing: nobody did. */
+  /** The working directory of the command that named the plugin, if any. It is searched first. */
   readonly typedIn?: string;
 }
 
-/** A service as openais' configuration names it. Chorale's own has the same name: `openais_x` is `chorale/x`. */
+/** Service names in openais configurations: `openais_x` means `chorale/x`. */
 const OPENAIS_NAME = /^openais_([a-z]+)$/;
 
 const PATH = /^(\.{1,2}(\/|$)|file:)/;
 
 /**
- * What a name of a plugin means. One of Chorale's own (`chorale/x`, or `openais_x` as openais has it) keeps its name; for others it
- * is their entry file: that of an npm package in a node_modules folder at or above the directory, or beside Chorale; else that of
- * a file or folder. A name that begins with ./, ../, / or file: is a path only. Throws a PluginError that says what was looked
- * for and what to do.
+ * Resolves a plugin name. A bundled plugin (`chorale/x` or `openais_x`) resolves to its module specifier, any other to its entry file.
+ * The search order is: an npm package in a node_modules directory at or above the given directories, one installed beside Chorale,
+ * then a file or directory. A name that begins with ./, ../, / or file: is only tried as a path. Throws a PluginError that lists the
+ * places searched.
  */
 export function locatePlugin(named: string, { directory, typedIn = directory }: Surroundings): string {
   const specifier = PLUGIN_ALIASES.get(named) ?? named.replace(OPENAIS_NAME, 'chorale/$1');
-  // Chorale's own come with this Chorale, not with another that may be installed there.
+  // Bundled plugins come from this installation, not from another Chorale installed near the configuration.
   if (specifier.startsWith('chorale/')) return specifier;
   const isPath = PATH.test(specifier) || isAbsolute(specifier);
   const folders = [...new Set([typedIn, directory])];
@@ -49,7 +49,7 @@ export function locatePlugin(named: string, { directory, typedIn = directory }: 
   );
 }
 
-/** The entry file of a package, or undefined if no node_modules folder at or above these has it. */
+/** The entry file of a package, or undefined if it is not installed at or above `folders`. */
 function locatePackage(specifier: string, folders: readonly string[]): string | undefined {
   const parts = specifier.split('/');
   const name = parts.splice(0, specifier.startsWith('@') ? 2 : 1).join('/');
@@ -68,7 +68,7 @@ interface PackageJson {
   readonly main?: unknown;
 }
 
-/** The file that `import` of a package's `subpath` (`.` or `./x`) means: by its exports, its main, or index.js. */
+/** Resolves a package's `subpath` (`.` or `./x`) like `import`: by `exports`, then `main`, then index.js. */
 function entryOf(folder: string, subpath: string): string {
   const manifest = join(folder, 'package.json');
   let json: PackageJson = {};
@@ -106,7 +106,7 @@ function subpathOf(exports: unknown, subpath: string): unknown {
   return subpath === '.' ? exports : undefined;
 }
 
-/** The target for an import in Node: the first condition that applies. */
+/** Resolves conditional exports: the first condition that applies to a Node.js import wins. */
 function conditional(target: unknown): string | undefined {
   if (typeof target === 'string') return target;
   if (typeof target !== 'object' || target === null) return undefined;

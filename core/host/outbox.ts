@@ -8,9 +8,9 @@ interface Waiting {
 }
 
 /**
- * Messages an engine sends on its own account and may not lose (a process has left, a vote has changed). They go out in
- * order; while the ring is full they wait here. An outbox that `waitsForSync` also keeps them while services are being
- * synchronized, so that they overtake nothing that was queued before; synchronization's own messages may not wait so.
+ * A queue for messages that an engine originates and must not lose, such as a process leaving or a vote changing. They are sent in
+ * order, and wait here while the send queue is full. With `waitsForSync` they also wait during synchronization, so that they do not
+ * overtake messages queued earlier. Do not use that for synchronization messages.
  */
 export class Outbox {
   private readonly waiting: Waiting[] = [];
@@ -22,28 +22,27 @@ export class Outbox {
     private readonly waitsForSync: boolean,
   ) {}
 
-  /** Whether a message sent now would overtake none and could go at once, if the ring has room. */
+  /** Whether a message could be multicast directly now without overtaking a queued one. */
   get clear(): boolean {
     return this.waiting.length === 0 && !this.held;
   }
 
-  /** How many messages wait. */
   get length(): number {
     return this.waiting.length;
   }
 
-  /** Sends `body` (what follows the 16-byte header) as soon as the ring takes it. The bytes may not change afterwards. */
+  /** Sends `body` (the part after the 16-byte header) as soon as the ring accepts it. Do not modify the bytes afterwards. */
   send(fn: number, body: Uint8Array, guarantee?: Guarantee): void {
     this.waiting.push({ fn, body, guarantee });
     this.flush();
   }
 
-  /** Forgets what waits. */
+  /** Discards the queued messages. */
   forget(): void {
     this.waiting.length = 0;
   }
 
-  /** Forgets what waits and sends nothing more: the node is leaving. */
+  /** Discards the queued messages and sends no more, because the node is leaving. */
   close(): void {
     this.closed = true;
     this.forget();

@@ -16,30 +16,28 @@ import { createInstance, describePlugin, publish, rehearsalContainer, withdraw }
 import type { LoadRequest, PluginInstance } from './plugin-instance.js';
 import type { Router } from './router.js';
 
-/** What the host tells the node it is part of. */
 export interface PluginHostListener {
   /** It takes part from the next synchronization on. */
   participantAdded(participant: SyncParticipant): void;
   /** It is not called again; a running synchronization keeps its phase. */
   participantRemoved(participant: SyncParticipant): void;
-  /** The ring has to be formed again with the same members: see `PluginHost.needsReform`. */
+  /** The ring must be re-formed with the same members: see `PluginHost.needsReform`. */
   reformNeeded(): void;
 }
 
 /**
- * The services of one node and their life: load, start, stop, unload.
+ * The lifecycle of a node's services: load, start, stop, unload.
  *
- * A service loaded into a running node starts with the next regular configuration, for which the ring is formed again
- * with the same members: so it goes through configuration and synchronization like every service at the start of a node,
- * and no message of an old configuration reaches an engine that has no state yet. A service that only some nodes have is
- * legal: nodes agree on the union of the service ids, a node without the service keeps step with barriers in that phase
- * and ignores its messages.
+ * A service loaded into a running node starts with the next regular configuration, for which the ring is re-formed with the same
+ * members. It thus goes through configuration and synchronization as at node startup, and no message of an old configuration reaches
+ * an engine without state. A service may be loaded on only some nodes: the nodes agree on the union of the service ids, and a node
+ * without the service only takes part in that phase's barrier and ignores its messages.
  */
 export class PluginHost {
   /** By service name, in the order of starting. */
   private loaded = new Map<string, PluginInstance>();
   private started = false;
-  /** A service with shared state was isolated since the ring formed: the other nodes do not know it yet. */
+  /** A service was isolated, or removed during a state transfer, since the ring formed. The other nodes do not know yet. */
   private hasNews = false;
   private readonly followers: (() => void)[] = [];
 
@@ -60,7 +58,7 @@ export class PluginHost {
     return this.loaded.get(name)?.service;
   }
 
-  /** Called each time that services came or went. */
+  /** Calls `listener` whenever a service is added or removed. */
   onServicesChanged(listener: () => void): void {
     this.followers.push(listener);
   }
@@ -82,17 +80,14 @@ export class PluginHost {
   }
 
   /**
-   * Loads plugins together, so that they may require each other in any order. All or none: throws a PluginError and
-   * leaves everything as it was. In a running node they start with the next regular configuration.
+   * Loads plugins together, so that they may require each other in any order. It is atomic: after a PluginError nothing has changed.
+   * In a running node they start with the next regular configuration.
    */
   load(requests: readonly LoadRequest[]): void {
     this.exchange([], requests);
   }
 
-  /**
-   * Unloads services and loads plugins in one step: all or nothing, see `load`. What requires a service that is replaced is made
-   * anew with it.
-   */
+  /** Unloads services and loads plugins in one atomic step (see `load`). The dependents of a replaced service are re-created. */
   exchange(names: readonly string[], added: readonly LoadRequest[], why = 'was unloaded'): void {
     const { gone, order } = this.plan(names, added);
     for (const instance of gone) this.remove(instance, `service ${instance.service.name} ${why}`);
@@ -118,8 +113,8 @@ export class PluginHost {
   }
 
   /**
-   * Makes the engines that an `exchange` would, without effect, and throws what it would: so that a broken new version does not
-   * cost the old one its state. Those that require what changes are not made.
+   * A dry run of `exchange`: creates and discards the new engines and throws the same errors, so that a broken new version does not
+   * cost the old one its state. Engines that require a changing capability are skipped.
    */
   rehearse(names: readonly string[], added: readonly LoadRequest[]): void {
     const { gone, order } = this.plan(names, added);
@@ -133,7 +128,7 @@ export class PluginHost {
     }
   }
 
-  /** Starts what was loaded, by priority. Throws a PluginError if one cannot start. */
+  /** Starts the loaded services by priority. Throws a PluginError if one cannot start. */
   start(): void {
     this.started = true;
     for (const service of this.services) {
@@ -149,8 +144,8 @@ export class PluginHost {
   }
 
   /**
-   * Stops a service and forgets it; its clients are disconnected. Throws a PluginError if there is no such service or
-   * another one requires it.
+   * Stops and removes a service, and disconnects its clients. Throws a PluginError if there is no such service or another one requires
+   * it.
    */
   unload(name: string): void {
     this.exchange([name], [], 'was unloaded');
@@ -163,9 +158,9 @@ export class PluginHost {
   }
 
   /**
-   * Makes a new engine for a service (one that failed, above all) and for those that require it; they get their state
-   * from the other nodes. With `plugin` that one takes the service's place, with the same settings. Throws a PluginError, and the
-   * old ones go on, if the new one cannot be made.
+   * Re-creates the engines of a service (typically a failed one) and of its dependents; they get their state from the other nodes. If
+   * `plugin` is given it replaces the service's plugin, with the same settings. If the new engine cannot be created, this throws a
+   * PluginError and the old plugins stay loaded.
    */
   restart(name: string, plugin?: Plugin): void {
     const { request } = this.find(name);
@@ -173,14 +168,14 @@ export class PluginHost {
     this.exchange([name], [next], 'is being restarted');
   }
 
-  /** Puts the plugin back that the service had before `restart` gave it another. */
+  /** Restores the plugin that `restart` replaced. */
   revert(name: string): void {
     this.restart(name, this.find(name).request.before);
   }
 
   /**
-   * Stops everything, in the reverse order of starting: the node leaves. Engines stop before their clients are
-   * disconnected: the others hear of a node that is gone, not of processes that ended.
+   * Stops all services in reverse start order when the node leaves. Engines stop before their clients are disconnected, so that the
+   * other nodes see a node leaving rather than processes exiting.
    */
   stop(): void {
     for (const instance of [...this.loaded.values()].reverse()) {
@@ -190,12 +185,12 @@ export class PluginHost {
     this.started = false;
   }
 
-  /** Ends what belongs to engines that were not stopped: nothing of a node that is gone stays behind. */
+  /** Releases the resources of engines that were not stopped, so that a crashed node leaks nothing. */
   release(): void {
     for (const { service } of this.loaded.values()) service.release();
   }
 
-  /** The ring has to be formed again: for services that wait for a first configuration, or to tell of one that failed. */
+  /** The ring must be re-formed, to start waiting services or to inform the other nodes of a failed one. */
   get needsReform(): boolean {
     return this.hasNews || this.services.some((service) => service.state === 'waiting');
   }
@@ -213,7 +208,7 @@ export class PluginHost {
     for (const { service } of this.loaded.values()) service.membersHeard(heard);
   }
 
-  /** How the quorum provider counts these members; undefined: there is no provider. */
+  /** The quorum provider's votes for these members; undefined without a provider. */
   ballot(members: readonly number[]): Ballot | undefined {
     const { services } = this;
     const ballots = services.flatMap((service) => service.ballot(members) ?? []);
@@ -222,7 +217,7 @@ export class PluginHost {
     return { ...(ballot ?? { votes: new Map(), needed: 1 }), obstacle: 'a quorum device is in use' };
   }
 
-  /** The other nodes are told by a new ring, in whose synchronization the service of this node is not. */
+  /** The other nodes learn of the failure from a new ring, on which this node does not synchronize the service. */
   private readonly isolated = (service: HostedService): void => {
     this.hub.fail(
       service,
@@ -282,8 +277,8 @@ export class PluginHost {
   }
 
   /**
-   * These services, and what requires them, directly or not: each before the ones it requires. Throws a PluginError if nothing is
-   * added that provides what the others require.
+   * These services and their transitive dependents, each before those that it requires. Throws a PluginError if a dependent's
+   * requirement is not provided by `added`.
    */
   private withDependents(names: readonly string[], added: readonly LoadRequest[]): PluginInstance[] {
     const comes = new Set(added.flatMap(({ plugin }) => provided(plugin)));
@@ -321,7 +316,7 @@ export class PluginHost {
     this.listener.reformNeeded();
   }
 
-  /** Brings the services into the order of starting: by priority, then id, but after what they require. */
+  /** Sorts the services into start order: dependencies first, then by priority, then by id. */
   private sort(): void {
     const byPriority = [...this.loaded.values()].sort(
       (a, b) => a.service.engine.priority - b.service.engine.priority || a.service.id - b.service.id,

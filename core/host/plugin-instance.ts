@@ -17,13 +17,12 @@ import { ServiceGate } from './service-gate.js';
 import { capability, hostDependencies, tokens } from './tokens.js';
 import { WorkWatch } from './work-watch.js';
 
-/** A plugin to load and how. */
 export interface LoadRequest {
   readonly plugin: Plugin;
-  /** The service version that the engine must have; missing: any. */
+  /** The service version that the engine must have. Default: any. */
   readonly serviceVersion?: number;
   readonly settings?: PluginSettings;
-  /** What this one replaced. */
+  /** The plugin that this one replaced. */
   readonly before?: Plugin;
 }
 
@@ -31,13 +30,13 @@ export interface LoadRequest {
 export interface PluginInstance {
   readonly request: LoadRequest;
   readonly service: HostedService;
-  /** What it provides, by name: its engine, and what its module binds. */
+  /** By name: the engine, and the capabilities that the plugin's module binds. */
   readonly capabilities: ReadonlyMap<string, unknown>;
 }
 
 /**
- * Makes a plugin's engine in a container of its own, a child of the node's. Others see nothing of it before `publish`. Throws a
- * PluginError and leaves nothing behind.
+ * Creates a plugin's engine in a child container of the node's. It is invisible to other plugins until `publish`. On failure it
+ * releases everything and throws a PluginError.
  */
 export function createInstance(
   node: Container,
@@ -94,7 +93,7 @@ export function createInstance(
   }
 }
 
-/** What an engine has, and what ends with it. */
+/** The cleanup actions that run when an engine ends. */
 class Belongings {
   private readonly ends: (() => void)[] = [];
 
@@ -107,7 +106,7 @@ class Belongings {
   }
 }
 
-/** The node's container for engines that are made to see whether they can be: no timer of theirs runs. */
+/** A container for a dry run of engine creation: its timers never fire. */
 export function rehearsalContainer(node: Container): Container {
   const container = new Container({ parent: node });
   const real = node.get(hostDependencies);
@@ -117,22 +116,21 @@ export function rehearsalContainer(node: Container): Container {
   return container;
 }
 
-/** Puts what a plugin provides into the node's container, for others that require it. */
+/** Binds a plugin's capabilities in the node's container, for the plugins that require them. */
 export function publish(node: Container, { capabilities }: PluginInstance): void {
   for (const [name, value] of capabilities) node.bind(capability(name)).toConstantValue(value);
 }
 
-/** Takes it out again. */
+/** Undoes `publish`. */
 export function withdraw(node: Container, { capabilities }: PluginInstance): void {
   for (const name of capabilities.keys()) if (node.isBound(capability(name))) node.unbind(capability(name));
 }
 
-/** A plugin in logs and errors. */
 export function describePlugin(plugin: Plugin): string {
   return `${plugin.name} ${plugin.version}`;
 }
 
-/** Gives a plugin what it requires of the node itself; what another plugin provides is in the node's container. */
+/** Binds the node's own capabilities that the plugin requires. Those of other plugins are inherited from the node's container. */
 function bindCapabilities(node: Container, container: Container, plugin: Plugin, user: CapabilityUser): void {
   const { capabilities = {} } = node.get(hostDependencies);
   for (const name of plugin.requires ?? []) {
@@ -179,7 +177,7 @@ function contextOf(container: Container, plugin: Plugin): PluginContext {
   };
 }
 
-/** The quorum service is every cluster's, but a node may be put together without it: then nobody counts. */
+/** A node built without the quorum service is always quorate. */
 function quorumOf(node: Container): QuorumView {
   const service = capability<QuorumView>('quorum');
   return {

@@ -1,41 +1,40 @@
 import type { Clock } from '../base/clock.js';
 import type { Store } from '../base/store.js';
 
-/** The id, name and address of a node. */
 export interface NodeIdentity {
   readonly nodeId: number;
-  /** Missing: the address is used as the name. */
+  /** Default: the address. */
   readonly name?: string | undefined;
   readonly address?: string | undefined;
 }
 
-/** What a plugin may know of the machine that its node runs on. */
+/** Information about the machine that the node runs on. */
 export interface PluginMachine {
   /** The node's name in the configuration; without one, its address. */
   readonly name: string;
   /** The node's address as configured, in text. */
   readonly address: string;
-  /** Nanoseconds since 1970 on this machine's clock, which other machines may disagree with. */
+  /** The wall clock in nanoseconds since 1970. Other machines' clocks may differ. */
   epochNs(): bigint;
   /** When the machine started, on the same clock. */
   readonly bootNs: bigint;
 }
 
 const NS_IN_MS = 1_000_000;
-/** Where the calendar of a node begins whose store reads no machine, as a simulated one's: 2026-01-01. */
+/** The wall clock starts here if the store has no machine readings, as in the simulator. */
 const SIMULATED_EPOCH_MS = Date.UTC(2026, 0, 1);
 const decoder = new TextDecoder();
 
 /**
- * The machine as the node's store shows it (`machine.epoch` in milliseconds, `machine.monotonic` in nanoseconds), so that
- * a recorded node can be replayed. A store without these readings has a calendar that begins with the node's clock.
+ * Reads the machine's clocks through the store (`machine.epoch` in milliseconds, `machine.monotonic` in nanoseconds), so that a
+ * recorded node can be replayed. Without these keys the wall clock is derived from the node's clock.
  */
 export class StoredPluginMachine implements PluginMachine {
   readonly name: string;
   readonly address: string;
   private readonly began: number;
   private boot: bigint | undefined;
-  /** The last reading of the calendar: a store that reads the same again may give the same bytes. */
+  /** The last wall clock reading. The store may return the same array for an unchanged value, which saves parsing it. */
   private epochBytes: Uint8Array | undefined;
   private epoch = 0n;
 

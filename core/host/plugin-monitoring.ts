@@ -4,8 +4,8 @@ import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { ServiceEngine } from './service-engine.js';
 
 /**
- * What a plugin adds to `chorale status`, to the metrics and to the web page. `status` and `samples` run on the daemon's event loop:
- * they must be quick and synchronous, and change nothing. If one throws, the status shows a warning and the engine keeps running.
+ * A plugin's additions to `chorale status`, the metrics and the web page. `status` and `samples` run on the daemon's event loop: they
+ * must be quick and synchronous, and change nothing. If one throws, the status shows a warning and the engine keeps running.
  */
 export interface PluginMonitoring<Engine = ServiceEngine> {
   status?(engine: Engine): StatusSection;

@@ -12,75 +12,72 @@ import type { PluginMonitoring } from './plugin-monitoring.js';
 import { SERVICE_ID_LIMIT } from './service-engine.js';
 import type { RingExtensionName, ServiceEngine, ServiceRing } from './service-engine.js';
 
-/** The contract of plugins that this host offers: the major number changes when a plugin would have to. */
+/** The version of the plugin API. The major number changes with incompatible changes. */
 export const SDK_VERSION = { major: 1, minor: 0 } as const;
 
 /** The keys of the plugin's `service` section besides name and ver. */
 export type PluginSettings = Readonly<Record<string, string>>;
 
-/** What a plugin may know of quorum. */
+/** The quorum state of this node. */
 export interface QuorumView {
   /**
-   * Whether this node's part of the cluster may serve. It becomes true at the end of a synchronization, and false as soon as too
-   * few others can be counted on. True without a provider.
+   * Whether this node's partition is quorate. It becomes true at the end of a synchronization, and false as soon as the surviving
+   * members have too few votes. Always true without a quorum provider.
    */
   readonly quorate: boolean;
-  /**
-   * Whether the last ring that was synchronized was quorate at its end: what its state is worth when partitions meet. Missing:
-   * as `quorate`.
-   */
+  /** Whether the last synchronized ring was quorate when it ended. This ranks its state when partitions merge. Default: `quorate`. */
   readonly wasQuorate?: boolean;
 }
 
-/** What `create` gets: all that an engine may touch. The same things that a module injects by `tokens`. */
+/** The argument of `create`: all dependencies of an engine. A module injects the same ones through `tokens`. */
 export interface PluginContext {
   readonly nodeId: number;
   /** Its timers end when the plugin is unloaded. */
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly store: Store;
-  /** The machine's names and its calendar. */
+  /** The machine's name, address and wall clock. */
   readonly machine: PluginMachine;
   readonly log: Logger;
   readonly ring: ServiceRing;
   readonly settings: PluginSettings;
   readonly quorum: QuorumView;
-  /** What another plugin, or the node, provides under a name that this plugin's manifest requires. */
+  /** Returns a capability of the node or of another plugin. The manifest must list it in `requires`. */
   capability<T>(name: string): T;
 }
 
-/** What a plugin's `check` looks at, without a node. */
+/** The input of a plugin's `check`, which runs without a node. */
 export interface CheckedPlugin {
   readonly settings: PluginSettings;
   readonly files: Files;
 }
 
-/** What a plugin is and needs. `definePlugin` checks it. */
+/** Describes a plugin and its requirements. `definePlugin` validates it. */
 export interface PluginManifest<Client = unknown> {
-  /** Of the plugin, for people and logs, usually its package's name. */
+  /** The name shown in logs and status, usually the package name. */
   readonly name: string;
-  /** Of the plugin's code, for people and logs. */
+  /** The version of the plugin's code, shown in logs and status. */
   readonly version: string;
-  /** The SDK it was written for: a major number (1) or the least version of one ('1.0', '^1.0'). */
+  /** The SDK it was written for: a major number (1) or a minimum version ('1.0', '^1.0'). */
   readonly sdk: number | string;
   /** The service id on the ring and the name clients connect to. Third-party plugins take an id from `USER_SERVICE_IDS`. */
   readonly service: { readonly id: number; readonly name: string };
   /**
-   * Capabilities that must be there: names of services, or what other plugins provide, which are created first; or what the
-   * node provides (`processes`, `configuration` ...).
+   * Required capabilities: service names or capabilities of other plugins, which are then created first, or capabilities of the node
+   * (`processes`, `configuration` ...).
    */
   readonly requires?: readonly string[];
-  /** Capabilities its module binds (`capability(name)`), besides its own service's name, which is its engine. */
+  /** The capabilities that the module binds with `capability(name)`. The engine is always provided, under the service name. */
   readonly provides?: readonly string[];
   /** Extensions of the ring that the engine needs. On a ring without one of them the plugin does not load. */
   readonly ringExtensions?: readonly RingExtensionName[];
   /** Binds `tokens.ServiceEngine`. Either this or `create`. */
   readonly module?: ContainerModule;
-  /** Makes the engine. Either this or `module`. */
+  /** Creates the engine. Give either this or `module`. */
   readonly create?: (context: PluginContext) => ServiceEngine;
-  /** What is wrong with the files that the engine would read when it starts, for `choraled -t`: a line for each thing. */
+  /** For `choraled -t`: validates the files that the engine reads at startup, and returns one line per problem. */
   readonly check?: (about: CheckedPlugin) => readonly string[];
-  /** Makes the API an application uses from a connection to the service. */
+  /** Creates the client API from a connection to the service. */
   readonly client?: (connection: ServiceConnection) => Client;
   /** By command name: the module whose default export adds it to `chorale` (see `chorale/sdk/cli`). The daemon never imports it. */
   readonly commands?: Readonly<Record<string, URL>>;
@@ -88,12 +85,12 @@ export interface PluginManifest<Client = unknown> {
   readonly monitoring?: PluginMonitoring;
 }
 
-/** A checked manifest. */
+/** A validated manifest. */
 export type Plugin<Client = unknown> = PluginManifest<Client>;
 
 /**
- * Checks a manifest and gives it back: what a plugin's module exports as its default.
- * Throws a PluginError that says which field is wrong and what would be right.
+ * Validates and returns a manifest. Export the result as the default of the plugin's module. Throws a PluginError that names the
+ * invalid field and the expected value.
  */
 export function definePlugin<Client>(manifest: PluginManifest<Client>): Plugin<Client> {
   checkManifest(manifest, 'definePlugin');
@@ -129,10 +126,7 @@ const FIELDS = [
 ];
 const METRIC_NAME = /^[a-z][a-z0-9_]*$/;
 
-/**
- * Checks that `value` is a manifest for this SDK. `where` begins the error's text: the plugin's file or name.
- * Throws a PluginError.
- */
+/** Checks that `value` is a manifest for this SDK, or throws a PluginError. `where`, the plugin's file or name, prefixes the message. */
 export function checkManifest(value: unknown, where: string): asserts value is Plugin {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new PluginError(
@@ -268,7 +262,7 @@ function checkSdk(sdk: unknown, where: string): void {
   }
 }
 
-/** What was found, for an error: short, with its type. */
+/** Describes a value briefly, with its type, for an error message. */
 export function describe(value: unknown): string {
   if (value === undefined) return 'missing';
   if (value === null) return 'null';

@@ -10,30 +10,30 @@ import type { GroupAppender, GroupProxy, Position, Ring, RingGroup } from '../ba
 import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
 import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
 
-/** Where a message's header has its size. */
+/** The offset of the size field in the message header. */
 const SIZE_AT = 8;
 
 /** The ring's group that carries the services' messages. */
 export const SERVICE_GROUP = 'a';
 
-/** What the router calls for one service. */
+/** A service as the router sees it. */
 export interface MessageTarget {
   readonly id: number;
   readonly name: string;
-  /** How many message handlers there are. */
+  /** The number of message handlers. */
   readonly functions: number;
   readonly counters: FunctionCounters;
   /** Hands one message to handler `fn` (below `functions`). Throws MalformedMessage only. */
   deliver(fn: number, message: MessageView, sender: number): void;
 }
 
-/** What was not delivered, by reason; each only grows. */
+/** Counts of dropped messages, by reason. */
 export interface RouterCounters {
   /** For a service that this node does not have: not an error, Corosync ignores it too. */
   unknownService: number;
   /** For a function that the service does not have. */
   unknownFunction: number;
-  /** Too short for a header, or with a size that is not the message's. */
+  /** Shorter than a header, or with a wrong size field. */
   badHeader: number;
   /** Refused by the handler while reading. */
   malformed: number;
@@ -45,9 +45,9 @@ export interface FunctionCounters {
   readonly tx: Float64Array;
 }
 
-/** What decides whether a service may send. */
+/** Controls whether a service may send. */
 export interface RingGate {
-  /** The service runs. If not, a multicast takes nothing. */
+  /** The service is running. Otherwise multicasts are refused. */
   readonly open: boolean;
   /** Counts the messages sent by function number; its length is the number of functions. */
   readonly tx: Float64Array;
@@ -56,15 +56,15 @@ export interface RingGate {
 }
 
 /**
- * Carries messages between the ring and the services: the id of a message is `service id << 16 | function`.
- * It keeps the rule that nothing that comes from outside harms anything but itself.
+ * Routes messages between the ring and the services. A message id is `service id << 16 | function`. An invalid message is counted and
+ * dropped, and has no other effect.
  */
 export class Router {
   readonly counters: RouterCounters = { unknownService: 0, unknownFunction: 0, badHeader: 0, malformed: 0 };
   private readonly routes = new Array<MessageTarget | undefined>(SERVICE_ID_LIMIT).fill(undefined);
   /** The services are being synchronized; the host sets it. */
   synchronizing = false;
-  /** Which services the members have; the host sets it. */
+  /** The services of each member; the host sets it. */
   servicesOf: NonNullable<ServiceRing['servicesOf']> = () => undefined;
   private readonly limit = new RateLimit(1);
   private readonly group: RingGroup;
@@ -74,28 +74,26 @@ export class Router {
     readonly ring: Ring,
     private readonly clock: Clock,
     private readonly log: Logger,
-    /** This node's byte order, in which it writes; true if not given. */
+    /** The byte order in which this node writes. */
     private readonly littleEndian = true,
   ) {
     this.group = ring.join(SERVICE_GROUP, (message, sender) => this.receive(message, sender));
   }
 
-  /** From now on the target gets its messages. */
   attach(target: MessageTarget): void {
     this.routes[target.id] = target;
   }
 
-  /** The service's messages are ignored from now on. */
   detach(id: number): void {
     this.routes[id] = undefined;
   }
 
-  /** What service `id` sends with. */
+  /** Creates the sending interface of service `id`. */
   ringOf(id: number, gate: RingGate): ServiceRing {
     return new RoutedRing(this, this.group, id, gate, this.littleEndian);
   }
 
-  /** Whether a service's message of `length` bytes, without its header, would be taken now. */
+  /** Whether a service message of `length` bytes, excluding its header, would be accepted now. */
   canMulticast(length: number): boolean {
     return this.ring.canMulticast(REQUEST_HEADER + length);
   }
@@ -170,7 +168,7 @@ class RoutedRing implements ServiceRing {
   private readonly appender: GroupAppender | undefined;
   private readonly header = new Uint8Array(REQUEST_HEADER);
   private readonly view = new DataView(this.header.buffer);
-  /** A reused list by its number of parts: its first entry is the header. */
+  /** Reusable part lists, indexed by the number of parts. The first entry of each is the header. */
   private readonly lists: Uint8Array[][] = [];
 
   constructor(
@@ -232,7 +230,7 @@ class RoutedRing implements ServiceRing {
     return this.gate.open && this.appender?.lengthen(message, toByteParts(parts, 'a message'), SIZE_AT) === true;
   }
 
-  /** `name`: of the node whose message it is, if not this one's. */
+  /** `name` is the id of the originating node when this node sends as its proxy. */
   multicast(fn: number, parts: readonly Uint8Array[], guarantee: Guarantee = Guarantee.AGREED, name?: number): boolean {
     if (!this.gate.open) return false;
     const { tx } = this.gate;

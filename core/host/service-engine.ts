@@ -9,81 +9,86 @@ export const FIRST_OWN_SERVICE_ID = 32;
 export const SERVICE_ID_LIMIT = 64;
 
 /**
- * A service engine: a pure state machine that changes its state by ordered messages only, the same change on every
- * node. It gets its clock, store, log and the ring by injection and touches nothing else.
+ * A service engine: a deterministic state machine whose replicated state changes only through ordered messages, identically on every
+ * node. Its clock, store, log and ring are injected, and it uses nothing else.
  */
 export interface ServiceEngine {
   /** As in `runtime.services.NAME`, for example `cpg`. */
   readonly name: string;
   readonly id: number;
-  /** Start order, low first; stopping goes the other way. */
+  /** Engines start in ascending order of priority, and stop in reverse. */
   readonly priority: number;
   readonly version: number;
-  /** Handlers of ring messages; the position is the function number. The id on the ring is `service id << 16 | function`. */
+  /** Ring message handlers, indexed by function number. The message id on the ring is `service id << 16 | function`. */
   readonly messages: readonly MessageReceiver[];
   /**
-   * Handlers of client requests; the position is the request id of the client protocol. Missing for a service without
-   * clients. A request is shown whole, with its 16-byte header {i32 id, i32 size at 8} first, as in libqb's IPC.
+   * Client request handlers, indexed by request id. Omit for a service without clients. A handler gets the whole request, starting
+   * with libqb's 16-byte header {i32 id, i32 size at 8}.
    */
   readonly requests?: readonly (RequestHandler | undefined)[];
   /**
-   * Ids of requests that multicast. While the ring has no room for a message of the request's size and 256 bytes more, or
-   * the services are being synchronized, the host does not show such a request: it answers ERR_TRY_AGAIN (response id 0,
-   * 24 bytes), or, if the request is also in `unanswered` or `patient`, keeps it and the client's later ones until it may
-   * go.
+   * Ids of requests that multicast. The host does not dispatch such a request during synchronization, or while the send queue lacks
+   * room for the request's size plus 256 bytes. It responds with ERR_TRY_AGAIN (response id 0, 24 bytes), or, if the id is also in
+   * `unanswered` or `patient`, holds the request and the client's later ones until it can proceed.
    */
   readonly flowControlled?: ReadonlySet<number>;
-  /** Ids of flow controlled requests that have a response and wait nevertheless. Corosync's services have none. */
+  /** Ids of flow-controlled requests that are held although they have a response. Corosync's services have none. */
   readonly patient?: ReadonlySet<number>;
   /** Ids of requests that never have a response. */
   readonly unanswered?: ReadonlySet<number>;
-  /** What flow controlled requests wait for where it is not the ring of this node. */
+  /** The queue that flow-controlled requests wait for. Default: this node's ring. */
   readonly requestRoom?: RequestRoom;
   /**
-   * Ids of unanswered requests with which programs may fill the ring. They wait as soon as the queue to it has what leaves soon, so
-   * that everybody else's messages are not behind a full queue.
+   * Ids of `unanswered` requests with which clients may saturate the ring. They are held as soon as enough is queued for the next
+   * token visits, so that other messages do not wait behind a full queue.
    */
   readonly bulk?: ReadonlySet<number>;
   /**
-   * Ids of requests that are shown where the client wrote them, in memory that it can change at any time: their handlers read
-   * no byte twice, and pass on what they do not look at. Of all others a copy is shown.
+   * Ids of requests that are dispatched without a copy, in shared memory that the client can change at any time. Their handlers must
+   * not read any byte twice, and may forward the bytes that they do not read. All other requests are copied first.
    */
   readonly readOnce?: ReadonlySet<number>;
   clientConnected?(client: Client): void;
-  /** The client is gone, however it ended; nothing may be sent to it any more. */
+  /** Called when the connection has closed for any reason. Nothing may be sent to the client afterwards. */
   clientDisconnected?(client: Client): void;
   /** Missing for a service without shared state: it takes no part in synchronization. */
   readonly sync?: SyncParticipant;
-  /** Other members wait for its part of a state transfer: if it is unloaded now, the ring is formed again. */
+  /** Other members are waiting for this engine's part of a state transfer. If it is unloaded now, the ring is re-formed. */
   readonly isTransferring?: boolean;
-  /** The ring is up to multicast to; called once. */
+  /** Called once, when the engine may start to multicast. */
   start?(): void;
   /** The node is leaving (or the plugin is being unloaded): release everything. */
   stop?(): void;
-  /** It threw, and is called no more: what others wait for will not come from it. Called once, in place of `stop`. */
+  /**
+   * Called once, instead of `stop`, when an exception has isolated the engine. It is the last call: fail anything that others are
+   * waiting for.
+   */
   isolated?(): void;
-  /** Both events of every membership change, in order with the messages. */
+  /** Called for the transitional and the regular configuration of every membership change, in order with the messages. */
   configurationChanged?(configuration: Configuration): void;
   /**
-   * The ring is left, and the next one is being formed, which may take long: `companions` of its members, this node among
-   * them, may still come along. Called again when they change. It is no event of the agreed order: each node has its own,
-   * and messages of the ring may follow, so that no replicated state may change by it.
+   * Called when the node has left its ring and is forming the next, which may take long. `survivors` are the members that may still
+   * join it, this node included; the call is repeated when they change. This is a local hint outside the agreed order, and messages of
+   * the old ring may follow, so it must not change replicated state.
    */
   ringLeft?(companions: readonly number[]): void;
   /** @deprecated Called with this node alone when its lease has expired, right after `ringLeft`. Use `ringLeft`. */
   membersHeard?(heard: readonly number[]): void;
-  /** Something outside the ring has a say in whether this node may serve, so it cannot know in time that it may not: no leases then. */
+  /**
+   * Quorum depends on something outside the ring, such as a quorum device. The node cannot then detect its loss in time, so leases are
+   * disabled.
+   */
   readonly asksOutside?: boolean;
-  /** For quorum providers: how these members are counted. A ring has leases only if its provider has this method. */
+  /** For quorum providers: the votes of these members. A ring has leases only if its provider has this method. */
   ballot?(members: readonly number[]): Ballot | undefined;
   /**
-   * The state as plain data, for `chorale status`, dumps and tests. `most`: of a state with an entry for each thing, only the first so
-   * many are wanted, for a picture that is made often.
+   * The state as plain data, for `chorale status`, dumps and tests. Frequent callers pass `maxEntries`: return only that many entries
+   * of each large collection.
    */
   dump?(most?: number): unknown;
 }
 
-/** Where the messages go that clients' requests multicast. */
+/** The send queue of the messages that client requests multicast. */
 export type RequestRoom = Pick<ServiceRing, 'synchronizing' | 'canMulticast' | 'whenRoom'>;
 
 /** One connection of a client program to one service. The engine may use it as a map key for its own state. */
@@ -94,51 +99,55 @@ export interface Client {
   readonly uid: number;
   readonly gid: number;
   /**
-   * Answers the request being handled, or one handled earlier: `parts` are one message with its 24-byte header. They are copied
-   * before it returns.
+   * Responds to the current request or an earlier one. `parts` form one message, including its 24-byte header, and are copied before
+   * the call returns.
    */
   respond(parts: readonly Uint8Array[]): void;
   /**
-   * Queues an event, copied like a response. Never blocks; a client whose bounded queue overflows is cut off by the host.
+   * Queues an event, copied like a response. It never blocks; the host disconnects a client whose queue overflows.
    *
-   * `joined`: the client's library knows that such events are lists. The first part is the 24-byte header, the same array each time, and the rest
-   * one entry. Entries whose client has not been woken yet may come as one event, each at a multiple of 8 bytes from its start.
+   * Pass `joined` if the client library reads such events as lists. The first part must then be the 24-byte header, the same array
+   * each time, and the rest one entry. Entries queued before the client is woken may arrive as one event, each aligned to 8 bytes from
+   * its start.
    */
   event(parts: readonly Uint8Array[], joined?: boolean): void;
-  /** Ends the connection: its program is told that the service failed it, and may connect again. */
+  /** Closes the connection with an error. The client may reconnect. */
   end?(reason: CsError): void;
 }
 
 /**
- * Handles one request of a client, whole with its header; the view is valid until it returns. It may multicast, but
- * changes no replicated state itself. A CsError thrown is the answer; a read past the end is answered ERR_INVALID_PARAM;
- * anything else thrown is a bug, and ends the client's connection. An unanswered and flow controlled request for which ERR_TRY_AGAIN is
- * thrown is shown again when the ring has room, before anything else of this client.
+ * Handles one client request, header included. The view is valid until the handler returns. The handler may multicast, but must not
+ * change replicated state. A thrown CsError becomes the response, and a read past the end becomes ERR_INVALID_PARAM. Any other
+ * exception is a bug and closes the client's connection. If ERR_TRY_AGAIN is thrown for a request in both `unanswered` and
+ * `flowControlled`, the request is dispatched again when the ring has room, before the client's later ones.
  */
 export type RequestHandler = (client: Client, request: MessageView) => void;
 
-/** Thrown by a handler that has done nothing yet: the request is shown again after the next token, before anything else of this client. */
+/**
+ * A handler may throw this before it has had any effect. The request is dispatched again after the next token, before the client's
+ * later ones.
+ */
 export class RequestPostponed extends CsError {
   constructor() {
     super('ERR_TRY_AGAIN', 'the ring is busy');
   }
 }
 
-/** What an engine multicasts with. Ids and sizes of the 16-byte message header are filled in by the host. */
+/** An engine's interface to the ring. The host fills in the 16-byte message header. */
 export interface ServiceRing {
   readonly nodeId: number;
   /**
-   * Multicasts to this service's handler `fn` on every member, this node included. `parts` follow the 16-byte header.
-   * False: the queue is full and nothing was taken.
+   * Multicasts to this service's handler `fn` on every member, this node included. `parts` follow the 16-byte header. Returns false,
+   * and queues nothing, if the send queue is full.
    */
   multicast(fn: number, parts: readonly Uint8Array[], guarantee?: 0 | 1): boolean;
   canMulticast(length: number): boolean;
   /**
-   * True from a regular configuration until all services are synchronized on it. What is multicast meanwhile overtakes
-   * what was multicast before the configuration and is still queued: only synchronization itself should.
+   * True from a regular configuration until all services are synchronized. Messages multicast meanwhile overtake those still queued
+   * from before the configuration, so only synchronization itself should send.
    */
   readonly synchronizing: boolean;
-  /** Calls `listener` once, after the next token has passed and so made room: what to wait for when `multicast` says false. */
+  /** Calls `listener` once, after the next token has passed. Use it to retry when `multicast` returns false. */
   whenRoom(listener: () => void): void;
   /** The extensions that the ring has. For one that the manifest requires, use `ringExtension`. */
   readonly extensions?: Partial<ServiceRingExtensions>;
@@ -152,7 +161,7 @@ export interface ServiceRing {
   lengthen?(message: number, parts: readonly Uint8Array[]): boolean;
   /** @deprecated Use the extension `orderPosition`. */
   readonly position?: Position;
-  /** Services that a member of the ring synchronizes, by their ids; undefined: it is no member, or has not said so yet. */
+  /** The ids of the services that a member synchronizes; undefined if the node is not a member or has not announced them yet. */
   servicesOf?(nodeId: number): ReadonlySet<number> | undefined;
 }
 

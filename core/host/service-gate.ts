@@ -4,14 +4,14 @@ import type { FunctionCounters, RingGate } from './router.js';
 const none = new Float64Array(0);
 
 /**
- * Stands between an engine and the node: what an engine is given (its ring, its timers) is made before the engine is,
- * and must do nothing once it has ended. Timers and ring callbacks run inside the engine's fence.
+ * Connects an engine's ring and timers to its state. They are created before the engine, and must do nothing after it has ended. Their
+ * callbacks run under the engine's error isolation.
  */
 export class ServiceGate implements RingGate {
   private service: HostedService | undefined;
   private counters: FunctionCounters = { rx: none, tx: none };
 
-  /** The engine is there; from now on this gate follows its state. */
+  /** Called once the engine exists. */
   bind(service: HostedService): void {
     this.service = service;
     this.counters = service.counters;
@@ -29,7 +29,7 @@ export class ServiceGate implements RingGate {
     this.enter('timer', callback);
   }
 
-  /** The same with a name for the log. */
+  /** Like `run`; `what` names the callback in the log. */
   enter(what: string, callback: () => void): void {
     if (this.service !== undefined) this.service.fenced(what, callback);
   }

@@ -105,12 +105,12 @@ export class ServiceHost {
     this.synchronizedListeners.push(listener);
   }
 
-  /** A running membership change or synchronization finishes first. */
+  /** Waits for a running membership change or synchronization to finish. */
   private reformWhenSettled(): void {
     this.reformWanted = this.plugins.needsReform;
     if (!this.reformWanted || this.router.synchronizing || !this.running) return;
     this.reformWanted = false;
-    // In a turn of its own: the ring may be in the middle of delivering.
+    // Deferred, because the ring may be in the middle of a delivery.
     this.reformTimer.start(0);
   }
 }

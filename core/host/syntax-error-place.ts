@@ -4,15 +4,14 @@ import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { withoutMarks } from './fresh-url.js';
 
-/** The most files that are looked through. */
 const MOST_FILES = 50;
 const RELATIVE_IMPORT = /(?:\bfrom|\bimport|\brequire)\s*\(?\s*['"](\.{1,2}\/[^'"]+)['"]/g;
-/** How Node begins a trace that has a place: `file:///x.js:3`, or `/x.cjs:3`. */
+/** The first line of a Node.js stack trace with a location: `file:///x.js:3` or `/x.cjs:3`. */
 const PLACE = /^((?:file:\/\/)?\/.*):(\d+)$/m;
 
 /**
- * The file and line of a syntax error, as `file:line`. Node does not tell it of an ES module that another one imports, so the files of
- * the plugin are checked one after the other, outside of this process. Undefined if it is in none of them.
+ * The location of a syntax error, as `file:line`. Node.js does not report it for an imported ES module, so the plugin's files are
+ * checked one by one in a child process. Undefined if none has the error.
  */
 export async function syntaxErrorPlace(entry: string, error: SyntaxError): Promise<string | undefined> {
   const told = placeIn(error.stack ?? '');
@@ -30,14 +29,14 @@ function placeIn(text: string): string | undefined {
   return `${file.startsWith('file:') ? fileURLToPath(file) : file}:${line}`;
 }
 
-/** What Node says of a file that it does not run; nothing if it is good. */
+/** The error output of `node --check`; empty for a valid file. */
 function checked(file: string): Promise<string> {
   return new Promise((done) => {
     execFile(process.execPath, ['--check', file], { timeout: 10_000 }, (_error, _stdout, stderr) => done(stderr));
   });
 }
 
-/** The entry and what it imports by relative paths, the nearest first. */
+/** The entry file and its relative imports, breadth first. */
 function ownFiles(entry: string): Set<string> {
   const files = new Set([entry]);
   for (const file of files) {

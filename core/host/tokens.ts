@@ -17,17 +17,16 @@ function token<T>(name: string): ServiceIdentifier<T> {
 export const hostDependencies = token<ServiceHostDependencies>('HostDependencies');
 
 /**
- * What a plugin's module may inject. Each plugin has its own: its clock's timers end with it, its log carries its name,
- * its ring carries its messages. `ServiceEngine` is what the module has to bind.
+ * The injection tokens for a plugin's module. Each plugin gets its own instances: its timers end with it, and its log and ring are
+ * those of its service. The module must bind `ServiceEngine`.
  */
 export const tokens = {
-  /** This node's id. */
   NodeId: token<number>('plugin:NodeId'),
   Clock: token<Clock>('plugin:Clock'),
   Entropy: token<Entropy>('plugin:Entropy'),
   /** The plugin's own keys of the state directory (services 0 to 31: the plain keys, as Corosync names them). */
   Store: token<Store>('plugin:Store'),
-  /** The machine's names and its calendar. */
+  /** The machine's name, address and wall clock. */
   Machine: token<PluginMachine>('plugin:Machine'),
   /** The log of the subsystem named like the service, in capitals. */
   Logger: token<Logger>('plugin:Logger'),
@@ -38,7 +37,7 @@ export const tokens = {
   Quorum: token<QuorumView>('plugin:Quorum'),
   /** All of the above in one object, as `create` gets it. */
   Context: token<PluginContext>('plugin:Context'),
-  /** What the plugin's module binds its engine to. */
+  /** The module binds its engine to this token. */
   ServiceEngine: token<ServiceEngine>('plugin:ServiceEngine'),
 } as const;
 

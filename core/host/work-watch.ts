@@ -1,26 +1,25 @@
 import type { Logger } from '../base/logger.js';
 import type { Stopwatch } from '../base/stopwatch.js';
 
-/** What the watch needs of the node. */
 export interface WorkWatchOptions {
-  /** Missing, as where time is virtual: nothing is measured. */
+  /** Undefined on virtual time, where nothing is measured. */
   readonly stopwatch: Stopwatch | undefined;
-  /** The token's time-out at present. */
+  /** The current token timeout. */
   readonly tokenMs: () => number;
   readonly log: Logger;
 }
 
-/** Work of this share of the token's time-out is reported. */
+/** Work that takes this fraction of the token timeout is logged. */
 const NOTABLE = 0.25;
 
 /**
- * Names the service that keeps a node from all other work for long. The token waits meanwhile; once it has waited for its time-out, the
- * ring forms anew, so that all services are synchronized again, and a service that is slow at that never lets it rest.
+ * Logs the service that blocks the event loop. The token waits meanwhile. After a token timeout the ring is re-formed and all services
+ * synchronize again, so a service that synchronizes slowly can keep the ring from ever stabilizing.
  */
 export class WorkWatch {
   constructor(private readonly options: WorkWatchOptions) {}
 
-  /** Does the work of a service, of whose plugin `plugin` is the name and version. */
+  /** Runs and times `work`. `plugin` is the plugin's name and version. */
   run<T>(service: string, plugin: string, what: string, work: () => T): T {
     const { stopwatch } = this.options;
     if (stopwatch === undefined) return work();

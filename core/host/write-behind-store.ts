@@ -5,13 +5,13 @@ import type { Kept, Store } from '../base/store.js';
 
 const KEY = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$/;
 
-/** A write that takes longer counts as failed for who asks; it may still succeed. */
+/** `kept` reports a slower write as failed, although it may still succeed. */
 const PATIENCE_MS = 250;
-/** A write that takes longer is told of. */
+/** A slower write is logged. */
 const HANGS_MS = 5000;
 const FIRST_RETRY_MS = 1000;
 const LONGEST_RETRY_MS = 30_000;
-/** Between two lines about a disk that still takes nothing. */
+/** The interval between log lines about a persisting failure. */
 const REMINDER_MS = 600_000;
 
 interface Entry {
@@ -20,21 +20,21 @@ interface Entry {
 }
 
 /**
- * The Store of a running node. Nothing that the node does waits for the disk: the newest bytes of each key are here, and are
- * written one key after the other. A disk that takes nothing, or hangs, is told of loudly and tried again until it does; then
- * it gets everything, because it may be another disk.
+ * The Store of a running node. The node never waits for a write: the latest value of each key is cached here and written in the
+ * background, one key at a time. A failing or hanging disk is logged as an error and retried. A retry rewrites all keys, because the
+ * disk may have been replaced.
  */
 export class WriteBehindStore implements Store {
   private readonly entries = new Map<string, Entry>();
   private readonly waiting = new Set<string>();
-  /** When the write under way began. */
+  /** The start time of the write in progress. */
   private writingSince: number | undefined;
   /** A write failed since the last attempt to write everything. */
   private failing = false;
   private retryMs = FIRST_RETRY_MS;
   private readonly retryTimer: Timer;
   private readonly hangTimer: Timer;
-  /** Why the disk takes nothing, as the log was told; undefined: it takes everything. */
+  /** The reason why writes fail; undefined while they succeed. */
   failure: string | undefined;
   private toldAt = -Infinity;
   private whenWritten: (() => void)[] = [];
@@ -70,7 +70,7 @@ export class WriteBehindStore implements Store {
     return kept === 'not yet' && isLate ? 'no' : kept;
   }
 
-  /** Resolves when all is written, or after `mostMs`. */
+  /** Resolves when all is written, or after `timeoutMs`. */
   flush(mostMs: number): Promise<void> {
     if (this.failing) this.writeAll();
     if (this.isWritten) return Promise.resolve();

@@ -6,24 +6,24 @@ import type { RingParameters } from '../totem/srp/parameters.js';
 export const DEFAULT_NETMTU = 1500;
 
 /**
- * What one node needs to know to run, whatever it was configured with. The daemon makes it from the configuration
- * (core/daemon/compose.ts), the simulator and embedders by hand.
+ * A node's settings, independent of the configuration format. The daemon derives them from its configuration; the simulator and
+ * embedders pass them directly.
  */
 export interface NodeOptions {
   readonly nodeId: number;
-  /** Its name; missing: its address is its name. */
+  /** Default: the node's address. */
   readonly name?: string;
   /** All nodes of the cluster with their addresses, this one among them. */
   readonly peers: readonly Peer[];
-  /** Tunables of the ring protocol; missing: Corosync's defaults for three nodes. */
+  /** Default: Corosync's values for three nodes. */
   readonly parameters?: RingParameters;
-  /** Packet size base in bytes: a frame carries 90 less of payload. */
+  /** The MTU in bytes. A frame carries 90 bytes less of payload. */
   readonly netmtu?: number;
-  /** Byte order this node writes in; every node reads both. Missing: true. */
+  /** The byte order in which this node writes; every node reads both. Default: true. */
   readonly littleEndian?: boolean;
-  /** Missing: as Corosync, the node takes part in no agreement, and its rings stay at the configured windows. */
+  /** If omitted, the node does not negotiate, like Corosync, and its rings use the configured windows. */
   readonly tuning?: TuningLimits;
-  /** Sequence numbers a new ring starts after, for simulations of their wrap-around; the same on all nodes. */
+  /** The sequence numbers after which a new ring starts, to simulate wrap-around. They must be the same on all nodes. */
   readonly firstSeq?: number;
   readonly firstTokenSeq?: number;
 }

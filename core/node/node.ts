@@ -31,12 +31,12 @@ import { RateMeter } from './rate-meter.js';
 import { ServiceHost } from '../host/service-host.js';
 import { Totem } from '../totem/totem.js';
 
-/** Longest wait, when leaving, for what services send at their end. */
+/** The maximum wait for the services' last messages when the node leaves. */
 const FAREWELL_MS = 500;
 /** Rotations whose messages a node may hold at once: they are released when the token's aru has covered them in two. */
 const ROTATIONS_KEPT = 4;
 
-/** What one node is made of. Nothing else reaches it: no global, no environment, no file. */
+/** All dependencies of a node. It uses no globals, environment variables or files. */
 export interface NodeBindings {
   /** Not opened yet; the node closes it. */
   readonly transport: Transport;
@@ -47,21 +47,21 @@ export interface NodeBindings {
   readonly options: NodeOptions;
   /** The services it starts with. */
   readonly plugins: readonly LoadRequest[];
-  /** What plugins may require besides each other. Missing: nothing. */
+  /** Capabilities that the node offers to plugins. */
   readonly capabilities?: Capabilities;
-  /** Programs that answer at once: the token stays for them. Missing: there are none. */
+  /** Enables the token hold for replies from local clients. */
   readonly answers?: Answers | undefined;
-  /** Missing: a process that has ended is noticed by timeouts only. The node opens and closes it. */
+  /** Without it, an ended process is detected only by timeouts. The node opens and closes it. */
   readonly witness?: Witness | undefined;
-  /** Missing: no ring that this node is on has leases. The node closes it. */
+  /** Without it, no ring that includes this node has leases. The node closes it. */
   readonly leases?: LeaseBinding | undefined;
-  /** Measures the node's own work, and is none of its inputs. Missing: services that take long are not named. */
+  /** Times the services, to log slow ones. It does not affect the node's behaviour. */
   readonly stopwatch?: Stopwatch;
   /** @deprecated Never called: a node goes on without its disk. */
   readonly fatal?: (error: StartError) => void;
 }
 
-/** What `stats.srp` and `stats.pg` are made of. */
+/** The source of `stats.srp` and `stats.pg`. */
 export interface RingCounters {
   readonly ring: Readonly<RingStatistics>;
   readonly packing: Packing['counters'];
@@ -78,7 +78,6 @@ export class ChoraleNode {
   readonly nodeId: number;
   /** Loads and unloads services, also while the node runs. */
   readonly host: PluginHost;
-  /** What clients can connect to. */
   readonly hub: ClientHub;
   private readonly bindings: NodeBindings;
   private readonly clock: ClockScope;
@@ -151,8 +150,8 @@ export class ChoraleNode {
   }
 
   /**
-   * Leaves politely: services stop and may say so, then the others are told and form a ring without this node at once.
-   * Resolves when it is done; a second call is harmless.
+   * Leaves gracefully: the services stop and may send last messages, then the other nodes are notified and form a new ring at once. A
+   * second call is harmless.
    */
   async leave(): Promise<void> {
     if (this.life === 'new') this.shutDown('left');
@@ -164,14 +163,14 @@ export class ChoraleNode {
     if (this.life === 'leaving') this.farewell();
   }
 
-  /** The second half of `leave`: what the services said is on its way. */
+  /** The second half of `leave`, after the services' last messages have been sent. */
   protected farewell(): void {
     this.life = 'left';
     this.packing.leave();
     this.clock.close();
   }
 
-  /** Stops without a word, as a killed process does; what the simulator calls a crash. */
+  /** Stops without notifying anyone, like a killed process. */
   crash(): void {
     if (this.life !== 'left' && this.life !== 'crashed') this.shutDown('crashed');
   }
@@ -185,17 +184,17 @@ export class ChoraleNode {
     );
   }
 
-  /** Forms the ring again with the same members, so that all services synchronize again. */
+  /** Re-forms the ring with the same members, so that all services synchronize again. */
   reform(): void {
     this.ring.reform();
   }
 
-  /** Where what carries clients (sockets, calls in this process) connects them to services. */
+  /** The entry point for client transports. */
   get clients(): ClientGate {
     return this.hub;
   }
 
-  /** Connects a client in this process to a service. Throws a CsError when the service takes no clients now. */
+  /** Connects an in-process client. Throws a CsError if the service does not accept clients now. */
   connect(service: string, credentials: Credentials = { pid: 0, uid: 0, gid: 0 }): ServiceConnection {
     return connectLocally(this.clients, service, credentials, this.clock);
   }
@@ -238,7 +237,7 @@ export class ChoraleNode {
     return this.ring.interfaceUp;
   }
 
-  /** What this node can bear now: queues that have filled its memory leave less for what others send. */
+  /** The current limits: frame memory that the node's queues occupy is not available for receiving. */
   get tuningLimits(): TuningLimits | undefined {
     const { options, transport } = this.bindings;
     if (options.tuning === undefined) return undefined;
@@ -264,7 +263,7 @@ export class ChoraleNode {
     return this.ring.promiseMs;
   }
 
-  /** How the ring detects failures, and what its last change was like. */
+  /** The state of failure detection, and the duration and causes of the last membership change. */
   get failover(): Pick<SingleRing, 'watches' | 'changeTookMs' | 'causes'> {
     return this.ring;
   }
@@ -282,7 +281,7 @@ export class ChoraleNode {
     this.ring.tune(ringId, tuning);
   }
 
-  /** What the members of the ring agreed on in place of the configured windows; undefined: nothing (yet). */
+  /** The negotiated windows, which replace the configured ones; undefined without an agreement. */
   get tuning(): RingTuning | undefined {
     return this.ring.phase === 'operational' ? this.ring.tuning : undefined;
   }
@@ -307,7 +306,7 @@ export class ChoraleNode {
     };
   }
 
-  /** What ring, packing and transport have counted, and the frames that wait to be sent or still find a place. */
+  /** The counters of ring, packing and transport, and the used and free slots of the send queue. */
   get ringCounters(): RingCounters {
     const { statistics, available, waiting } = this.ring;
     const { transport } = this.bindings;

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../base/clock.js';
 const INTERVAL_MS = 1000;
 const EARLY_MS = 350;
 
-/** How fast counters grow: looks at them about once a second and keeps the difference. */
+/** Samples counters about once a second and computes their rates. */
 export class RateMeter {
   private readonly timer: Timer;
   private last: Readonly<Record<string, number>>;
