@@ -20,7 +20,7 @@ export function parseClusterDocument(json: string): ClusterElement {
   try {
     root = JSON.parse(json);
   } catch (error) {
-    throw new Error(`the document of the cluster is no JSON: ${(error as Error).message}`, { cause: error });
+    throw new Error(`the document of the cluster is not valid JSON: ${(error as Error).message}`, { cause: error });
   }
   check(root, 'the root');
   if (root[0] !== 'cluster') throw new Error(`the root of the document is "${root[0]}", not "cluster"`);
@@ -34,7 +34,7 @@ export function childrenOf(parents: readonly ClusterElement[], name: string): re
 
 function check(value: unknown, where: string): asserts value is ClusterElement {
   if (!Array.isArray(value) || value.length !== 3) {
-    throw new Error(`${where} of the document is no element: give [name, attributes, children]`);
+    throw new Error(`${where} of the document is not an element: expected [name, attributes, children]`);
   }
   const [name, attributes, children] = value as unknown[];
   if (!isText(name) || name === '') throw new Error(`${where} of the document has no name`);

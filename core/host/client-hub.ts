@@ -349,7 +349,7 @@ export class ClientSession implements Client, ClientPort {
 
   private malformed(): true {
     this.invalid++;
-    this.end(new CsError('ERR_INVALID_PARAM', 'a request without a valid header came; use the client library'));
+    this.end(new CsError('ERR_INVALID_PARAM', 'received a request with an invalid header; use the client library'));
     return true;
   }
 

@@ -17,14 +17,14 @@ export function checkEngine(
   if (typeof value !== 'object' || value === null) {
     throw new PluginError(
       'PLUGIN_BAD_ENGINE',
-      `plugin ${plugin.name} made ${describe(value)} instead of an engine; return (or bind) an object with ` +
+      `plugin ${plugin.name} returned ${describe(value)} instead of an engine; return (or bind) an object with ` +
         'name, id, priority, version and messages.',
     );
   }
   if (typeof (value as { then?: unknown }).then === 'function') {
     throw new PluginError(
       'PLUGIN_BAD_ENGINE',
-      `plugin ${plugin.name} made a promise instead of an engine; engines are made at once, without await.`,
+      `plugin ${plugin.name} returned a promise instead of an engine; create the engine synchronously.`,
     );
   }
   const engine = value as ServiceEngine;

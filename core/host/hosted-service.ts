@@ -216,7 +216,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       this.engine.clientConnected?.(client);
     } catch (error) {
       this.bug('clientConnected', error);
-      throw new CsError('ERR_LIBRARY', `service ${this.name} could not take the connection; see the daemon's log`);
+      throw new CsError('ERR_LIBRARY', `service ${this.name} failed to accept the connection; see the daemon's log`);
     }
   }
 
@@ -278,7 +278,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.log.log(
       'crit',
       `service ${this.name} is isolated on this node (${this.nodeId}) for a bug in ${this.failure}. It gets no more ` +
-        'messages, its clients are disconnected, and the other nodes drop what those held. ' +
+        'messages, its clients are disconnected, and the other nodes release their resources. ' +
         `Restart it: chorale plugin restart ${this.name}`,
     );
     this.belongings.close();

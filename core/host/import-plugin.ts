@@ -63,7 +63,7 @@ async function importError(where: string, error: unknown): Promise<PluginError> 
   const advice =
     code === 'ERR_UNKNOWN_FILE_EXTENSION'
       ? 'Build it to JavaScript and name the .js file (or start the daemon with a loader: node --import tsx).'
-      : 'Correct the plugin, or take it out of the configuration.';
+      : 'Correct the plugin, or remove it from the configuration.';
   const place = error instanceof SyntaxError ? await syntaxErrorPlace(where, error) : undefined;
   const why = `${withoutMarks(messageOf(error))}${place === undefined ? '' : ` (${place})`}`;
   return new PluginError('PLUGIN_IMPORT_FAILED', `plugin ${where} cannot be imported: ${why}. ${advice}`, {

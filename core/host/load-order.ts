@@ -31,7 +31,7 @@ export function loadOrder<T extends { readonly plugin: Plugin }>(
       const cycle = [...path.slice(path.indexOf(plugin)), plugin].map((one) => one.name).join(' -> ');
       throw new PluginError(
         'PLUGIN_CYCLE',
-        `plugins require each other in a circle: ${cycle}. One requirement has to go.`,
+        `plugins have a circular dependency: ${cycle}. Remove one of the requirements.`,
       );
     }
     for (const name of plugin.requires ?? []) {
@@ -41,7 +41,7 @@ export function loadOrder<T extends { readonly plugin: Plugin }>(
         const known = [...provider.keys(), ...ofNode].join(', ') || 'nothing';
         throw new PluginError(
           'PLUGIN_UNKNOWN_REQUIREMENT',
-          `plugin ${plugin.name} requires "${name}", which this node does not provide (there is: ${known}). ` +
+          `plugin ${plugin.name} requires "${name}", which this node does not provide (available: ${known}). ` +
             'Load the plugin that provides it, or correct the name in requires.',
         );
       }
@@ -75,7 +75,7 @@ function checkConflicts(plugins: readonly Plugin[]): void {
     if (sameId !== undefined) {
       throw new PluginError(
         'PLUGIN_ID_TAKEN',
-        `service id ${id} of plugin ${plugin.name} is that of plugin ${sameId.name} (service ${sameId.service.name}). ` +
+        `service id ${id} of plugin ${plugin.name} is already used by plugin ${sameId.name} (service ${sameId.service.name}). ` +
           `Change the id of one of them on all nodes, or load only one. Ids ${USER_SERVICE_IDS_TEXT} are free for third-party plugins.`,
       );
     }
@@ -84,7 +84,7 @@ function checkConflicts(plugins: readonly Plugin[]): void {
     if (sameName !== undefined) {
       throw new PluginError(
         'PLUGIN_NAME_TAKEN',
-        `the service name "${name}" of plugin ${plugin.name} is that of plugin ${sameName.name}. Load one of them only.`,
+        `the service name "${name}" of plugin ${plugin.name} is already used by plugin ${sameName.name}. Load one of them only.`,
       );
     }
     names.set(name, plugin);

@@ -137,7 +137,7 @@ export class PluginHost {
         throw new PluginError(
           'PLUGIN_START_FAILED',
           `service ${service.name} of plugin ${describePlugin(service.plugin)} did not start: ${service.failure!}. ` +
-            'Correct it, or take it out of the configuration.',
+            'Correct it, or remove it from the configuration.',
         );
       }
     }
@@ -223,7 +223,7 @@ export class PluginHost {
       service,
       new CsError(
         'ERR_LIBRARY',
-        `service ${service.name} has failed on this node; its log says why, chorale plugin restart ${service.name} mends it`,
+        `service ${service.name} has failed on this node; see its log, then run: chorale plugin restart ${service.name}`,
       ),
     );
     if (!service.synchronizes || !this.started) return;

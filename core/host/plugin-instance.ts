@@ -87,7 +87,7 @@ export function createInstance(
     if (error instanceof PluginError) throw error;
     throw new PluginError(
       'PLUGIN_CREATE_FAILED',
-      `plugin ${describePlugin(plugin)} could not make its engine: ${messageOf(error)}`,
+      `plugin ${describePlugin(plugin)} could not create its engine: ${messageOf(error)}`,
       { cause: error },
     );
   }
@@ -146,7 +146,7 @@ function capabilitiesOf(container: Container, plugin: Plugin, engine: ServiceEng
       throw new PluginError(
         'PLUGIN_CREATE_FAILED',
         `plugin ${describePlugin(plugin)} provides "${name}" by its manifest, but its module does not bind ` +
-          `capability('${name}'): bind it, or take it out of provides.`,
+          `capability('${name}'): bind it, or remove it from provides.`,
       );
     }
     found.set(name, container.get(capability(name)));

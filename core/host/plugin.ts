@@ -131,7 +131,7 @@ export function checkManifest(value: unknown, where: string): asserts value is P
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new PluginError(
       'PLUGIN_NOT_A_PLUGIN',
-      `${where}: ${describe(value)} is no plugin. Export definePlugin({ name, version, sdk, service, create }) as the default.`,
+      `${where}: ${describe(value)} is not a plugin. Export definePlugin({ name, version, sdk, service, create }) as the default.`,
     );
   }
   const manifest = value as Partial<Record<keyof PluginManifest, unknown>>;
@@ -163,16 +163,16 @@ export function checkManifest(value: unknown, where: string): asserts value is P
     );
   }
   if (manifest.create !== undefined && typeof manifest.create !== 'function') {
-    throw bad('create', manifest.create, 'a function that makes the engine from its context');
+    throw bad('create', manifest.create, 'a function that creates the engine from its context');
   }
   if (manifest.module !== undefined && typeof (manifest.module as { load?: unknown }).load !== 'function') {
     throw bad('module', manifest.module, 'an inversify ContainerModule that binds tokens.ServiceEngine');
   }
   if (manifest.check !== undefined && typeof manifest.check !== 'function') {
-    throw bad('check', manifest.check, 'a function that gives what is wrong, line by line');
+    throw bad('check', manifest.check, 'a function that returns one line per problem');
   }
   if (manifest.client !== undefined && typeof manifest.client !== 'function') {
-    throw bad('client', manifest.client, 'a function that makes the client from a connection');
+    throw bad('client', manifest.client, 'a function that creates the client from a connection');
   }
   checkCommands(manifest.commands, bad);
   checkMonitoring(manifest.monitoring, bad);
@@ -249,7 +249,7 @@ function checkSdk(sdk: unknown, where: string): void {
   if (match === null || (typeof sdk !== 'number' && typeof sdk !== 'string')) {
     throw new PluginError(
       'PLUGIN_BAD_MANIFEST',
-      `${where}: sdk is ${describe(sdk)}; give the SDK's major number (${major}) or the least version it needs ("${major}.${minor}").`,
+      `${where}: sdk is ${describe(sdk)}; give the SDK's major number (${major}) or the minimum version ("${major}.${minor}").`,
     );
   }
   if (Number(match[1]) !== major || Number(match[2] ?? 0) > minor) {

@@ -111,13 +111,13 @@ export class Router {
 
   private receive(message: MessageView, sender: number): void {
     if (message.length < REQUEST_HEADER) {
-      this.badHeader(sender, `${message.length} bytes are no message header`);
+      this.badHeader(sender, `${message.length} bytes are too short for a message header`);
       return;
     }
     const id = message.u32(0);
     const size = message.i32(SIZE_AT);
     if (size !== message.length) {
-      this.badHeader(sender, `the header says ${size} bytes, the message has ${message.length}`);
+      this.badHeader(sender, `the header declares ${size} bytes, the message has ${message.length}`);
       return;
     }
     const service = id >>> 16;

@@ -38,9 +38,9 @@ export class WorkWatch {
     if (ms < most * NOTABLE) return;
     log.log(
       'warning',
-      `${service} kept this node from everything else for ${Math.round(ms)} ms, in ${what}, with ${Math.round(workedMs)} ms of work. The ring's token waited, and is lost after ` +
-        `${most} ms: the ring forms anew then, perhaps again and again. Give all nodes a longer totem.token, ` +
-        `let ${service} keep less, and report it to the author of plugin ${plugin}`,
+      `${service} blocked the event loop for ${Math.round(ms)} ms in ${what} (${Math.round(workedMs)} ms of CPU time). The token times out after ` +
+        `${most} ms: the ring is then re-formed, possibly repeatedly. Increase totem.token on all nodes, ` +
+        `reduce the state of ${service}, and report it to the author of plugin ${plugin}`,
     );
   }
 }

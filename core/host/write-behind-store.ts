@@ -103,7 +103,7 @@ export class WriteBehindStore implements Store {
       return;
     }
     if (!this.isWritten) return;
-    if (this.failure !== undefined) this.logger.log('notice', 'The state directory takes everything again');
+    if (this.failure !== undefined) this.logger.log('notice', 'The state directory is writable again');
     this.failure = undefined;
     this.retryMs = FIRST_RETRY_MS;
     for (const done of this.whenWritten.splice(0)) done();
@@ -143,12 +143,12 @@ export class WriteBehindStore implements Store {
     this.toldAt = now;
     this.logger.log(
       'error',
-      `The state directory takes nothing: ${why}. The node goes on and tries again; what it is to remember after a restart is ` +
-        'not safe until then. Free, mount or mend the disk of system.state_dir',
+      `Cannot write to the state directory: ${why}. The node keeps running and retries; its persistent state is ` +
+        'not saved until then. Free, mount or repair the disk of system.state_dir',
     );
   }
 }
 
 function checkKey(key: string): void {
-  if (!KEY.test(key)) throw new Error(`"${key}" is no key of the store: use letters, digits, _, - and .`);
+  if (!KEY.test(key)) throw new Error(`"${key}" is not a valid store key: use letters, digits, _, - and .`);
 }

@@ -142,7 +142,7 @@ export class ChoraleNode {
    * something cannot start; the node is stopped then.
    */
   start(): void {
-    if (this.life !== 'new') throw new Error('a node is started once; make a new one');
+    if (this.life !== 'new') throw new Error('a node can be started only once; create a new one');
     this.life = 'running';
     this.packing.start();
     this.whileStarting(() => this.services.start());

@@ -8,9 +8,9 @@ describe('the document of a cluster', () => {
   });
 
   const WRONG: readonly (readonly [json: string, says: RegExp])[] = [
-    ['', /no JSON/],
-    ['{}', /the root .* is no element/],
-    ['["cluster", {}]', /the root .* is no element/],
+    ['', /is not valid JSON/],
+    ['{}', /the root .* is not an element/],
+    ['["cluster", {}]', /the root .* is not an element/],
     ['["rm", {}, []]', /"rm", not "cluster"/],
     ['["cluster", [], []]', /"cluster" .* no attributes/],
     ['["cluster", {}, {}]', /"cluster" .* has no list/],

@@ -121,7 +121,7 @@ describe('choraled -t: what a start would need', () => {
   it('two plugins that cannot be together', async () => {
     for (const name of ['a', 'b']) writeFileSync(join(cluster.directory, `${name}.js`), PLUGIN);
     add('service {\nname: ./a.js\n}\nservice {\nname: ./b.js\n}');
-    await fails(20, /service id 40 of plugin own is that of plugin own/);
+    await fails(20, /service id 40 of plugin own is already used by plugin own/);
   });
 
   it('a port that is taken', async () => {

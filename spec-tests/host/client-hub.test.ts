@@ -245,7 +245,9 @@ describe('client hub', () => {
     const wrongSize = text(ECHO, 'a');
     new DataView(wrongSize.buffer).setInt32(8, 4, true);
     for (const bad of [new Uint8Array(0), new Uint8Array(15), wrongSize]) {
-      expect(connect(1).offer(bad).ended?.message).to.match(/CS_ERR_INVALID_PARAM: a request without a valid header/);
+      expect(connect(1).offer(bad).ended?.message).to.match(
+        /CS_ERR_INVALID_PARAM: received a request with an invalid header/,
+      );
     }
   });
 

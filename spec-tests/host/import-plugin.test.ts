@@ -248,7 +248,7 @@ describe('import of plugins', () => {
     write('low.js', source('low', 5));
     expect(await refused('./named.js')).to.deep.include({ code: 'PLUGIN_NOT_A_PLUGIN' });
     expect((await refused('./named.js')).text).to.contain('exports other, plugin, but no default');
-    expect((await refused('./number.js')).text).to.contain('the number 5 is no plugin');
+    expect((await refused('./number.js')).text).to.contain('the number 5 is not a plugin');
     const low = await refused('./low.js');
     expect(low.code).to.equal('PLUGIN_ID_OUT_OF_RANGE');
     expect(low.text).to.match(/service\.id is 5; 0 to 31 are Corosync's\. Give one from 51 to 63/);

@@ -141,7 +141,7 @@ describe('node', () => {
     });
     const cluster = new TestCluster([1], () => []);
     expect(() => cluster.make(1, [{ plugin: broken }]))
-      .to.throw(StartError, /plugin broken 1 could not make its engine: out of luck/)
+      .to.throw(StartError, /plugin broken 1 could not create its engine: out of luck/)
       .with.property('exitCode', 20);
     const node = cluster.make(1, [{ plugin: failing.plugin }]);
     expect(() => node.start())
@@ -214,7 +214,7 @@ describe('plugins at run time', () => {
     const { host } = cluster.node(1);
     const twin = notingPlugin('twin', 40).plugin;
     expect(() => host.load([{ plugin: twin }])).to.throw(
-      /service id 40 of plugin noting-twin is that of plugin noting-noting.*Ids 51 to 63 are free/,
+      /service id 40 of plugin noting-twin is already used by plugin noting-noting.*Ids 51 to 63 are free/,
     );
     const half = [notingPlugin('half', 51).plugin, notingPlugin('rest', 52, { requires: ['gone'] }).plugin];
     expect(() => host.load(half.map((plugin) => ({ plugin })))).to.throw(/requires "gone"/);
@@ -226,7 +226,7 @@ describe('plugins at run time', () => {
       },
     });
     expect(() => host.load([{ plugin: made.plugin }, { plugin: failing }])).to.throw(
-      /could not make its engine: never/,
+      /could not create its engine: never/,
     );
     expect(host.services.map((service) => service.name)).to.deep.equal(['noting']);
     expect(() => host.unload('made')).to.throw(/no service "made" \(it has: noting\)/);

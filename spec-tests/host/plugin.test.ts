@@ -32,9 +32,9 @@ describe('plugin manifest', () => {
   });
 
   const cases: readonly [what: string, value: unknown, code: string, text: RegExp][] = [
-    ['nothing', undefined, 'PLUGIN_NOT_A_PLUGIN', /missing is no plugin\. Export definePlugin/],
-    ['a function', create, 'PLUGIN_NOT_A_PLUGIN', /the function create is no plugin/],
-    ['an array', [1], 'PLUGIN_NOT_A_PLUGIN', /an array \(1\) is no plugin/],
+    ['nothing', undefined, 'PLUGIN_NOT_A_PLUGIN', /missing is not a plugin\. Export definePlugin/],
+    ['a function', create, 'PLUGIN_NOT_A_PLUGIN', /the function create is not a plugin/],
+    ['an array', [1], 'PLUGIN_NOT_A_PLUGIN', /an array \(1\) is not a plugin/],
     ['an unknown field', { ...good, engine: 1 }, 'PLUGIN_BAD_MANIFEST', /no field "engine"; its fields are name/],
     ['a bad name', { ...good, name: 'My Engine' }, 'PLUGIN_BAD_MANIFEST', /name is "My Engine"; give/],
     ['no version', { ...good, version: undefined }, 'PLUGIN_BAD_MANIFEST', /version is missing; give/],
@@ -120,7 +120,7 @@ describe('load order', () => {
   it('names a requirement that nobody provides, and what there is', () => {
     const error = refused(() => loadOrder([plugin('a', 40, ['quorum'])], [plugin('b', 41).plugin]));
     expect(error.code).to.equal('PLUGIN_UNKNOWN_REQUIREMENT');
-    expect(error.text).to.match(/a requires "quorum", which this node does not provide \(there is: b, a\)/);
+    expect(error.text).to.match(/a requires "quorum", which this node does not provide \(available: b, a\)/);
   });
 
   it('shows a cycle', () => {
@@ -147,8 +147,8 @@ describe('engine check', () => {
   const hooks = { syncInit: create, syncProcess: create, syncActivate: create, syncAbort: create };
   const engine = { id: 40, name: 'mine', priority: 1, version: 0, messages: [] };
   const cases: readonly [what: string, value: unknown, text: RegExp][] = [
-    ['nothing', undefined, /made missing instead of an engine/],
-    ['a promise', Promise.resolve(engine), /made a promise/],
+    ['nothing', undefined, /returned missing instead of an engine/],
+    ['a promise', Promise.resolve(engine), /returned a promise/],
     ['another name', { ...engine, name: 'other' }, /name is "other"; it has to be the manifest's "mine"/],
     ['another id', { ...engine, id: 41 }, /id is the number 41/],
     ['no priority', { ...engine, priority: undefined }, /priority is missing/],

@@ -119,7 +119,7 @@ describe('write-behind store', () => {
     clock.advance(100_000);
     expect(log).to.have.length(1);
     expect(log[0]).to.match(
-      /^error The state directory takes nothing: "a" cannot be written: .*full.*system\.state_dir/,
+      /^error Cannot write to the state directory: "a" cannot be written: .*full.*system\.state_dir/,
     );
     clock.advance(600_000);
     expect(log).to.have.length(2);
@@ -128,7 +128,7 @@ describe('write-behind store', () => {
     clock.advance(30_000);
     expect([store.kept('a'), store.kept('b')]).to.deep.equal(['yes', 'yes']);
     expect([...disk.read('a')!, ...disk.read('b')!]).to.deep.equal([2, 3]);
-    expect(log.at(-1)).to.match(/^notice The state directory takes everything again/);
+    expect(log.at(-1)).to.match(/^notice The state directory is writable again/);
     expect(store.failure).to.equal(undefined);
   });
 
@@ -143,7 +143,7 @@ describe('write-behind store', () => {
     expect(store.kept('a')).to.equal('no');
     clock.advance(5000);
     expect(log).to.have.length(1);
-    expect(log[0]).to.match(/^error The state directory takes nothing: the disk has not answered for 5 s/);
+    expect(log[0]).to.match(/^error Cannot write to the state directory: the disk has not answered for 5 s/);
     disk.trouble = undefined;
     expect([...disk.read('a')!]).to.deep.equal([2]);
     expect(store.kept('a')).to.equal('yes');
@@ -178,8 +178,8 @@ describe('write-behind store', () => {
   it('takes no key that leads out of the directory', () => {
     const { store } = made();
     for (const key of ['../x', 'a/b', '', '.hidden', 'a\0b', 'x'.repeat(200)]) {
-      expect(() => store.save(key, new Uint8Array(1))).to.throw(/is no key of the store/);
-      expect(() => store.load(key)).to.throw(/is no key of the store/);
+      expect(() => store.save(key, new Uint8Array(1))).to.throw(/is not a valid store key/);
+      expect(() => store.load(key)).to.throw(/is not a valid store key/);
     }
   });
 });

@@ -34,16 +34,16 @@ describe('a service that keeps its node from everything else', () => {
     const cluster = new SlowCluster([1, 2], () => [{ plugin }], { parameters });
     cluster.startAll();
     await cluster.formed(1, 2);
-    return cluster.logs.filter((line) => line.includes('kept this node'));
+    return cluster.logs.filter((line) => line.includes('blocked the event loop'));
   }
 
   for (const call of ['syncInit', 'syncActivate', 'message'] as const) {
     it(`is named in the log with how long it took and what to do: ${call}`, async () => {
       const [line] = await lines(call, 300);
       expect(line).to.match(
-        /^\d MAIN warning service heavy kept this node from everything else for 300 ms, in .* with 150 ms of work/,
+        /^\d MAIN warning service heavy blocked the event loop for 300 ms in .* \(150 ms of CPU time/,
       );
-      expect(line).to.match(/lost after 1000 ms.* longer totem\.token.* author of plugin noting-heavy 1\.0\.0$/);
+      expect(line).to.match(/times out after 1000 ms.* Increase totem\.token.* author of plugin noting-heavy 1\.0\.0$/);
     });
   }
 

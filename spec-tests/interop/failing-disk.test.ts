@@ -61,14 +61,14 @@ describe('nodes whose state directories take nothing', function () {
     mount('-o', 'remount,ro', cluster.stateDirectory(1));
     execFileSync('umount', ['-l', cluster.stateDirectory(2)]);
     await change(() => cluster.start(3), [one, two], /A new membership .*joined: 3/);
-    await one.log.find(/The state directory takes nothing: .*read-only.*system\.state_dir/);
-    await two.log.find(/The state directory takes nothing: .*no longer mounted/);
+    await one.log.find(/Cannot write to the state directory: .*read-only.*system\.state_dir/);
+    await two.log.find(/Cannot write to the state directory: .*no longer mounted/);
     expect(readdirSync(cluster.stateDirectory(2))).to.deep.equal([]);
     const last = await change(() => cluster.daemons.at(-1)!.kill(), [one, two], /A new membership .*left: 3/);
 
     mount('-o', 'remount,rw', cluster.stateDirectory(1));
     mount('-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', cluster.stateDirectory(2));
-    await Promise.all([one, two].map(({ log }) => log.find(/The state directory takes everything again/)));
+    await Promise.all([one, two].map(({ log }) => log.find(/The state directory is writable again/)));
     expect([stored(1), stored(2)]).to.deep.equal([last, last]);
   });
 

@@ -303,7 +303,7 @@ describe('daemon', () => {
     const { engine } = daemon.node.host.service('plain')!;
     for (const [wrong, text] of [
       ['export default {', /cannot be imported: .*plain\.mjs:\d/],
-      [PLAIN.replace('create: () => (', 'create: () => absent || ('), /could not make its engine/],
+      [PLAIN.replace('create: () => (', 'create: () => absent || ('), /could not create its engine/],
       [PLAIN.replaceAll("'plain'", "'other'"), /has service other now/],
     ] as const) {
       writeFileSync(file, wrong);
