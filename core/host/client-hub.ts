@@ -8,7 +8,7 @@ import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestRoom } from './service-engine.js';
 
 /** A service's message may be this much longer than the request that causes it. */
-const ROOM_TO_SPARE_BYTES = 256;
+const MESSAGE_OVERHEAD_BYTES = 256;
 
 /** Up to this length a request is copied byte by byte: that is cheaper than a view for TypedArray.set. */
 const SHORT_BYTES = 256;
@@ -299,7 +299,7 @@ export class ClientSession implements Client, ClientPort {
     if (request.i32(8) !== length) return this.malformed();
     // After a stall the response must not come from a stale membership. A multicast is only queued, and needs no check.
     if (!this.service.isUnanswered(id)) this.hub.queue.extensions.membershipHints?.checkLease();
-    if (this.service.isFlowControlled(id) && !this.ringTakes(id, length)) {
+    if (this.service.isFlowControlled(id) && !this.ringAccepts(id, length)) {
       this.delayed++;
       if (this.service.isKept(id)) return this.keep();
       this.answer(CsErrorCode.ERR_TRY_AGAIN);
@@ -353,11 +353,11 @@ export class ClientSession implements Client, ClientPort {
     return true;
   }
 
-  private ringTakes(id: number, length: number): boolean {
+  private ringAccepts(id: number, length: number): boolean {
     const { queue } = this.hub;
     const room = this.service.requestRoom ?? this.hub.room;
     if (room.synchronizing || (queue.hasEnoughQueued && this.service.isBulk?.(id) === true)) return false;
-    return room.canMulticast(length + ROOM_TO_SPARE_BYTES);
+    return room.canMulticast(length + MESSAGE_OVERHEAD_BYTES);
   }
 
   /** Sends the host's own response: id 0, no body. */

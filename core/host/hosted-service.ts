@@ -58,7 +58,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     readonly plugin: Plugin,
     readonly engine: ServiceEngine,
     private readonly nodeId: number,
-    private readonly belongings: { close(): void },
+    private readonly resources: { close(): void },
     private readonly log: Logger,
     private readonly watch: WorkWatch,
     private readonly failed: (service: HostedService) => void,
@@ -128,7 +128,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   /** Releases the engine's resources without calling the engine. */
   release(): void {
-    this.belongings.close();
+    this.resources.close();
   }
 
   deliver(fn: number, message: MessageView, sender: number): void {
@@ -152,8 +152,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.guarded('configurationChanged', () => this.engine.configurationChanged?.(configuration));
   }
 
-  ringLeft(companions: readonly number[]): void {
-    this.guarded('ringLeft', () => this.engine.ringLeft?.(companions));
+  ringLeft(survivors: readonly number[]): void {
+    this.guarded('ringLeft', () => this.engine.ringLeft?.(survivors));
   }
 
   membersHeard(heard: readonly number[]): void {
@@ -167,9 +167,9 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   /** The engine's state as plain data, or an error message. */
-  dump(most?: number): unknown {
+  dump(maxEntries?: number): unknown {
     try {
-      return this.engine.dump?.(most);
+      return this.engine.dump?.(maxEntries);
     } catch (error) {
       rethrowViolation(error);
       return `dump failed: ${messageOf(error)}`;
@@ -245,13 +245,18 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   /** Runs a timer or ring callback, unless the engine has ended. An exception isolates the engine. */
-  fenced(what: string, callback: () => void): void {
+  runCallback(what: string, callback: () => void): void {
     if (this.state === 'failed' || this.state === 'stopped') return;
     try {
       callback();
     } catch (error) {
       this.isolate(what, error);
     }
+  }
+
+  /** @deprecated Use `runCallback`. */
+  fenced(what: string, callback: () => void): void {
+    this.runCallback(what, callback);
   }
 
   private handle(fn: number, message: MessageView, sender: number): void {
@@ -281,7 +286,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
         'messages, its clients are disconnected, and the other nodes release their resources. ' +
         `Restart it: chorale plugin restart ${this.name}`,
     );
-    this.belongings.close();
+    this.resources.close();
     try {
       this.engine.isolated?.();
     } catch (thrown) {

@@ -6,13 +6,13 @@ import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import { withoutMarks } from './fresh-url.js';
 import { importFresh, importOnce } from './import-module.js';
 import { locatePlugin } from './locate-plugin.js';
-import type { Surroundings } from './locate-plugin.js';
+import type { PluginSearchPaths } from './locate-plugin.js';
 import { checkManifest } from './plugin.js';
 import type { Plugin } from './plugin.js';
 import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
-import { syntaxErrorPlace } from './syntax-error-place.js';
+import { syntaxErrorLocation } from './syntax-error-location.js';
 
-export interface ImportOptions extends Surroundings {
+export interface ImportOptions extends PluginSearchPaths {
   /**
    * Reloads a plugin that changed on disk: all its own files, and those of its packages that changed. Node.js keeps the old code in
    * memory.
@@ -64,7 +64,7 @@ async function importError(where: string, error: unknown): Promise<PluginError> 
     code === 'ERR_UNKNOWN_FILE_EXTENSION'
       ? 'Build it to JavaScript and name the .js file (or start the daemon with a loader: node --import tsx).'
       : 'Correct the plugin, or remove it from the configuration.';
-  const place = error instanceof SyntaxError ? await syntaxErrorPlace(where, error) : undefined;
+  const place = error instanceof SyntaxError ? await syntaxErrorLocation(where, error) : undefined;
   const why = `${withoutMarks(messageOf(error))}${place === undefined ? '' : ` (${place})`}`;
   return new PluginError('PLUGIN_IMPORT_FAILED', `plugin ${where} cannot be imported: ${why}. ${advice}`, {
     cause: error,

@@ -7,7 +7,7 @@ import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
 import { describe } from './plugin.js';
 
-export interface Surroundings {
+export interface PluginSearchPaths {
   /** The directory of the configuration file: the base for relative paths and package lookup. */
   readonly directory: string;
   /** The working directory of the command that named the plugin, if any. It is searched first. */
@@ -25,7 +25,7 @@ const PATH = /^(\.{1,2}(\/|$)|file:)/;
  * then a file or directory. A name that begins with ./, ../, / or file: is only tried as a path. Throws a PluginError that lists the
  * places searched.
  */
-export function locatePlugin(named: string, { directory, typedIn = directory }: Surroundings): string {
+export function locatePlugin(named: string, { directory, typedIn = directory }: PluginSearchPaths): string {
   const specifier = PLUGIN_ALIASES.get(named) ?? named.replace(OPENAIS_NAME, 'chorale/$1');
   // Bundled plugins come from this installation, not from another Chorale installed near the configuration.
   if (specifier.startsWith('chorale/')) return specifier;

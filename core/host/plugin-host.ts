@@ -12,7 +12,7 @@ import { checkRingExtensions, loadOrder, provided } from './load-order.js';
 import { checkManifest } from './plugin.js';
 import type { Plugin } from './plugin.js';
 import { hostDependencies } from './tokens.js';
-import { createInstance, describePlugin, publish, rehearsalContainer, withdraw } from './plugin-instance.js';
+import { createInstance, describePlugin, publish, dryRunContainer, withdraw } from './plugin-instance.js';
 import type { LoadRequest, PluginInstance } from './plugin-instance.js';
 import type { Router } from './router.js';
 
@@ -38,8 +38,8 @@ export class PluginHost {
   private loaded = new Map<string, PluginInstance>();
   private started = false;
   /** A service was isolated, or removed during a state transfer, since the ring formed. The other nodes do not know yet. */
-  private hasNews = false;
-  private readonly followers: (() => void)[] = [];
+  private hasUnannouncedFailure = false;
+  private readonly changeListeners: (() => void)[] = [];
 
   constructor(
     private readonly container: Container,
@@ -60,7 +60,7 @@ export class PluginHost {
 
   /** Calls `listener` whenever a service is added or removed. */
   onServicesChanged(listener: () => void): void {
-    this.followers.push(listener);
+    this.changeListeners.push(listener);
   }
 
   get status(): PluginStatus[] {
@@ -108,7 +108,7 @@ export class PluginHost {
     }
     for (const instance of made) this.add(instance);
     this.sort();
-    for (const follower of this.followers) follower();
+    for (const listener of this.changeListeners) listener();
     if (this.started && made.length > 0) this.listener.reformNeeded();
   }
 
@@ -121,10 +121,10 @@ export class PluginHost {
     const changing = new Set(
       [...gone.map(({ request }) => request), ...order].flatMap(({ plugin }) => provided(plugin)),
     );
-    const aside = rehearsalContainer(this.container);
+    const dryRun = dryRunContainer(this.container);
     for (const request of order) {
       if (request.plugin.requires?.some((name) => changing.has(name))) continue;
-      createInstance(aside, this.router, request, () => undefined).service.stop();
+      createInstance(dryRun, this.router, request, () => undefined).service.stop();
     }
   }
 
@@ -192,16 +192,16 @@ export class PluginHost {
 
   /** The ring must be re-formed, to start waiting services or to inform the other nodes of a failed one. */
   get needsReform(): boolean {
-    return this.hasNews || this.services.some((service) => service.state === 'waiting');
+    return this.hasUnannouncedFailure || this.services.some((service) => service.state === 'waiting');
   }
 
   configurationChanged(configuration: Configuration): void {
-    if (configuration.kind === 'regular') this.hasNews = false;
+    if (configuration.kind === 'regular') this.hasUnannouncedFailure = false;
     for (const { service } of this.loaded.values()) service.configurationChanged(configuration);
   }
 
-  ringLeft(companions: readonly number[]): void {
-    for (const { service } of this.loaded.values()) service.ringLeft(companions);
+  ringLeft(survivors: readonly number[]): void {
+    for (const { service } of this.loaded.values()) service.ringLeft(survivors);
   }
 
   membersHeard(heard: readonly number[]): void {
@@ -229,7 +229,7 @@ export class PluginHost {
     if (!service.synchronizes || !this.started) return;
     // Otherwise the other members would expect its hello, and send their whole state at every membership change.
     this.listener.participantRemoved(service);
-    this.hasNews = true;
+    this.hasUnannouncedFailure = true;
     this.listener.reformNeeded();
   };
 
@@ -310,9 +310,9 @@ export class PluginHost {
     if (service.synchronizes) this.listener.participantRemoved(service);
     withdraw(this.container, instance);
     this.loaded.delete(service.name);
-    for (const follower of this.followers) follower();
+    for (const listener of this.changeListeners) listener();
     if (!isAwaited) return;
-    this.hasNews = true;
+    this.hasUnannouncedFailure = true;
     this.listener.reformNeeded();
   }
 

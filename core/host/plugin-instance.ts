@@ -52,8 +52,8 @@ export function createInstance(
   const log = loggerOf(subsystemKey(name));
   const clock = new ClockScope(nodeClock, (callback) => gate.run(callback));
   const watch = new WorkWatch({ stopwatch, tokenMs: () => ring.failureTimeoutMs, log: loggerOf('MAIN') });
-  const belongings = new Belongings();
-  belongings.add(() => clock.close());
+  const resources = new Resources();
+  resources.add(() => clock.close());
 
   const container = new Container({ parent: node });
   container.bind(tokens.NodeId).toConstantValue(nodeId);
@@ -71,7 +71,7 @@ export function createInstance(
       log,
       store,
       run: (what, callback) => gate.enter(what, callback),
-      onEnd: (callback) => belongings.add(callback),
+      onEnd: (callback) => resources.add(callback),
     };
     bindCapabilities(node, container, plugin, user);
     container.bind(tokens.Context).toConstantValue(contextOf(container, plugin));
@@ -79,11 +79,11 @@ export function createInstance(
     else container.bind(tokens.ServiceEngine).toConstantValue(plugin.create!(container.get(tokens.Context)));
     const engine = container.get(tokens.ServiceEngine);
     checkEngine(plugin, engine, request.serviceVersion);
-    const service = new HostedService(plugin, engine, nodeId, belongings, log, watch, failed);
+    const service = new HostedService(plugin, engine, nodeId, resources, log, watch, failed);
     gate.bind(service);
     return { request, service, capabilities: capabilitiesOf(container, plugin, engine) };
   } catch (error) {
-    belongings.close();
+    resources.close();
     if (error instanceof PluginError) throw error;
     throw new PluginError(
       'PLUGIN_CREATE_FAILED',
@@ -94,7 +94,7 @@ export function createInstance(
 }
 
 /** The cleanup actions that run when an engine ends. */
-class Belongings {
+class Resources {
   private readonly ends: (() => void)[] = [];
 
   add(end: () => void): void {
@@ -107,7 +107,7 @@ class Belongings {
 }
 
 /** A container for a dry run of engine creation: its timers never fire. */
-export function rehearsalContainer(node: Container): Container {
+export function dryRunContainer(node: Container): Container {
   const container = new Container({ parent: node });
   const real = node.get(hostDependencies);
   const idle: Timer = { running: false, start: () => undefined, stop: () => undefined };

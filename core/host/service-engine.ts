@@ -71,7 +71,7 @@ export interface ServiceEngine {
    * join it, this node included; the call is repeated when they change. This is a local hint outside the agreed order, and messages of
    * the old ring may follow, so it must not change replicated state.
    */
-  ringLeft?(companions: readonly number[]): void;
+  ringLeft?(survivors: readonly number[]): void;
   /** @deprecated Called with this node alone when its lease has expired, right after `ringLeft`. Use `ringLeft`. */
   membersHeard?(heard: readonly number[]): void;
   /**
@@ -85,7 +85,7 @@ export interface ServiceEngine {
    * The state as plain data, for `chorale status`, dumps and tests. Frequent callers pass `maxEntries`: return only that many entries
    * of each large collection.
    */
-  dump?(most?: number): unknown;
+  dump?(maxEntries?: number): unknown;
 }
 
 /** The send queue of the messages that client requests multicast. */

@@ -31,6 +31,6 @@ export class ServiceGate implements RingGate {
 
   /** Like `run`; `what` names the callback in the log. */
   enter(what: string, callback: () => void): void {
-    if (this.service !== undefined) this.service.fenced(what, callback);
+    if (this.service !== undefined) this.service.runCallback(what, callback);
   }
 }

@@ -10,7 +10,7 @@ export interface WorkWatchOptions {
 }
 
 /** Work that takes this fraction of the token timeout is logged. */
-const NOTABLE = 0.25;
+const WARN_FRACTION = 0.25;
 
 /**
  * Logs the service that blocks the event loop. The token waits meanwhile. After a token timeout the ring is re-formed and all services
@@ -34,12 +34,12 @@ export class WorkWatch {
 
   private took(ms: number, workedMs: number, service: string, plugin: string, what: string): void {
     const { tokenMs, log } = this.options;
-    const most = tokenMs();
-    if (ms < most * NOTABLE) return;
+    const timeoutMs = tokenMs();
+    if (ms < timeoutMs * WARN_FRACTION) return;
     log.log(
       'warning',
       `${service} blocked the event loop for ${Math.round(ms)} ms in ${what} (${Math.round(workedMs)} ms of CPU time). The token times out after ` +
-        `${most} ms: the ring is then re-formed, possibly repeatedly. Increase totem.token on all nodes, ` +
+        `${timeoutMs} ms: the ring is then re-formed, possibly repeatedly. Increase totem.token on all nodes, ` +
         `reduce the state of ${service}, and report it to the author of plugin ${plugin}`,
     );
   }

@@ -6,11 +6,11 @@ import type { Kept, Store } from '../base/store.js';
 const KEY = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$/;
 
 /** `kept` reports a slower write as failed, although it may still succeed. */
-const PATIENCE_MS = 250;
+const LATE_WRITE_MS = 250;
 /** A slower write is logged. */
-const HANGS_MS = 5000;
+const HUNG_WRITE_MS = 5000;
 const FIRST_RETRY_MS = 1000;
-const LONGEST_RETRY_MS = 30_000;
+const MAX_RETRY_MS = 30_000;
 /** The interval between log lines about a persisting failure. */
 const REMINDER_MS = 600_000;
 
@@ -36,7 +36,7 @@ export class WriteBehindStore implements Store {
   private readonly hangTimer: Timer;
   /** The reason why writes fail; undefined while they succeed. */
   failure: string | undefined;
-  private toldAt = -Infinity;
+  private loggedAt = -Infinity;
   private whenWritten: (() => void)[] = [];
 
   constructor(
@@ -45,7 +45,7 @@ export class WriteBehindStore implements Store {
     private readonly logger: Logger,
   ) {
     this.retryTimer = clock.timer(() => this.writeAll());
-    this.hangTimer = clock.timer(() => this.tell(`the disk has not answered for ${HANGS_MS / 1000} s`));
+    this.hangTimer = clock.timer(() => this.logFailure(`the disk has not answered for ${HUNG_WRITE_MS / 1000} s`));
   }
 
   load(key: string): Uint8Array | undefined {
@@ -66,17 +66,17 @@ export class WriteBehindStore implements Store {
 
   kept(key: string): Kept {
     const kept = this.entries.get(key)?.kept ?? 'yes';
-    const isLate = this.writingSince !== undefined && this.clock.now() - this.writingSince > PATIENCE_MS;
+    const isLate = this.writingSince !== undefined && this.clock.now() - this.writingSince > LATE_WRITE_MS;
     return kept === 'not yet' && isLate ? 'no' : kept;
   }
 
   /** Resolves when all is written, or after `timeoutMs`. */
-  flush(mostMs: number): Promise<void> {
+  flush(timeoutMs: number): Promise<void> {
     if (this.failing) this.writeAll();
     if (this.isWritten) return Promise.resolve();
     return new Promise((resolve) => {
       const deadline = this.clock.timer(resolve);
-      deadline.start(mostMs);
+      deadline.start(timeoutMs);
       this.whenWritten.push(() => {
         deadline.stop();
         resolve();
@@ -111,7 +111,7 @@ export class WriteBehindStore implements Store {
 
   private write(key: string, entry: Entry): void {
     this.writingSince = this.clock.now();
-    this.hangTimer.start(HANGS_MS);
+    this.hangTimer.start(HUNG_WRITE_MS);
     this.disk.write(key, entry.bytes, (error) => {
       this.writingSince = undefined;
       this.hangTimer.stop();
@@ -123,10 +123,10 @@ export class WriteBehindStore implements Store {
 
   private fail(why: string): void {
     this.failing = true;
-    this.tell(why);
+    this.logFailure(why);
     if (this.retryTimer.running) return;
     this.retryTimer.start(this.retryMs);
-    this.retryMs = Math.min(2 * this.retryMs, LONGEST_RETRY_MS);
+    this.retryMs = Math.min(2 * this.retryMs, MAX_RETRY_MS);
   }
 
   private writeAll(): void {
@@ -135,12 +135,12 @@ export class WriteBehindStore implements Store {
     this.next();
   }
 
-  private tell(why: string): void {
+  private logFailure(why: string): void {
     const now = this.clock.now();
-    const isNews = this.failure === undefined;
+    const isFirst = this.failure === undefined;
     this.failure = why;
-    if (!isNews && now - this.toldAt < REMINDER_MS) return;
-    this.toldAt = now;
+    if (!isFirst && now - this.loggedAt < REMINDER_MS) return;
+    this.loggedAt = now;
     this.logger.log(
       'error',
       `Cannot write to the state directory: ${why}. The node keeps running and retries; its persistent state is ` +

@@ -32,7 +32,7 @@ import { ServiceHost } from '../host/service-host.js';
 import { Totem } from '../totem/totem.js';
 
 /** The maximum wait for the services' last messages when the node leaves. */
-const FAREWELL_MS = 500;
+const LEAVE_TIMEOUT_MS = 500;
 /** Rotations whose messages a node may hold at once: they are released when the token's aru has covered them in two. */
 const ROTATIONS_KEPT = 4;
 
@@ -242,8 +242,8 @@ export class ChoraleNode {
     const { options, transport } = this.bindings;
     if (options.tuning === undefined) return undefined;
     const { windowLeast, windowMost, maxMessagesMost } = options.tuning;
-    const most = Math.max(windowLeast, Math.min(windowMost, Math.floor(transport.frames.free / ROTATIONS_KEPT)));
-    return { ...options.tuning, windowMost: most, maxMessagesMost: Math.min(maxMessagesMost, most) };
+    const maxWindow = Math.max(windowLeast, Math.min(windowMost, Math.floor(transport.frames.free / ROTATIONS_KEPT)));
+    return { ...options.tuning, windowMost: maxWindow, maxMessagesMost: Math.min(maxMessagesMost, maxWindow) };
   }
 
   get littleEndian(): boolean {
@@ -330,7 +330,7 @@ export class ChoraleNode {
   private nextToken(): Promise<void> {
     return new Promise((resolve) => {
       const deadline = this.clock.timer(resolve);
-      deadline.start(FAREWELL_MS);
+      deadline.start(LEAVE_TIMEOUT_MS);
       this.services.router.whenRoom(() => {
         deadline.stop();
         resolve();
