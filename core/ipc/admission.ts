@@ -6,12 +6,12 @@ import { CONNECTION_RESPONSE_BYTES } from '../protocol/libqb/handshake.js';
 
 const { EAGAIN, EACCES, ENOSYS, EMFILE, ENOMEM, EIO } = constants.errno;
 
-/** Requests, responses and events are at most as long as those of Corosync's libraries. */
+/** Limits the message size that a client requests to the maximum of Corosync's libraries. */
 export function granted(wish: number): number {
   return Math.min(Math.max(wish, CONNECTION_RESPONSE_BYTES), MAX_CLIENT_MESSAGE_BYTES);
 }
 
-/** The errno that a client's library turns into the service's refusal. */
+/** The errno that the client's library maps back to this error. */
 export function errnoOf(error: unknown): number {
   if (!(error instanceof CsError)) return Math.abs((error as NodeJS.ErrnoException).errno ?? EIO);
   switch (error.code) {
@@ -30,7 +30,6 @@ export function errnoOf(error: unknown): number {
   }
 }
 
-/** The program's name as the kernel has it. */
 export function procnameOf(pid: number): string {
   try {
     return readFileSync(`/proc/${pid}/comm`, 'utf8').trimEnd();
@@ -39,7 +38,7 @@ export function procnameOf(pid: number): string {
   }
 }
 
-/** The most descriptors this process may have. */
+/** The process's soft limit of open files. */
 export function descriptorLimit(): number {
   const line = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'));
   return line === null ? 1024 : Number(line[1]);

@@ -1,17 +1,15 @@
 import type { Credentials } from '../host/client-hub.js';
 
-/** What decides who may connect. */
 export interface AuthorizationRules {
-  /** The u8 under a key of the configuration map, if it is one. */
+  /** The value of a cmap key, if it is a u8. */
   u8(key: string): number | undefined;
   /** The daemon's own user. */
   readonly ownUid: number;
 }
 
 /**
- * Whether a client may connect, by its effective ids alone: root, group 0, the daemon's own user, and whom a
- * `uidgid` key with value 1 names. A `restricted` service, which can change the daemon's program, is for root and the
- * daemon's user.
+ * Authorizes a client by its effective ids alone: root, group 0, the daemon's own user, and ids whose `uidgid` key is 1. A
+ * `restricted` service, which can change the daemon's code, accepts only root and the daemon's user.
  */
 export function mayConnect({ uid, gid }: Credentials, rules: AuthorizationRules, restricted = false): boolean {
   if (uid === 0 || uid === rules.ownUid) return true;

@@ -1,15 +1,15 @@
-/** Bytes of the smallest block; the others are powers of two. */
+/** Block sizes are powers of two, starting here. */
 const LEAST_BYTES = 64 * 1024;
-/** Bytes of idle blocks that are kept for the next client; the others are left to the garbage collector. */
+/** Idle blocks beyond this total are left to the garbage collector. */
 const IDLE_BYTES = 8 * 1024 * 1024;
 
-/** Blocks of memory that are lent out again and again. */
+/** A pool of reusable memory blocks. */
 export class BlockPool {
   /** Idle blocks by the logarithm of their size. */
   private readonly idle: Uint8Array[][] = [];
   private idleBytes = 0;
 
-  /** A block of at least `length` bytes, with anything in it. */
+  /** An uninitialized block of at least `length` bytes. */
   take(length: number): Uint8Array {
     const size = sizeFor(length);
     const block = this.idle[Math.log2(size)]?.pop();

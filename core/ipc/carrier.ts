@@ -1,60 +1,59 @@
 import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 
-/** What `Carrier.take` returns instead of a length. */
+/** Returned by `Carrier.next` instead of a length. */
 export const NO_MESSAGE = -1;
 export const BAD_MESSAGE = -2;
 
-/** One connection's way for messages: shared memory or datagram sockets. */
+/** The message transport of one connection: shared memory or datagram sockets. */
 export interface Carrier {
-  /** What the client is told of it. */
+  /** The connection response for the client. */
   readonly offer: ConnectionResponse;
-  /** From now on the poller tells of requests. Called once, after the offer has been sent. */
+  /** Registers with the poller. Called once, after the offer has been sent. */
   attach(): void;
-  /** Shows the next request: its length (`bytes`, `data` and `offset` say where), NO_MESSAGE, or BAD_MESSAGE. */
+  /** Advances to the next request and returns its length, NO_MESSAGE or BAD_MESSAGE. */
   next(): number;
-  /** The request shown: its memory, a view of all of that, and where in it. */
+  /** The current request: its buffer, a view of that whole buffer, and its offset there. */
   readonly bytes: Uint8Array;
   readonly data: DataView;
   readonly offset: number;
-  /** The client can change what is shown at any time. */
+  /** The client can modify the current request at any time. */
   readonly shared: boolean;
-  /** The request shown has to wait: it is shown until `done`. */
+  /** Keeps the current request readable until `done`, because it has to wait. */
   keep(): void;
-  /** The request shown is handled: its memory is the client's, or the next one's. */
+  /** Releases the memory of the current request. */
   done(): void;
-  /** There may be a `next`. */
+  /** `next` may return a request. */
   readonly more: boolean;
-  /** How many, where that can be known. */
+  /** The number of unread requests, if known. */
   readonly unread?: number;
-  /** What the poller told of is not taken now; it will not be told again. */
+  /** The requests that the poller reported are not read now, and it will not report them again. */
   postpone(): void;
-  /** False, and nothing is sent: there is no room now. */
+  /** Returns false, sending nothing, if the buffer is full. */
   respond(parts: readonly Uint8Array[]): boolean;
   /** `joined`: see ClientChannel.event. */
   event(parts: readonly Uint8Array[], joined: boolean): boolean;
-  /** May the client send? A FlowControl value. */
+  /** Takes a FlowControl value. */
   setFlowControl(value: number): void;
-  /** Why the connection cannot go on, if it cannot. */
+  /** Set when the connection is broken, to the reason. */
   readonly fault: string | undefined;
-  /** Takes everything away, files too. */
+  /** Releases all resources, including files. */
   close(): void;
 }
 
-/** Memory of the daemon's own for requests that come as datagrams, one for all connections. */
+/** The daemon's receive buffer for datagram requests, shared by all connections. */
 export interface Scratch {
   readonly bytes: Uint8Array;
   readonly data: DataView;
 }
 
-/** Whose connection it is, and where its files are. */
 export interface CarrierOptions {
   readonly service: string;
-  /** The connection's own directory; it exists. */
+  /** The connection's own directory, already created. */
   readonly directory: string;
   /** The stream socket. */
   readonly socket: number;
   readonly scratch: Scratch;
-  /** Bytes. */
+  /** In bytes. */
   readonly maxMessage: number;
   readonly uid: number;
   readonly gid: number;

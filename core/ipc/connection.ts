@@ -9,47 +9,46 @@ import type { QueueBudget } from './message-queue.js';
 /** The request id with which a client asks to be disconnected. */
 const DISCONNECT = -3;
 
-/** What a connection asks of the server. */
+/** The server as a connection sees it. */
 export interface ConnectionHost {
   /** A request of any connection is being handled. */
   handling: boolean;
   readonly budget: QueueBudget;
-  /** Requests of one client that are handled before it is another one's turn. */
+  /** Requests handled per client and round. */
   readonly requestsAtOnce: number;
-  /** Messages wait in the connection's queues: `flush` is due soon. */
+  /** The connection has queued messages: schedule a `flush`. */
   queued(connection: Connection): void;
-  /** The connection is `ready`: `serve` is due soon. */
+  /** The connection is `ready`: schedule a `serve`. */
   due(connection: Connection): void;
-  /** Its client is to be cut off, for a reason that is logged; later, because the node may be in the middle of something. */
+  /** Logs the reason and disconnects the client. The removal is deferred, because the node may be handling something. */
   drop(connection: Connection, why: string): void;
-  /** The host has ended it: it is to be taken away. */
+  /** The service or the client has ended the connection: remove it. */
   ended(connection: Connection): void;
 }
 
-/** A connection as plain data, for statistics. */
 export interface ConnectionStatus extends ChannelLoad {
   readonly service: string;
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
-  /** Of the client, as /proc names it. */
+  /** The client's process name from /proc. */
   readonly procname: string;
   readonly requests: number;
   readonly responses: number;
   readonly events: number;
   readonly queuedBytes: number;
-  /** The flow control value, and how often it was set to another one than 0. */
+  /** The flow control value, and how often flow control was enabled. */
   readonly flowControl: number;
   readonly flowControlCount: number;
 }
 
-/** One client of one service, the server's side. It never waits for the client. */
+/** The server's side of one client's connection to one service. It never blocks on the client. */
 export class Connection implements ClientChannel {
-  /** Requests wait that the last round had no budget for. */
+  /** Requests remain that exceeded the last round's budget. */
   ready = false;
-  /** The client is gone; what it sent before is still handled. */
+  /** The client has disconnected; the requests that it sent before are still handled. */
   dying = false;
-  /** Rounds it has had since then. */
+  /** Rounds served since the disconnect. */
   lastRounds = 0;
   open = true;
   readonly load: ChannelLoad;
@@ -57,10 +56,10 @@ export class Connection implements ClientChannel {
   private carrier: Carrier | undefined;
   private readonly responses: MessageQueue;
   private readonly events: MessageQueue;
-  /** Length of a request that waits for the ring, -1 if none does, and whether it may go now. */
+  /** Length of the request that waits for the ring, or -1, and whether it may be retried. */
   private held = -1;
   private resumed = false;
-  /** It is being cut off: nothing goes in or out any more. */
+  /** The client is being disconnected: nothing is read or written any more. */
   private cut = false;
   private flowControl: number = FlowControl.OPEN;
   private lagging = false;
@@ -87,7 +86,7 @@ export class Connection implements ClientChannel {
     };
   }
 
-  /** Requests can come from now on, and what was said before goes out. Flow control is open until its next change. */
+  /** Starts reading requests and flushes messages queued so far. Flow control is open until its next change. */
   attach(port: ClientPort, carrier: Carrier): void {
     this.port = port;
     this.carrier = carrier;
@@ -121,7 +120,7 @@ export class Connection implements ClientChannel {
     };
   }
 
-  /** Handles what is there, up to the host's limit. `ready` tells whether there is more that could be handled now. */
+  /** Handles pending requests up to the host's limit, and sets `ready` if more could be handled now. */
   serve(): void {
     this.ready = false;
     if (this.blocked) {
@@ -139,7 +138,7 @@ export class Connection implements ClientChannel {
     if (this.open && this.carrier!.fault !== undefined) this.host.drop(this, this.carrier!.fault);
   }
 
-  /** A request is in shared memory already, of which the poller has perhaps not told yet. */
+  /** A request is in shared memory, though the poller may not have reported it yet. */
   get hasRequest(): boolean {
     return this.open && !this.blocked && this.carrier?.more === true;
   }
@@ -175,7 +174,7 @@ export class Connection implements ClientChannel {
     if (this.ready) this.host.due(this);
   }
 
-  /** The host has closed its side already. */
+  /** Called after the service host has closed its side. */
   end(): void {
     if (!this.open) return;
     this.port = undefined;
@@ -183,7 +182,6 @@ export class Connection implements ClientChannel {
     this.host.ended(this);
   }
 
-  /** Nothing goes in or out any more. */
   cutOff(): void {
     this.cut = true;
     this.responses.clear();
@@ -200,8 +198,8 @@ export class Connection implements ClientChannel {
   }
 
   /**
-   * So much waits for the client that it may not multicast more, or it would have to be cut off in the end. What it has sent is
-   * handled all the same: it may be waiting for a response before it reads events.
+   * A client with a large backlog must stop multicasting, or it would eventually be disconnected. Requests that it has already sent
+   * are still handled: it may be waiting for a response before it reads events.
    */
   set behind(value: boolean) {
     if (value === this.lagging) return;
@@ -210,12 +208,12 @@ export class Connection implements ClientChannel {
     this.carrier?.setFlowControl(this.flowControlWord);
   }
 
-  /** What the client is told. */
+  /** The value that the client sees. */
   private get flowControlWord(): number {
     return this.lagging && this.flowControl === FlowControl.OPEN ? FlowControl.LIMITED : this.flowControl;
   }
 
-  /** Moves what waits to the client as far as there is room. True: nothing waits any more. */
+  /** Sends as many queued messages as fit. Returns true if none remain. */
   flush(): boolean {
     const { carrier, counts } = this;
     if (!this.open || this.cut || carrier === undefined) return true;
@@ -237,7 +235,7 @@ export class Connection implements ClientChannel {
     return this.queuedBytes === 0;
   }
 
-  /** Takes everything away: the service is told that the client is gone. */
+  /** Releases all resources and notifies the service of the disconnect. */
   close(): void {
     if (!this.open) return;
     this.open = false;
@@ -249,7 +247,7 @@ export class Connection implements ClientChannel {
     this.carrier = undefined;
   }
 
-  /** Handles one request; false: there is none. */
+  /** Handles one request; returns false if there is none. */
   private next(): boolean {
     if (this.held >= 0) {
       this.offer(this.held);
@@ -278,7 +276,7 @@ export class Connection implements ClientChannel {
     host.handling = true;
     const done = this.port!.request(carrier.bytes, carrier.data, carrier.offset, length, carrier.shared);
     host.handling = false;
-    // The request may have ended the connection, and its memory is gone then.
+    // The request may have closed the connection and unmapped its memory.
     if (!this.open) return;
     if (done) {
       this.held = -1;

@@ -2,16 +2,15 @@ import { chmodSync, lstatSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path';
 
 const SHARED_MEMORY = '/dev/shm';
-/** `qb-`, the daemon's pid, the client's, the socket's number, and that it is Chorale's. */
+/** `qb-`, the daemon's pid, the client's pid, the file descriptor, and `chorale`. */
 const OURS = /^qb-(\d+)-\d+-\d+-chorale-/;
-/** Those in use in this process, which may have several servers; others with its pid are an earlier process's. */
+/** Directories in use by any server of this process. Others with this pid are from an earlier process. */
 const made = new Set<string>();
 
 /**
- * Makes the directory of one connection. Whoever knows a file's name may reach it there, and the files are their client's alone:
- * the groups of a program say nothing, a setgid one has others than the system tells. It stays the daemon's own, unlike with
- * Corosync, so that no client can put another directory in the place where a daemon that is root makes and removes files.
- * Throws the system's Error.
+ * Creates a connection's directory, or throws the system's Error. Anyone can traverse it, and only the client's user can open the
+ * files: group permissions are unreliable, since a setgid program has other groups than the kernel reports. Unlike in Corosync the
+ * daemon remains the owner, so that no client can replace a directory in which a root daemon creates and removes files.
  */
 export function makeDirectory(clientPid: number, descriptor: number): string {
   const path = mkdtempSync(join(SHARED_MEMORY, `qb-${process.pid}-${clientPid}-${descriptor}-chorale-`));
@@ -25,7 +24,7 @@ export function removeDirectory(path: string): void {
   rmSync(path, { recursive: true, force: true });
 }
 
-/** Removes what daemons that were killed left behind; returns how many directories. */
+/** Removes the directories of killed daemons, and returns their number. */
 export function removeLeftovers(): number {
   let removed = 0;
   for (const name of readdirSync(SHARED_MEMORY)) {
@@ -34,12 +33,12 @@ export function removeLeftovers(): number {
     const path = join(SHARED_MEMORY, name);
     if (made.has(path)) continue;
     try {
-      // Anybody can make a directory of that name, and change it under the hands of who removes it.
+      // Any user can create a directory of that name, and modify it during the removal.
       if (lstatSync(path).uid !== process.getuid!()) continue;
       rmSync(path, { recursive: true });
       removed++;
     } catch {
-      // Somebody else's, or gone.
+      // Owned by another user, or already removed.
     }
   }
   return removed;

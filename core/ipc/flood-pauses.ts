@@ -1,33 +1,33 @@
 import type { Cpus } from '../platform/cpus.js';
 
-/** Milliseconds. libqb's client spins when 278 of its requests are unread, which takes it a little longer. */
+/** libqb's client spins once 278 of its requests are unread, which takes slightly longer than this. */
 const PAUSE_MS = 0.2;
-/** Who sends so many requests during a pause floods. */
+/** Requests during one pause that mark a client as flooding. */
 const FLOOD = 16;
-/** With so many there is enough to do. */
+/** With this many unread requests, no pause is needed. */
 const ENOUGH = 48;
-/** Pauses in a row that may bring little: the sender does not get a processor in each. */
+/** Consecutive pauses that may yield few requests, since the sender does not get a CPU in each. */
 const PATIENCE = 8;
-/** Chances that are let go before a pause is tried again: twice as many each time that it brings little, between these. */
+/** Opportunities skipped before the next trial pause. The number doubles after each unproductive trial. */
 const SKIPPED_LEAST = 64;
 const SKIPPED_MOST = 8192;
 
 /**
- * A daemon with real-time priority takes the processor from a program for each request, and sends the token round for that one. Where
- * processors are short the program hardly runs then. So while one floods, the daemon pauses for a moment before it looks: requests gather.
+ * A real-time daemon preempts a client for each request, and spends a token rotation on that one request. When CPUs are scarce, the
+ * client then hardly runs. So while a client floods, the daemon pauses briefly before reading, to let requests accumulate.
  */
 export class FloodPauses {
   private patience = 0;
   private toSkip = SKIPPED_LEAST;
   private nextToSkip = SKIPPED_LEAST;
 
-  /** `waiting`: requests that are unread, of the client that has most. */
+  /** `waiting` returns the largest number of unread requests of any client. */
   constructor(
     private readonly cpus: Cpus,
     private readonly waiting: () => number,
   ) {}
 
-  /** Requests are about to be read. */
+  /** Call before reading requests. */
   pauseIfWorthIt(): void {
     if (this.patience === 0 && this.toSkip-- > 0) return;
     const before = this.waiting();

@@ -2,9 +2,9 @@ import type { Credentials } from '../host/client-hub.js';
 import type { NativeIpcPoller } from '../platform/native-ipc.js';
 import { CONNECTION_REQUEST_BYTES, readConnectionRequest } from '../protocol/libqb/handshake.js';
 
-/** Connections that have not said what they want, at most: the oldest has to go then. */
+/** Beyond this many pending handshakes, the oldest is closed. */
 const MOST = 256;
-/** A client that has not said what it wants by then is cut off. */
+/** Time limit for a client's connection request. */
 const TIMEOUT_MS = 5_000;
 
 const EAGAIN = -11;
@@ -17,7 +17,6 @@ interface Pending {
   credentials: Credentials | undefined;
 }
 
-/** What comes of what a new connection has sent. */
 export type Greeting =
   | { readonly kind: 'wait' }
   | { readonly kind: 'close'; readonly why: string }
@@ -30,9 +29,9 @@ export type Greeting =
 
 const WAIT: Greeting = { kind: 'wait' };
 
-/** New connections until each has sent its connection request. Bounded in number and time. */
+/** Tracks new connections until their connection request has arrived. Bounded in number and time. */
 export class Handshakes {
-  /** In the order of their arrival. */
+  /** In order of arrival. */
   private readonly pending = new Map<number, Pending>();
   private timer: NodeJS.Timeout | undefined;
 
@@ -58,14 +57,14 @@ export class Handshakes {
     this.timer ??= setInterval(() => this.expire(), TIMEOUT_MS / 4);
   }
 
-  /** Reads what has come; anything but `wait` ends the handshake, and the socket is the caller's. */
+  /** Reads the available bytes. Any result but `wait` ends the handshake and passes the socket to the caller. */
   read(socket: number): Greeting {
     const pending = this.pending.get(socket)!;
     while (pending.got < CONNECTION_REQUEST_BYTES) {
       const got = this.poller.receive(socket, pending.request.subarray(pending.got));
       if (got === EAGAIN) return WAIT;
       if (got <= 0) return this.finish(socket, { kind: 'close', why: 'it went away' });
-      // The first bytes' sender is the client.
+      // The sender of the first bytes counts as the client.
       const [known, pid, uid, gid] = this.poller.credentials;
       if (known === 1) pending.credentials ??= { pid: pid!, uid: uid! >>> 0, gid: gid! >>> 0 };
       pending.got += got;
@@ -78,7 +77,7 @@ export class Handshakes {
     return this.finish(socket, { kind: 'request', service, maxMessage, credentials });
   }
 
-  /** Cuts off those who wait for a service that goes. */
+  /** Closes the pending handshakes of a service that is being unloaded. */
   withdraw(service: string): void {
     for (const [socket, one] of this.pending) if (one.service === service) this.giveUp(socket);
   }

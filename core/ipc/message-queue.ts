@@ -1,33 +1,30 @@
 import { BlockPool } from './block-pool.js';
 
-/** What all clients' queues hold together, and where they take memory from. */
+/** The total size of all clients' queues, and their shared memory pool. */
 export class QueueBudget {
   bytes = 0;
   readonly blocks = new BlockPool();
 }
 
-/** Memory of messages that were queued one after the other. */
+/** Holds consecutively queued messages. */
 interface Block {
   readonly bytes: Uint8Array;
-  /** Where the next message goes. */
+  /** Offset for the next message. */
   end: number;
 }
 
-/** Places for lengths: the first, and how many an empty queue keeps. */
+/** The initial capacity of `lengths`, and the largest that an empty queue keeps. */
 const PLACES = 64;
 const PLACES_KEPT = 4096;
 
-/**
- * Messages that wait for a client, in order. Each is a copy, in blocks that all queues use again and again: a client that is
- * slow for a while costs no garbage.
- */
+/** A FIFO of messages for one client. Messages are copied into pooled blocks, so a temporarily slow client creates no garbage. */
 export class MessageQueue {
-  /** Of all messages. */
+  /** Total size of the queued messages. */
   bytes = 0;
   private blocks: Block[] = [];
-  /** Where the first message begins in the first block. */
+  /** Offset of the first message in the first block. */
   private start = 0;
-  /** Lengths of the messages: a ring. */
+  /** A circular buffer of message lengths. */
   private lengths = new Int32Array(PLACES);
   private head = 0;
   private count = 0;
@@ -52,7 +49,7 @@ export class MessageQueue {
     this.account(length);
   }
 
-  /** The first message, in place until `shift` or `clear`; there is one. */
+  /** The first message of a non-empty queue, valid until `shift` or `clear`. */
   get first(): Uint8Array {
     const block = this.blockOfFirst();
     return block.bytes.subarray(this.start, this.start + this.lengths[this.head]!);
@@ -76,7 +73,6 @@ export class MessageQueue {
     this.head = this.count = 0;
   }
 
-  /** The block that the next message goes to, with room for it. */
   private blockFor(length: number): Block {
     const last = this.blocks.at(-1);
     if (last !== undefined && last.bytes.length - last.end >= length) return last;
@@ -85,7 +81,7 @@ export class MessageQueue {
     return block;
   }
 
-  /** Blocks whose messages are all gone go now: a message without bytes may have been the last. */
+  /** Releases consumed blocks only now, because an empty message may be the last one in its block. */
   private blockOfFirst(): Block {
     const length = this.lengths[this.head]!;
     while (length > 0 && this.start === this.blocks[0]!.end) this.dropFirstBlock();

@@ -1,21 +1,21 @@
 import { FlowControl } from '../protocol/libqb/layout.js';
 
-/** How full the queue to the ring is, with Corosync's bands. */
+/** The fill level of the ring's send queue, with Corosync's thresholds. */
 export type QueueLevel = 'low' | 'good' | 'high' | 'critical';
 
-/** Served although the services are being synchronized: a quorum device has to be heard then. */
+/** Served even during synchronization, because a quorum device must be able to vote then. */
 const SERVED_IN_SYNCHRONIZATION = 'votequorum';
 
-/** Requests of one client in one round, by level. */
+/** Requests per client and round, by level. */
 const BUDGET: Readonly<Record<QueueLevel, number>> = { low: 50, good: 5, high: 1, critical: 1 };
 
-/** How fast clients may send: from the fill of the ring's queue and from synchronization. */
+/** Limits the request rate of clients by the fill level of the send queue, and during synchronization. */
 export class RateControl {
   level: QueueLevel = 'low';
   /** From the transitional configuration until the last service is synchronized. */
   synchronizing = false;
 
-  /** The queue is now so full, in percent. Between the bands the level stays. True: the level is another one. */
+  /** Updates the level, which is unchanged between the bands (hysteresis). Returns true if it changed. */
   used(percent: number): boolean {
     const before = this.level;
     if (percent >= 75) this.level = 'critical';
@@ -25,13 +25,12 @@ export class RateControl {
     return this.level !== before;
   }
 
-  /** The flow control word of a service's clients; their requests are read at OPEN only. */
+  /** The flow control value for a service's clients. Requests are read only while it is OPEN. */
   valueFor(service: string): number {
     if (this.level === 'critical') return FlowControl.LIMITED;
     return this.synchronizing && service !== SERVED_IN_SYNCHRONIZATION ? FlowControl.LIMITED : FlowControl.OPEN;
   }
 
-  /** Requests of one client that are handled before it is another one's turn. */
   get budget(): number {
     return BUDGET[this.level];
   }

@@ -3,40 +3,38 @@ import type { Answers } from '../base/answers.js';
 import type { Connection } from './connection.js';
 import { FloodPauses } from './flood-pauses.js';
 
-/** What serves clients and wakes them. */
 export interface RecentClientsHost {
-  /** Handles what this client has asked for. */
   serve(connection: Connection): void;
-  /** Some have been served: the ring's queue may be fuller. */
+  /** Called after serving, since the send queue may have grown. */
   served(): void;
-  /** Wakes every client that something was written for. */
+  /** Wakes every client that has new responses or events. */
   wake(): void;
 }
 
-/** Looks at a client that says nothing before it is left to the poller, and how many clients are looked at. */
+/** Empty polls after which a client is left to the poller. */
 const SILENT_LOOKS = 64;
 const RECENT_MOST = 64;
-/** A program that waits for a message wakes up, reads it and sends the next one in less; milliseconds. */
+/** A program that waits for a message wakes up, reads it and replies within this time. */
 const ANSWER_MS = 0.1;
-/** One that has a processor mostly answers within the first; one that has none is given this one for the second. */
+/** A client that has a CPU usually replies within PROMPT_MS; after that the daemon yields its own CPU for YIELD_MS. */
 const PROMPT_MS = 0.02;
 const TURN_MS = 0.04;
-/** Times that nobody is waited for after nobody has answered: twice as many each time, so many at most. */
+/** Waits that are skipped after one without a reply. The number doubles each time, up to this limit. */
 const BACKOFF_MOST = 64;
 
 /**
- * Clients that have sent something lately. Their requests are taken from shared memory ahead of the poller when a token may be
- * there, and waited for while it is if they tend to come at once.
+ * Recently active clients. Their requests are read from shared memory ahead of the poller when a token may have arrived. If they tend
+ * to reply at once, the token is held for their replies.
  */
 export class RecentClients implements Answers {
-  /** With the looks since their last request that found nothing. */
+  /** For each client, the number of empty polls since its last request. */
   private readonly looks = new Map<Connection, number>();
-  /** How often nobody is to be waited for, and how often it will be next. */
+  /** Waits still to be skipped, and the number for the next backoff. */
   private backoff = 0;
   private nextBackoff = 1;
   private readonly pauses: FloodPauses | undefined;
 
-  /** `processors`: given where the daemon has them ahead of its clients. */
+  /** `cpus` is given if the daemon has a higher scheduling priority than its clients. */
   constructor(
     private readonly host: RecentClientsHost,
     private readonly cpus?: Cpus,
@@ -44,12 +42,12 @@ export class RecentClients implements Answers {
     this.pauses = cpus && new FloodPauses(cpus, () => this.mostUnread);
   }
 
-  /** Before they are served: lets the requests of one that floods gather, if that is worth it. */
+  /** Call before serving: lets the requests of a flooding client accumulate. */
   gather(): void {
     if (this.looks.size > 0) this.pauses?.pauseIfWorthIt();
   }
 
-  /** It has just sent something. */
+  /** Marks a client as active. */
   note(connection: Connection): void {
     if (this.looks.size < RECENT_MOST) this.looks.set(connection, 0);
   }
@@ -58,7 +56,7 @@ export class RecentClients implements Answers {
     this.looks.delete(connection);
   }
 
-  /** Serves those whose requests are in shared memory already: there may be a token, and their messages leave with it. */
+  /** Serves the requests that are already in shared memory, so that their messages leave with a token that may have just arrived. */
   serve(): void {
     let served = false;
     for (const [connection, looks] of this.looks) {
@@ -78,7 +76,7 @@ export class RecentClients implements Answers {
       this.backoff--;
       return false;
     }
-    // Who sends without waiting for its messages gets more into a rotation than into a visit.
+    // A client that sends without waiting for delivery gains more from a rotation than from a longer token hold.
     if (!this.someoneAsks) return true;
     this.backOff();
     return false;
@@ -95,7 +93,7 @@ export class RecentClients implements Answers {
     let waited = 0;
     let areAllBusy: boolean | undefined;
     do {
-      // The program may be waiting for this very processor.
+      // The client may be waiting for this CPU.
       if (cpus && waited > PROMPT_MS && (areAllBusy ??= cpus.areAllBusy())) cpus.yieldFor(TURN_MS);
       if (!this.someoneAsks) continue;
       this.nextBackoff = 1;

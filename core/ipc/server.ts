@@ -27,82 +27,78 @@ import { ShmCarrier } from './shm-carrier.js';
 import { SocketCarrier } from './socket-carrier.js';
 import { TurnQueue } from './turn-queue.js';
 
-/** What a client of every service of this server may use. */
 export interface LibqbServerOptions {
   readonly gate: ClientGate;
   readonly log: Logger;
-  /** Of a service's socket, as `socketName` gives it. */
+  /** A service's socket name, as returned by `socketName`. */
   readonly nameOf: (service: string) => string;
   readonly rules: AuthorizationRules;
-  /** Services that change the daemon's program: not for whom `uidgid` lets in. */
+  /** Services that can change the daemon's code. `uidgid` grants no access to them. */
   readonly restricted?: ReadonlySet<string>;
-  /** Clients are let in: the first synchronization is complete. */
+  /** Whether clients are accepted, which requires the first synchronization. */
   readonly isReady: (service: string) => boolean;
-  /** Fill of the ring's queue, in percent. */
+  /** Fill level of the ring's send queue, in percent. */
   readonly queueUsed: () => number;
-  /** Given where the daemon has them ahead of its clients: see FloodPauses. */
+  /** Given if the daemon has a higher scheduling priority than its clients: see FloodPauses. */
   readonly cpus?: Cpus;
   readonly type?: 'native' | 'shm' | 'socket';
-  /** Bytes that may wait for one client, and for all together; then a client is cut off. */
+  /** Limits for queued bytes, per client and in total. Exceeding one disconnects a client. */
   readonly queueBytes?: number;
   readonly allQueuesBytes?: number;
 }
 
-/** What to do about a service's name that another daemon has. */
+/** The remedy if another daemon holds a service's socket name. */
 export const TAKEN =
   'corosync or another choraled runs on this host: stop it, or give this one an instance name of its own.';
 
 const QUEUE_BYTES = 64 * 1024 * 1024;
 const ALL_QUEUES_BYTES = 256 * 1024 * 1024;
-/** Parts of a client's limit: with more waiting it is told not to multicast, with less it may again. */
+/** Fractions of a client's queue limit at which flow control is enabled and disabled again. */
 const BEHIND = 0.25;
 const CAUGHT_UP = 0.125;
 const BACKLOG = 128;
-/** What a file system's socket may be opened by: the daemon asks who comes. */
+/** Anyone may open a socket file: the daemon checks credentials itself. */
 const PATH_MODE = 0o777;
-/** New clients of one service in one wake-up. */
+/** Connections accepted per service and wake-up. */
 const ACCEPT_MOST = 16;
-/** Rounds for what a client sent before it ended: more than a ring has room for. */
+/** Rounds for the remaining requests of a disconnected client: enough for a full ring buffer. */
 const LAST_ROUNDS = 2000;
-/** Descriptors that are kept for the daemon itself. */
+/** File descriptors reserved for the daemon itself. */
 const SPARE_DESCRIPTORS = 32;
-/** Part of the machine's memory that no new client gets: the system would end a process to find some, perhaps this one. */
+/** Clients are refused when less than this fraction of memory is free, since the OOM killer might pick the daemon. */
 const SPARE_MEMORY = 1 / 50;
-/** How often it is looked whether a client has made room, or the ring's queue has drained; and for those that do not read. */
+/** Polling interval for a full client buffer or send queue, and its maximum for clients that do not read. */
 const RETRY_MS = 1;
 const SLOWEST_RETRY_MS = 16;
 
 type Request = Greeting & { readonly kind: 'request' };
 
-/** A connection, and what goes with it. */
 interface Place {
   readonly connection: Connection;
   readonly directory: string;
-  /** What the poller may tell of. */
+  /** The sockets registered with the poller. */
   readonly sockets: readonly number[];
 }
 
-/** A socket that clients of a service connect to. */
+/** A service's listening socket. */
 interface Listening {
   readonly service: string;
   readonly name: string;
 }
 
-/** What `LibqbServer.counters` counts. */
 export interface LibqbCounters {
-  /** Connections let in and ended. */
+  /** Connections accepted and closed. */
   accepted: number;
   closed: number;
-  /** Refused, by whom is in the log. */
+  /** The log names each refused client. */
   refused: number;
-  /** Cut off for what the client did. */
+  /** Clients disconnected for misbehaving. */
   dropped: number;
 }
 
 /**
- * The server of libqb's protocol: a listening socket for each service, and the connections of programs that use Corosync's
- * client libraries. One wake-up of the poller handles all clients that have something; one call at its end wakes all that
- * got something.
+ * The libqb IPC server: a listening socket for each service, and the connections of programs that use Corosync's client libraries. One
+ * wake-up of the poller handles all clients with requests; one native call at its end wakes all clients with new messages.
  */
 export class LibqbServer implements ConnectionHost {
   handling = false;
@@ -113,13 +109,13 @@ export class LibqbServer implements ConnectionHost {
   private readonly poller: NativeIpcPoller;
   private readonly wakeups: Wakeups;
   private readonly handshakes: Handshakes;
-  /** Who comes and who goes, in one order: a program that connects again finds its old connection gone. */
+  /** Connects and disconnects share one queue, so a program that reconnects finds its old connection gone. */
   private readonly turns = new TurnQueue<Request | Connection>((socket, who) =>
     who instanceof Connection ? this.takeAway(who) : this.admit(socket, who),
   );
   private readonly rate = new RateControl();
   private readonly listening = new Map<number, Listening>();
-  /** By every socket the poller may tell of. */
+  /** By each of a connection's sockets. */
   private readonly places = new Map<number, Place>();
   private readonly connections = new Map<Connection, Place>();
   private readonly waiting = new Set<Connection>();
@@ -151,7 +147,7 @@ export class LibqbServer implements ConnectionHost {
     this.poller.start();
   }
 
-  /** Exactly these services can be connected to from now on. Throws an Error that says what to do; all or none. */
+  /** Listens for exactly these services, atomically. Throws an Error that includes the remedy. */
   offer(services: readonly string[]): void {
     const known = new Set([...this.listening.values()].map(({ service }) => service));
     const made = services.filter((service) => !known.has(service));
@@ -168,18 +164,17 @@ export class LibqbServer implements ConnectionHost {
     for (const service of known) if (!services.includes(service)) this.withdraw(service);
   }
 
-  /** The services are being synchronized, from the transitional configuration on; or they are synchronized again. */
+  /** True from the transitional configuration until all services are synchronized. */
   set synchronizing(value: boolean) {
     this.rate.synchronizing = value;
     this.applyFlowControl();
   }
 
-  /** All connections as plain data. */
   get status(): ConnectionStatus[] {
     return [...this.connections.keys()].map((connection) => connection.status);
   }
 
-  /** Disconnects everybody and removes every file. */
+  /** Disconnects all clients and removes all files. */
   close(): void {
     if (this.closed) return;
     this.closed = true;
@@ -240,7 +235,7 @@ export class LibqbServer implements ConnectionHost {
     }
   }
 
-  /** libqb's own client connects to no path, but to an abstract name that is like it. */
+  /** libqb's own client connects not to the path but to the abstract socket of the same name. */
   private listenToLibqb(service: string, path: string): void {
     if (!path.startsWith('/') || this.options.restricted?.has(service) === true) return;
     const name = `@${path}`;
@@ -252,7 +247,7 @@ export class LibqbServer implements ConnectionHost {
     }
   }
 
-  /** Removes what a daemon that is gone left in the file system; throws EADDRINUSE if it is not gone. */
+  /** Removes a stale socket file; throws EADDRINUSE if a daemon still listens on it. */
   private clearPath(path: string): void {
     try {
       this.poller.closeSocket(this.poller.connect(path));
@@ -301,7 +296,7 @@ export class LibqbServer implements ConnectionHost {
     this.goOn(connection);
   }
 
-  /** Another round for who has more; the end for a dead client that has no more, or cannot be served now. */
+  /** Schedules another round if requests remain. A disconnected client is removed once it has none or cannot be served. */
   private goOn(connection: Connection): void {
     if (!connection.open) return;
     if (connection.dying && (!connection.ready || ++connection.lastRounds > LAST_ROUNDS)) {
@@ -320,7 +315,7 @@ export class LibqbServer implements ConnectionHost {
 
   private readonly round = (): void => {
     this.roundIsDue = false;
-    // Who is put in again has its turn in the next round.
+    // A connection that is added again waits for the next round.
     let left = this.ready.size;
     for (const connection of this.ready) {
       if (left-- === 0) break;
@@ -420,7 +415,7 @@ export class LibqbServer implements ConnectionHost {
     connection.attach(port, carrier);
   }
 
-  /** Corosync's checks in their order, as far as the gate does not make them. Throws a CsError. */
+  /** Corosync's checks in the same order, except those that the gate makes. Throws a CsError. */
   private check(socket: number, service: string, credentials: Credentials): void {
     const { isReady, rules, restricted } = this.options;
     if (!isReady(service)) {
@@ -455,7 +450,7 @@ export class LibqbServer implements ConnectionHost {
 
   private takeAway(connection: Connection): void {
     const place = this.connections.get(connection);
-    // Ended by its service before it was let in.
+    // Its service ended it before it was admitted.
     if (place === undefined) return;
     this.turns.remove(connection.socket);
     this.connections.delete(connection);
@@ -474,6 +469,6 @@ function removeSocket(path: string): void {
   try {
     unlinkSync(path);
   } catch {
-    // Gone already.
+    // Already removed.
   }
 }

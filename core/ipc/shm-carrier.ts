@@ -10,10 +10,10 @@ import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 import { BAD_CHUNK, RingReader, RingWriter } from '../protocol/libqb/ring.js';
 import { RingFiles } from '../protocol/libqb/ring-files.js';
 
-/** Events that join each other are told the client as one of up to so many bytes. */
+/** Maximum size of an event into which consecutive events are merged. */
 const JOINED_BYTES = 16 * 1024;
 
-/** A connection over three rings in shared memory, the server's side. */
+/** The server's side of a connection over three ring buffers in shared memory. */
 export class ShmCarrier implements Carrier {
   readonly offer: ConnectionResponse;
   readonly shared = true;
@@ -25,10 +25,10 @@ export class ShmCarrier implements Carrier {
   private readonly eventer: RingWriter;
   private readonly wakeup: PeerWakeup;
   private readonly maxMessage: number;
-  /** The client has sent something: it has opened all rings. */
+  /** The client has sent a request, so it has opened all ring buffers. */
   private opened = false;
 
-  /** Throws the system's Error; what was made is the directory's owner's to remove. */
+  /** Throws the system's Error; the caller then removes the directory with its files. */
   constructor(
     native: NativeAddon,
     private readonly poller: NativeIpcPoller,
@@ -94,7 +94,7 @@ export class ShmCarrier implements Carrier {
   }
 
   keep(): void {
-    // The chunk stays where it is.
+    // The chunk stays in the ring buffer.
   }
 
   done(): void {
@@ -110,7 +110,7 @@ export class ShmCarrier implements Carrier {
   }
 
   postpone(): void {
-    // `more` still tells.
+    // `more` remains true.
   }
 
   respond(parts: readonly Uint8Array[]): boolean {
@@ -121,7 +121,7 @@ export class ShmCarrier implements Carrier {
 
   event(parts: readonly Uint8Array[], joined: boolean): boolean {
     const { eventer } = this;
-    // What the client has not been told of it does not read yet.
+    // The client does not read an event before it is notified, so the last one can still grow.
     if (joined && this.wakeup.socketBytes > 0 && eventer.join(parts, JOINED_BYTES)) return true;
     if (!eventer.write(parts, joined)) return false;
     this.wakeups.sendByte(this.wakeup);
@@ -139,7 +139,7 @@ export class ShmCarrier implements Carrier {
   }
 
   close(): void {
-    // What was said before the end is still to be heard.
+    // Notify the client of the messages written before the close.
     this.wakeups.flush();
     this.responses.close();
     this.events.close();

@@ -8,14 +8,13 @@ import type { Carrier, CarrierOptions, Scratch } from './carrier.js';
 import { ConnectionType } from '../protocol/libqb/handshake.js';
 import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 
-/** Three records of the control file: messages under way, and (of the requests) the flow control value. */
+/** The control file has three records, each with a count of messages in flight. That of the requests also holds the flow control value. */
 const CONTROL_BYTES = 24;
 const ControlWord = { REQUESTS: 0, FLOW_CONTROL: 1, RESPONSES: 2, EVENTS: 4 } as const;
-/** What `send` says when it may be tried again, also because the client has not made its end yet. */
 const { EAGAIN, ENOBUFS, ECONNREFUSED } = constants.errno;
 const LATER: ReadonlySet<number> = new Set([EAGAIN, ENOBUFS, ECONNREFUSED]);
 
-/** One direction's socket; it is connected to the client's at the first send. */
+/** The socket for one direction; it connects to the client's on the first send. */
 class DatagramEnd {
   readonly socket: number;
   private connected = false;
@@ -29,7 +28,7 @@ class DatagramEnd {
     this.socket = poller.bindDatagram(`@${own}`, buffer);
   }
 
-  /** True, a text that says why never, or false: later. */
+  /** Returns true if sent, false if it can be retried, or the text of a permanent error. */
   send(message: Uint8Array): boolean | string {
     if (!this.connected) {
       const error = -this.poller.connectDatagram(this.socket, `@${this.peer}`);
@@ -43,16 +42,16 @@ class DatagramEnd {
   }
 }
 
-/** A connection over datagram sockets, the server's side. Long messages need a large net.core.wmem_max. */
+/** The server's side of a connection over datagram sockets. Long messages need a large net.core.wmem_max. */
 export class SocketCarrier implements Carrier {
   readonly offer: ConnectionResponse;
   fault: string | undefined;
   more = false;
   readonly offset = 0;
   readonly shared = false;
-  /** The sockets that the poller tells of. */
+  /** The sockets registered with the poller. */
   readonly sockets: readonly number[];
-  /** Of the request shown: its length, and its copy if it waits. */
+  /** The current request's length, and its copy if it has to wait. */
   private length = 0;
   private kept: Scratch | undefined;
   private readonly control: NativeSharedMemory;
@@ -96,7 +95,7 @@ export class SocketCarrier implements Carrier {
     };
   }
 
-  /** The stream socket only tells of the client's end. */
+  /** The stream socket only signals the client's disconnect. */
   attach(): void {
     this.poller.attach(this.options.socket, {});
   }
@@ -107,7 +106,7 @@ export class SocketCarrier implements Carrier {
       const got = this.poller.receive(this.requests.socket, scratch.bytes);
       this.more = got >= 0;
       if (got < 0) return NO_MESSAGE;
-      // Anybody on this machine who knows the name may send a datagram to it: only the client's count.
+      // Any local process that knows the name can send to this socket, so other users' datagrams are ignored.
       const [known, , from] = this.poller.credentials;
       if (known !== 1 || from! >>> 0 !== uid) continue;
       Atomics.sub(this.words, ControlWord.REQUESTS, 1);
@@ -124,7 +123,7 @@ export class SocketCarrier implements Carrier {
     return (this.kept ?? this.options.scratch).data;
   }
 
-  /** Others' requests come to the scratch memory meanwhile. */
+  /** Copies the request, because other connections reuse the scratch buffer. */
   keep(): void {
     const bytes = this.options.scratch.bytes.slice(0, this.length);
     this.kept = { bytes, data: new DataView(bytes.buffer) };

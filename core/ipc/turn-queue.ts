@@ -1,6 +1,6 @@
 /**
- * Clients that are to be let in, or taken away, first come, first served, one a turn of the event loop: what a client needs takes
- * milliseconds to make and to remove, and in a crowd everybody else, and the ring's token, would wait for all of it.
+ * A FIFO of clients to admit or remove, one per event loop iteration. Each takes milliseconds, so handling many at once would delay
+ * the token and all other clients.
  */
 export class TurnQueue<T> {
   /** By socket. */
@@ -14,7 +14,7 @@ export class TurnQueue<T> {
     this.due ??= setImmediate(this.next);
   }
 
-  /** True: it waited, and does not any more. */
+  /** Returns true if the socket was queued. */
   remove(socket: number): boolean {
     return this.waiting.delete(socket);
   }

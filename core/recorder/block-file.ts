@@ -5,14 +5,14 @@ import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC } from './format.js';
 import type { StopReason } from './format.js';
 
 const BLOCK_BYTES = 64 * 1024;
-/** Blocks on their way to the disk before the recording gives up: 8 MiB. */
+/** The recording stops when this many blocks (8 MiB) are waiting for the disk. */
 const MOST_BLOCKS = 128;
-/** A block that is not full is written after this long, so that a process that is killed loses no more. */
+/** A partial block is written after this time, which bounds the loss if the process is killed. */
 const FLUSH_MS = 1000;
-/** Of the last block. */
+/** Size of the end block. */
 const END_BYTES = BLOCK_HEADER_BYTES + 16;
 
-/** A disk that has been busy with one write for this long is not waited for at the end. */
+/** `close` does not wait for a disk whose current write has taken longer than this. */
 const HANGS_MS = 1000;
 
 interface Writing {
@@ -21,31 +21,28 @@ interface Writing {
   readonly position: number;
 }
 
-/**
- * A file of bounded length, written in blocks and never waited for. A disk that does not keep up, or takes no more, ends
- * the recording, not the node.
- */
+/** A size-limited file that is written asynchronously in blocks. A slow or full disk stops the recording, not the node. */
 export class BlockFile {
-  /** Where the next block's bytes go, from BLOCK_HEADER_BYTES on. */
+  /** The block being filled; its data starts at BLOCK_HEADER_BYTES. */
   block: Buffer = Buffer.allocUnsafe(BLOCK_BYTES);
-  /** The end of what is in `block`. */
+  /** The write offset in `block`. */
   at = BLOCK_HEADER_BYTES;
-  /** Why nothing is written any more. */
+  /** Set once the recording has stopped. */
   stopReason: StopReason | undefined;
   private readonly file: number;
   private position = MAGIC.length;
   private number = 0;
   private readonly idle: Buffer[] = [];
-  /** Blocks on their way, oldest first; the first `underWay` of them are being written. */
+  /** Pending blocks, oldest first; the first `inFlight` of them are being written. */
   private readonly writing: Writing[] = [];
   private underWay = 0;
   private sinceMs = 0;
   private readonly timer: NodeJS.Timeout;
 
   /**
-   * Creates the file for its owner alone; one of the name before it becomes NAME.1. Throws the system's error.
-   * @param limit most bytes of the file
-   * @param stopped told once if the recording ends before it is closed, with a sentence for people
+   * Creates the file with mode 0600, and renames an existing one to NAME.1. Throws the system's error.
+   * @param limit maximum file size in bytes
+   * @param stopped called once, with a text for the log, if the recording stops before it is closed
    */
   constructor(
     readonly path: string,
@@ -56,7 +53,7 @@ export class BlockFile {
     this.timer = setInterval(() => this.flush(), FLUSH_MS).unref();
   }
 
-  /** Bytes of the file so far. */
+  /** The current file size. */
   get bytes(): number {
     return this.position;
   }
@@ -66,12 +63,12 @@ export class BlockFile {
     if (this.at + length > BLOCK_BYTES) this.next();
   }
 
-  /** Copies bytes in, over as many blocks as it takes. */
+  /** Appends bytes, which may span blocks. */
   copy(bytes: Uint8Array, offset: number, length: number): void {
     for (const end = offset + length; offset < end;) {
       if (this.at === BLOCK_BYTES) this.next();
       const piece = Math.min(end - offset, BLOCK_BYTES - this.at);
-      // Not subarray, which allocates: most pieces are short.
+      // Most chunks are short, and subarray would allocate.
       if (piece < 128) for (let i = 0; i < piece; i++) this.block[this.at + i] = bytes[offset + i]!;
       else this.block.set(bytes.subarray(offset, offset + piece), this.at);
       this.at += piece;
@@ -79,12 +76,12 @@ export class BlockFile {
     }
   }
 
-  /** Sends a block on its way that is not full. */
+  /** Queues the current partial block. */
   flush(): void {
     if (this.at > BLOCK_HEADER_BYTES) this.next();
   }
 
-  /** Ends the recording. What is given later is thrown away. */
+  /** Ends the recording. Later data is discarded. */
   stop(reason: StopReason, text: string): void {
     if (this.stopReason !== undefined) return;
     this.stopReason = reason;
@@ -96,7 +93,7 @@ export class BlockFile {
     if (reason !== 'closed') this.stopped(reason, text);
   }
 
-  /** Writes everything that is not on the disk yet, and waits for it: for the end of the process. */
+  /** Writes all pending blocks synchronously, for use at process exit. */
   close(): void {
     this.flush();
     this.stop('closed', '');
@@ -104,7 +101,7 @@ export class BlockFile {
     try {
       for (const { block, length, position } of this.writing) writeSync(this.file, block, 0, length, position);
     } catch {
-      // The asynchronous write of the same bytes reports it, if there is still time.
+      // The asynchronous write of the same bytes reports the error, if the process lives long enough.
     }
   }
 
@@ -137,7 +134,7 @@ export class BlockFile {
     this.write();
   }
 
-  /** One call at a time, so that a disk that hangs takes one thread of the pool and not all. */
+  /** One write at a time, so that a hung disk blocks only one thread of the pool. */
   private write(): void {
     if (this.underWay > 0 || this.writing.length === 0) return;
     const blocks = this.writing.map(({ block, length }) => block.subarray(0, length));
@@ -159,7 +156,7 @@ export class BlockFile {
       );
     }
     this.write();
-    // What could be kept is kept.
+    // The last write has completed.
     if (this.stopReason !== undefined && this.underWay === 0) close(this.file, () => undefined);
   }
 }

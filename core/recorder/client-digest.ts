@@ -1,7 +1,7 @@
 import { Output } from './output-digest.js';
 import type { OutputDigest } from './output-digest.js';
 
-/** What a client gets, as the first number of a digested output: each kind times 2^24, plus the connection's number. */
+/** Kinds of output to a client. A digested output starts with kind * 2^24 plus the connection's number. */
 const RESPONSE = 1;
 const EVENT = 2;
 const END = 3;
@@ -9,7 +9,7 @@ const LET_IN = 4;
 const REFUSED = 5;
 const HELD = 6;
 
-/** Digests what the clients of a node see; the recorder and the replay use it alike. */
+/** Digests a node's output to its clients, identically in recording and replay. */
 export class ClientDigest {
   constructor(private readonly digest: OutputDigest) {}
 

@@ -9,30 +9,29 @@ import { hashConfiguration } from './membership.js';
 import { OutputDigest } from './output-digest.js';
 import { RecordingClock } from './recording-clock.js';
 
-/** Inputs, and microseconds, between two digests of the outputs. */
+/** Maximum number of inputs, and of microseconds, between two output digests. */
 const DIGEST_INPUTS = 64;
 const DIGEST_US = 1_000_000;
 
-/** Bytes of the longest tag with a number. */
+/** Maximum size of an encoded number. */
 const NUMBER_BYTES = 9;
 
 const encoder = new TextEncoder();
 
 export interface FlightRecorderOptions {
-  /** Created anew; one of the name before it becomes FILE.1. */
+  /** An existing file is renamed to FILE.1. */
   readonly file: string;
-  /** Most bytes of the file. */
+  /** Maximum file size in bytes. */
   readonly limit: number;
   /** The node's real clock. */
   readonly clock: Clock;
   /** The node's real frame memory. */
   readonly frames: FrameMemory;
   readonly header: Pick<RecordingHeader, 'version' | 'startedMs' | 'options' | 'outside' | 'composition'>;
-  /** The recording ended before the node did: `text` is a line for the log. */
+  /** Called with a log line if the recording stops before the node does. */
   readonly stopped: (text: string) => void;
 }
 
-/** What a recorder is doing. */
 export interface FlightRecorderStatus {
   readonly file: string;
   readonly bytes: number;
@@ -40,29 +39,29 @@ export interface FlightRecorderStatus {
 }
 
 /**
- * Writes down everything a node is told and everything it asks, in order, so that another node, told and answered the same
- * (`Replay`), goes through the same states. It never holds the node up: what it cannot write ends the recording.
+ * Records all inputs of a node and the results of all its queries, in order, so that `Replay` can take another node through the same
+ * states. It never blocks the node: if it cannot write, the recording stops.
  *
- * Every entry into the node is an input: `begin`, the call, `end`. What the node asks between them is recorded as values;
- * what somebody else asks (a status, a dump) is not.
+ * Every call into the node is an input: `begin`, the call, `end`. The node's queries in between are recorded as values; queries by
+ * others (a status, a dump) are not.
  */
 export class FlightRecorder {
-  /** What the node and its surroundings take time from. */
+  /** The clock for the node and its dependencies. */
   readonly clock: RecordingClock;
   readonly digest = new OutputDigest();
-  /** Services that belong to the program around the node. */
+  /** Services that belong to the program that embeds the node. */
   readonly outside: ReadonlySet<string>;
   /** Still recording. */
   on = true;
   private readonly file: BlockFile;
   private readonly raw: Clock;
-  /** Of the last input or reading, in microseconds of the clock. */
+  /** The time of the last input or clock reading. */
   private lastUs: number;
   private depth = 0;
-  /** Calls out of the node under way, and whether the innermost has had an input. */
+  /** Outgoing calls in progress, and whether the innermost has caused an input. */
   private outs = 0;
   private outWritten = false;
-  /** Calls out of the node since the last that had an input. */
+  /** Outgoing calls since the last one that caused an input. */
   private quietOuts = 0;
   private inputs = 0;
   private digestUs = 0;
@@ -89,22 +88,22 @@ export class FlightRecorder {
     return { file: this.file.path, bytes: this.file.bytes, state: this.file.stopReason ?? 'recording' };
   }
 
-  /** The clock's reading as the node gets it: whole microseconds, so that it is the same number again when replayed. */
+  /** Reads the clock in whole microseconds, so that a replay reproduces the value exactly. */
   readUs(): number {
     return Math.round(this.raw.now() * 1000);
   }
 
-  /** Whether what is asked now is asked by the node. */
+  /** Whether a query made now comes from the node, and is to be recorded. */
   get asking(): boolean {
     return this.on && this.depth > 0;
   }
 
-  /** The node's parts are being made: what they ask is recorded. `end` ends it. */
+  /** Records the queries that the node makes during its construction, until `end`. */
   beginConstruction(): void {
     this.depth++;
   }
 
-  /** An input begins; its fields follow, then the call, then `end`. */
+  /** Starts an input. The caller then writes its fields, calls the node, and calls `end`. */
   begin(tag: number): void {
     if (this.depth++ > 0) {
       this.file.stop('reentered', `something called the node in the middle of its work (input ${tag}); report this`);
@@ -128,7 +127,7 @@ export class FlightRecorder {
     this.depth--;
   }
 
-  /** An input that is no part of the hot path. */
+  /** Records an input outside the hot path. */
   input<T>(tag: number, fields: () => void, call: () => T): T {
     this.begin(tag);
     try {
@@ -139,7 +138,7 @@ export class FlightRecorder {
     }
   }
 
-  /** Something the program around the node does to it, by its name and plain data. */
+  /** Records a command of the embedding program, as a name and plain data. */
   command<T>(name: string, data: unknown, call: () => T): T {
     const fields = (): void => {
       this.text(name);
@@ -149,8 +148,8 @@ export class FlightRecorder {
   }
 
   /**
-   * The node calls out of itself; whom it calls may call it. A replay comes to the same places in the same order, whether
-   * or not anybody is called there.
+   * Wraps an outgoing call of the node, whose callee may call the node back. A replay reaches the same points in the same order,
+   * whether or not it calls anything there.
    */
   out<T>(call: () => T): T {
     this.quietOuts++;
@@ -168,7 +167,7 @@ export class FlightRecorder {
     }
   }
 
-  /** Frames that came together. */
+  /** Starts the input for a batch of frames. */
   received(batch: FrameBatch, memory: FrameMemory): void {
     this.begin(Tag.RECEIVE);
     if (!this.on) return;
@@ -181,20 +180,20 @@ export class FlightRecorder {
     hashConfiguration(this.digest, configuration);
   }
 
-  /** The node has read the clock: `us` as `readUs` gave it. */
+  /** Records a clock reading from `readUs`. */
   reading(us: number): void {
     this.tag(Tag.NOW);
     this.number(us - this.lastUs);
     this.lastUs = us;
   }
 
-  /** A value the node asked for: a tag with one number. */
+  /** Records the result of a query: a tag and one number. */
   value(tag: number, number: number): void {
     this.tag(tag);
     this.number(number);
   }
 
-  /** A call whose answer is recorded only if it is unusual; every call passes here. */
+  /** Counts every call whose result is recorded only when it differs from the default. */
   called(): void {
     this.calls++;
   }
@@ -210,7 +209,7 @@ export class FlightRecorder {
     this.file.block[this.file.at++] = tag;
   }
 
-  /** A whole number from 0 to 2^53. */
+  /** Writes an integer from 0 to 2^53 as a varint. */
   number(number: number): void {
     const { file } = this;
     file.ensure(NUMBER_BYTES);
@@ -222,7 +221,7 @@ export class FlightRecorder {
     block[file.at++] = number;
   }
 
-  /** A byte string with its length. */
+  /** Writes a length-prefixed byte string. */
   field(bytes: Uint8Array, offset: number, length: number): void {
     this.number(length);
     this.file.copy(bytes, offset, length);
@@ -233,7 +232,7 @@ export class FlightRecorder {
     this.field(bytes, 0, bytes.length);
   }
 
-  /** Everything so far goes to the disk before this returns, and the recording ends. */
+  /** Ends the recording and writes all pending data synchronously. */
   close(): void {
     if (this.on) this.writeDigest(this.readUs());
     this.on = false;

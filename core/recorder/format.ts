@@ -2,53 +2,52 @@ import type { Kept } from '../base/store.js';
 import type { NodeOptions } from '../node/node-options.js';
 
 /**
- * A recording is a file of blocks. It begins with MAGIC; each block has a header of BLOCK_HEADER_BYTES {u32 kind,
- * u32 bytes that follow, u32 number counted from 0, u32 CRC-32 of them}, little-endian. The bytes of the data blocks, one
- * after the other, are one stream: the length and the JSON text of a RecordingHeader, then records. A record is a tag and
- * its fields: whole numbers, seven bits a byte, low ones first, the top bit set where more follow; byte strings with their
- * length before them.
+ * A recording is MAGIC followed by blocks. Each block has a little-endian header of BLOCK_HEADER_BYTES {u32 kind, u32 payload length,
+ * u32 block number from 0, u32 CRC-32 of the payload}. The payloads of the data blocks form one stream: a RecordingHeader as
+ * length-prefixed JSON, then records. A record is a tag and its fields, which are unsigned LEB128 integers and length-prefixed byte
+ * strings.
  *
- * An input record begins with the microseconds since the input before it. What the engine asked its bindings while it
- * handled an input follows it.
+ * An input record begins with the microseconds since the previous input. It is followed by the results of the node's queries to its
+ * bindings while it handled that input.
  */
 export const MAGIC = Uint8Array.from('chorale flight 1', (char) => char.charCodeAt(0));
 
 export const BLOCK_HEADER_BYTES = 16;
 export const DATA_BLOCK = 0x62524643;
-/** The recording ends here; its bytes are a StopReason. */
+/** Ends the recording; its payload is a StopReason. */
 export const END_BLOCK = 0x65524643;
 
-/** Why a recording ended: the node did, the file has all the bytes it may have, or the recorder could not go on. */
+/** The reason a recording ended: the node stopped, the file reached its limit, or the recorder could not continue. */
 export type StopReason = 'closed' | 'full' | 'behind' | 'write failed' | 'reentered';
 
 export const STOP_REASONS: readonly StopReason[] = ['closed', 'full', 'behind', 'write failed', 'reentered'];
 
 export const Tag = {
-  /** Frames that came together: their number, then the bytes of each. */
+  /** A batch of frames: their count, then the bytes of each. */
   RECEIVE: 1,
   /** 1: the interface is up. */
   INTERFACE: 2,
-  /** Number of the timer that expired, in the order in which timers were made. */
+  /** Number of the expired timer; timers are numbered in order of creation. */
   TIMER: 3,
   /** A client: service, pid, uid, gid. Connections are numbered in this order. */
   OPEN: 4,
   /** Number of the connection, then the request. */
   REQUEST: 5,
-  /** Number of the connection: the request that had to wait is offered again. */
+  /** Number of the connection whose held request is retried. */
   REQUEST_AGAIN: 6,
   /** Number of the connection. */
   CLOSE: 7,
   START: 8,
   LEAVE: 9,
-  /** The second half of leaving. */
+  /** The second phase of a graceful shutdown. */
   FAREWELL: 10,
   CRASH: 11,
   /** JSON. */
   RECONFIGURE: 12,
   REFORM: 13,
-  /** Something that the program around the node did to it: a name and JSON. */
+  /** A command of the embedding program: a name and JSON. */
   COMMAND: 14,
-  /** Id of a node whose process has ended, or is said to have. */
+  /** Id of a node that the failure detector reports as exited. */
   ENDED: 15,
   /** Only in recordings of 4eb924b: a probed host has not answered. One number. */
   DISTURBED: 16,
@@ -56,56 +55,55 @@ export const Tag = {
   /** A reading of the clock: microseconds since the last input or reading. */
   NOW: 32,
   ENTROPY: 33,
-  /** 0: nothing was stored; 1 and the bytes; 2 and why it failed. */
+  /** 0: not found; 1 and the bytes; 2 and the error message. */
   LOADED: 34,
-  /** 1: saved; 0 and why not. */
+  /** 1: saved; 0 and the error message. */
   SAVED: 35,
-  /** Frames that a pause made worthless. */
+  /** Number of frames discarded after a pause. */
   DISCARDED: 36,
-  /** Answers of the transport and the lease table that differ from the usual: calls since the last of them, and the answer plus 1. */
+  /** A non-default result from the transport or the lease table: the calls since the last such result, and the result plus 1. */
   UNUSUAL: 37,
-  /** The inputs up to OUT_END came while the node called out of itself: calls since the last that had any. */
+  /** The inputs up to OUT_END arrived during an outgoing call. One number: the outgoing calls since the last one with inputs. */
   OUT: 38,
   OUT_END: 39,
-  /** Whether what was saved is kept, by place in KEPT. Missing, as in recordings of nodes that did not ask: it is. */
+  /** Whether a saved value is durable, as an index into KEPT. Without this record, as in older recordings, it is. */
   KEPT: 40,
   /** Only in recordings of 4eb924b: how many probed hosts have answered, then two numbers for each. */
   ANSWERS: 41,
-  /** Of all outputs so far: count and 32-bit digest of each kind, in the order of OUTPUTS. */
+  /** Count and 32-bit digest of all outputs so far, for each kind in OUTPUTS. */
   DIGEST: 48,
 } as const;
 
-/** Answers of a store, by their number in a recording. */
+/** The results of `Store.kept`, indexed as in a recording. */
 export const KEPT: readonly Kept[] = ['yes', 'not yet', 'no'];
 
-/** What a node does to the outside, as digests tell it apart. */
+/** The kinds of output that are digested separately. */
 export const OUTPUTS = ['frames sent', 'answers to clients', 'bytes stored', 'membership'] as const;
 export type OutputKind = (typeof OUTPUTS)[number];
 
-/** The longest of what a record may hold: a client's request is 1 MiB at most, a configuration as JSON may be longer. */
+/** A client's request has at most 1 MiB, but a configuration as JSON may be longer. */
 export const MOST_FIELD_BYTES = 16 * 1024 * 1024;
 export const MOST_BATCH_FRAMES = 65536;
 
-/** What a recording says of the node it is of. */
 export interface RecordingHeader {
-  /** Of Chorale: another version may do otherwise on the same inputs. */
+  /** Chorale's version: another one may behave differently on the same inputs. */
   readonly version: string;
-  /** Milliseconds since 1970 at the beginning. */
+  /** The wall clock at the start, in milliseconds since 1970. */
   readonly startedMs: number;
-  /** The clock's reading then, in microseconds. */
+  /** The monotonic clock at the start. */
   readonly clockUs: number;
   readonly options: NodeOptions;
-  /** Of the frame memory. */
+  /** The dimensions of the frame memory. */
   readonly slotBytes: number;
   readonly slots: number;
   readonly largeSlots: number;
-  /** Services whose requests are not recorded, because they belong to the program around the node. */
+  /** Services whose requests are not recorded, because they belong to the embedding program. */
   readonly outside: readonly string[];
-  /** What that program needs to put the same node together. */
+  /** The data from which that program rebuilds the node. */
   readonly composition: unknown;
 }
 
-/** JSON that also holds bigint, Map and Set. */
+/** JSON that also encodes bigint, Map, Set and Uint8Array. */
 export function toJson(value: unknown): string {
   return JSON.stringify(value, (_key, one: unknown) => {
     if (typeof one === 'bigint') return { $bigint: one.toString() };
@@ -123,7 +121,7 @@ interface Packed {
   readonly $bytes?: string;
 }
 
-/** The other way; throws a SyntaxError. */
+/** The inverse of `toJson`; throws a SyntaxError. */
 export function fromJson(text: string): unknown {
   return JSON.parse(text, (_key, one: unknown) => {
     if (typeof one !== 'object' || one === null) return one;
@@ -137,8 +135,8 @@ export function fromJson(text: string): unknown {
 }
 
 /**
- * Frames free at least while `FrameMemory.free` is not worth a record: below it, every reading is one. Far above what the
- * longest message needs, where the memory is as large as a daemon's.
+ * Readings of `FrameMemory.free` are capped at this value and recorded only below it. With a daemon's frame memory it is far more than
+ * the longest message needs.
  */
 export function plentyOf(slots: number): number {
   return slots >> 2;

@@ -2,7 +2,7 @@ import type { Configuration } from '../base/ring.js';
 import { Output } from './output-digest.js';
 import type { OutputDigest } from './output-digest.js';
 
-/** A membership change as an output. */
+/** Digests a membership change as an output. */
 export function hashConfiguration(digest: OutputDigest, configuration: Configuration): void {
   const { kind, ringId, members } = configuration;
   digest.begin(Output.MEMBERSHIP, kind === 'regular' ? 1 : 0);

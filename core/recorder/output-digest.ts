@@ -2,25 +2,24 @@ import { OUTPUTS } from './format.js';
 
 const SPREAD = 0x9e3779b1 | 0;
 
-/** Running digests of what a node does to the outside, one a kind. They find differences; they keep no secrets. */
+/** Running digests of a node's outputs, one per kind. They detect divergence and are not cryptographic. */
 export class OutputDigest {
   /** By position in OUTPUTS. */
   readonly counts = new Float64Array(OUTPUTS.length);
   readonly hashes = new Int32Array(OUTPUTS.length);
 
-  /** One more output of a kind, with a number that belongs to it. */
+  /** Starts an output of this kind, and digests a number that identifies it. */
   begin(kind: number, number: number): void {
     this.counts[kind]!++;
     this.number(kind, number);
   }
 
-  /** A 32-bit number of the output begun last. */
+  /** Adds a 32-bit number to the current output. */
   number(kind: number, number: number): void {
     const hash = Math.imul(this.hashes[kind]! ^ number, SPREAD);
     this.hashes[kind] = hash ^ (hash >>> 15);
   }
 
-  /** `length` bytes from `offset` of what `view` shows. */
   view(kind: number, view: DataView, offset: number, length: number): void {
     let hash = this.hashes[kind]! ^ length;
     const end = offset + length;
@@ -35,7 +34,6 @@ export class OutputDigest {
     this.hashes[kind] = hash;
   }
 
-  /** All bytes of an array. */
   bytes(kind: number, bytes: Uint8Array): void {
     let hash = this.hashes[kind]! ^ bytes.length;
     for (let i = 0; i < bytes.length; i++) {
@@ -45,7 +43,6 @@ export class OutputDigest {
     this.hashes[kind] = hash;
   }
 
-  /** All bytes of a message in parts. */
   parts(kind: number, parts: readonly Uint8Array[]): void {
     for (const part of parts) this.bytes(kind, part);
   }

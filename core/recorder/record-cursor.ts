@@ -1,6 +1,6 @@
 import { MOST_FIELD_BYTES } from './format.js';
 
-/** The bytes end, or are no record, where one should be. `cut`: they end in the middle of one. */
+/** A record is missing or malformed. `cut`: the data ends within it. */
 export class BadRecord extends Error {
   override name = 'BadRecord';
   constructor(
@@ -13,22 +13,22 @@ export class BadRecord extends Error {
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** A tag and the number behind it: what a reader may look at and go back. */
+/** Enough for a tag and one number, which a reader may peek at and then rewind. */
 const LOOK_BYTES = 16;
 
 /**
- * Reads records, one field after the other; every read is checked. It has a piece of the recording at a time. `at` may be set
- * back to where it was at the last `peek`, over a tag and one number.
+ * Reads records field by field with bounds checks, holding one chunk of the recording at a time. `at` may be rewound to its value at
+ * the last `peek`, over a tag and one number.
  */
 export class RecordCursor {
-  /** The place in `bytes`, which is another one when the next piece has come. */
+  /** The offset in `bytes`. Loading the next chunk resets it. */
   at = 0;
   private bytes: Uint8Array = new Uint8Array(0);
-  /** Of the recording, before `bytes`. */
+  /** Bytes of the recording that precede `bytes`. */
   private passed = 0;
   private ended = false;
 
-  /** @param next gives the piece behind the last; undefined: there is none */
+  /** @param next returns the next chunk, or undefined at the end */
   constructor(private readonly next: () => Uint8Array | undefined) {}
 
   /** Bytes of the recording that have been read. */
@@ -40,7 +40,6 @@ export class RecordCursor {
     return !this.has(1);
   }
 
-  /** Goes on behind so many bytes, all of them there. */
   skip(length: number): void {
     for (let left = length; left > 0 && this.has(1);) {
       const here = Math.min(left, this.bytes.length - this.at);
@@ -49,7 +48,7 @@ export class RecordCursor {
     }
   }
 
-  /** The next tag, which stays; -1 at the end. */
+  /** Returns the next tag without consuming it; -1 at the end. */
   peek(): number {
     this.has(LOOK_BYTES);
     return this.at < this.bytes.length ? this.bytes[this.at]! : -1;
@@ -60,7 +59,6 @@ export class RecordCursor {
     return this.bytes[this.at++]!;
   }
 
-  /** At most `most`. */
   number(most = Number.MAX_SAFE_INTEGER): number {
     let number = 0;
     let scale = 1;
@@ -74,7 +72,7 @@ export class RecordCursor {
     }
   }
 
-  /** A byte string, in place: it stays as it is. */
+  /** Returns a byte string without copying; its buffer is never reused. */
   field(most = MOST_FIELD_BYTES): Uint8Array {
     const length = this.number(most);
     if (!this.has(length)) throw new BadRecord('it ends within a byte string', true);
@@ -92,7 +90,7 @@ export class RecordCursor {
     }
   }
 
-  /** Whether so many bytes are there; has them together in `bytes`. */
+  /** Whether `length` more bytes exist; makes them contiguous in `bytes`. */
   private has(length: number): boolean {
     let there = this.bytes.length - this.at;
     if (there >= length) return true;

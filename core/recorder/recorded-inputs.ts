@@ -9,14 +9,14 @@ import type { RecordCursor } from './record-cursor.js';
 import { isInput, skipFields } from './recording.js';
 import type { Recording } from './recording.js';
 
-/** Something that a recorded node was told, in a sentence. */
+/** An input of a recorded node, described as a log line. */
 export interface RecordedInput {
   /** Microseconds after the beginning. */
   readonly timeUs: number;
-  /** As TOTEM. */
+  /** A log subsystem, such as TOTEM. */
   readonly subsystem: string;
   readonly text: string;
-  /** The ring of the last token, its members if they are known, and the highest frame that it named. */
+  /** The ring of the last token, its members if known, and the token's sequence number. */
   readonly ring: RingId | undefined;
   readonly members: readonly number[];
   readonly sequence: number;
@@ -30,8 +30,8 @@ const SIMPLE = new Map<number, string>([
 ]);
 
 /**
- * What a recording says without being replayed, as a version has to that would do otherwise than the node did: rings, programs that
- * come and go, and what the daemon told the node.
+ * Lists ring changes, client connections and the daemon's commands without a replay, for a version that would behave differently from
+ * the recorded node.
  */
 export function* recordedInputs(recording: Recording, afterUs: number, untilUs = Infinity): Generator<RecordedInput> {
   const reader = new InputReader(recording.records());
@@ -45,7 +45,7 @@ export function* recordedInputs(recording: Recording, afterUs: number, untilUs =
       }
     }
   } catch (error) {
-    // It was read to its end before; the file may have been changed since.
+    // The recording was validated before, but the file may have changed since.
     if (!(error instanceof BadRecord)) throw error;
   }
 }
@@ -62,7 +62,7 @@ class InputReader {
 
   constructor(private readonly cursor: RecordCursor) {}
 
-  /** What the next record says: nothing, most of the time. Undefined at the end. */
+  /** The inputs that the next record describes, usually none. Undefined at the end. */
   next(): RecordedInput[] | undefined {
     const { cursor } = this;
     if (cursor.done) return undefined;

@@ -2,7 +2,7 @@ import type { LeaseBinding, SharedCells } from '../base/leases.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import type { ReplayFeed } from './replay-feed.js';
 
-/** The lease table while it is recorded: a reading is recorded only if the lease agent has changed the cell since the node last saw it. */
+/** Records the lease table. A read is recorded only if the lease agent has changed the cell since the node last saw it. */
 export function recordingLeases(inner: LeaseBinding, recorder: FlightRecorder): LeaseBinding {
   const seen = new Map<number, number>();
   const answer = (value: number, usual: number): number => {

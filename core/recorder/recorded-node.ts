@@ -17,14 +17,14 @@ import { RecordingTransport } from './recording-transport.js';
 import { RecordingWitness } from './recording-witness.js';
 
 /**
- * A node whose inputs are recorded. It is built from the same bindings as any other; whoever holds it enters it by its own
- * methods and by `clients`. What is done to `host` directly has to be a `command` of the recorder.
+ * A node whose inputs are recorded, built from the same bindings as any other. Calls through its own methods and `clients` are
+ * recorded; direct calls to `host` must be wrapped in the recorder's `command`.
  */
 export class RecordedNode extends ChoraleNode {
   private readonly recording: RecordingClients;
   private readonly configurationFollowers: ((configuration: Configuration) => void)[] = [];
   private readonly synchronizedFollowers: (() => void)[] = [];
-  /** For connections in this process, which are no part of the node. */
+  /** The clock for in-process connections, which are not part of the node. */
   private readonly outside: ClockScope;
 
   constructor(
@@ -51,7 +51,7 @@ export class RecordedNode extends ChoraleNode {
   }
 
   protected override farewell(): void {
-    // Within `leave` if there was nothing to say; otherwise on a turn of its own.
+    // Called from within `leave` if there was nothing to send, otherwise as a separate input.
     if (this.recorder.asking) this.recorder.out(() => this.lastStep());
     else this.lastStep();
   }
@@ -100,12 +100,12 @@ export class RecordedNode extends ChoraleNode {
   }
 }
 
-/** The bindings behind the recorder, whose `end` is due when the node is made. */
+/** Wraps the bindings for recording. The recorder's `end` must be called once the node is constructed. */
 function recorded(bindings: NodeBindings, recorder: FlightRecorder): NodeBindings {
   recorder.beginConstruction();
   return {
     ...bindings,
-    // A client's request in the middle of a visit of the token is no input that could be replayed.
+    // No token hold for replies: a request handled during a token visit could not be replayed.
     answers: undefined,
     transport: new RecordingTransport(bindings.transport, recorder),
     clock: recorder.clock satisfies Clock,

@@ -2,26 +2,26 @@ import { crc32 } from 'node:zlib';
 import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC, STOP_REASONS } from './format.js';
 import type { StopReason } from './format.js';
 
-/** Longer than any that a recorder writes. */
+/** Larger than any block that a recorder writes. */
 const MOST_BLOCK_BYTES = 1024 * 1024;
 
-/** Bytes of a file from `position` on; fewer than `length` where it ends. They stay as they are. */
+/** Reads from `position`, fewer than `length` bytes at the end of the file. The returned buffer must not be reused. */
 export type ReadPiece = (position: number, length: number) => Uint8Array;
 
-/** What is in the good blocks of a recording, one after the other. */
+/** Iterates over the payloads of a recording's valid blocks. */
 export class RecordingBlocks {
   /** How the recording ended; known when the last block has been read. */
   stop: StopReason | 'cut off' = 'cut off';
   private at = MAGIC.length;
   private number = 0;
 
-  /** @param left bytes of records that are wanted */
+  /** @param left maximum number of payload bytes to return */
   constructor(
     private readonly piece: ReadPiece,
     private left = Number.POSITIVE_INFINITY,
   ) {}
 
-  /** What the next block has in it; undefined: there is none, or none that is whole. */
+  /** The next block's payload; undefined if that block is missing or damaged. */
   next(): Uint8Array | undefined {
     if (this.left <= 0) return undefined;
     const header = this.piece(this.at, BLOCK_HEADER_BYTES);

@@ -4,7 +4,7 @@ import { ClientDigest } from './client-digest.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
 
-/** Stands between clients and the node: connections, requests and ends are recorded, what clients get is digested. */
+/** Records connects, requests and disconnects of clients, and digests the node's output to them. */
 export class RecordingClients implements ClientGate {
   private connections = 0;
 
@@ -39,7 +39,7 @@ export class RecordingClients implements ClientGate {
   }
 }
 
-/** A connection to a service of the program around the node: what is asked there is no input, what comes of it may be. */
+/** A connection to a service of the embedding program. Its requests are not inputs, though their effects may be. */
 class OutsidePort implements ClientPort {
   constructor(
     protected readonly port: ClientPort,
@@ -67,7 +67,7 @@ class OutsidePort implements ClientPort {
 
 class RecordingPort extends OutsidePort {
   private waiting = false;
-  /** What is recorded of a request in shared memory, and handled: the client could change what it was copied from. */
+  /** A request in shared memory is recorded and handled from this copy, since the client could modify the original. */
   private copy: Uint8Array | undefined;
 
   constructor(
@@ -122,7 +122,7 @@ class RecordingChannel implements ClientChannel {
     this.channel.event(parts, joined);
   }
 
-  /** The channel offers requests at once. */
+  /** The channel retries its requests synchronously. */
   resume(): void {
     this.recorder.out(() => this.channel.resume());
   }

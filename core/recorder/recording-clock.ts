@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../base/clock.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
 
-/** The node's clock: every reading and every expiry is recorded. Timers are numbered in the order they are made. */
+/** Records every clock reading and timer expiry. Timers are numbered in order of creation. */
 export class RecordingClock implements Clock {
   private timers = 0;
 

@@ -7,7 +7,6 @@ import { Output } from './output-digest.js';
 
 const encoder = new TextEncoder();
 
-/** The node's random numbers, each recorded. */
 export class RecordingEntropy implements Entropy {
   constructor(
     private readonly inner: Entropy,
@@ -21,7 +20,7 @@ export class RecordingEntropy implements Entropy {
   }
 }
 
-/** The node's store: what it loads and whether it can save is recorded, what it saves is digested. */
+/** Records the results of loads and saves, and digests the saved data. */
 export class RecordingStore implements Store {
   constructor(
     private readonly inner: Store,

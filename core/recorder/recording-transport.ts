@@ -5,7 +5,7 @@ import type { FlightRecorder } from './flight-recorder.js';
 import { plentyOf, Tag } from './format.js';
 import { Output } from './output-digest.js';
 
-/** The node's frame memory, shared with its driver: that a frame is not to be had is an answer that has to be recorded. */
+/** The frame memory is shared with the driver, so a failed allocation has to be recorded. */
 class RecordingFrameMemory extends FrameMemory {
   private readonly plenty: number;
 
@@ -37,7 +37,7 @@ class RecordingFrameMemory extends FrameMemory {
   }
 }
 
-/** The node's transport: what comes in is recorded, what goes out is digested. */
+/** Records received frames and digests sent ones. */
 export class RecordingTransport extends ForwardingTransport {
   constructor(
     inner: Transport,

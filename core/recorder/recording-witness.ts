@@ -2,7 +2,6 @@ import type { Witness } from '../base/witness.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
 
-/** The node's witness: what it reports is recorded. */
 export class RecordingWitness implements Witness {
   constructor(
     private readonly inner: Witness,

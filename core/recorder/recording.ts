@@ -7,25 +7,24 @@ import { BadRecord, RecordCursor } from './record-cursor.js';
 import { RecordingBlocks } from './recording-blocks.js';
 import type { ReadPiece } from './recording-blocks.js';
 
-/** Most memory that a recording may ask for its node's frames. */
+/** Limit for the frame memory that a recording's header may specify. */
 const MOST_FRAME_BYTES = 2 ** 31;
 
-/** The file is no recording, or not one this version can replay; the message says why and what to do. */
+/** The file is not a recording that this version can replay; the message gives cause and remedy. */
 export class RecordingError extends Error {
   override name = 'RecordingError';
 }
 
-/** A recording that has been read and checked from its first record to its last. It is read again when it is replayed. */
+/** A recording whose records have all been validated. A replay reads the file again. */
 export interface Recording {
   readonly header: RecordingHeader;
-  /** How it ended; `cut off`: the process or the disk ended without a word. */
+  /** The reason it ended; `cut off`: there is no end block, because the process or the disk failed. */
   readonly stop: StopReason | 'cut off';
   /** Microseconds from the beginning to the last input. */
   readonly durationUs: number;
   readonly inputs: number;
-  /** At the first record; it ends where what can be replayed does. */
+  /** A cursor from the first record to the end of the replayable part. */
   records(): RecordCursor;
-  /** Closes the file. */
   close(): void;
 }
 
@@ -44,7 +43,6 @@ export function readRecording(path: string): Recording {
   }
 }
 
-/** @param bytes of the file */
 export function parseRecording(bytes: Uint8Array, name: string): Recording {
   return checkRecording(
     (position, length) => bytes.subarray(position, position + length),
@@ -78,7 +76,7 @@ function checkRecording(piece: ReadPiece, close: () => void, name: string): Reco
 function openFile(path: string): number {
   let file: number | undefined;
   try {
-    // A pipe without a writer would not be opened before there is one.
+    // Without O_NONBLOCK, opening a FIFO would block until it has a writer.
     file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
     if (!fstatSync(file).isFile()) throw new Error('it is no regular file');
     return file;
@@ -107,7 +105,7 @@ function readHeader(cursor: RecordCursor, name: string): RecordingHeader {
       Array.isArray(outside);
     if (good) return header;
   } catch {
-    // As for a header with something else in it.
+    // Reported below, like a header with invalid values.
   }
   throw new RecordingError(
     `${name} is damaged or was cut off at its beginning: nothing of it can be replayed. Use FILE.1, the recording ` +
@@ -115,10 +113,7 @@ function readHeader(cursor: RecordCursor, name: string): RecordingHeader {
   );
 }
 
-/**
- * Goes over all records once. A recording that was not closed ends before its last input, because not all of what the
- * node asked then may be there.
- */
+/** Validates all records. A recording that was not closed is cut before its last input, whose query results may be incomplete. */
 function scan(
   cursor: RecordCursor,
   blocks: RecordingBlocks,
@@ -156,14 +151,14 @@ export function isInput(tag: number): boolean {
   return tag >= Tag.RECEIVE && tag <= Tag.DISTURBED;
 }
 
-/** Reads the fields behind a tag; returns the microseconds that passed with it. */
+/** Skips a record's fields, and returns its time delta in microseconds. */
 function skip(cursor: RecordCursor, tag: number): number {
   const passed = isInput(tag) || tag === Tag.NOW ? cursor.number() : 0;
   skipFields(cursor, tag);
   return passed;
 }
 
-/** Reads the fields behind a tag, and behind the time if there is one. */
+/** Skips the fields that follow a record's tag and time delta. */
 export function skipFields(cursor: RecordCursor, tag: number): void {
   switch (tag) {
     case Tag.RECEIVE:

@@ -12,7 +12,7 @@ import type { ReplayFeed } from './replay-feed.js';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** The node's clock: readings come from the recording, and so do expiries. */
+/** A clock whose readings and timer expiries come from the recording. */
 export class ReplayClock implements Clock {
   private readonly timers: ReplayTimer[] = [];
 
@@ -30,7 +30,7 @@ export class ReplayClock implements Clock {
     return timer;
   }
 
-  /** A timer expires; false if there is none of that number or it does not run. */
+  /** Fires a timer; returns false if it does not exist or is not running. */
   expire(number: number): boolean {
     return this.timers[number]?.expire() ?? false;
   }
@@ -108,13 +108,12 @@ export class ReplayWitness implements Witness {
     this.ended = undefined;
   }
 
-  /** The process of a node has ended. */
   tell(nodeId: number): void {
     this.ended?.(nodeId);
   }
 }
 
-/** Memory of the same size as the recorded node's; that nothing was free is in the recording. */
+/** Frame memory of the recorded node's size. Failed allocations come from the recording. */
 class ReplayFrameMemory extends FrameMemory {
   private readonly plenty: number;
 
@@ -134,13 +133,13 @@ class ReplayFrameMemory extends FrameMemory {
     return this.feed.unusual() ?? this.plenty;
   }
 
-  /** For a frame that was received. */
+  /** Allocates a frame for received data. */
   place(length: number): number {
     return super.allocate(length);
   }
 }
 
-/** The node's transport: frames come from the recording; what is sent is digested, and goes nowhere. */
+/** A transport that receives frames from the recording, and digests and discards sent ones. */
 export class ReplayTransport implements Transport {
   readonly frames: ReplayFrameMemory;
   readonly counters = { received: 0, sent: 0 };
@@ -158,7 +157,7 @@ export class ReplayTransport implements Transport {
     this.receiver = receiver;
   }
 
-  /** Frames arrive: `count` byte strings of the recording. */
+  /** Delivers the next `count` byte strings of the recording as a batch of frames. */
   arrive(count: number): void {
     if (this.batch.frames.length < count) {
       this.batch = { count: 0, frames: new Int32Array(count), lengths: new Int32Array(count) };
@@ -188,7 +187,7 @@ export class ReplayTransport implements Transport {
   }
 
   setPeers(): void {
-    // Nobody is sent to.
+    // A replay sends nothing.
   }
 
   multicast(frame: number, length: number, toSelf: boolean): void {
@@ -201,7 +200,7 @@ export class ReplayTransport implements Transport {
   }
 
   flush(): void {
-    // What is sent has been digested already.
+    // Sent frames are already digested.
   }
 
   discardPending(): number {
@@ -210,7 +209,7 @@ export class ReplayTransport implements Transport {
   }
 
   close(): void {
-    // Frames may still be in the recording: the transport's last batch.
+    // The recording may still hold the transport's last batch.
   }
 
   private sent(to: number, frame: number, length: number): void {

@@ -10,14 +10,14 @@ interface Connection {
   held: Uint8Array | undefined;
 }
 
-/** The clients of a replayed node: they ask what they asked in the recording, and what they get is digested. */
+/** Repeats the recorded requests of clients, and digests the node's output to them. */
 export class ReplayClients {
-  /** By number; a connection that was refused has none. */
+  /** By connection number; refused connections are absent. */
   private readonly connections = new Map<number, Connection>();
   private opened = 0;
   private readonly outside: ReadonlySet<string>;
 
-  /** @param resume called when the node offers a waiting client to go on */
+  /** @param resume called when the node resumes a waiting client */
   constructor(
     private readonly gate: ClientGate,
     private readonly feed: ReplayFeed,
@@ -46,7 +46,7 @@ export class ReplayClients {
     }
   }
 
-  /** @param request missing: the one that had to wait is offered again */
+  /** @param request undefined retries the held request */
   request(number: number, request: Uint8Array | undefined): void {
     const connection = this.connections.get(number);
     const bytes = request ?? connection?.held;

@@ -4,11 +4,11 @@ import { OutputDigest } from './output-digest.js';
 import type { Recording } from './recording.js';
 import type { RecordCursor } from './record-cursor.js';
 
-/** Where a replay first went another way than the recording. */
+/** The first point at which a replay diverged from the recording. */
 export interface Difference {
   /** Microseconds after the beginning of the recording. */
   readonly timeUs: number;
-  /** `inputs`: the node asked for something else than it did then. */
+  /** `inputs`: the node made a different query than in the recording. */
   readonly kind: OutputKind | 'inputs';
   readonly text: string;
 }
@@ -17,15 +17,15 @@ const NAMES = new Map<number, string>(
   Object.entries(Tag).map(([name, tag]) => [tag, name.toLowerCase().replaceAll('_', ' ')]),
 );
 
-/** What the node of a replay is fed with: the values of the recording, in their order, and the time. */
+/** Supplies a replayed node with the recorded values, in order, and with the time. */
 export class ReplayFeed {
   readonly cursor: RecordCursor;
   readonly digest = new OutputDigest();
-  /** The first difference, after which nothing that the node does means anything. */
+  /** The first divergence. Everything after it is meaningless. */
   difference: Difference | undefined;
   /** The clock's reading, in microseconds. */
   nowUs: number;
-  /** Inputs being handled: only then does the node ask. */
+  /** Number of inputs being handled. The node makes queries only during one. */
   depth = 0;
   private calls = 0;
   private quietOuts = 0;
@@ -44,12 +44,12 @@ export class ReplayFeed {
     this.nowUs += us;
   }
 
-  /** Whether what is asked now is asked by the node, and answered by the recording. */
+  /** Whether a query made now comes from the node, and is answered from the recording. */
   get asking(): boolean {
     return this.depth > 0 && this.difference === undefined;
   }
 
-  /** Takes the tag of the value that has to come next; false, and a difference, if another comes. */
+  /** Consumes the expected tag. If another one follows, notes a divergence and returns false. */
   expect(tag: number, what: string): boolean {
     const next = this.cursor.peek();
     if (next === tag) {
@@ -61,7 +61,7 @@ export class ReplayFeed {
     return false;
   }
 
-  /** A call that the recording mentions only if its answer was unusual: that answer, or undefined. */
+  /** The recorded result of a call that is recorded only when it differs from the default; otherwise undefined. */
   unusual(): number | undefined {
     this.calls++;
     if (!this.asking || !this.takeIf(Tag.UNUSUAL, this.calls)) return undefined;
@@ -69,7 +69,7 @@ export class ReplayFeed {
     return this.cursor.number() - 1;
   }
 
-  /** The node calls out of itself: whether it was called back then. Takes the mark. */
+  /** Whether the node was called back during this outgoing call. Consumes the OUT record. */
   calledBack(): boolean {
     this.quietOuts++;
     if (this.difference !== undefined || !this.takeIf(Tag.OUT, this.quietOuts)) return false;
@@ -77,7 +77,7 @@ export class ReplayFeed {
     return true;
   }
 
-  /** Takes a tag and its number if they are the next. */
+  /** Consumes this tag and number if they come next. */
   private takeIf(tag: number, number: number): boolean {
     const { cursor } = this;
     if (cursor.peek() !== tag) return false;

@@ -20,40 +20,38 @@ import { ReplayFeed } from './replay-feed.js';
 import type { Difference } from './replay-feed.js';
 import { ReplayedNode } from './replayed-node.js';
 
-/** Inputs between two turns of the event loop. */
+/** Inputs replayed per event loop iteration. */
 const INPUTS_A_TURN = 4096;
 
-/** What a replayed node is put together with, besides the recording. */
 export interface ReplayBindings {
   readonly loggerOf: LoggerOf;
   /** The services that the recorded node started with, in the same order. */
   readonly plugins: readonly LoadRequest[];
   readonly capabilities?: Capabilities;
-  /** What the program around the node did, by its name: each gets the data of the recording and does it again. */
+  /** Handlers that repeat the embedding program's commands, by name, given the recorded data. */
   readonly commands?: Readonly<Record<string, (data: unknown) => void | Promise<void>>>;
   readonly configured?: (configuration: Configuration) => void;
 }
 
-/** How a replay came out. */
 export interface ReplayOutcome {
   readonly inputs: number;
-  /** Microseconds after the beginning, of the last input. */
+  /** The time of the last input, in microseconds from the start. */
   readonly timeUs: number;
-  /** Digests of the outputs that were compared with the recording's. */
+  /** Number of output digests compared with the recording. */
   readonly compared: number;
-  /** Where it first went another way than the recording; missing: it did not. */
+  /** The first divergence from the recording, if any. */
   readonly difference?: Difference;
 }
 
 /**
- * A node that goes through a recording. Make it, make the plugins on its `clock`, then `begin` and `run`:
- * the node is made as any other, on bindings that answer from the recording.
+ * Replays a recording on an ordinary node whose bindings answer from the recording. Construct it, create the plugins with its `clock`,
+ * then call `begin` and `run`.
  */
 export class Replay {
   private readonly feed: ReplayFeed;
   private readonly replayClock: ReplayClock;
   private readonly transport: ReplayTransport;
-  /** Nodes of older versions had none. */
+  /** Absent for recordings of older versions. */
   private readonly witness: ReplayWitness | undefined;
   private made: ReplayedNode | undefined;
   private clients: ReplayClients | undefined;
@@ -62,7 +60,7 @@ export class Replay {
   private inputs = 0;
   private compared = 0;
 
-  /** @param verify digests are compared, and the first difference ends the replay */
+  /** @param verify compare digests, and stop at the first difference */
   constructor(
     private readonly recording: Recording,
     private readonly verify: boolean,
@@ -78,7 +76,7 @@ export class Replay {
     return this.replayClock;
   }
 
-  /** Milliseconds since 1970 of what is being replayed. */
+  /** The wall clock time of the current input, in milliseconds since 1970. */
   get timeMs(): number {
     return this.recording.header.startedMs + this.feed.timeUs / 1000;
   }
@@ -88,7 +86,7 @@ export class Replay {
     return this.made;
   }
 
-  /** Makes the node. Throws a StartError if a plugin cannot be loaded. */
+  /** Creates the node. Throws a StartError if a plugin cannot be loaded. */
   begin(bindings: ReplayBindings): void {
     const { feed } = this;
     const { header } = this.recording;
@@ -122,7 +120,7 @@ export class Replay {
     node.onSynchronized(() => this.out());
   }
 
-  /** To be called wherever the recorded node's `out` was: what is called there may call the node back. */
+  /** Call this wherever the recorded node called `out`: it replays the inputs that arrived during that call. */
   out(): void {
     const { feed } = this;
     const { depth } = feed;
@@ -133,7 +131,7 @@ export class Replay {
     if (feed.difference === undefined) feed.expect(Tag.OUT_END, 'is not called back any more');
   }
 
-  /** Goes through the recording, up to `untilUs` microseconds after its beginning. Throws a RecordingError. */
+  /** Replays up to `untilUs` microseconds from the start. Throws a RecordingError. */
   async run(untilUs?: number): Promise<ReplayOutcome> {
     const turns = this.turns(untilUs);
     for (;;) {
@@ -142,7 +140,7 @@ export class Replay {
     }
   }
 
-  /** The same a few thousand inputs at a time, for whoever cannot take all at once. */
+  /** Like `run`, but yields every few thousand inputs so that the caller can apply back-pressure. */
   async *turns(untilUs = Number.POSITIVE_INFINITY): AsyncGenerator<void, ReplayOutcome, void> {
     const { feed } = this;
     const { cursor } = feed;
@@ -240,7 +238,7 @@ export class Replay {
     }
   }
 
-  /** What the recorded node's caller was told; the node itself is as it was then. */
+  /** The recorded node's caller got this error too, so the replay continues. */
   private refused(error: unknown): void {
     if (error instanceof BadRecord || error instanceof RecordingError) throw error;
     this.log.log(

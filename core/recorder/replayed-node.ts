@@ -1,11 +1,11 @@
 import { ChoraleNode } from '../node/node.js';
 import type { NodeBindings } from '../node/node.js';
 
-/** A node that takes the second step of leaving when the recording says so, not when its promise is settled. */
+/** A node whose second shutdown phase is triggered by the recording, not by its promise. */
 export class ReplayedNode extends ChoraleNode {
   private inLeave = false;
 
-  /** @param leaving called where a node without anything to say would take the second step at once */
+  /** @param leaving called where a node with nothing to send would run the second phase immediately */
   constructor(
     bindings: NodeBindings,
     private readonly leaving: () => void,
