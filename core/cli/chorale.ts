@@ -10,7 +10,7 @@ import { styleFor } from './commands/style.js';
 import { messageOf } from '../base/errors.js';
 
 const { stdout, stderr, stdin, argv } = process;
-/** Where it takes the place of Corosync's program, as a link of that name. */
+/** A link named corosync-notifyd runs `chorale notify`. */
 const args = [...(basename(argv[1]!) === 'corosync-notifyd' ? ['notify'] : []), ...argv.slice(2)];
 const io: CommandIo = {
   out: (text) => void stdout.write(`${text}\n`),
@@ -22,7 +22,7 @@ const io: CommandIo = {
   untilInterrupted,
   demo: async (options) => (await import('./demo/demo.js')).runDemo(options),
 };
-// A reader that has had enough (chorale ... | head) is no error.
+// A closed pipe (chorale ... | head) is not an error.
 stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(CommandExit.OK);
   throw error;
@@ -35,7 +35,7 @@ try {
   process.exitCode = endWith(error);
 }
 
-/** For commands that run until Ctrl-C: the first asks them to end, the second does not ask. */
+/** The first signal asks the command to stop; the second exits at once. */
 function untilInterrupted(): AbortSignal {
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -44,9 +44,9 @@ function untilInterrupted(): AbortSignal {
   return stop.signal;
 }
 
-/** Says what went wrong, for a program if it asked so, and gives the exit code. */
+/** Prints the error, as JSON with --json, and returns the exit code. */
 function endWith(error: unknown): number {
-  // Commander has printed its own already.
+  // Commander has already printed its own errors.
   if (error instanceof CommanderError) return error.exitCode === 0 ? CommandExit.OK : CommandExit.USAGE;
   const message = messageOf(error);
   const exitCode = error instanceof CommandError ? error.exitCode : CommandExit.FAILED;

@@ -1,7 +1,7 @@
 import protobuf from 'protobufjs';
 import { ProtoError, checkField, parseProto } from './proto-source.js';
 
-/** Types of C, and how `native/ais/src/proto.h` calls what is on the wire. */
+/** The C type of each scalar, and its wire kind in `native/ais/src/proto.h`. */
 const SCALARS: Readonly<Record<string, readonly [type: string, kind: string]>> = {
   double: ['double', 'FIXED64'],
   float: ['float', 'FIXED32'],
@@ -35,8 +35,8 @@ export interface CFiles {
 }
 
 /**
- * Makes the structures of a .proto file for programs in C, and the tables by which `native/ais/src/proto.c` reads and writes them.
- * All names begin with `prefix`. Supports what `generateCodec` does. Throws a ProtoError.
+ * Generates C structures for a .proto file, and the tables with which `native/ais/src/proto.c` encodes and decodes them. All names
+ * start with `prefix`. Supports the same features as `generateCodec`. Throws a ProtoError.
  */
 export function generateC(proto: string, fileName: string, prefix: string): CFiles {
   const { types, enums } = parseProto(proto, fileName, { keepCase: true });
@@ -60,7 +60,7 @@ export function generateC(proto: string, fileName: string, prefix: string): CFil
   };
 }
 
-/** OpenRequest is open_request. */
+/** Converts OpenRequest to open_request. */
 export function snakeCase(name: string): string {
   return name.replace(/(?<=[a-z0-9])(?=[A-Z])/g, '_').toLowerCase();
 }
@@ -78,7 +78,7 @@ function enumeration(declared: protobuf.Enum, prefix: string): string[] {
 function structure(type: protobuf.Type, prefix: string, fileName: string): { declaration: string[]; table: string[] } {
   const name = `${prefix}_${snakeCase(type.name)}`;
   const fields = [...type.fieldsArray].sort((a, b) => a.id - b.id).map((field) => describe(field, prefix, fileName));
-  // C has no structure without members.
+  // C does not allow an empty structure.
   const members = fields.length === 0 ? ['    char nothing;'] : fields.flatMap(({ members: lines }) => lines);
   const list = `${name}_fields`;
   return {
@@ -100,7 +100,7 @@ function structure(type: protobuf.Type, prefix: string, fileName: string): { dec
 
 interface CField {
   readonly members: readonly string[];
-  /** Its row in the table of this structure. */
+  /** The field's row in the table of `structure`. */
   readonly row: (structure: string) => string;
 }
 
@@ -109,7 +109,7 @@ function describe(field: protobuf.Field, prefix: string, fileName: string): CFie
   checkField(field, where);
   const name = RESERVED.has(field.name) ? `${field.name}_` : field.name;
   const { type, kind, table } = typeOf(field, prefix, where);
-  // Bytes and messages that are missing are null pointers.
+  // Absent bytes and messages are null pointers.
   const hasPresence = field.partOf !== null && !field.repeated && kind !== 'MESSAGE' && kind !== 'BYTES';
   const one = kind === 'MESSAGE' ? `const ${type} *${name};` : `${type} ${name};`;
   const declared = field.repeated ? `struct { const ${type} *items; size_t count; } ${name};` : one;

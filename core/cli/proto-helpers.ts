@@ -1,4 +1,4 @@
-/** Functions that the messages share, by what calls them. */
+/** Shared functions of generated codecs, each with the text that marks a use of it. */
 const HELPERS: readonly (readonly [calls: string, code: string])[] = [
   [
     'nested(',
@@ -135,7 +135,7 @@ function codec<T>(
   ],
 ];
 
-/** Those that this code calls. */
+/** Returns the helpers that `code` uses. */
 export function helpers(code: string): string {
   return HELPERS.filter(([calls]) => calls.split('|').some((call) => code.includes(call)))
     .map(([, text]) => text)

@@ -1,17 +1,17 @@
 import protobuf from 'protobufjs';
 
-/** A .proto that the generator cannot use; the message says where and what to write instead. */
+/** The generator cannot use a .proto file. The message gives the location and the remedy. */
 export class ProtoError extends Error {
   override name = 'ProtoError';
 }
 
-/** What a .proto file declares, nested declarations too. */
+/** The declarations of a .proto file, including nested ones. */
 export interface ProtoSource {
   readonly types: protobuf.Type[];
   readonly enums: protobuf.Enum[];
 }
 
-/** Throws a ProtoError for what is no proto3, and for imports, services and names that are there twice. */
+/** Throws a ProtoError for invalid syntax, imports, services and duplicate names. */
 export function parseProto(proto: string, fileName: string, { keepCase = false } = {}): ProtoSource {
   let root: protobuf.Root;
   try {

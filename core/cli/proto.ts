@@ -32,15 +32,15 @@ const SCALARS: Readonly<Record<string, Scalar>> = {
 };
 
 /**
- * Makes the TypeScript codec of a .proto file: an interface and a constant with `encode`, `decode` and `view` for each message.
- * `decode` gives bytes that are the caller's to keep; `view` leaves them where they are, in the memory that was read. A message
- * whose last field is bytes has `parts`, what `encode` makes in pieces: these bytes are not copied.
+ * Generates the TypeScript codec of a .proto file: for each message, an interface and a constant with `encode`, `decode` and `view`.
+ * `decode` copies bytes fields, so the caller may keep them; `view` returns views of the input. A message whose last field is bytes
+ * also has `parts`, which encodes it as a list of chunks without copying that field.
  * Bytes may be given as any binary buffer or view, or as a string, which is encoded as UTF-8; anything else throws a TypeError.
- * It runs on protobufjs' reader and writer alone, without reflection and without `eval`. Bytes that are no such message
- * throw an error named MalformedMessage, which the host counts as the sender's.
+ * The codec uses only protobufjs' reader and writer, without reflection or `eval`. Invalid input throws an error named
+ * MalformedMessage, which the host attributes to the sender.
  *
- * Supports proto3: scalars, enums, messages, `repeated`, `optional`, `oneof`. Throws a ProtoError for the rest (maps,
- * groups, services, imports).
+ * Supports proto3: scalars, enums, messages, `repeated`, `optional`, `oneof`. Throws a ProtoError for the rest (maps, groups,
+ * services, imports).
  */
 export function generateCodec(proto: string, fileName: string): string {
   const { types, enums } = parseProto(proto, fileName);
@@ -106,7 +106,7 @@ function message(type: protobuf.Type, fileName: string): string[] {
   ];
 }
 
-/** The field behind others that `parts` leaves in place. */
+/** The trailing bytes field that `parts` does not copy. */
 function tailOf(fields: readonly FieldCode[]): FieldCode | undefined {
   const last = fields.at(-1)!;
   return fields.length > 1 && last.bytesTag !== undefined ? last : undefined;
@@ -149,7 +149,7 @@ function codecOf(type: protobuf.Type, fields: readonly FieldCode[]): string[] {
   ];
 }
 
-/** Whether there can be bytes in a message, or in one nested in it. */
+/** Whether a message, or one nested in it, has a bytes field. */
 function holdsBytes(type: protobuf.Type, seen = new Set<protobuf.Type>()): boolean {
   if (seen.has(type)) return false;
   seen.add(type);
@@ -159,7 +159,7 @@ function holdsBytes(type: protobuf.Type, seen = new Set<protobuf.Type>()): boole
   );
 }
 
-/** A message without fields; it still passes over fields that a newer program knows. */
+/** A message without fields must still skip the fields of a newer version. */
 function emptyMessage({ name, comment: text }: protobuf.Type): string[] {
   return [
     ...comment(text),
@@ -198,11 +198,11 @@ interface FieldCode {
   readonly name: string;
   readonly comment: string | null;
   readonly declaration: string;
-  /** Its value in a message that does not have it; undefined if it is left out then. */
+  /** The default value; undefined for an optional field. */
   readonly initial: string | undefined;
   readonly write: readonly string[];
   readonly read: readonly string[];
-  /** The tag of bytes that are always there. */
+  /** The tag of a bytes field that is not optional. */
   readonly bytesTag: number | undefined;
 }
 
@@ -268,7 +268,7 @@ function checkedBytes(field: protobuf.Field, value: string): string {
   return `toBytes(${value}, '${field.parent!.name}.${field.name}')`;
 }
 
-/** When a field without presence of its own is written: when it is not its default; -0 is not. */
+/** The condition for writing a field with implicit presence: it differs from its default, as -0 does. */
 function presenceOf(type: string, kind: Kind, value: string): string {
   if (type === 'double' || type === 'float') return `!Object.is(${value}, 0)`;
   return `${value} !== ${kind.missing ?? ''}`;
@@ -279,7 +279,7 @@ interface Kind {
   readonly type: string;
   readonly missing: string | undefined;
   readonly read: string;
-  /** A statement that writes a value without, and with, its tag. */
+  /** Return a statement that writes a value without and with its tag. */
   write(value: string): string;
   writeTagged(value: string): string;
 }
@@ -316,7 +316,7 @@ function kindOf(field: protobuf.Field, where: string): Kind {
   };
 }
 
-/** A fixed64 or sfixed64, as its two halves: the reader's own 64-bit integers are inexact. */
+/** Reads a fixed64 or sfixed64 as two halves, because the reader's own 64-bit integers are inexact. */
 function wideKind(sign: 'signed' | 'unsigned', tag: string): Kind {
   return {
     wire: 1,

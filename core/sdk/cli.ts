@@ -1,6 +1,6 @@
 /**
- * What a plugin's commands need: `import ... from 'chorale/sdk/cli'`. The default export of a command module is a `CommandFamily`, and
- * the manifest's `commands` names the module. Neither the manifest nor the engine should import this part of the SDK.
+ * The API for a plugin's commands: `import ... from 'chorale/sdk/cli'`. The default export of a command module is a `CommandFamily`,
+ * and the manifest's `commands` names the module. Neither the manifest nor the engine should import this part of the SDK.
  *
  * @packageDocumentation
  */

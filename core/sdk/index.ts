@@ -1,13 +1,13 @@
 /**
- * The SDK: everything that a plugin, or a program that embeds or talks to a node, imports. `import ... from 'chorale/sdk'`.
+ * The SDK for plugins and for programs that embed or connect to a node: `import ... from 'chorale/sdk'`.
  *
  * - Plugins: `definePlugin`, `tokens`, `capability`, the engine's contracts, messages and errors.
  * - Clients: `connect`, `ServiceConnection`, the headers of requests and responses.
  * - Embedding and tests: `ChoraleNode`.
  *
- * `chorale/sdk/library` and `chorale/sdk/engine` are its parts for the two sides of a service; they load less.
+ * `chorale/sdk/library` (client side) and `chorale/sdk/engine` (daemon side) are subsets that load fewer modules.
  *
- * What is exported here changes incompatibly only with the major number of `SDK_VERSION`.
+ * These exports change incompatibly only with the major number of `SDK_VERSION`.
  *
  * @packageDocumentation
  */

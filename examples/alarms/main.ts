@@ -24,7 +24,7 @@ function from(source: string | undefined): EventFilter[] {
   return source === undefined ? [] : [{ filterType: FilterType.EXACT, filter: source }];
 }
 
-/** The alarms that stand: retained events come with the subscription. */
+/** Returns the active alarms: a new subscription receives the retained events. */
 async function standing(source?: string): Promise<{ channel: EvtChannel; alarms: EvtEvent[] }> {
   const alarms: EvtEvent[] = [];
   const channel = await openAlarms((event) => alarms.push(event));

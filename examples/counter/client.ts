@@ -21,9 +21,8 @@ export class CounterClient {
   }
 
   /**
-   * Adds to a counter, which begins at 0; a negative amount subtracts. Resolves to the value right after it, when the
-   * addition is done on this node; every other node does it at the same place of the order. It waits while the membership
-   * changes.
+   * Adds to a counter, which starts at 0; a negative amount subtracts. Resolves to the new value when this node has applied the
+   * addition. Every other node applies it at the same position in the total order. The call waits during a membership change.
    */
   async add(counter: string, amount = 1): Promise<number> {
     if (!Number.isSafeInteger(amount)) throw new CsError('ERR_INVALID_PARAM', `add to ${counter}: give a whole number`);
@@ -31,7 +30,7 @@ export class CounterClient {
     return Value.decode(responseBody(await this.connection.request(request), `add to ${counter}`)).value;
   }
 
-  /** The value as this node knows it now; 0 for a counter that nobody has added to. */
+  /** The current value on this node; 0 for an unknown counter. */
   async get(counter: string): Promise<number> {
     const request = requestMessage(Request.GET, GetRequest.encode({ counter }));
     return Value.decode(responseBody(await this.connection.request(request), `get ${counter}`)).value;

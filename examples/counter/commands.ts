@@ -2,7 +2,7 @@ import { positive, printable, show, withJson, withService } from 'chorale/sdk/cl
 import type { CommandFamily, JsonOption } from 'chorale/sdk/cli';
 import { CounterClient } from './client.js';
 
-/** `chorale counter`. Only the `chorale` command loads this file, and only when it is asked for `counter`. */
+/** `chorale counter`. The `chorale` command loads this file on demand; the daemon never does. */
 const commands: CommandFamily = (program, { io, daemon }) => {
   const counter = program.command('counter').description('Reads and increments replicated counters.');
   const run = async (name: string, json: JsonOption, work: (client: CounterClient) => Promise<number>) => {

@@ -3,7 +3,7 @@ import { CsError } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import counter, { CounterClient } from './index.js';
 
-/** Nodes with the counter service, clients of them, and a way to let time pass until a promise is settled. */
+/** Starts a simulated cluster with the counter service. `settled` advances virtual time until a promise settles. */
 async function counting(...nodeIds: number[]) {
   const cluster = new SimulatedCluster({ nodes: nodeIds, plugins: () => [counter] });
   cluster.start();

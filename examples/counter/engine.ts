@@ -5,25 +5,22 @@ import type { Share } from './messages.proto.js';
 import { Shares } from './shares.js';
 
 export const SERVICE = { id: 60, name: 'counter' } as const;
-/** Positions in `requests`. */
+/** Indexes in `requests`. */
 export const Request = { ADD: 0, GET: 1, WATCH: 2 } as const;
-/** Ids of events. */
 export const Event = { CHANGED: 0 } as const;
 
-/** Positions in `messages`. */
+/** Indexes in `messages`. */
 const Message = { ADD: 0, STATE: 1 } as const;
 const HEADER_BYTES = 16;
-/** The longest name of a counter, and how many there can be. */
 const NAME_LENGTH = 64;
 const COUNTERS = 1000;
-/** The largest amount added at once. */
+/** Per addition. */
 const AMOUNT = 1e12;
-/** Shares in one state message. */
 const SHARES_A_MESSAGE = 100;
 
 /**
- * Counters that are the same on every node. Its state changes by ordered messages only: a client's addition is multicast,
- * and done when it comes back from the ring, here and everywhere at the same place of the order.
+ * Replicated counters. The state changes only through ordered messages: a client's addition is multicast, and every node applies it on
+ * delivery, at the same position in the total order.
  */
 export class CounterEngine implements ServiceEngine, SyncParticipant {
   readonly id = SERVICE.id;
@@ -33,13 +30,13 @@ export class CounterEngine implements ServiceEngine, SyncParticipant {
   readonly sync = this;
 
   private readonly shares = new Shares();
-  /** Tells this run of the node from earlier ones, whose additions the other nodes still count. */
+  /** Distinguishes this run of the node from earlier ones, whose additions the other nodes still count. */
   private readonly run: number;
-  /** Clients whose addition is on its way, by the number in the message. */
+  /** Clients whose addition is in flight, by request number. */
   private readonly waiting = new Map<number, Client>();
   private lastRequest = 0;
   private readonly watchers = new Set<Client>();
-  /** While synchronizing: what this node has still to send, and what has come from all. */
+  /** During synchronization: the shares that this node has yet to send, and those received from all members. */
   private toSend: Share[] = [];
   private incoming: Share[] | undefined;
 
@@ -69,9 +66,9 @@ export class CounterEngine implements ServiceEngine, SyncParticipant {
     },
   ];
 
-  // Requests of clients
+  // Client requests
 
-  // An addition waits while the membership changes or the ring is full, and its client with it.
+  // An addition blocks its client during a membership change and while the send queue is full.
   readonly flowControlled = new Set<number>([Request.ADD]);
   readonly patient = this.flowControlled;
   readonly requests = [
@@ -102,7 +99,7 @@ export class CounterEngine implements ServiceEngine, SyncParticipant {
     for (const [request, waiting] of this.waiting) if (waiting === client) this.waiting.delete(request);
   }
 
-  // Synchronization: every member sends all it knows, every member takes the later state of each share.
+  // Synchronization: every member sends all its shares and keeps the newer state of each.
 
   syncInit(): void {
     this.toSend = this.shares.list();
@@ -136,7 +133,7 @@ export class CounterEngine implements ServiceEngine, SyncParticipant {
     return Object.fromEntries([...this.shares.counters].sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
-  /** Decides the same on every node: by what all of them know at this place of the order. */
+  /** Deterministic: it depends only on replicated state. */
   private fits(counter: string, node: number, run: number, amount: number): boolean {
     const { counters } = this.shares;
     return (counters.has(counter) || counters.size < COUNTERS) && this.shares.takes(counter, node, run, amount);
@@ -154,7 +151,7 @@ export class CounterEngine implements ServiceEngine, SyncParticipant {
   }
 }
 
-/** What follows the 16-byte header, in place. */
+/** The body after the 16-byte header, without a copy. */
 function bodyOf(message: MessageView): Uint8Array {
   return message.subarray(HEADER_BYTES, message.length - HEADER_BYTES);
 }
@@ -165,7 +162,7 @@ function checkName(counter: string): void {
   }
 }
 
-/** The answer to an addition that would make a counter inexact, or one counter too many. */
+/** The response to an addition that would make a counter inexact or exceed `MAX_COUNTERS`. */
 function refusal(id: number): Uint8Array {
   return responseMessage(id, undefined, CsErrorCode.ERR_NO_SPACE);
 }

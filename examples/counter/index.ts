@@ -5,7 +5,7 @@ import { monitoring } from './monitoring.js';
 
 export { CounterClient } from './client.js';
 
-/** The plugin: what the daemon finds when the configuration names this file. */
+/** The manifest, which the daemon loads when the configuration names this file. */
 export default definePlugin({
   name: 'counter',
   version: '1.0.0',

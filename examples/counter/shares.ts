@@ -1,13 +1,12 @@
 import type { Share } from './messages.proto.js';
 
-/** Sums stay exact up to here. */
+/** Sums are exact up to this value. */
 const MOST = Number.MAX_SAFE_INTEGER;
 
 /**
- * What every run of every node has added to every counter. A counter's value is the sum of its shares. A share only
- * grows, and only by messages of its own run, in one order on every node; so of two states of a share the larger one is
- * the later one, and taking the larger one of each merges the states of two partitions without losing or doubling
- * anything.
+ * A PN-counter (a CRDT): a counter's value is the sum of one share per run of each node. A share only grows, and only through the
+ * ordered messages of its own run, so the larger of two states is the newer one. Taking the maximum of each share therefore merges two
+ * partitions without losing or duplicating an addition.
  */
 export class Shares {
   private readonly shares = new Map<string, Share>();
@@ -21,7 +20,7 @@ export class Shares {
     return this.values.get(counter) ?? 0;
   }
 
-  /** Whether an addition leaves everything exact. */
+  /** Whether all sums stay exact after this addition. */
   takes(counter: string, node: number, run: number, amount: number): boolean {
     const share = this.shares.get(keyOf(counter, node, run));
     const most = Math.max(share?.added ?? 0, share?.taken ?? 0, Math.abs(this.value(counter)));
@@ -37,7 +36,7 @@ export class Shares {
     this.values.set(counter, this.value(counter) + amount);
   }
 
-  /** Takes the later state of a share. */
+  /** Keeps the newer state of a share. */
   merge(other: Share): void {
     const key = keyOf(other.counter, other.node, other.run);
     const mine = this.shares.get(key);

@@ -3,7 +3,7 @@ import { B_01_01, SA_TIME_END, SA_TIME_ONE_SECOND } from 'chorale/sdk';
 import { CreationFlags, MsgLibrary, OpenFlags } from 'chorale/msg';
 import type { Msg, MsgQueue } from 'chorale/msg';
 
-/** The queue that all jobs wait in: it outlives workers and nodes. */
+/** The job queue is persistent: it outlives workers and nodes. */
 const JOBS = 'jobs';
 const ATTRIBUTES = {
   creationFlags: CreationFlags.PERSISTENT,
@@ -23,7 +23,7 @@ function connect(): Promise<Msg> {
   return new MsgLibrary(program.opts<{ instance?: string }>()).initialize({}, B_01_01);
 }
 
-/** Opens the queue to read it: one worker at a time can. */
+/** Opens the queue for reading, which only one worker can do at a time. */
 function openJobs(msg: Msg): Promise<MsgQueue> {
   return msg.queueOpen(JOBS, ATTRIBUTES, OpenFlags.CREATE, SOON);
 }

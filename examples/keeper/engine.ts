@@ -1,14 +1,14 @@
 import type { Configuration, PluginContext, Processes, ProcessEvent, RunningProcess, ServiceEngine } from 'chorale/sdk';
 
 export const SERVICE = { id: 61, name: 'keeper' } as const;
-/** How often it looks whether the program should run here: between winning quorum and the start may be so much. */
+/** Interval of the check whether the program should run on this node. */
 const LOOK_MS = 200;
-/** After the node was chosen, as the one before has to be told that it is not any more; and after the program has failed. */
+/** Delay before a start: the previous node needs time to stop its copy. It also applies after the program has failed. */
 const WAIT_MS = 2000;
 
 /**
- * Keeps one program running in the whole cluster: on the quorate member with the lowest id. It is ended as soon as that may be
- * another node, and begins again where it fails.
+ * Keeps one copy of a program running in the cluster, on the quorate member with the lowest id. The program is killed as soon as
+ * another node may take over, and restarted if it fails.
  */
 export class KeeperEngine implements ServiceEngine {
   readonly id = SERVICE.id;
@@ -33,7 +33,7 @@ export class KeeperEngine implements ServiceEngine {
     this.decide();
   }
 
-  /** Quorum may be lost with the ring, long before there is a new one. */
+  /** Quorum may be lost with the ring, long before a new ring forms. */
   ringLeft(): void {
     this.decide();
   }

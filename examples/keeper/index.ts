@@ -1,7 +1,7 @@
 import { definePlugin } from 'chorale/sdk';
 import { KeeperEngine, SERVICE } from './engine.js';
 
-/** The plugin: what the daemon finds when the configuration names this file. */
+/** The manifest, which the daemon loads when the configuration names this file. */
 export default definePlugin({
   name: 'keeper',
   version: '1.0.0',

@@ -14,7 +14,7 @@ async function openLeader(callbacks: Partial<LckCallbacks> = {}): Promise<LckRes
   return lck.resourceOpen('leader', ResourceOpenFlags.RESOURCE_CREATE, 30n * SA_TIME_ONE_SECOND);
 }
 
-/** Asks for the lock, and waits in line for it if somebody has it. */
+/** Requests the lock, and queues for it if it is held. */
 async function campaign(leader: LckResource, name: string): Promise<void> {
   const { lockStatus } = await leader.lock(LockMode.EX, LockFlags.NO_QUEUE, 0n, SA_TIME_END);
   if (lockStatus !== LockStatus.GRANTED) {
@@ -31,14 +31,14 @@ program
   .description('lead as soon as nobody else does, until Ctrl-C')
   .action(async (name: string) => {
     const leader = await openLeader({
-      // Partitions have met, and the other side has a leader too: this one steps down.
+      // Partitions have merged and the other side has a leader too, so this one steps down.
       lockStripped: () => {
         console.log(`${name} leads no more`);
         campaign(leader, name).catch(failed);
       },
     });
     await campaign(leader, name);
-    // It ends with ERR_LIBRARY when the node is gone, and the lock with it: then nobody may lead here any more.
+    // Rejects with ERR_LIBRARY when the daemon exits. The lock is lost then, so this program must stop leading.
     await leader.library.dispatch(DispatchFlags.BLOCKING);
   });
 
@@ -47,7 +47,7 @@ program
   .description('tell whether somebody leads')
   .action(async () => {
     const leader = await openLeader();
-    // Many may share the lock to look, but not while somebody has it alone.
+    // A shared lock is granted only while nobody holds the exclusive one.
     const { lockStatus } = await leader.lock(LockMode.PR, LockFlags.NO_QUEUE, 0n, SA_TIME_END);
     console.log(lockStatus === LockStatus.GRANTED ? 'nobody leads' : 'somebody leads');
     await leader.library.finalize();

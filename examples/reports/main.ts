@@ -8,7 +8,7 @@ const program = new Command('reports')
   .description('Say when a report is due: every night, or every few seconds.')
   .option('--instance <name>', 'the daemon to talk to, if there are several on this host');
 
-/** Prints the report whenever the timer expires, so often; without a number until Ctrl-C. */
+/** Prints the report each time the timer expires, up to `times` times. */
 async function report(attributes: TimerAttributes, title: string, times: number): Promise<void> {
   const tmr = await new TmrLibrary(program.opts<{ instance?: string }>()).initialize(
     {
@@ -23,7 +23,7 @@ async function report(attributes: TimerAttributes, title: string, times: number)
   await tmr.dispatch(DispatchFlags.BLOCKING);
 }
 
-/** The next time that it is so late, here. */
+/** The next occurrence of this local time. */
 function next(hour: number, minute: number): SaTime {
   const at = new Date();
   at.setHours(hour, minute, 0, 0);

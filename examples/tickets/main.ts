@@ -7,7 +7,7 @@ import type { CkptCheckpoint } from 'chorale/ckpt';
 const TICKETS_A_SECOND = 10;
 const LAST = { sectionId: SA_CKPT_DEFAULT_SECTION_ID };
 
-/** One section of 8 bytes, the number of the last ticket, kept for an hour after the last machine is gone. */
+/** One section of 8 bytes with the last ticket number, retained for an hour after the last program closes it. */
 const attributes = {
   creationFlags: CreationFlags.WR_ALL_REPLICAS,
   checkpointSize: 8,
@@ -38,7 +38,7 @@ new Command('tickets')
     const dataBuffer = Buffer.alloc(8);
     for (;;) {
       dataBuffer.writeBigUInt64LE(++last);
-      // First every node has it, then somebody gets it.
+      // Replicate the number before issuing it.
       await tickets.write([{ ...LAST, dataBuffer }]);
       console.log(`ticket ${last}`);
       await delay(1000 / TICKETS_A_SECOND);

@@ -11,7 +11,7 @@ const server = createServer((_request, response) => {
   response.end(`node ${node} serves this, for ${seconds} s now (process ${process.pid})\n`);
 });
 
-/** The web service: on every node it runs, on one it listens. */
+/** The web service runs on every node, and listens only on the active one. */
 await runComponent({
   active: async ({ attributes }) => {
     since = Date.now();

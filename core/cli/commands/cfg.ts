@@ -12,7 +12,7 @@ import type { CommandContext, CommandFamily } from './command-io.js';
 import { tableLines } from './table.js';
 import type { Command } from 'commander';
 
-/** Commands about nodes, links and the running daemons: what corosync-cfgtool does. */
+/** `chorale cfg`, the equivalent of corosync-cfgtool. */
 export const cfgFamily: CommandFamily = (program, context) => {
   const cfg = program
     .command('cfg')
@@ -128,7 +128,7 @@ function addOrders(cfg: Command, { io, daemon }: CommandContext): void {
 
 async function shutDown(client: CfgClient, force: boolean): Promise<void> {
   try {
-    // The daemon may be gone before it can answer.
+    // The daemon may exit before it can respond.
     const gone = client.ended.then(() => undefined);
     await Promise.race([client.tryShutdown(force ? 'regardless' : 'request'), gone]);
   } catch (error) {
@@ -189,7 +189,7 @@ function nodeRows(nodes: readonly NamedNode[], style: Style): string[] {
   return tableLines(columns, rows, style);
 }
 
-/** Answers have room for eight links; those in use have an address. */
+/** A response always has eight link slots, used or not. */
 function usedLinks({ links }: NodeState) {
   return links.map((state, link) => ({ link, ...state })).filter(({ enabled, source }) => enabled || source !== '');
 }

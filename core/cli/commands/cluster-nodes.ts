@@ -4,7 +4,7 @@ import { CommandError, withService } from './context.js';
 import type { DaemonChoice } from './context.js';
 import { CommandExit } from './exit-codes.js';
 
-/** A node as the nodelist names it. */
+/** An entry of the nodelist. */
 export interface ClusterNode {
   readonly nodeId: number;
   readonly name: string | undefined;
@@ -17,7 +17,7 @@ export function readNodes(choice: DaemonChoice): Promise<Map<number, ClusterNode
   return withService(choice, openCmap, nodesOf);
 }
 
-/** The id of a node that a person named, by id or by name. Rejects with a CommandError. */
+/** Resolves a node id, name or address from the command line. Rejects with a CommandError. */
 export async function nodeIdOf(choice: DaemonChoice, text: string): Promise<number> {
   if (/^(\d+|0x[0-9a-f]+)$/i.test(text)) {
     const id = Number(text);

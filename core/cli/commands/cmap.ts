@@ -25,7 +25,7 @@ interface ReadOptions extends JsonOption, MapOption {
 
 const KEY = 'as "totem.token"; 3 to 255 characters of a-z A-Z 0-9 . _ - / :';
 
-/** Commands about the configuration map: what corosync-cmapctl does. */
+/** `chorale cmap`, the equivalent of corosync-cmapctl. */
 export const cmapFamily: CommandFamily = (program, context) => {
   const cmap = program
     .command('cmap')

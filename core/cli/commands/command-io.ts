@@ -26,13 +26,13 @@ export interface StandardInput extends AsyncIterable<Uint8Array> {
 export interface CommandIo extends Output {
   readonly style: Style;
   readonly stdin: StandardInput;
-  /** The terminal that standard output is; missing when it is a pipe or a file. */
+  /** Standard output as a terminal; absent if it is a pipe or a file. */
   readonly terminal?: DrawingTerminal;
-  /** Bytes to standard output, as they are. */
+  /** Writes to standard output without adding a newline. */
   write(text: string): void;
   /** Aborted by Ctrl-C, for commands that run until then. */
   untilInterrupted(): AbortSignal;
-  /** Runs the demonstration; resolves to whether it came out right. */
+  /** Runs the demo and resolves to whether it succeeded. */
   demo(options: DemoOptions): Promise<boolean>;
 }
 

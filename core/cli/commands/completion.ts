@@ -15,10 +15,10 @@ import type { CommandFamily } from './command-io.js';
 const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion } as const;
 type Shell = keyof typeof SHELLS;
 
-/** How long a person who presses Tab may wait for the daemon, in seconds. */
+/** Timeout for the daemon's response while the user waits after Tab, in seconds. */
 const PATIENCE_S = 2;
 
-/** `chorale completion`, and the hidden command that the scripts ask for what the daemon knows. */
+/** `chorale completion`, and the hidden `chorale complete`, which the scripts call to query the daemon. */
 export const completionFamily: CommandFamily = (program, { io, daemon }) => {
   program
     .command('completion')
@@ -40,12 +40,11 @@ export const completionFamily: CommandFamily = (program, { io, daemon }) => {
         const names = await LIVE[what]({ timeout: PATIENCE_S, ...daemon() }, beginning);
         for (const name of names) if (name.startsWith(beginning)) io.out(name);
       } catch {
-        // Without a daemon there is nothing to complete, and the person is in the middle of a line.
+        // An error message would garble the user's command line.
       }
     });
 };
 
-/** The script of a shell for a program. */
 export function completionScript(program: Command, shell: Shell): string {
   const tree: CommandNode = commandTree(program);
   return SHELLS[shell](program.name(), tree);

@@ -5,7 +5,7 @@ import { withJson } from './options.js';
 import type { JsonOption } from './options.js';
 import type { CommandFamily } from './command-io.js';
 
-/** `chorale config`: what a configuration amounts to. It needs no daemon, and the file may be that of another host. */
+/** `chorale config` needs no daemon, and the file may belong to another host. */
 export const configFamily: CommandFamily = (program, context) => {
   const config = withJson(
     program

@@ -4,28 +4,28 @@ import { ControlClient } from '../../client/control-client.js';
 import { instancePath } from '../../protocol/socket-path.js';
 import { CommandExit } from './exit-codes.js';
 
-/** Which daemon a command is for. */
+/** Selects the daemon that a command connects to. */
 export interface DaemonChoice {
-  /** Path of its socket; wins over `instance`. */
+  /** Path of its socket; takes precedence over `instance`. */
   readonly socket?: string;
   readonly instance?: string;
-  /** How long it may take to answer, in seconds. */
+  /** Response timeout in seconds. */
   readonly timeout?: number;
 }
 
-/** Where a command writes: one or more lines, without the last line's end. */
+/** Each call writes one or more lines and adds the final newline. */
 export interface Output {
   out(text: string): void;
   err(text: string): void;
 }
 
-/** A command ended badly; `message` says how, and what to do. */
+/** A command failed. `message` gives the cause and the remedy. */
 export class CommandError extends Error {
   override name = 'CommandError';
   constructor(
     readonly exitCode: number,
     message: string,
-    /** The daemon's own error, as CS_ERR_NOT_EXIST; for programs. */
+    /** The daemon's error code, such as CS_ERR_NOT_EXIST, for scripts. */
     readonly code?: string,
   ) {
     super(message);
@@ -43,14 +43,13 @@ export function withControl<T>(choice: DaemonChoice, work: (control: ControlClie
   return withService(choice, (where) => ControlClient.connect(where), work);
 }
 
-/** A client of a service, as far as every command needs it. */
 interface Closing {
   close(): void;
 }
 
 /**
- * Connects to a service with `open`, does `work`, and disconnects. Rejects with a CommandError, also when the work takes
- * longer than the person wants to wait: a service asked for what needs the ring waits until one has formed.
+ * Connects to a service with `open`, runs `work`, and disconnects. Rejects with a CommandError, also on timeout: a request that needs
+ * the ring blocks until a ring has formed.
  */
 export async function withService<C extends Closing, T>(
   choice: DaemonChoice,
@@ -65,7 +64,7 @@ export async function withService<C extends Closing, T>(
   }
 }
 
-/** As `withService`, for work that goes on until it is told to end. */
+/** Like `withService`, without a timeout for `work`. */
 export async function followService<C extends Closing, T>(
   choice: DaemonChoice,
   open: (where: ConnectOptions) => Promise<C>,
@@ -101,7 +100,7 @@ function deadline(choice: DaemonChoice): { readonly passed: Promise<never>; canc
   return { passed, cancel: () => clearTimeout(timer) };
 }
 
-/** What went wrong, for a person who may not know that there is a daemon. */
+/** Converts a CsError into a CommandError, with a remedy if no daemon runs. */
 export function explained(error: unknown, choice: DaemonChoice, connected: boolean): unknown {
   if (!(error instanceof CsError)) return error;
   const failed = (exitCode: number, text = withoutCode(error)): CommandError =>
@@ -122,7 +121,7 @@ export function explained(error: unknown, choice: DaemonChoice, connected: boole
   }
 }
 
-/** The sentence without the name of the code, which only programs need. */
+/** Strips the error code, which only scripts need. */
 function withoutCode(error: CsError): string {
   return error.message.replace(/^CS_\w+: /, '');
 }

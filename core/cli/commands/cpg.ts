@@ -5,7 +5,7 @@ import { countOption, show, withJson } from './options.js';
 import type { CountOption, JsonOption } from './options.js';
 import type { CommandFamily } from './command-io.js';
 
-/** Commands about closed process groups: what corosync-cpgtool does, and more. */
+/** `chorale cpg`, a superset of corosync-cpgtool. */
 export const cpgFamily: CommandFamily = (program, { io, daemon }) => {
   const cpg = program
     .command('cpg')

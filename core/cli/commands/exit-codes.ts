@@ -1,17 +1,17 @@
-/** How `chorale` ends; docs/reference/errors.md lists them for people. They do not change. */
+/** The exit codes of `chorale`. They are stable, and listed in docs/reference/errors.md. */
 export const CommandExit = {
   OK: 0,
   /** The daemon refused, or the command failed; for `demo`: the nodes did not all deliver the same order. */
   FAILED: 1,
-  /** Wrong use of the command line. */
+  /** Invalid command line. */
   USAGE: 2,
-  /** No daemon answers. */
+  /** No daemon responds. */
   NO_DAEMON: 3,
-  /** The command worked and what it shows is not well: not quorate, or `status --check` found something. */
+  /** The command succeeded, but the node is not quorate or `status --check` found a warning. */
   UNHEALTHY: 4,
 } as const;
 
-/** What each code means, for help and manual pages. */
+/** For the help text and the manual pages. */
 export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[] = [
   [CommandExit.OK, 'done'],
   [CommandExit.FAILED, 'refused or failed; the message says why'],

@@ -2,7 +2,7 @@ import { BUNDLED_COMMANDS } from '../../base/service-table.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { CommandFamily } from './command-io.js';
 
-/** A family of commands under a heading of help. */
+/** A family of commands and its heading in the help text. */
 export interface LoadedFamily {
   readonly heading: string;
   readonly family: CommandFamily;
@@ -25,7 +25,7 @@ const family = (heading: string, commands: string, load: Family['load']): Family
   load,
 });
 
-/** In the order of help. */
+/** In the order of the help text. */
 const FAMILIES: readonly Family[] = [
   family(NODE, 'status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
   family(NODE, 'satellites', async () => (await import('./satellites.js')).satellitesFamily),
@@ -45,12 +45,12 @@ const FAMILIES: readonly Family[] = [
   family(OFFLINE, 'completion complete', async () => (await import('./completion.js')).completionFamily),
 ];
 
-/** Options before the command that take a word. */
+/** Global options that take a value. */
 const WITH_VALUE = ['-i', '--instance', '-s', '--socket', '--timeout'];
 
 /**
- * The families that a command line needs: that of its command alone, as each costs time to load. All without a command line, for
- * help, for the completion of any command, and where there is no such command.
+ * Loads only the family of the given command, to keep start-up fast. Help, completion and an unknown or missing command need all
+ * families.
  */
 export async function loadFamilies(args: readonly string[] = []): Promise<LoadedFamily[]> {
   const name = commandOf(args);

@@ -14,18 +14,18 @@ import { done, withJson } from './options.js';
 import type { JsonOption } from './options.js';
 import type { CommandFamily } from './command-io.js';
 
-/** Where Corosync looks for its key. */
+/** Corosync's default key file. */
 export const DEFAULT_KEY_FILE = '/etc/corosync/authkey';
 
-/** Bytes of a key, as corosync-keygen has them. */
+/** Key sizes in bytes, as in corosync-keygen. */
 const USUAL_SIZE = 256;
 const LEAST_SIZE = 128;
 const MOST_SIZE = 4096;
 const KEY_MODE = 0o400;
 
-/** Who reads a satellite's key may pose as it. */
+/** Anyone who can read a satellite's key can impersonate that satellite. */
 const SATELLITE_KEY_MODE = 0o600;
-/** Satellites of one call. */
+/** Per invocation. */
 const MOST_SATELLITES = 10_000;
 
 interface KeygenOptions extends JsonOption {
@@ -36,7 +36,7 @@ interface KeygenOptions extends JsonOption {
   readonly out: string;
 }
 
-/** `chorale keygen`: what corosync-keygen does. It needs no daemon. */
+/** `chorale keygen`, the equivalent of corosync-keygen. It needs no daemon. */
 export const keygenFamily: CommandFamily = (program, { io }) => {
   const command = withJson(
     program
@@ -80,13 +80,10 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
   });
 };
 
-/**
- * Writes a new key, with mode 0400. With `force` the old one is there until the new one is whole. Throws a CommandError
- * that says what to do.
- */
+/** Writes a new key with mode 0400. Throws a CommandError. */
 export function writeKey(file: string, size: number, force: boolean): void {
   const key = Buffer.alloc(size);
-  // With force the new key is made beside the old one and takes its place when it is whole.
+  // With `force`, a rename replaces the old key atomically.
   const place = force ? `${file}.${process.pid}` : file;
   try {
     writable(() => mkdirSync(dirname(file), { recursive: true }));
@@ -99,7 +96,7 @@ export function writeKey(file: string, size: number, force: boolean): void {
   }
 }
 
-/** Writes the keys of satellites with these node ids. Throws a CommandError that says what to do. */
+/** Writes the keys of a range of satellite node ids. Throws a CommandError. */
 function writeSatelliteKeys(
   masterFile: string,
   [first, last]: readonly [number, number],
@@ -139,7 +136,7 @@ function existing(file: string, option = '--key-file'): CommandError {
   return new CommandError(CommandExit.FAILED, text);
 }
 
-/** Fails if the file is there: it is made for its owner alone, and the mode does not hang on the umask. */
+/** Fails if the file exists. The mode is set explicitly, so that it does not depend on the umask. */
 function writeNew(file: string, key: Uint8Array, mode = KEY_MODE): void {
   const descriptor = openSync(file, 'wx', mode);
   try {

@@ -17,7 +17,7 @@ import type { JsonOption } from './options.js';
 import type { CommandFamily, CommandIo } from './command-io.js';
 import { timeOf } from './times.js';
 
-/** What `log` and `blackbox` have in common. */
+/** Options shared by `log` and `blackbox`. */
 interface ShownLines extends JsonOption {
   readonly lines?: number;
   readonly severity?: Severity;
@@ -37,7 +37,7 @@ interface BlackboxOptions extends ShownLines {
   readonly file?: string;
 }
 
-/** `chorale log`: the log of one node or of several, living or dead. */
+/** `chorale log` reads the logs of one or more nodes, running or not. */
 export const logFamily: CommandFamily = (program, { io, daemon }) => {
   shownLines(
     program
@@ -72,7 +72,7 @@ export const logFamily: CommandFamily = (program, { io, daemon }) => {
   );
 };
 
-/** `chorale blackbox`: what corosync-blackbox does. */
+/** `chorale blackbox`, the equivalent of corosync-blackbox. */
 export const blackboxFamily: CommandFamily = (program, { io, daemon }) => {
   shownLines(
     program
@@ -139,7 +139,7 @@ async function showLog(
   }
 }
 
-/** @param several logs: each line says whose it is */
+/** With `several` logs, each line is prefixed with its node. */
 function printer(io: CommandIo, json: boolean, several: boolean): (entry: LogEntry) => void {
   let width = 0;
   return (entry) => {

@@ -21,7 +21,7 @@ interface NotifyFlags {
 
 const several = (text: string, before: readonly string[] = []): string[] => [...before, text];
 
-/** `chorale notify`: what corosync-notifyd does, with its flags, and webhooks. */
+/** `chorale notify`, the equivalent of corosync-notifyd with the same flags, plus webhooks. */
 export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
   program
     .command('notify')
@@ -83,10 +83,10 @@ export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
     });
 };
 
-/** Set for the process in the background. */
+/** Set in the environment of the background process. */
 const BACKGROUND = 'CHORALE_NOTIFY_BACKGROUND';
 
-/** Says the same thing once, until something else is wrong; in the background to the system log. */
+/** Reports errors and suppresses consecutive repeats. The background process reports to syslog. */
 function complainer(io: CommandIo): (text: string) => void {
   const log = process.env[BACKGROUND] === undefined ? undefined : new SyslogTarget();
   let last = '';
@@ -98,7 +98,7 @@ function complainer(io: CommandIo): (text: string) => void {
   };
 }
 
-/** The same command in a session of its own, with nobody to talk to. */
+/** Runs the same command again, detached and without standard streams. */
 function goToBackground(): void {
   const [, script, ...args] = process.argv;
   const words = [...process.execArgv, script!, ...args, '-f'];

@@ -4,7 +4,7 @@ import { positive } from './options.js';
 import type { ReplayOptions } from './replay.js';
 import type { CommandFamily } from './command-io.js';
 
-/** Commands that need no daemon: the demonstration, the replay of a recording, codecs. */
+/** Commands that need no daemon: `demo`, `replay` and `proto`. */
 export const offlineFamily: CommandFamily = (program, { io, finish }) => {
   program
     .command('demo')

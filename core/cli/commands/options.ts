@@ -3,17 +3,16 @@ import type { Command } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
 import type { Output } from './context.js';
 
-/** Of commands that print data or can say what they did. */
 export interface JsonOption {
   readonly json?: true;
 }
 
-/** Of commands that go on until they are told to end. */
+/** For commands that otherwise run until interrupted. */
 export interface CountOption {
   readonly count?: number;
 }
 
-/** Prints data for a program, as one line, or for a person. */
+/** Prints `data` as one line of JSON with --json, and `text()` otherwise. */
 export function show(output: Output, { json }: JsonOption, data: unknown, text: () => string): void {
   if (json) {
     output.out(plainJson(data));
@@ -23,7 +22,7 @@ export function show(output: Output, { json }: JsonOption, data: unknown, text: 
   if (lines !== '') output.out(lines);
 }
 
-/** Says what was done. */
+/** Reports a completed action. */
 export function done(
   output: Output,
   json: JsonOption,

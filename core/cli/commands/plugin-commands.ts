@@ -19,7 +19,7 @@ export async function findPluginCommand(
   args: readonly string[],
   configFile = DEFAULT_CONFIG_FILE,
 ): Promise<CommandFamily | undefined> {
-  // Behind the command, -i and -s may be the plugin's own options.
+  // After the command, -i and -s may be the plugin's own options.
   const before = args.slice(0, args.indexOf(name));
   const url = await fromDaemon(name, args)
     .catch(() => fromDaemon(name, before))

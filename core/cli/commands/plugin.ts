@@ -4,7 +4,6 @@ import type { JsonOption } from './options.js';
 import { pluginTable } from './status/plugin-table.js';
 import type { CommandFamily } from './command-io.js';
 
-/** Commands about the services of the node. */
 export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
   const plugin = program
     .command('plugin')

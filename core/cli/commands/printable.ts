@@ -1,7 +1,7 @@
 export { printable } from '../../base/printable.js';
 export { duration } from '../../base/duration.js';
 
-/** `12`, `3.4 k`, `5.6 M`: at most five characters and a letter. */
+/** Abbreviates a number: `12`, `34.5 k`, `5.6 M`. */
 export function short(number: number): string {
   for (const [size, letter] of [
     [1e9, 'G'],

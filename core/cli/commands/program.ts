@@ -6,7 +6,7 @@ import type { LoadedFamily } from './families.js';
 import { seconds } from './options.js';
 import type { CommandContext, Finish, CommandIo } from './command-io.js';
 
-/** The command line of `chorale`, as far as `families` go. Commands reject with what to tell the person. */
+/** Builds the `chorale` command line from `families`. A command rejects with an error to show to the user. */
 export function choraleProgram(io: CommandIo, finish: Finish, families: readonly LoadedFamily[]): Command {
   const program = new Command('chorale')
     .description('Commands a running choraled, and shows what Chorale does.')
@@ -36,7 +36,7 @@ export function choraleProgram(io: CommandIo, finish: Finish, families: readonly
   return program;
 }
 
-/** What stands nearest to the command wins. */
+/** Options of a subcommand override those of its parents. */
 function choiceOf(command: Command): DaemonChoice {
   const { instance, socket, timeout } = command.opts<DaemonChoice>();
   return {
@@ -47,7 +47,7 @@ function choiceOf(command: Command): DaemonChoice {
   };
 }
 
-/** Which daemon is meant. */
+/** The options that select the daemon. */
 export function daemonOptions(): Option[] {
   return [
     new Option('-i, --instance <name>', 'the daemon of this name, where several run on one host'),
@@ -56,7 +56,7 @@ export function daemonOptions(): Option[] {
   ];
 }
 
-/** They may stand behind the command as well, unless it has an option of that name; its help does not repeat them. */
+/** Accepts the daemon options after a command too, hidden from its help, unless it has an option of the same name. */
 function takeDaemonOptions(command: Command): void {
   for (const option of daemonOptions()) {
     const taken = command.options.some(({ short, long }) => long === option.long || (short && short === option.short));

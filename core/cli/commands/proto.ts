@@ -7,8 +7,8 @@ import { ProtoError } from '../proto-source.js';
 import type { Output } from './context.js';
 
 /**
- * Writes FILE.proto.ts beside each .proto file; with `c`, PATH.h and PATH.c for programs in C instead, of one file. Throws a
- * ProtoError, or the file system's.
+ * Writes FILE.proto.ts beside each .proto file or, with `c`, PATH.h and PATH.c for a single file. Throws a ProtoError or a file system
+ * error.
  */
 export function makeCodecs(files: readonly string[], { c }: { readonly c?: string }, output: Output): void {
   const write = (target: string, text: string): void => {

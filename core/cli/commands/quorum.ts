@@ -14,7 +14,7 @@ import { watchQuorum } from './quorum/watch.js';
 import type { CommandFamily } from './command-io.js';
 import type { Command } from 'commander';
 
-/** Commands about quorum and votes: what corosync-quorumtool does. */
+/** `chorale quorum`, the equivalent of corosync-quorumtool. */
 export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => {
   const quorum = program
     .command('quorum')

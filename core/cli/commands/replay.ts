@@ -18,13 +18,13 @@ export interface ReplayOptions {
   readonly json?: true;
   readonly verify?: true;
   readonly plugins?: true;
-  /** Seconds after the beginning, or a time of day with its date. */
+  /** Seconds since the start of the recording, or a date and time. */
   readonly until?: string;
 }
 
 /**
- * Replays a recording: prints the node's log, its membership changes, and its state at the end. Rejects with a
- * CommandError if it cannot be replayed or, with `verify`, went another way.
+ * Replays a recording and prints the node's log, membership changes and final state. Rejects with a CommandError if the recording
+ * cannot be replayed or the replay diverges.
  */
 export async function replay(file: string, options: ReplayOptions, output: Output): Promise<void> {
   let recording: Recording | undefined;
@@ -70,12 +70,12 @@ async function run(recording: Recording, options: ReplayOptions, output: Output)
   return outcome;
 }
 
-/** Microseconds after the beginning. */
+/** Returns microseconds since the start of the recording. */
 function readUntil(text: string, startedMs: number): number {
   const seconds = Number(text);
   if (text.trim() !== '' && seconds >= 0) return seconds * 1e6;
   const time = Date.parse(text);
-  // A number that is no time is a year for Date.parse.
+  // Date.parse would take a negative number for a year.
   if (Number.isNaN(seconds) && !Number.isNaN(time)) return (time - startedMs) * 1000;
   throw new CommandError(
     CommandExit.USAGE,
@@ -83,12 +83,11 @@ function readUntil(text: string, startedMs: number): number {
   );
 }
 
-/** Where the node's log, changes and state go. */
 interface Report {
   begins(recording: Recording): void;
   logged(timeMs: number, rank: number, subsystem: string, text: string): void;
   configured(timeMs: number, configuration: Configuration): void;
-  /** What the recorded node was told after the replay went another way. */
+  /** An input that the recorded node received after the replay diverged. */
   told(timeMs: number, subsystem: string, text: string): void;
   ends(recording: Recording, outcome: ReplayOutcome, timeMs: number, dump: unknown, verified: boolean): void;
 }

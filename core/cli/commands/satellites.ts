@@ -11,7 +11,6 @@ import type { Style } from './style.js';
 import type { CommandFamily } from './command-io.js';
 import { tableLines } from './table.js';
 
-/** `chorale satellites`: the nodes around the ring. */
 export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
   const satellites = program
     .command('satellites')
@@ -46,7 +45,7 @@ export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
     });
 };
 
-/** One number after the other. */
+/** Collects a variadic argument. */
 function several(text: string, before: readonly number[] = []): readonly number[] {
   return [...before, positive(text)];
 }

@@ -1,6 +1,6 @@
 const ENTER = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const LEAVE = '\u001b[?7h\u001b[?25h\u001b[?1049l';
-/** Terminals that know it show a frame only when it is whole. */
+/** Synchronized output: terminals that support it show a frame only when it is complete. */
 const FRAME_BEGINS = '\u001b[?2026h';
 const FRAME_ENDS = '\u001b[?2026l';
 const CLEAR = '\u001b[2J';
@@ -13,10 +13,7 @@ export interface Terminal {
   write(text: string): unknown;
 }
 
-/**
- * Draws whole frames on a terminal's alternate screen: only lines that differ from the last frame are written, so that
- * nothing flickers.
- */
+/** Draws frames on a terminal's alternate screen. To avoid flicker, it writes only the lines that have changed. */
 export class Screen {
   private shown: string[] = [];
   private active = false;
@@ -50,14 +47,14 @@ export class Screen {
     if (text !== '') this.terminal.write(`${FRAME_BEGINS}${text}${FRAME_ENDS}`);
   }
 
-  /** What is on the terminal is not what was drawn: its size has changed, or something else wrote on it. */
+  /** Forces a full redraw, after a resize or after other output to the terminal. */
   forget(): void {
     if (!this.active) return;
     this.shown = [];
     this.terminal.write(CLEAR);
   }
 
-  /** Gives the terminal back as it was. Doing it twice is harmless. */
+  /** Restores the terminal. It is idempotent. */
   leave(): void {
     if (!this.active) return;
     this.active = false;
@@ -65,13 +62,13 @@ export class Screen {
     this.terminal.write(LEAVE);
   }
 
-  /** Whatever ends the process, the terminal is as it was. */
+  /** Restores the terminal however the process exits. */
   private readonly giveBack = (): void => this.leave();
 }
 
 const RESET = '\u001b[0m';
 
-/** The first `width` columns of a line; escape sequences take none. */
+/** Returns the first `width` columns of a line. Escape sequences have no width. */
 export function clip(line: string, width: number): string {
   let columns = 0;
   let styled = false;

@@ -1,4 +1,4 @@
-/** Colors and weights of text on a terminal, or none. */
+/** Text colors and weights. They have no effect when colors are off. */
 export interface Style {
   bold(text: string): string;
   dim(text: string): string;
@@ -26,7 +26,7 @@ export const ansiStyle: Style = {
   cyan: wrap(36, 39),
 };
 
-/** Whether to use colors: on a terminal that can, unless NO_COLOR is set and not empty (https://no-color.org). */
+/** Enables colors on a capable terminal, unless NO_COLOR is set and not empty (https://no-color.org). */
 export function styleFor(
   stream: { readonly isTTY?: boolean },
   environment: Readonly<Record<string, string | undefined>> = process.env,

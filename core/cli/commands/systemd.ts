@@ -7,7 +7,7 @@ import type { CommandFamily } from './command-io.js';
 const UNITS = ['choraled', 'chorale-notify'] as const;
 type UnitName = (typeof UNITS)[number];
 
-/** `chorale systemd`: systemd looks for programs in few places, and npm puts them wherever its prefix is. */
+/** The unit needs absolute paths: systemd searches few directories, and npm installs programs under any prefix. */
 export const systemdFamily: CommandFamily = (program, { io }) => {
   program
     .command('systemd')
@@ -20,7 +20,7 @@ export const systemdFamily: CommandFamily = (program, { io }) => {
     .action((unit: UnitName) => io.write(systemdUnit(process.execPath, packageFolder(), unit)));
 };
 
-/** A unit that comes with the package, for the programs in this folder. */
+/** Returns a packaged unit with the paths of the installation in `folder`. */
 export function systemdUnit(node: string, folder: string, unit: UnitName = 'choraled'): string {
   const program = (name: string): string => [node, join(folder, 'dist/core/cli', name)].map(quoted).join(' ');
   const page = unit === 'choraled' ? 'running' : 'notifications';
@@ -33,7 +33,7 @@ export function systemdUnit(node: string, folder: string, unit: UnitName = 'chor
     .replace(/^(Exec\w+)=(choraled?)\b/gm, (_, key: string, name: string) => `${key}=${program(`${name}.js`)}`);
 }
 
-/** A word of a command line, in which systemd expands "%" and "$". */
+/** Quotes a word for a unit's command line, in which systemd expands "%" and "$". */
 function quoted(path: string): string {
   const escaped = path.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('%', '%%').replaceAll('$', '$$$$');
   return /[\s"'\\;]/.test(path) ? `"${escaped}"` : escaped;

@@ -1,10 +1,9 @@
 import Table from 'cli-table3';
 import type { Style } from './style.js';
 
-/** A column of a table. */
 export interface Column {
   readonly title: string;
-  /** Numbers stand on the right. */
+  /** Align to the right, for numbers. */
   readonly right?: true;
 }
 
@@ -16,8 +15,8 @@ const NO_LINES = Object.fromEntries(
 );
 
 /**
- * Lines of a table: a dim head, columns two blanks apart, nothing drawn, so that it can be cut and sorted by other programs.
- * Cells may have colors. Without rows there are no lines.
+ * Formats a table without borders, so that other programs can cut and sort it. Cells may have colors. Returns no lines if there are no
+ * rows.
  */
 export function tableLines(columns: readonly Column[], rows: readonly (readonly string[])[], style: Style): string[] {
   if (rows.length === 0) return [];
@@ -36,7 +35,7 @@ export function tableLines(columns: readonly Column[], rows: readonly (readonly 
     .map((line) => line.replace(/ +$/, ''));
 }
 
-/** Lines `name  value`, the names dim and of one width. */
+/** Formats aligned `name  value` lines. */
 export function fieldLines(fields: readonly (readonly [name: string, value: string])[], style: Style): string[] {
   const width = Math.max(7, ...fields.map(([name]) => name.length)) + 2;
   return fields.map(([name, value]) => `${style.dim(name.padEnd(width))}${value}`);

@@ -4,8 +4,8 @@ const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, min: 60_00
 const DAYS: Readonly<Record<string, number>> = { yesterday: -1, today: 0, tomorrow: 1 };
 
 /**
- * A point in time as people give it: `2026-01-31 12:00`, `2026-01-31T12:00:00Z`, `12:30` (today), `today`, `yesterday`, `now`, or
- * how long ago: `-10m`, `-2h`, `-90s`, `-1d`. Local time, unless it says otherwise.
+ * Parses an absolute time (`2026-01-31 12:00`, `2026-01-31T12:00:00Z`, `12:30`, `today`, `yesterday`, `now`) or a relative one
+ * (`-10m`, `-2h`, `-90s`, `-1d`). A time without a zone is local.
  */
 export function timeOf(text: string, now = new Date()): Date {
   const word = text.trim();
@@ -22,11 +22,11 @@ export function timeOf(text: string, now = new Date()): Date {
   throw wrong();
 }
 
-/** @param at where hours, minutes and seconds are in `parts` */
+/** @param at the index of the hours in `parts`; minutes and seconds follow */
 function inDay(year: number, month: number, day: number, parts: RegExpExecArray, at: number): Date {
   const [hours, minutes, seconds] = [0, 1, 2].map((i) => Number(parts[at + i] ?? 0));
   const time = new Date(year, month, day, hours, minutes, 0, Math.round(seconds! * 1000));
-  // A day or an hour that there is not would become another.
+  // Date would roll an invalid day or hour over to the next.
   if (time.getMonth() !== month || time.getDate() !== day || hours! > 23 || minutes! > 59 || seconds! >= 60)
     throw wrong();
   return time;

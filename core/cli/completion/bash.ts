@@ -1,10 +1,7 @@
 import { allCommands, optionWords } from './tree.js';
 import type { CommandNode, ValueKind } from './tree.js';
 
-/**
- * The completion of a command tree for bash: a script without needs of its own. It asks the program only for what the
- * daemon knows.
- */
+/** Generates a self-contained bash completion script. It calls the program only for values that come from the daemon. */
 export function bashCompletion(program: string, tree: CommandNode): string {
   const nodes = allCommands(tree);
   const cases = nodes.map((node) => {
@@ -97,7 +94,7 @@ complete -F _${program} ${program}
 `;
 }
 
-/** A kind without blanks, for the script. */
+/** Encodes a value kind as one shell word. */
 function word(value: ValueKind): string {
   switch (value.kind) {
     case 'words':

@@ -1,7 +1,6 @@
 import { allCommands, optionWords } from './tree.js';
 import type { CommandNode, ValueKind } from './tree.js';
 
-/** The completion of a command tree for fish. */
 export function fishCompletion(program: string, tree: CommandNode): string {
   const nodes = allCommands(tree);
   const paths = nodes

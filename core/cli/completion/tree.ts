@@ -2,15 +2,15 @@ import type { Argument, Command, Option } from 'commander';
 import { examplesOf } from '../commands/options.js';
 import type { Example } from '../commands/options.js';
 
-/** What stands in a place of the command line, for who completes it. */
+/** The kind of value that an argument or option takes. */
 export type ValueKind =
   | { readonly kind: 'none' }
   | { readonly kind: 'file' }
   | { readonly kind: 'words'; readonly words: readonly string[] }
-  /** What the daemon knows: `chorale complete NAME` prints it. */
+  /** Names from the daemon, printed by `chorale complete NAME`. */
   | { readonly kind: 'live'; readonly name: LiveName };
 
-/** What `chorale complete` can list. */
+/** The arguments of `chorale complete`. */
 export const LIVE_NAMES = ['keys', 'stats', 'services', 'groups', 'nodes'] as const;
 export type LiveName = (typeof LIVE_NAMES)[number];
 
@@ -34,7 +34,7 @@ export interface ArgumentNode {
   readonly value: ValueKind;
 }
 
-/** A command with everything below it, as help shows it. */
+/** A command and its subcommands. */
 export interface CommandNode {
   /** Without the program: `['quorum', 'status']`. */
   readonly path: readonly string[];
@@ -47,7 +47,7 @@ export interface CommandNode {
   readonly children: readonly CommandNode[];
 }
 
-/** The tree of a program's commands; hidden ones are not in it. */
+/** Hidden commands are omitted. */
 export function commandTree(command: Command, path: readonly string[] = []): CommandNode {
   const help = command.createHelp();
   return {
@@ -65,13 +65,13 @@ export function commandTree(command: Command, path: readonly string[] = []): Com
   };
 }
 
-/** Options that take a word, or do not, as a shell has to know them on the way through a line. */
+/** The options that a completion script must recognize to skip their values. */
 export interface OptionWords {
-  /** `PATH|-m`: of this command. */
+  /** Options of one command that take a value, as `PATH|-m`. */
   readonly valued: readonly string[];
-  /** Of the program: they may stand behind any command. */
+  /** Global options that take a value. They may follow any command. */
   readonly everywhere: readonly string[];
-  /** `PATH|-s`: has the name of such a one, and takes no word. */
+  /** Options without a value that shadow a global option, as `PATH|-s`. */
   readonly plain: readonly string[];
 }
 
@@ -89,7 +89,7 @@ export function optionWords(tree: CommandNode): OptionWords {
   return { valued: keys(true), everywhere, plain };
 }
 
-/** The command and all below it. */
+/** The command and all its subcommands. */
 export function allCommands(node: CommandNode): CommandNode[] {
   return [node, ...node.children.flatMap(allCommands)];
 }
@@ -126,7 +126,7 @@ function argumentKind(argument: Argument, path: readonly string[]): ValueKind {
   return valueKind(argument.name(), words ?? argument.argChoices);
 }
 
-/** Words of arguments that are checked by their command, for the sake of a better message. */
+/** Choices of arguments that the command validates itself, to give a better error message. */
 const WORDS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'cmap set': { type: ['i8', 'u8', 'i16', 'u16', 'i32', 'u32', 'i64', 'u64', 'flt', 'dbl', 'str', 'bin'] },
   'cmap clear': { what: ['knet', 'ipc', 'totem', 'schedmiss', 'all'] },

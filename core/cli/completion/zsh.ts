@@ -1,7 +1,7 @@
 import { allCommands } from './tree.js';
 import type { CommandNode, ValueKind } from './tree.js';
 
-/** The completion of a command tree for zsh: what `_arguments` understands, a function a command. */
+/** Generates a zsh completion script, with one `_arguments` function per command. */
 export function zshCompletion(program: string, tree: CommandNode): string {
   const functions = allCommands(tree).map((node) => functionOf(program, node));
   return `#compdef ${program}
@@ -73,14 +73,14 @@ function action(program: string, value: ValueKind): string {
     case 'words':
       return `(${value.words.join(' ')})`;
     case 'live':
-      // A blank first: called as it stands here.
+      // The leading space makes `_arguments` call the action unchanged.
       return ` _${program}_live ${value.name}`;
     case 'none':
       return ' ';
   }
 }
 
-/** What `_arguments` would take for its own. */
+/** Escapes the special characters of `_arguments`. */
 function plain(text: string): string {
   return text.replace(/[[\]:\\]/g, (char) => `\\${char}`);
 }

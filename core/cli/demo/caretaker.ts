@@ -3,8 +3,8 @@ import type { ChildProcessByStdio } from 'node:child_process';
 import type { Writable } from 'node:stream';
 
 /**
- * Waits for the end of the demonstration, however it ends, and for that of its nodes (they end with their standard
- * input, and remove their pid files), then removes the directory. It waits no longer than 10 s.
+ * Waits until the demo has exited, then up to 10 s for its nodes (they exit when their standard input closes, and remove their pid
+ * files), and then removes the directory.
  */
 const SCRIPT = [
   'cat >/dev/null',
@@ -13,7 +13,7 @@ const SCRIPT = [
   'rm -rf "$1"',
 ].join('\n');
 
-/** Removes the files of a demonstration even if that is killed. */
+/** Removes the demo's files even if the demo is killed. */
 export class Caretaker {
   private readonly shell: ChildProcessByStdio<Writable, null, null>;
   private readonly ended: Promise<void>;
@@ -30,7 +30,7 @@ export class Caretaker {
     });
   }
 
-  /** The nodes are gone: it has only to end. */
+  /** Call it after the nodes have exited. */
   finish(): Promise<void> {
     this.shell.stdin.end();
     return this.ended;

@@ -7,21 +7,19 @@ import type { DemoEvent } from './event-log.js';
 import { tellsOfTheCluster } from './log-line.js';
 import { OrderCheck } from './order-check.js';
 
-/** How often messages are given to the daemons. */
+/** Interval between batches of messages. */
 const TICK_MS = 20;
-/** Deliveries waiting to be compared before nothing more is sent. */
+/** Sending pauses while more deliveries than this wait to be compared. */
 const MOST_BACKLOG = 200_000;
-/** How long the last messages may take to be everywhere. */
+/** Timeout for the last messages to reach all nodes. */
 const SETTLE_MS = 5_000;
 
-/** What came out. */
 export interface Verdict {
   readonly good: boolean;
-  /** One line for the person. */
   readonly text: string;
 }
 
-/** The three nodes, what they send, and what is thought of it. */
+/** The three nodes, their load, and the check of the delivery order. */
 export class DemoCluster {
   readonly nodes: readonly DemoNode[];
   readonly check = new OrderCheck();
@@ -32,7 +30,6 @@ export class DemoCluster {
   private lastTick = 0;
   private due = 0;
 
-  /** @param tell takes what happens */
   constructor(
     places: LoopbackLayout,
     private readonly tell: (event: DemoEvent) => void,
@@ -73,7 +70,7 @@ export class DemoCluster {
     this.node(id).start();
   }
 
-  /** Whether exactly these nodes are up, on one ring, synchronized, and in the group together. */
+  /** Whether exactly these nodes are up, on one ring, synchronized, and members of the group. */
   isCluster(ids: readonly number[]): boolean {
     const wanted = ids.join(' ');
     const nodes = ids.map((id) => this.node(id));
@@ -85,7 +82,7 @@ export class DemoCluster {
     );
   }
 
-  /** Ends the sending, waits until what was sent is everywhere, and judges. */
+  /** Stops sending, waits until all nodes have delivered everything, and returns the verdict. */
   async judge(): Promise<Verdict> {
     this.rate = 0;
     const ids = this.up.map(({ id }) => id);
@@ -101,7 +98,7 @@ export class DemoCluster {
     return { good: true, text: `result: all nodes delivered the same order (${compared} messages${digest})` };
   }
 
-  /** Ends all nodes; resolves when no process is left. */
+  /** Resolves when all node processes have exited. */
   async stop(): Promise<void> {
     clearInterval(this.ticker);
     await Promise.all(this.nodes.map((node) => node.stop()));
@@ -123,7 +120,7 @@ export class DemoCluster {
 
   private tick(): void {
     const now = performance.now();
-    // What could not be sent in time is not made up for in one burst.
+    // Limit the burst that follows a delay.
     this.due = Math.min(this.due + (this.rate * (now - this.lastTick)) / 1000, this.rate / 4 + 1);
     this.lastTick = now;
     const count = Math.floor(this.due);

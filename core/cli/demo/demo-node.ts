@@ -21,36 +21,35 @@ import type { LogLine } from './log-line.js';
 import type { Delivery } from './order-check.js';
 
 const GROUP = 'demo';
-/** Between two tries to reach a daemon that is starting, and between two looks at its status. */
+/** Intervals of connection attempts to a starting daemon, and of status polls. */
 const RETRY_MS = 50;
 const STATUS_MS = 250;
-/** Multicasts under way before no more are asked for. */
+/** Limit of multicasts in flight. */
 const MOST_PENDING = 256;
-/** How long a node may take to leave before it is killed. */
+/** A node that has not left after this time is killed. */
 const STOP_DEADLINE_MS = 7000;
-/** Last lines of the log kept, to show when the node ends by itself. */
+/** Log lines to show when the node exits unexpectedly. */
 const KEPT_LINES = 12;
 
-/** What a node is doing, as the person sees it; `status` has what the daemon says. */
+/** The state of the node's process; `status` has the state that the daemon reports. */
 export type NodeLife = 'starting' | 'up' | 'stopping' | 'killed' | 'left' | 'failed';
 
-/** Who wants to know what happens to a node. */
 export interface NodeListener {
-  /** The node was told who is on the ring and in the group. */
+  /** The membership of the ring or of the group has changed. */
   changed(node: number, key: string, members: readonly number[]): void;
   delivered(node: number, delivery: Delivery): void;
   logged(node: number, line: LogLine): void;
-  /** The process has ended; `byItself` has why if nobody asked it to. */
+  /** The process has exited. `failure` is the cause of an unexpected exit. */
   ended(node: number, byItself?: string): void;
 }
 
 type DaemonProcess = ChildProcessByStdio<Writable, null, Readable>;
 
-/** One node of the demonstration: a choraled of its own, commanded and used as any client does. */
+/** One node of the demo: a choraled process, used through the ordinary client libraries. */
 export class DemoNode {
   life: NodeLife = 'left';
   status: NodeStatus | undefined;
-  /** Messages given to the daemon in this life of the node. */
+  /** Messages sent since the node was last started. */
   sent = 0;
   private delivered = 0;
   private pending = 0;
@@ -59,7 +58,7 @@ export class DemoNode {
   private ringId: string | undefined;
   private members: readonly number[] = [];
   private lastLines: string[] = [];
-  /** How it was asked to end. */
+  /** The state to enter on a requested exit. */
   private asked: 'killed' | 'left' | undefined;
 
   constructor(
@@ -84,7 +83,7 @@ export class DemoNode {
       [...process.execArgv, daemonFile(), '-f', '--with-stdin', ...this.daemonArguments()],
       {
         stdio: ['pipe', 'ignore', 'pipe'],
-        // Out of the terminal's reach: Ctrl-C and its closing are for the demonstration, which ends the nodes in order.
+        // Detached from the terminal, so that Ctrl-C and SIGHUP reach only the demo, which stops the nodes in order.
         detached: true,
         env: { ...process.env, CHORALE_RUN_DIR: this.places.runDirectory },
       },
@@ -103,13 +102,13 @@ export class DemoNode {
     void this.attend(child);
   }
 
-  /** Ends the process without a word, as a crash of the machine does. */
+  /** Simulates a crash. */
   kill(): void {
     this.asked = 'killed';
     this.child?.kill('SIGKILL');
   }
 
-  /** Leaves the ring politely. */
+  /** Leaves the ring gracefully. */
   leave(): void {
     if (this.child === undefined) return;
     this.asked = 'left';
@@ -117,7 +116,7 @@ export class DemoNode {
     this.child.kill('SIGTERM');
   }
 
-  /** Leaves, or is killed if that takes too long; resolves when the process is gone. */
+  /** Leaves the ring, with SIGKILL after a timeout. Resolves when the process has exited. */
   async stop(): Promise<void> {
     const { child } = this;
     if (child === undefined) return;
@@ -140,7 +139,7 @@ export class DemoNode {
     }
   }
 
-  /** Whether every message it sent has come back to it. */
+  /** Whether the node has delivered every message that it sent. */
   get hasAllOfItsOwn(): boolean {
     return this.pending === 0 && this.delivered === this.sent;
   }
@@ -153,7 +152,7 @@ export class DemoNode {
     return join(this.places.runDirectory, `choraled-${instanceOf(this.id)}.sock`);
   }
 
-  /** Looks after one life of the node: connects as soon as that works, then follows its status. */
+  /** Connects to the daemon as soon as it listens, joins the group, and polls its status. */
   private async attend(child: DaemonProcess): Promise<void> {
     const alive = (): boolean => this.child === child;
     const control = await untilConnected(alive, () => ControlClient.connect({ path: this.socket }));
@@ -169,7 +168,7 @@ export class DemoNode {
       await client.join(GROUP);
       if (alive() && this.life === 'starting') this.life = 'up';
     } catch (error) {
-      // The connection ends with the daemon, whose end is told elsewhere.
+      // The daemon has exited, which `ended` reports.
       if (!(error instanceof CsError)) throw error;
     }
   }
@@ -196,7 +195,7 @@ export class DemoNode {
     }
     if (event.kind === 'ring') this.ringId = formatRingId(event.ringId);
     else this.members = event.members.map(({ nodeId }) => nodeId);
-    // The ring is told behind the first change of the group; nothing is delivered in between.
+    // The ring event follows the first group change; nothing is delivered in between.
     if (this.ringId === undefined) return;
     this.listener.changed(this.id, `ring ${this.ringId} with ${this.members.join(' ')}`, this.members);
   }
@@ -221,13 +220,13 @@ export class DemoNode {
   }
 }
 
-/** This file is core/cli/demo/demo-node.ts, or .js in a build; the daemon's stands beside its folder. */
+/** The daemon is in the parent folder, with the extension of this file: .ts, or .js in a build. */
 function daemonFile(): string {
   const self = fileURLToPath(import.meta.url);
   return fileURLToPath(new URL(`../choraled${self.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url));
 }
 
-/** Tries again as long as the daemon is not ready; undefined if it ends first. */
+/** Retries until the daemon is ready; undefined if it exits first. */
 async function untilConnected<T>(alive: () => boolean, attempt: () => Promise<T>): Promise<T | undefined> {
   while (alive()) {
     try {

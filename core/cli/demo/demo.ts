@@ -11,8 +11,8 @@ import type { DemoOptions } from './options.js';
 import { eventLine, runPlain } from './plain-run.js';
 
 /**
- * Runs a cluster of three production daemons on this machine, by a person at a terminal or, without one, by itself for
- * a bounded time. Resolves to whether all nodes delivered the same order; no process and no file is left then.
+ * Runs three production daemons on this machine: interactively on a terminal, otherwise for a bounded time. Resolves to whether all
+ * nodes delivered the same order, and leaves no process or file behind.
  */
 export async function runDemo(options: DemoOptions): Promise<boolean> {
   const stop = new AbortController();

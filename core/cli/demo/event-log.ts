@@ -1,18 +1,18 @@
-/** Something that happened, and the nodes that told of it (none: the person did it). */
+/** An event and the nodes that logged it; none for an action of the user. */
 export interface DemoEvent {
-  /** Since the start of the demonstration. */
+  /** Since the start of the demo. */
   readonly atMs: number;
   readonly nodes: readonly number[];
   readonly text: string;
 }
 
-/** Nodes tell of one change within this time of each other. */
+/** Equal events of different nodes within this time are merged. */
 const SAME_CHANGE_MS = 3000;
-/** Events looked through for the same one of another node. */
+/** Number of recent events searched for a match. */
 const LOOK_BACK = 8;
 const KEPT = 200;
 
-/** The last events; what several nodes say alike is one. */
+/** The most recent events, with equal events of several nodes merged. */
 export class EventLog {
   private events: DemoEvent[] = [];
 

@@ -6,12 +6,12 @@ import { Screen } from '../commands/screen.js';
 import { view } from './view.js';
 
 const FRAME_MS = 200;
-/** What the key for the speed goes through: messages per second and node. */
+/** The rates that the s key cycles through, in messages per second per node. */
 const RATES: readonly number[] = [100, 500, 2000, 0, 10];
 const MOST_EVENTS = 100;
 const CTRL_C = '\u0003';
 
-/** The demonstration for a person at a terminal, until they quit. */
+/** Runs the interactive demo until the user quits. */
 export async function runLive(
   cluster: DemoCluster,
   options: { readonly rate: number },
@@ -24,7 +24,7 @@ export async function runLive(
     screen.leave();
     if (process.stdin.isTTY) process.stdin.setRawMode(false);
   };
-  // Whatever ends the process, a bug included, the terminal is as it was.
+  // Restore the terminal however the process exits.
   process.on('exit', giveBack);
   process.stdin.setRawMode(true).resume();
   screen.enter();
@@ -40,7 +40,7 @@ export async function runLive(
   return cluster.judge();
 }
 
-/** Draws, and does what the keys say. */
+/** Draws the screen and handles keys. */
 class Controls {
   private leaving = false;
   private quit: () => void = () => undefined;
@@ -52,7 +52,7 @@ class Controls {
     private readonly screen: Screen,
   ) {}
 
-  /** Resolves when the person quits, or `stop` is aborted. */
+  /** Resolves when the user quits or `stop` is aborted. */
   async run(stop: AbortSignal): Promise<void> {
     const { stdin, stdout } = process;
     const frames = setInterval(this.draw, FRAME_MS);
@@ -77,7 +77,7 @@ class Controls {
 
   private readonly typed = (bytes: Buffer): void => {
     const text = bytes.toString();
-    // Arrow keys and the like come as escape sequences, which mean nothing here.
+    // Ignore escape sequences, such as arrow keys.
     if (text.startsWith('\u001b')) return;
     for (const key of text) this.key(key);
     this.draw();

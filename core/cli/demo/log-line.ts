@@ -1,4 +1,3 @@
-/** A line of a node's log. */
 export interface LogLine {
   readonly severity: string;
   readonly subsystem: string;
@@ -7,14 +6,14 @@ export interface LogLine {
 
 const SEVERE = new Set(['emerg', 'alert', 'crit', 'error']);
 
-/** Reads what the daemon writes on standard error without timestamps. What is not from its log counts as an error. */
+/** Parses a line of the daemon's standard error, without a timestamp. A line in any other format counts as an error. */
 export function readLogLine(line: string): LogLine {
   const [, severity, subsystem, text] = /^(\w+) +\[(\S+) *\] (.*)$/.exec(line) ?? [];
   if (severity === undefined) return { severity: 'error', subsystem: '', text: line };
   return { severity, subsystem: subsystem!, text: text! };
 }
 
-/** Whether a line tells of the life of the cluster: who came and left, and why. */
+/** Whether a line reports an error, a membership change or its cause. */
 export function tellsOfTheCluster({ severity, subsystem, text }: LogLine): boolean {
   if (SEVERE.has(severity)) return true;
   if (subsystem === 'TOTEM') return severity === 'notice' || severity === 'warning';

@@ -1,9 +1,8 @@
-/** How the demonstration runs. */
 export interface DemoOptions {
   /** Plain lines and a bounded run, also on a terminal. */
   readonly plain: boolean;
   /** How long the plain run sends, in seconds. */
   readonly seconds: number;
-  /** Messages per second and node. */
+  /** Messages per second per node. */
   readonly rate: number;
 }

@@ -1,75 +1,73 @@
 import { createHash } from 'node:crypto';
 
-/** A message as it was delivered. */
 export interface Delivery {
-  /** The sending node, and the message's number in its sender's life, from 1. */
+  /** The sending node, and the message's sequence number since that node started, from 1. */
   readonly sender: number;
   readonly number: number;
   readonly data: Uint8Array;
 }
 
-/** Where a node is in the common order. */
+/** A node's position in the total order. */
 export interface Progress {
-  /** The epoch it is in. */
   readonly epoch: string;
-  /** Messages it has delivered in this epoch. */
+  /** Messages delivered in this epoch. */
   readonly position: number;
-  /** The last position that all nodes of the epoch have reached: `digest` is for it. */
+  /** The last position that all nodes of the epoch have reached. */
   readonly commonPosition: number;
-  /** This node's own, in hexadecimal. */
+  /** This node's digest at `commonPosition`, in hexadecimal. */
   readonly digest: string;
 }
 
-/** A node's way through one epoch. */
+/** A node's deliveries in one epoch. */
 interface Track {
   /** Digest after each message that is not compared yet. */
   readonly pending: string[];
-  /** At the last position compared. */
+  /** Digest at the last compared position. */
   compared: string;
   latest: string;
   length: number;
-  /** The epoch it went to; missing while it is in this one. */
+  /** The node's next epoch; absent while it is in this one. */
   next?: string;
 }
 
-/** A stretch of the order in which neither ring nor group changes. */
+/** A part of the order in which neither the ring nor the group changes. */
 interface Epoch {
   readonly key: string;
-  /** Nodes that are told of it. */
+  /** The members of the epoch. */
   readonly awaited: Set<number>;
   readonly tracks: Map<number, Track>;
   /** Positions at which all awaited nodes were compared. */
   compared: number;
-  /** Pairs of nodes that differ, with the sentence that says so. */
+  /** Pairs of nodes whose orders differ, with the error text. */
   readonly differences: Map<string, { readonly nodes: readonly [number, number]; readonly text: string }>;
 }
 
 const SHOWN_DIGITS = 16;
-/** Epochs kept for nodes that have not been told of them yet; older ones nobody is in any more are forgotten. */
+/** Epochs are kept for nodes that have not reached them yet. Beyond this limit, the oldest unused ones are dropped. */
 const MOST_EPOCHS = 32;
 
 /**
- * Holds the orders in which nodes deliver against each other, message by message.
+ * Compares the delivery orders of the nodes, message by message.
  *
- * The order is cut into epochs: a new one begins at each change of the ring or of the group, and its key (ring id and
- * members) is the same at every node that is told of the change. Within an epoch each node keeps a running digest: the
- * hash of the digest before, the sender, the number and the bytes; it starts with the epoch's key. Nodes are compared at
- * equal positions of equal epochs. A node that starts again takes part from the epoch that its own join begins.
+ * The order is divided into epochs. Each change of the ring or the group starts one, whose key (ring id and members) is the same on
+ * all of its nodes. Within an epoch each node keeps a running digest, seeded with the key: the hash of the previous digest, the
+ * sender, the number and the data. Nodes are compared at equal positions of the same epoch. A restarted node takes part from the epoch
+ * that its join starts.
  *
- * Nodes that go from one epoch to the same next one must have delivered the same in it (virtual synchrony). Nodes that a
- * partition parts may end their last common epoch differently; so a difference counts when they stay together.
+ * Nodes that move from one epoch to the same next one must have delivered the same messages in it (virtual synchrony). Nodes that a
+ * partition separates may end their last common epoch differently, so a difference counts only if they stay together.
  */
 export class OrderCheck {
   private readonly epochs = new Map<string, Epoch>();
-  /** By node: the epoch it is in. */
+  /** The current epoch, by node. */
   private readonly current = new Map<number, string>();
   /** By node and sender: the number delivered last in the epoch. */
   private readonly numbers = new Map<number, Map<number, number>>();
   private readonly proven: string[] = [];
-  /** Messages that two or more nodes, all that should have them, delivered at the same place. */
+  /** Messages that were compared on two or more nodes. */
   compared = 0;
 
-  /** A node was told of a change. `members` are all nodes that are told of it. */
+  /** `node` has delivered a membership change. All of `members` are expected to deliver it. */
   begin(node: number, key: string, members: readonly number[]): void {
     const before = this.current.get(node);
     if (before === key) return;
@@ -86,7 +84,6 @@ export class OrderCheck {
     this.forgetOldest();
   }
 
-  /** A node delivered a message. */
   deliver(node: number, { sender, number, data }: Delivery): void {
     const epoch = this.epochOf(node);
     const track = epoch?.tracks.get(node);
@@ -101,7 +98,7 @@ export class OrderCheck {
     this.compare(epoch);
   }
 
-  /** A node is gone: nothing more is expected of it. */
+  /** Expects no more deliveries from a node. */
   gone(node: number): void {
     this.current.delete(node);
     for (const epoch of [...this.epochs.values()]) {
@@ -112,7 +109,7 @@ export class OrderCheck {
     }
   }
 
-  /** Where a node is; missing before it is told who is there. */
+  /** Undefined before the node's first membership change. */
   progress(node: number): Progress | undefined {
     const epoch = this.epochOf(node);
     const track = epoch?.tracks.get(node);
@@ -125,13 +122,13 @@ export class OrderCheck {
     };
   }
 
-  /** What is wrong, in sentences; empty as long as all is well. */
+  /** Descriptions of the violations found so far. */
   get faults(): readonly string[] {
     const open = [...this.epochs.values()].flatMap((epoch) => [...epoch.differences.values()].map(({ text }) => text));
     return [...this.proven, ...open];
   }
 
-  /** Whether these nodes are in one epoch and have delivered equally much of it. */
+  /** Whether these nodes are at the same position of the same epoch. */
   isSettled(nodes: readonly number[]): boolean {
     const places = nodes.map((node) => this.progress(node));
     return places.every(
@@ -151,7 +148,7 @@ export class OrderCheck {
     return key === undefined ? undefined : this.epochs.get(key);
   }
 
-  /** Within an epoch a sender's messages come without gap and without repetition. */
+  /** Within an epoch, a sender's messages must have no gaps or duplicates. */
   private checkNumber(node: number, sender: number, number: number): void {
     const seen = this.numbers.get(node)!;
     const last = seen.get(sender);

@@ -5,26 +5,25 @@ import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { DemoNode } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
 
-/** What everything besides the sending may take together: with the default it ends within 60 s, whatever happens. */
+/** Time allowed in addition to the sending phases. With the default length, a run always ends within 60 s. */
 const BESIDES_MS = 30_000;
-/** How long a change of the membership may take on a busy machine. */
+/** Timeout of a membership change, generous for a busy machine. */
 const CHANGE_MS = 30_000;
 const LOOK_MS = 50;
 const LINE_MS = 1000;
-/** The node that is killed and started again. */
+/** The node that is killed and restarted. */
 const VICTIM = 3;
 
 /** Prints a line that begins with the time since the start. */
 export type PrintAt = (atMs: number, text: string) => void;
 
-/** An event as a line. */
 export function eventLine({ nodes, text }: DemoEvent): string {
   return nodes.length === 0 ? text : `[${nodes.join(' ')}] ${text}`;
 }
 
 /**
- * The demonstration without a person: the cluster forms, sends, loses a node, and takes it back. Resolves to what came
- * out, also when it did not go as it should. It ends after `seconds` and the time the changes take.
+ * Runs the non-interactive demo: the cluster forms, sends, loses a node and readmits it. A failure resolves to a verdict too. It takes
+ * `seconds` plus the time of the membership changes.
  */
 export async function runPlain(
   cluster: DemoCluster,
@@ -57,7 +56,7 @@ export async function runPlain(
   }
 }
 
-/** The state of the cluster in one line: nodes of one state and ring together, their figures in the order of the nodes. */
+/** The cluster's state in one line, with nodes grouped by state and ring. */
 export function summary(cluster: DemoCluster): string {
   const groups = new Map<string, DemoNode[]>();
   for (const node of cluster.nodes) {

@@ -4,7 +4,6 @@ import type { NodeLife } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
 import type { Progress } from './order-check.js';
 
-/** One node as the view shows it. */
 export interface NodeView {
   readonly id: number;
   readonly address: string;
@@ -14,14 +13,13 @@ export interface NodeView {
   readonly progress: Progress | undefined;
 }
 
-/** Everything the view shows. */
 export interface DemoModel {
   readonly elapsedMs: number;
   readonly nodes: readonly NodeView[];
   /** Messages compared so far. */
   readonly compared: number;
   readonly faults: readonly string[];
-  /** Messages per second and node. */
+  /** Messages per second per node. */
   readonly rate: number;
   /** The next digit asks a node to leave. */
   readonly leaving: boolean;
@@ -32,7 +30,7 @@ export interface DemoModel {
 interface Column {
   readonly title: string;
   readonly width: number;
-  /** Columns with a higher number go first when the terminal is narrow. */
+  /** On a narrow terminal, the columns with the highest rank are dropped first. */
   readonly rank: number;
   readonly right?: true;
   cell(node: NodeView): string;
@@ -51,7 +49,7 @@ const COLUMNS: readonly Column[] = [
   { title: 'delivered/s', width: 11, rank: 3, right: true, cell: ({ status }) => rate(status?.rates.delivered) },
 ];
 
-/** The lines of a frame for a terminal of this size; the last one tells the keys. */
+/** Renders a frame for a terminal of this size. The last line lists the keys. */
 export function view(model: DemoModel, width: number, height: number, style: Style): string[] {
   const roomy = height >= 20;
   const gap = roomy ? [''] : [];
@@ -91,7 +89,7 @@ function table(nodes: readonly NodeView[], width: number, style: Style): string[
   ];
 }
 
-/** As many columns as fit, the less important ones left out. */
+/** Drops the least important columns until the rest fit. */
 function fitting(width: number): readonly Column[] {
   for (let rank = 5; rank > 0; rank--) {
     const columns = COLUMNS.filter((column) => column.rank <= rank);

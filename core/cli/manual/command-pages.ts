@@ -4,10 +4,9 @@ import { EXAMPLES } from './examples.js';
 import { ManualPage } from './roff.js';
 import { tableRows } from './tables.js';
 
-/** What pages are made from besides the tree. */
 export interface ManualSources {
   readonly version: string;
-  /** docs/reference/commands.md: the equivalents of Corosync's tools, and what JSON looks like. */
+  /** docs/reference/commands.md, for the equivalents of Corosync's tools and the JSON formats. */
   readonly commandsText: string;
 }
 
@@ -25,7 +24,7 @@ const FILES: readonly (readonly [name: string, text: string])[] = [
   ['/etc/corosync/authkey', 'The key of an encrypted cluster, see chorale-keygen(1).'],
 ];
 
-/** chorale(1), and a page for each command below it: `chorale-quorum(1)` has all of `chorale quorum`. */
+/** chorale(1), and one page per top-level command: chorale-quorum(1) covers all of `chorale quorum`. */
 export function commandPages(root: CommandNode, sources: ManualSources): ManualPage[] {
   const families = root.children.filter(({ path }) => path[0] !== 'help');
   return [mainPage(root, families, sources), ...families.map((family) => familyPage(family, sources))];
@@ -65,7 +64,7 @@ function mainPage(root: CommandNode, families: readonly CommandNode[], sources: 
 function familyPage(family: CommandNode, sources: ManualSources): ManualPage {
   const name = family.path[0]!;
   const page = new ManualPage(`chorale-${name}`, 1, family.summary, sources.version);
-  // With arguments it does something by itself, whether there are commands below it or not.
+  // A command with arguments has an action of its own, even if it has subcommands.
   const isCommand = family.children.length === 0 || family.arguments.length > 0;
   const commands = [...(isCommand ? [family] : []), ...family.children];
   page.heading('Synopsis');
@@ -145,7 +144,7 @@ function surroundings(page: ManualPage): void {
   for (const [name, text] of FILES) page.entry(name, text);
 }
 
-/** Help begins small and ends without a dot. */
+/** Help texts start in lower case and have no period. */
 function sentence(text: string): string {
   const whole = text.charAt(0).toUpperCase() + text.slice(1);
   return /[.?!]$/.test(whole) ? whole : `${whole}.`;

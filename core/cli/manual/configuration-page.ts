@@ -3,7 +3,7 @@ import { DIRECTIVES } from '../../config/directives/index.js';
 import type { Directive } from '../../config/directives/index.js';
 import { ManualPage } from './roff.js';
 
-/** choraled.conf(5): every directive, from the same list that checks them. */
+/** choraled.conf(5), generated from the table that validates the directives. */
 export function configurationPage(version: string): ManualPage {
   const page = new ManualPage('choraled.conf', 5, 'the configuration of a cluster node', version);
   page.heading('Description');
@@ -36,7 +36,7 @@ const EXAMPLE = [
   '}',
 ];
 
-/** In the order of the list. */
+/** In the order of the table. */
 function sections(): Map<string, Directive[]> {
   const found = new Map<string, Directive[]>();
   for (const directive of DIRECTIVES) {

@@ -13,7 +13,7 @@ const SIGNALS: readonly (readonly [names: string, text: string])[] = [
   ['SIGUSR2', 'Write the state of the node to the log.'],
 ];
 
-/** What each exit code means; the type makes sure that none is missing. */
+/** The type ensures that no exit code is missing. */
 const MEANINGS: Readonly<Record<keyof typeof DaemonExit, string>> = {
   OK: 'Normal end: a signal, `chorale leave`, or a shutdown by cfg.',
   USAGE: 'Wrong use of the command line, the UDP port cannot be had, or the native addon does not load.',
@@ -29,7 +29,7 @@ const MEANINGS: Readonly<Record<keyof typeof DaemonExit, string>> = {
   SERVICE_ENGINE: 'A service engine cannot start, or the quorum configuration is wrong.',
 };
 
-/** Codes that have no name among those. */
+/** Exit codes that are not in `DaemonExit`. */
 const OTHERS: readonly (readonly [code: number, text: string])[] = [
   [KILLED, 'Another node has ended this one: `chorale cfg kill`, or corosync-cfgtool(8) with -k.'],
 ];
@@ -74,7 +74,7 @@ export function daemonPage(version: string): ManualPage {
   return page;
 }
 
-/** Ascending, a code once. */
+/** In ascending order, without duplicates. */
 function exitTexts(): [number, string][] {
   const codes = new Map<number, string>(OTHERS);
   for (const name of Object.keys(DaemonExit) as (keyof typeof DaemonExit)[])

@@ -1,11 +1,11 @@
-/** Text of a manual page in the man(7) language. Everything given to it is plain text, with `code` in backquotes. */
+/** Builds a manual page in the man(7) language from plain text, with `code` in backquotes. */
 export class ManualPage {
   private readonly lines: string[] = [];
 
   /**
    * @param name `chorale-quorum`
    * @param section 1 commands, 5 files, 8 daemons
-   * @param summary what stands behind the dash under NAME
+   * @param summary the text after the dash in the NAME section
    */
   constructor(
     readonly name: string,
@@ -16,7 +16,7 @@ export class ManualPage {
     this.lines.push(
       '.\\" Made from the command tree: change that, and build again.',
       `.TH ${quoted(name.toUpperCase())} ${section} "" ${quoted(`Chorale ${version}`)} "Chorale"`,
-      // Long words are paths and keys: they are not cut, and lines are not stretched.
+      // No hyphenation or justification, because long words are paths and keys.
       '.nh',
       '.ad l',
     );
@@ -39,21 +39,21 @@ export class ManualPage {
     return this.line('.PP').line(inline(text));
   }
 
-  /** A term with its explanation below it, to the right. */
+  /** A term with an indented explanation. */
   entry(term: string, text: string): this {
     return this.line('.TP')
       .line(`\\fB${escaped(term)}\\fP`)
       .line(inline(text));
   }
 
-  /** Lines as they are. */
+  /** Preformatted lines. */
   example(lines: readonly string[]): this {
     this.line('.PP').line('.RS 4').line('.nf');
     for (const text of lines) this.line(guarded(escaped(text)));
     return this.line('.fi').line('.RE');
   }
 
-  /** A command line: the first words bold, what a person fills in italic. */
+  /** A command line, with the command in bold and placeholders in italics. */
   synopsis(command: string, rest: readonly string[]): this {
     return this.line('.PP').line([`\\fB${escaped(command)}\\fP`, ...rest.map(placeholder)].join(' '));
   }
@@ -78,7 +78,7 @@ function inline(text: string): string {
   return guarded(parts.join(''));
 }
 
-/** A line that begins with a dot or an apostrophe would be a request. */
+/** A line that starts with a dot or an apostrophe would be a roff request. */
 function guarded(text: string): string {
   return /^[.']/.test(text) ? `\\&${text}` : text;
 }

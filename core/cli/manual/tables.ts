@@ -1,4 +1,4 @@
-/** The rows of a Markdown document's tables: their cells, without the rows that draw. */
+/** The cells of all table rows in a Markdown document, without the delimiter rows. */
 export function tableRows(markdown: string): string[][] {
   return markdown
     .split('\n')

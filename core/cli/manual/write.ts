@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { manualPages } from './pages.js';
 
-// Part of the build: this file is dist/core/cli/manual/write.js then.
+// The build runs this file as dist/core/cli/manual/write.js.
 const root = new URL('../../../../', import.meta.url);
 const directory = new URL('dist/man/', root);
 mkdirSync(directory, { recursive: true });

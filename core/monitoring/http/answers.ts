@@ -8,10 +8,10 @@ import type { HttpAnswers } from './http-service.js';
 import { operate, pageStates, pluginMetrics, pluginRoutes } from './plugin-answers.js';
 import type { ClusterPicture, Part } from './questions.js';
 
-/** Things of a kind that the page shows: a person reads no more, and the ring does not wait for them. */
+/** Entries per list on the page. The limit bounds the time that a snapshot blocks the ring. */
 const SHOWN = 200;
 
-/** Programs whose names are looked up for one picture; the next has more. */
+/** Process names looked up per snapshot; later snapshots fill in the rest. */
 const NAMES = 50;
 
 export interface AnswerSources {
@@ -21,7 +21,7 @@ export interface AnswerSources {
   quorumConfig(): QuorumConfig;
 }
 
-/** What the daemon tells the thread that serves HTTP. Each is a look at what is there: nothing is asked of the ring. */
+/** Answers the HTTP thread's queries from local state. None of them uses the ring. */
 export function httpAnswers({ node, overview, log, quorumConfig }: AnswerSources): HttpAnswers {
   return {
     alive: () => null,
@@ -39,7 +39,7 @@ export function httpAnswers({ node, overview, log, quorumConfig }: AnswerSources
   };
 }
 
-/** Why programs should not count on this node; undefined: they can. */
+/** The reason why the node is not ready; undefined if it is. */
 function notReady(node: ChoraleNode, config: QuorumConfig): string | undefined {
   const { state } = node;
   if (state === 'synchronizing') return 'services are being synchronized after a change of members';
@@ -74,7 +74,7 @@ function plainMembers(node: ChoraleNode): readonly number[] {
   const { said = {} } = (node.host.service('tuning')?.dump() ?? {}) as {
     readonly said?: Readonly<Record<string, unknown>>;
   };
-  // Before the ring serves they may all have more to say.
+  // Until the ring is operational, announcements may still arrive.
   return node.state === 'operational' ? node.members.filter((nodeId) => said[nodeId] === undefined) : [];
 }
 

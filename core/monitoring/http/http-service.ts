@@ -6,27 +6,26 @@ import type { NativeAddon } from '../../platform/native.js';
 import type { Answered, Asked, Questions, QuestionName } from './questions.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);
-/** Texts of a few hundred kilobytes are all that it holds. */
+/** The thread holds only responses of a few hundred kilobytes. */
 const MEMORY = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };
-/** Before a thread that has died is started again. */
+/** Delay before a dead thread is restarted. */
 const PAUSE_MS = 5000;
 
-/** How the daemon answers each question. */
 export type HttpAnswers = {
   readonly [Name in QuestionName]: (
     question: Questions[Name]['question'],
   ) => Questions[Name]['answer'] | Promise<Questions[Name]['answer']>;
 };
 
-/** What the thread says besides its questions. */
+/** A log line from the HTTP thread. */
 export interface ThreadNews {
   readonly severity: 'info' | 'error';
   readonly text: string;
 }
 
 /**
- * Metrics, health and the page, served by a thread of its own: connections, texts and whoever asks too much are its matter, and the
- * ring's loop only gives a few pictures a second.
+ * Serves metrics, health checks and the web page on a worker thread. The thread handles connections, formatting and rate limits, so
+ * the ring's event loop only takes a few snapshots per second.
  */
 export class HttpService {
   private thread: Worker | undefined;
@@ -40,7 +39,7 @@ export class HttpService {
     private readonly log: Logger,
   ) {}
 
-  /** Never throws: the node goes on without HTTP, and it is tried again. */
+  /** Never throws: on failure the node runs without HTTP and retries. */
   start(): void {
     try {
       this.begin();
@@ -57,7 +56,7 @@ export class HttpService {
   }
 
   private begin(): void {
-    // The daemon's real-time priority is for the ring.
+    // The thread must not inherit the daemon's real-time priority.
     this.native.setChildrenOrdinary(true);
     try {
       const thread = new Worker(MAIN, { workerData: this.config, resourceLimits: MEMORY, name: 'http' });
@@ -89,7 +88,7 @@ export class HttpService {
       const answer = this.answers[name] as (question: unknown) => unknown;
       say({ id, answer: await answer(question) });
     } catch (error) {
-      // Also of an answer that cannot be sent.
+      // This also catches an answer that cannot be cloned.
       say({ id, failure: messageOf(error) });
     }
   }

@@ -57,7 +57,7 @@ export function pageStates(services: readonly HostedService[], limit: number): [
     ]);
 }
 
-/** Has a plugin start an operation. Rejects with the reason for which the plugin refuses. */
+/** Starts an operation of a plugin. Rejects with the plugin's reason if it refuses. */
 export async function operate(node: ChoraleNode, { service, request, from }: Operation, log: Logger): Promise<null> {
   const { operation, name } = request;
   const operations = node.host.service(service)?.plugin.monitoring?.operations ?? {};

@@ -4,11 +4,11 @@ import type { LinkFailures, TimedLinkChange } from '../overview/link-history.js'
 import type { ChangeDurations, RingChange } from '../overview/ring-history.js';
 import type { Metric, Sample } from './metrics/exposition.js';
 
-/** What the thread that serves HTTP asks the daemon, and what it is answered. */
+/** The HTTP thread's queries to the main thread, and their answers. */
 export interface Questions {
-  /** Whether the event loop runs: any answer says so. */
+  /** Any answer proves that the event loop runs. */
   readonly alive: { readonly question: null; readonly answer: null };
-  /** Why the node serves nobody now; undefined: it does. */
+  /** The reason why the node is not ready; undefined if it is. */
   readonly ready: { readonly question: null; readonly answer: string | undefined };
   readonly node: { readonly question: null; readonly answer: NodePicture };
   readonly cluster: { readonly question: null; readonly answer: ClusterPicture };
@@ -18,28 +18,28 @@ export interface Questions {
 
 export type QuestionName = keyof Questions;
 
-/** The numbers of a node. */
+/** The input of the metrics. */
 export interface NodePicture {
   readonly overview: Overview;
   readonly durations: ChangeDurations;
   readonly linkFailures: readonly LinkFailures[];
   readonly pluginMetrics: readonly SampledMetric[];
-  /** Milliseconds of the daemon's loop that the picture cost. */
+  /** Milliseconds of the daemon's event loop that the snapshot took. */
   readonly costMs: number;
 }
 
-/** All that the page shows. */
+/** The input of the web page. */
 export interface ClusterPicture {
-  /** With the first of many clients and groups. */
+  /** Its lists of clients and groups are truncated. */
   readonly overview: Overview;
-  /** How many there are. */
+  /** The lengths of those lists before truncation. */
   readonly counts: { readonly clients: number; readonly groups: number };
   readonly history: readonly RingChange[];
   readonly linkChanges: readonly TimedLinkChange[];
   readonly warnings: readonly string[];
-  /** Members that understand no more than Corosync does: its nodes, and those of an older version. */
+  /** Members without Chorale's protocol extensions: Corosync nodes and older versions. */
   readonly plainMembers: readonly number[];
-  /** By resource; missing without the service, as the others. */
+  /** By name; absent if the service is not loaded. */
   readonly locks?: Part;
   readonly checkpoints?: Part;
   /** The services that have a section on the page. The state of each is a further member, under the service's name. */
@@ -47,7 +47,7 @@ export interface ClusterPicture {
   readonly costMs: number;
 }
 
-/** The first entries of a service's state, which may have any number. */
+/** The first entries of a service's state, which is unbounded. */
 export interface Part {
   readonly entries: Readonly<Record<string, unknown>>;
   readonly more: boolean;
@@ -67,7 +67,7 @@ export interface PluginRoutes {
 export interface Operation {
   readonly service: string;
   readonly request: OperationRequest;
-  /** The address of who wants it. */
+  /** The client's address. */
   readonly from: string;
 }
 

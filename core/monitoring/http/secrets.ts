@@ -10,7 +10,7 @@ export interface TlsFiles {
   readonly ca?: Buffer;
 }
 
-/** The word that clients have to know. Throws an Error that says what to do. */
+/** Reads a bearer token. Throws an Error that gives the remedy. */
 export function readToken(file: string, directive = 'http_token_file'): string {
   const token = read(directive, file).toString('utf8').trim();
   if (token.length >= TOKEN_LEAST && /^[\x21-\x7e]+$/.test(token)) return token;
@@ -27,7 +27,7 @@ export function readTls({ certFile, keyFile, caFile }: HttpTlsConfig): TlsFiles 
   };
 }
 
-/** Throws an Error that says what is wrong with the files that the configuration names. */
+/** Throws an Error if a configured token or certificate file is unusable. */
 export function checkHttpFiles({ tokenFile, adminTokenFile, tls }: HttpConfig): void {
   const token = tokenFile && readToken(tokenFile);
   if (adminTokenFile !== undefined && readToken(adminTokenFile, 'http_admin_token_file') === token) {

@@ -4,20 +4,20 @@ import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { RecentLine } from '../../log/recent-lines.js';
 
-/** In the state directory: where corosync-blackbox has qb-blackbox read. */
+/** The file in the state directory that corosync-blackbox passes to qb-blackbox. */
 const FLIGHT_DATA_FILE = 'fdata';
 
-/** libqb's ring is a number of whole pages; 64 KiB is one on every machine. */
+/** libqb's ring buffer consists of whole pages, and 64 KiB is a multiple of every page size. */
 const PAGE = 65536;
 const HEADER = 40;
 const CHUNK_HEADER = 8;
 const CHUNK_MAGIC = 0xa1a1a1a1;
-/** libqb refuses longer messages: the format, the text and their ends. */
+/** libqb rejects longer messages. The limit includes the format, the text and their terminators. */
 const MESSAGE_MOST = 512;
 const FORMAT = '%s\0';
 const TEXT_MOST = MESSAGE_MOST - FORMAT.length - 1;
 
-/** The log's last lines in a file that corosync-blackbox prints. */
+/** Writes the most recent log lines to the file that corosync-blackbox prints. */
 export class FlightData {
   private writing = false;
 
@@ -27,7 +27,7 @@ export class FlightData {
     private readonly log: Logger,
   ) {}
 
-  /** The file is written aside and then takes its place: whoever reads meanwhile has the one before. */
+  /** Replaces the file atomically, so that a concurrent reader gets the previous version. */
   keep(): void {
     if (this.writing) return;
     this.writing = true;
@@ -41,11 +41,11 @@ export class FlightData {
   }
 }
 
-/** A black box of version 2 around a ring of version 1: a chunk for each line, from the ring's beginning. */
+/** Encodes a libqb blackbox of version 2 around a ring buffer of version 1, with the chunks from offset 0. */
 export function flightData(lines: readonly RecentLine[]): Uint8Array {
   const chunks = lines.flatMap(chunksOf);
   const used = chunks.reduce((sum, { length }) => sum + length, 0);
-  // The word behind the last chunk has to be free: where the ring is full it would be its first.
+  // The word after the last chunk must be free: in a full ring buffer it would wrap around to the first chunk.
   const ringBytes = Math.ceil((used + CHUNK_HEADER) / PAGE) * PAGE;
   const file = Buffer.alloc(HEADER + ringBytes);
   [0, 0xccbbccbb, 0xbbccbbcc, 2, 0].forEach((word, i) => file.writeUInt32LE(word, i * 4));
@@ -61,7 +61,7 @@ export function flightData(lines: readonly RecentLine[]): Uint8Array {
   return file;
 }
 
-/** Its severity, subsystem, time and text. What is too long for one message goes on in the next. */
+/** Encodes a line's severity, subsystem, time and text. A long text continues in further chunks. */
 function chunksOf({ rank, subsystem, timeMs, text }: RecentLine): Buffer[] {
   return piecesOf(Buffer.from(text.replaceAll('\0', ' '))).map((piece) => {
     const name = Buffer.from(`${subsystem}\0`);
@@ -70,7 +70,7 @@ function chunksOf({ rank, subsystem, timeMs, text }: RecentLine): Buffer[] {
     const chunk = Buffer.alloc(CHUNK_HEADER + Math.ceil(length / 4) * 4);
     chunk.writeUInt32LE(length, 0);
     chunk.writeUInt32LE(CHUNK_MAGIC, 4);
-    // A line number and tags, which these lines have not, then the severity: syslog's, as everywhere in libqb.
+    // The line number and tags stay 0. The syslog severity follows.
     let at = CHUNK_HEADER + 8;
     at = chunk.writeUInt8(rank, at);
     at = chunk.writeUInt32LE(name.length, at);
@@ -83,7 +83,7 @@ function chunksOf({ rank, subsystem, timeMs, text }: RecentLine): Buffer[] {
   });
 }
 
-/** Cuts a text between characters. libqb cannot show an empty one. */
+/** Splits a text at character boundaries. libqb cannot print an empty text. */
 function piecesOf(text: Buffer): Buffer[] {
   if (text.length === 0) return [Buffer.from(' ')];
   const pieces: Buffer[] = [];

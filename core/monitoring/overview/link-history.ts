@@ -1,23 +1,23 @@
 import type { Machine } from '../../base/machine.js';
 import type { LinkChange } from '../../knet/status.js';
 
-/** Changes that are remembered: a node that starts makes one for each link. */
+/** Changes kept. A starting node causes one per link. */
 const KEPT = 200;
 
 export interface TimedLinkChange extends LinkChange {
   readonly timeMs: number;
 }
 
-/** How often a node was no longer reached over a link. */
+/** The number of times that a link to a node went down. */
 export interface LinkFailures {
   readonly link: number;
   readonly nodeId: number;
   readonly count: number;
 }
 
-/** When other nodes were reached over each link, and when not. */
+/** Records when the links to other nodes go up and down. */
 export class LinkHistory {
-  /** The oldest first. */
+  /** Oldest first. */
   readonly changes: TimedLinkChange[] = [];
   private readonly downs = new Map<string, LinkFailures>();
 

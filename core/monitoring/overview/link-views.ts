@@ -2,11 +2,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import type { LinkStatus } from '../../knet/status.js';
 import type { LinkView } from '../../protocol/control.proto.js';
 
-/**
- * This node's links; without knet there is one, and others are reached over it while they are members.
- * @param sealing how packets are sealed
- * @param knet what its links tell
- */
+/** This node's links. Without knet there is one, and a node counts as reachable while it is a member. */
 export function linkViews(
   { totem, nodes, localNode }: ClusterConfig,
   members: readonly number[],

@@ -24,51 +24,49 @@ import { withSatellites } from './satellite-view.js';
 import { RingHistory } from './ring-history.js';
 import type { RingChange } from './ring-history.js';
 
-/** What the overview needs of the daemon. */
 export interface OverviewSurroundings {
   readonly node: ChoraleNode;
   readonly machine: Machine;
-  /** The one in use. */
+  /** The active configuration. */
   config(): ClusterConfig;
-  /** Lines no target of the log could take, and why one takes none now. */
+  /** The number of lost log lines, and the current error of a log target. */
   log(): { readonly lost: number; readonly failure?: string };
   /** The nodes that may take part: the configured ones, and others where no nodelist has to name them. */
   peers(): readonly Peer[];
-  /** Why the state directory takes nothing now. */
+  /** The current error of writes to the state directory. */
   storeFailure(): string | undefined;
-  /** How packets are sealed. */
+  /** A description of the packet encryption. */
   sealing(): string;
   keys(): KeysView;
   rejected(): RejectedView;
   /** Undefined without knet. */
   links(): readonly LinkStatus[] | undefined;
-  /** Never without knet. */
+  /** Never called without knet. */
   onLinkChange(listener: (change: LinkChange) => void): void;
-  /** What tells of others besides frames. */
   readonly witness: Pick<TcpFailureDetector, 'hasLivenessConnection'>;
-  /** By the clock that the ring's statistics are in. */
+  /** The clock of the ring's statistics. */
   now(): number;
 }
 
-/** The transports' counters of packets that were dropped: by the sockets, then by knet. */
+/** The transports' counters of dropped packets: first the sockets', then knet's. */
 const DROPPED = [
   ...['receiveUnlisted', 'receiveNoFrame', 'receiveErrors', 'receiveNotOpened', 'receiveRepeated'],
   ...['malformed', 'rejected', 'noFrame', 'notDecompressed'],
 ];
 
-/** A part of what CPG's state dump holds. */
+/** The used part of CPG's state dump. */
 interface CpgDump {
   readonly processes: readonly { readonly nodeId: number; readonly group: string }[];
   readonly connections: readonly { readonly client: number; readonly group?: string }[];
 }
 
-/** Puts together what `chorale status` and `chorale top` show. Reading it changes nothing. */
+/** Collects the data of `chorale status` and `chorale top`, without side effects on the node. */
 export class NodeOverview {
   private readonly startedMs: number;
   private readonly version = packageVersion();
   readonly history: RingHistory;
   readonly linkHistory: LinkHistory;
-  /** Programs by their connections: a process keeps its name. */
+  /** Cache of process names, by connection. */
   private readonly programs = new WeakMap<object, string>();
 
   constructor(private readonly surroundings: OverviewSurroundings) {
@@ -83,10 +81,7 @@ export class NodeOverview {
     return this.look(Infinity);
   }
 
-  /**
-   * The picture that is made often. `names`: so many programs' names are asked of the machine, which takes its time; others are empty
-   * until they have been.
-   */
+  /** Looks up at most `names` process names, because lookups are slow. The others stay empty until a later call. */
   look(names: number): Overview {
     const { node, machine } = this.surroundings;
     const config = this.surroundings.config();
@@ -142,7 +137,7 @@ export class NodeOverview {
     };
   }
 
-  /** Those of the nodelist, in its order, then members that are not in it. */
+  /** The nodes of the nodelist in its order, then unlisted members. */
   private nodes(config: ClusterConfig): NodeView[] {
     const { node } = this.surroundings;
     const known = config.nodes.map(({ nodeId, name, address, addresses = [address] }) => ({
@@ -166,7 +161,7 @@ export class NodeOverview {
     return (service?.engine?.dump?.() as CpgDump | undefined) ?? { processes: [], connections: [] };
   }
 
-  /** Of services; the daemon's own commands are none. */
+  /** The clients of services, without control connections. */
   private clients({ connections }: CpgDump, names: number): ClientView[] {
     const { node, machine } = this.surroundings;
     const groups = new Map(connections.map(({ client, group }) => [client, group]));

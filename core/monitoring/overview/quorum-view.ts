@@ -39,13 +39,13 @@ export function quorumView(node: ChoraleNode, { provider }: QuorumConfig): Quoru
   };
 }
 
-/** Votes that votequorum counts for a node; nothing without votequorum, or for a node it has not seen. */
+/** The votes that votequorum counts for a node; empty without votequorum, or for a node that it has not seen. */
 export function votesOf(node: ChoraleNode, nodeId: number): Pick<NodeView, 'votes'> {
   const record = votequorumOf(node)?.electorate.find(nodeId);
   return record === undefined ? {} : { votes: record.votes };
 }
 
-/** Its engine is another after a restart of the service. */
+/** Looked up each time, because a restart of the service replaces its engine. */
 function votequorumOf(node: ChoraleNode): VotequorumEngine | undefined {
   const engine = node.host.service('votequorum')?.engine;
   return engine instanceof VotequorumEngine ? engine : undefined;

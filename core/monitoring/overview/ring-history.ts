@@ -2,9 +2,8 @@ import type { Machine } from '../../base/machine.js';
 import { formatRingId } from '../../base/ring.js';
 import type { ChoraleNode } from '../../node/node.js';
 
-/** Changes that are remembered. */
 const KEPT = 100;
-/** Upper bounds of the classes that durations are counted in, in seconds. */
+/** Upper bounds of the histogram buckets, in seconds. */
 const BOUNDS = [0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30] as const;
 
 /** A ring that this node was on. */
@@ -14,13 +13,13 @@ export interface RingChange {
   readonly members: readonly number[];
   readonly joined: readonly number[];
   readonly left: readonly { readonly nodeId: number; readonly why: string }[];
-  /** What ended the ring before; empty for the first. */
+  /** The reason why the previous ring ended; empty for the first ring. */
   readonly cause: string;
-  /** From the last token of the ring before until services went on; missing while they do not, and for the first ring. */
+  /** From the previous ring's last token until services resumed; absent until then, and for the first ring. */
   readonly tookMs?: number;
 }
 
-/** How long changes took, as Prometheus counts it: each class has all that were as short. */
+/** A Prometheus histogram of the durations of membership changes. Its buckets are cumulative. */
 export interface ChangeDurations {
   readonly classes: readonly { readonly seconds: number; readonly count: number }[];
   readonly count: number;
@@ -29,9 +28,9 @@ export interface ChangeDurations {
 
 type Node = Pick<ChoraleNode, 'onConfiguration' | 'onSynchronized' | 'failover'>;
 
-/** The rings of a node since its start: who came and went, why, and how long it took. */
+/** The membership changes since the node started, with their causes and durations. */
 export class RingHistory {
-  /** All, those too that are forgotten. */
+  /** Includes changes that are no longer kept. */
   count = 0;
   private readonly all: RingChange[] = [];
   private readonly counts = BOUNDS.map(() => 0);
@@ -45,7 +44,7 @@ export class RingHistory {
     node.onConfiguration(({ kind, ringId, members }) => {
       if (kind === 'regular') this.changed(formatRingId(ringId), members);
     });
-    // The ring takes the time when all have been told.
+    // The duration is recorded only after all listeners have been notified.
     node.onSynchronized(() => queueMicrotask(() => this.served()));
   }
 
@@ -53,7 +52,7 @@ export class RingHistory {
     return this.all.at(-1);
   }
 
-  /** The oldest first. */
+  /** Oldest first. */
   get changes(): readonly RingChange[] {
     return this.all;
   }

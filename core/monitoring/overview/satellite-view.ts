@@ -5,7 +5,7 @@ import { SatelliteEngine, SatellitesEngine } from '../../services/satellites/ind
 import type { SatellitePicture } from '../../services/satellites/index.js';
 import { flagNames } from '../../services/votequorum/index.js';
 
-/** The picture with what the node knows of satellites. For one of them the ring is its parent's, not the one it has for itself. */
+/** Adds satellite information to the overview. A satellite shows its parent's ring instead of its own single-node ring. */
 export function withSatellites(node: ChoraleNode, overview: Overview): Overview {
   const engine = node.host.service('satellites')?.engine;
   if (engine instanceof SatellitesEngine) return { ...overview, satellites: engine.counts };
@@ -14,7 +14,7 @@ export function withSatellites(node: ChoraleNode, overview: Overview): Overview 
 
 function fromOutside(overview: Overview, picture: SatellitePicture): Overview {
   const { parent: nodeId, address, state, ringId, members, quorate, nodes, word } = picture;
-  // What tells of a ring of its own would only mislead.
+  // Fields about the satellite's own ring would mislead.
   const about: Partial<Overview> = { ...overview };
   delete about.failover;
   delete about.tokenAgeMs;

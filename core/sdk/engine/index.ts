@@ -1,6 +1,6 @@
 /**
- * What a service engine stands on: `import ... from 'chorale/sdk/engine'`. It is a part of `chorale/sdk` that loads nothing of the
- * ring below, so that a package may export its engine beside its client library.
+ * The API for service engines: `import ... from 'chorale/sdk/engine'`. This part of `chorale/sdk` does not load the ring protocol, so
+ * a package can export its engine beside its client library.
  *
  * @packageDocumentation
  */
@@ -51,7 +51,7 @@ export { Expiries } from '../../replication/expiries.js';
 export { Guarantee, formatRingId, sameRing } from '../../base/ring.js';
 export type { Configuration, MessageReceiver, RingId } from '../../base/ring.js';
 
-// What an engine is given
+// Dependencies of an engine
 export { clusterIdOf } from '../../base/cluster-id.js';
 export { first } from '../../base/first.js';
 export { ipBytes } from '../../base/ip-address.js';
@@ -72,7 +72,7 @@ export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
 export { CLUSTER_DOCUMENT_KEY, childrenOf, parseClusterDocument } from '../../base/cluster-document.js';
 export type { ClusterConf, ClusterElement } from '../../base/cluster-document.js';
 
-// What the node provides to plugins that require it
+// Capabilities that a plugin can require
 export type { ConfigurationView } from '../../base/configuration.js';
 export type { Files } from '../../base/files.js';
 export type { Machine } from '../../base/machine.js';

@@ -10,18 +10,17 @@ const SHORT: Readonly<Partial<Record<CmapTypeName, string>>> = {
   binary: 'bin',
 };
 
-/** The name of a type for people. */
 export function typeText(type: CmapTypeName): string {
   return SHORT[type] ?? type;
 }
 
-/** `totem.token (u32) = 1000`; a binary value is shown only if asked for. */
+/** Formats `totem.token (u32) = 1000`. A binary value is shown only if `binary` is set. */
 export function entryLine(key: string, entry: CmapEntry, binary: boolean): string {
   const head = `${key} (${typeText(entry.type)})`;
   return entry.type === 'binary' && !binary ? head : `${head} = ${valueText(entry, true)}`;
 }
 
-/** A value as text; bytes in hexadecimal. */
+/** Bytes are formatted in hexadecimal. */
 export function valueText(entry: CmapEntry, binary: boolean): string {
   switch (entry.type) {
     case 'float':
@@ -38,7 +37,7 @@ export function valueText(entry: CmapEntry, binary: boolean): string {
   }
 }
 
-/** A key for programs: numbers as numbers, those that JSON cannot hold as text, bytes in hexadecimal. */
+/** Integers that JSON cannot represent exactly become strings, and bytes become hexadecimal. */
 export function entryJson(key: string, entry: CmapEntry): unknown {
   return { key, type: typeText(entry.type), value: valueJson(entry) };
 }

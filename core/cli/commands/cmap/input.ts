@@ -5,10 +5,9 @@ import { typeOfKey } from '../../../config/cmap-keys.js';
 import { CommandError } from '../context.js';
 import { CommandExit } from '../exit-codes.js';
 
-/** Types as a person writes them. */
+/** Type names accepted on the command line. */
 export const KEY_TYPES = ['i8', 'u8', 'i16', 'u16', 'i32', 'u32', 'i64', 'u64', 'flt', 'dbl', 'str', 'bin'] as const;
 
-/** A value with its type. */
 export interface TypedInput {
   readonly type: CmapTypeName;
   readonly value: CmapInput[CmapTypeName];
@@ -19,7 +18,7 @@ const LONG: Readonly<Record<string, CmapTypeName>> = {
   ...{ float: 'float', double: 'double', string: 'string', binary: 'binary' },
 };
 
-/** Reads a value that a person wrote; for `bin` it is the name of a file. Rejects with a CommandError. */
+/** Parses a value from the command line; for `bin`, `text` is a file name. Rejects with a CommandError. */
 export async function inputOf(typeText: string, text: string, stdin: AsyncIterable<Uint8Array>): Promise<TypedInput> {
   const type = LONG[typeText] ?? typeText;
   if (type !== 'binary') return plainInput(typeText, text);
@@ -32,14 +31,14 @@ export async function inputOf(typeText: string, text: string, stdin: AsyncIterab
   }
 }
 
-/** Throws a CommandError if whoever reads the key finds it with another type only. */
+/** Throws a CommandError if the readers of the key require another type. */
 export function checkKeyType(key: string, { type }: TypedInput): void {
   const required = typeOfKey(key);
   if (required === undefined || (LONG[required] ?? required) === type) return;
   throw usage(`${key} has to be ${required}, not ${type}: write "${key} ${required} VALUE"`);
 }
 
-/** As `inputOf`, for every type but `bin`. Throws a CommandError. */
+/** Like `inputOf`, for every type except `bin`. Throws a CommandError. */
 export function plainInput(typeText: string, text: string): TypedInput {
   const type = LONG[typeText] ?? typeText;
   if (type === 'string') return { type, value: text };

@@ -10,12 +10,12 @@ import { checkKeyType, plainInput } from './input.js';
 import type { TypedInput } from './input.js';
 import { removeKeys } from './remove.js';
 
-/** What a line of a key file asks for. */
+/** One line of a key file. */
 export type KeyOrder =
   | { readonly kind: 'set'; readonly key: string; readonly input: TypedInput }
   | { readonly kind: 'delete'; readonly key: string; readonly prefix: boolean };
 
-/** Reads a key file whole, `-` is standard input. Rejects with a CommandError that names the line. */
+/** Parses a whole key file; `-` is standard input. Rejects with a CommandError that names the line. */
 export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>): Promise<KeyOrder[]> {
   let content: DecodedText;
   try {
@@ -30,7 +30,7 @@ export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>
   return content.text.split('\n').flatMap((line, i) => orderIn(line, `${name}:${i + 1}`));
 }
 
-/** Does what a key file says, in its order. */
+/** Applies the lines of a key file in order. */
 export async function loadKeys(
   client: CmapClient,
   orders: readonly KeyOrder[],
@@ -51,9 +51,9 @@ function orderIn(line: string, where: string): KeyOrder[] {
   if (words === '' || words.startsWith('#')) return [];
   const [, carets, key] = /^(\^{0,2})(\S*)/.exec(words)!;
   if (key === '') throw new CommandError(CommandExit.USAGE, `${where}: no key stands there`);
-  // What follows the key means nothing then.
+  // A delete ignores the rest of the line.
   if (carets !== '') return [{ kind: 'delete', key: key!, prefix: carets === '^^' }];
-  // The value of text may be empty and may have blanks inside.
+  // A string value may be empty or contain spaces.
   const [, type, value = ''] = /^\S+\s+(\S+)(?:\s(.*))?$/.exec(words) ?? [];
   if (type === undefined)
     throw new CommandError(CommandExit.USAGE, `${where}: write "KEY TYPE VALUE", or "^KEY" to delete`);

@@ -1,6 +1,6 @@
 import type { CmapClient } from '../../../client/cmap/index.js';
 
-/** Deletes keys, or all that begin with them; resolves to the names of those deleted. */
+/** Deletes keys or, with `prefix`, all keys that start with them. Resolves to the deleted names. */
 export async function removeKeys(client: CmapClient, keys: readonly string[], prefix: boolean): Promise<string[]> {
   const deleted: string[] = [];
   for (const key of keys) {
@@ -13,7 +13,7 @@ export async function removeKeys(client: CmapClient, keys: readonly string[], pr
   return deleted;
 }
 
-/** First all names, then the changes: an iteration may miss keys while others go. */
+/** Collects all names first, because an iteration may skip keys while others are deleted. */
 async function keysBelow(client: CmapClient, prefix: string): Promise<string[]> {
   const names: string[] = [];
   for await (const { key } of client.keys(prefix)) names.push(key);

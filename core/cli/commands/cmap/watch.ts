@@ -9,7 +9,7 @@ export interface WatchOptions extends JsonOption, CountOption {
   readonly prefix?: true;
 }
 
-/** Prints each change of keys until `stop` is aborted or enough are printed. */
+/** Prints each change until `stop` is aborted or `options.count` is reached. */
 export async function watchKeys(
   choice: DaemonChoice,
   open: typeof openCmap,
@@ -61,7 +61,7 @@ function changeJson({ kind, key, newValue, oldValue }: CmapChange): unknown {
   };
 }
 
-/** As corosync-cmapctl says. */
+/** The term that corosync-cmapctl prints. */
 function wordOf(kind: CmapChange['kind']): string {
   return kind === 'add' ? 'create' : kind;
 }

@@ -10,7 +10,7 @@ import { printable } from '../printable.js';
 import type { CommandContext } from '../command-io.js';
 import { usable } from './usable.js';
 
-/** Prints every setting that a file amounts to. */
+/** Prints the effective settings of a file. */
 export async function printSettings(file: string, options: JsonOption, { io, daemon }: CommandContext): Promise<void> {
   const { config, warnings } = await load(file, daemon().instance, CommandExit.FAILED);
   const settings = effectiveSettings(config);
@@ -20,7 +20,7 @@ export async function printSettings(file: string, options: JsonOption, { io, dae
   show(io, options, data, () => [...settings].map(([key, value]) => line(key, value)).join('\n'));
 }
 
-/** Prints what differs in effect between two files, and ends as diff does. */
+/** Prints the differences between the effective settings of two files, with the exit codes of diff. */
 export async function compareSettings(
   first: string,
   second: string,
@@ -61,7 +61,7 @@ function load(file: string, instance: string | undefined, exitCode: number): Pro
 
 const line = (key: string, value: SettingValue): string => printable(`${key} = ${value}`);
 
-/** Numbers that JSON cannot hold are text. */
+/** Integers that JSON cannot represent exactly become strings. */
 function plain(value: SettingValue | undefined): string | number | null {
   if (value === undefined) return null;
   if (typeof value !== 'bigint') return value;

@@ -2,7 +2,7 @@ import { ConfigError } from '../../../config/errors.js';
 import { CommandError } from '../context.js';
 import { CommandExit } from '../exit-codes.js';
 
-/** What is made of a configuration; rejects with a CommandError that has all that is wrong with it. */
+/** Converts a ConfigError into a CommandError. */
 export async function usable<T>(made: Promise<T>, exitCode: number = CommandExit.FAILED): Promise<T> {
   try {
     return await made;

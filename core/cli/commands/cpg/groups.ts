@@ -11,17 +11,17 @@ import type { CommandIo } from '../command-io.js';
 import { tableLines } from '../table.js';
 
 export interface GroupsOptions extends JsonOption {
-  /** Names alone, a line each. */
+  /** Print only the names, one per line. */
   readonly names?: true;
-  /** Lines of fields with this between them. */
+  /** Print fields separated by this string instead of a table. */
   readonly delimiter?: string;
-  /** Names as they are, also what is not printable. */
+  /** Do not escape unprintable characters in names. */
   readonly raw?: true;
 }
 
 const decoder = new TextDecoder();
 
-/** Prints all groups of the cluster, or those of some names. */
+/** Prints the groups named in `wanted`, or all groups if it is empty. */
 export async function showGroups(
   choice: DaemonChoice,
   wanted: readonly string[],

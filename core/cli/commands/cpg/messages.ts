@@ -13,9 +13,9 @@ export interface SendOptions {
 
 export interface ListenOptions {
   readonly json: boolean;
-  /** End after this many messages; missing: only when told to. */
+  /** Exit after this many messages; unlimited if absent. */
   readonly count?: number;
-  /** Aborted when the person has had enough: the group is left politely. */
+  /** Aborting it leaves the group gracefully. */
   readonly stop: AbortSignal;
 }
 
@@ -36,14 +36,13 @@ export async function send(
   });
 }
 
-/** The lines of a stream, for `send` without texts. */
 export async function linesOf(input: AsyncIterable<Uint8Array>): Promise<string[]> {
   const lines: string[] = [];
   for await (const line of createInterface({ input: Readable.from(input) })) lines.push(line);
   return lines;
 }
 
-/** Joins the group and prints what happens in it, one line each. */
+/** Joins the group and prints one line per event. */
 export async function listen(
   choice: DaemonChoice,
   group: string,

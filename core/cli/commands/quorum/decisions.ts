@@ -1,12 +1,12 @@
 import type { QuorumChange, QuorumEvent, QuorumNodes } from '../../../client/quorum/index.js';
 
-/** Whether the node may serve, and for which members that holds. */
+/** Whether the node is quorate, and the membership to which that applies. */
 export interface QuorumDecision extends Pick<QuorumChange, 'quorate' | 'ringId' | 'members'> {
-  /** Somebody decides. Otherwise every ring is quorate. */
+  /** A quorum provider is configured. Without one, every ring is quorate. */
   readonly provided: boolean;
 }
 
-/** The decisions in a stream of the quorum service's events, the present one first. */
+/** Extracts the decisions from the quorum service's events, starting with the current one. */
 export async function* decisions(
   events: AsyncIterable<QuorumEvent>,
   provided: boolean,
@@ -19,7 +19,7 @@ export async function* decisions(
     if (provided) {
       if (event.kind === 'quorum') yield { ...event, provided };
     } else if (quorum !== undefined && nodes !== undefined) {
-      // Where nobody decides, only the membership changes.
+      // Without a provider, only the membership changes.
       yield { quorate: quorum.quorate, ringId: nodes.ringId, members: nodes.members, provided };
     }
   }

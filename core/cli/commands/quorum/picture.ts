@@ -12,7 +12,6 @@ import type { DaemonChoice } from '../context.js';
 import type { Style } from '../style.js';
 import { fieldLines, tableLines } from '../table.js';
 
-/** How nodes may be ordered. */
 export const NODE_ORDERS = ['id', 'name', 'address'] as const;
 
 export interface PictureOptions {
@@ -29,11 +28,11 @@ export interface QuorumNode {
   /** Null without votequorum. */
   readonly votes: number | null;
   readonly local: boolean;
-  /** Corosync's words: A or NA (alive), V or NV (votes), MW or NMW (master wins); NR: not registered. */
+  /** Corosync's abbreviations: A or NA (alive), V or NV (votes), MW or NMW (master wins); NR: not registered. */
   readonly qdevice: string;
 }
 
-/** What `chorale quorum status --json` prints. */
+/** The output of `chorale quorum status --json`. */
 export interface QuorumPicture {
   readonly provider: 'corosync_votequorum' | 'quorum_cman' | 'none';
   readonly nodeId: number;
@@ -50,7 +49,6 @@ export interface QuorumPicture {
   readonly nodes: readonly QuorumNode[];
 }
 
-/** Asks the services for all of it. */
 export async function readQuorum(choice: DaemonChoice): Promise<QuorumPicture> {
   const decision = await withService(choice, openQuorum, async (client) => {
     const provided = (await client.type()) === 'set';
@@ -60,7 +58,7 @@ export async function readQuorum(choice: DaemonChoice): Promise<QuorumPicture> {
   return pictureOf(choice, decision);
 }
 
-/** The picture that belongs to a decision about quorum. */
+/** Adds names, addresses and votes to a quorum decision. */
 export async function pictureOf(choice: DaemonChoice, decision: QuorumDecision): Promise<QuorumPicture> {
   const { quorate, ringId, members, provided } = decision;
   const [known, local] = await Promise.all([
@@ -89,7 +87,6 @@ export async function pictureOf(choice: DaemonChoice, decision: QuorumDecision):
   };
 }
 
-/** Lines for a person. */
 export function statusLines(picture: QuorumPicture, options: PictureOptions, style: Style): string[] {
   const { votes, quorate } = picture;
   const fields: [string, string][] = [
@@ -111,7 +108,6 @@ export function statusLines(picture: QuorumPicture, options: PictureOptions, sty
   return [...fieldLines(fields, style), '', ...nodeRows(picture, options, style)];
 }
 
-/** The table of nodes. */
 export function nodeRows({ nodes, votes }: QuorumPicture, options: PictureOptions, style: Style): string[] {
   const device = nodes.some(({ nodeId, qdevice }) => nodeId === 0 || qdevice !== 'NR');
   const columns = [
@@ -135,7 +131,7 @@ export function nodeRows({ nodes, votes }: QuorumPicture, options: PictureOption
   return tableLines(columns, rows, style);
 }
 
-/** Undefined: another provider counts. */
+/** Undefined if the provider is not votequorum. */
 async function readInfos(choice: DaemonChoice, members: readonly number[]): Promise<VotequorumInfo[] | undefined> {
   const infos = withService(choice, openVotes, async (client) => {
     const infos = await Promise.allSettled(members.map((nodeId) => client.info(nodeId)));
@@ -174,7 +170,7 @@ function deviceText(device: VotequorumInfo['qdevice']): string {
   return [device.alive ? 'A' : 'NA', device.castsVote ? 'V' : 'NV', device.masterWins ? 'MW' : 'NMW'].join(',');
 }
 
-/** Corosync's words, in its order. */
+/** Names and order are those of corosync-quorumtool. */
 function flagsOf(info: VotequorumInfo): string[] {
   const flags: readonly [boolean, string][] = [
     [info.twoNode, '2Node'],

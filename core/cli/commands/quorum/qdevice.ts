@@ -9,8 +9,8 @@ const QDEVICE_UNREGISTER = 6;
 const NAME_BYTES = 256;
 
 /**
- * Unregisters the quorum device of the node, whoever registered it: the client library lets only the device's own program
- * do so. Resolves to its name.
+ * Unregisters the node's quorum device and resolves to its name. It sends a raw request, because the client library allows this only
+ * to the program that registered the device.
  */
 export async function removeQdevice(choice: DaemonChoice): Promise<string> {
   const { qdevice } = await withService(choice, openVotes, (client) => client.info());

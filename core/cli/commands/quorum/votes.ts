@@ -3,7 +3,7 @@ import type { ConnectOptions } from '../../../client/connect.js';
 import { openVotequorum } from '../../../client/votequorum/index.js';
 import type { VotequorumClient } from '../../../client/votequorum/index.js';
 
-/** As `openVotequorum`; where votequorum is not loaded, the error says what to configure. */
+/** Like `openVotequorum`, with a remedy in the error if votequorum is not loaded. */
 export async function openVotes(where: ConnectOptions): Promise<VotequorumClient> {
   try {
     return await openVotequorum(where);

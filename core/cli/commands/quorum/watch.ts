@@ -9,7 +9,7 @@ import { decisions } from './decisions.js';
 import { pictureOf, statusLines } from './picture.js';
 import type { PictureOptions } from './picture.js';
 
-/** Prints quorum now and after each decision about it. */
+/** Prints the quorum status now and after each change. */
 export async function watchQuorum(
   choice: DaemonChoice,
   options: PictureOptions & JsonOption & CountOption,

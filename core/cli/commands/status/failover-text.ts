@@ -2,7 +2,7 @@ import type { FailoverView } from '../../../protocol/control.proto.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { Style } from '../style.js';
 
-/** A ring with leases needs about this share of the timeout more until it serves again. */
+/** With leases, forming the new ring takes about this fraction of the timeout. */
 const FORMING_SHARE = 0.25;
 
 /** Which failure detection is in force, and the failover times that follow from it. Empty for a satellite, and for an older daemon. */

@@ -3,7 +3,7 @@ import type { Overview } from '../../../protocol/overview.js';
 import type { Style } from '../style.js';
 import { tableLines } from '../table.js';
 
-/** How each other node is reached over each link; nothing where there is one link that tells nothing of them. */
+/** The state of each link to each other node. Empty for transports without per-node link state. */
 export function linkTable({ links, nodes }: Overview, style: Style): string[] {
   const told = links.filter(({ hosts }) => hosts.length > 0);
   if (told.length === 0) return [];

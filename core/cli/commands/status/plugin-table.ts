@@ -13,7 +13,7 @@ const COLUMNS = [
   { title: '' },
 ] as const;
 
-/** The services of a node as a table, with what ails one behind its row. */
+/** The table of services, with errors in the last column. */
 export function pluginTable(services: readonly PluginStatus[], style: Style): string[] {
   const rows = services.map((one) => {
     const trouble = [

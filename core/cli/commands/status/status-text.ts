@@ -22,21 +22,20 @@ const MEANING: Readonly<Record<NodeState, string>> = {
   crashed: 'has failed; see its log',
 };
 
-/** Clients that are shown if not all are asked for. */
+/** Rows of clients and of groups that are shown without --all. */
 const CLIENTS = 8;
 
 export interface StatusOptions {
-  /** All clients and groups, however many. */
+  /** Show all clients and groups. */
   readonly all?: true;
 }
 
-/** What `chorale status --json` prints. */
+/** The output of `chorale status --json`. */
 export function statusData(overview: Overview): unknown {
   const { status, ...rest } = overview;
   return { ...status, ...rest, warnings: warningsOf(overview) };
 }
 
-/** The whole picture for a person. */
 export function statusText(overview: Overview, style: Style, { all }: StatusOptions = {}): string {
   const warnings = warningsOf(overview);
   const limit = all ? Infinity : CLIENTS;
@@ -129,7 +128,6 @@ function satellitesField({ satellites }: Overview): [string, string][] {
   return [['satellites', `${attached}, ${own} of them at this node${lost}`]];
 }
 
-/** One line about quorum. */
 export function quorumText({ quorum }: Overview, style: Style): string {
   if (quorum.provider === 'none') return `${style.green('quorate')} (no quorum provider is configured)`;
   const state = quorum.quorate ? style.green('quorate') : style.red('not quorate');

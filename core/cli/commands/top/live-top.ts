@@ -14,10 +14,10 @@ export interface TopOptions extends JsonOption, CountOption {
 }
 
 const CTRL_C = '\u0003';
-/** What + and - go through: seconds between two pictures. */
+/** The refresh intervals that + and - step through, in seconds. */
 const DELAYS = [0.2, 0.5, 1, 2, 5, 10, 30] as const;
 
-/** `chorale top` on a terminal: draws, and does what the keys say. */
+/** The interactive mode of `chorale top`. */
 export class LiveTop {
   private readonly screen: Screen;
   private overview: Overview | undefined;
@@ -42,7 +42,7 @@ export class LiveTop {
     this.delaySeconds = options.delay;
   }
 
-  /** Resolves when the person quits, `stop` is aborted, or all pictures that were asked for are shown. */
+  /** Resolves when the user quits, `stop` is aborted, or `options.count` is reached. */
   async run(first: Overview, stop: AbortSignal): Promise<void> {
     const { stdin } = this.io;
     process.on('exit', this.giveBack);
@@ -71,7 +71,7 @@ export class LiveTop {
     }
   }
 
-  /** Whatever ends the process, the terminal is as it was. */
+  /** Restores the terminal however the process exits. */
   private readonly giveBack = (): void => {
     this.screen.leave();
     this.io.stdin.setRawMode(false);
@@ -106,7 +106,7 @@ export class LiveTop {
 
   private readonly typed = (bytes: Uint8Array): void => {
     const text = Buffer.from(bytes).toString();
-    // Arrow keys and the like come as escape sequences, which mean nothing here.
+    // Ignore escape sequences, such as arrow keys.
     if (text.startsWith('\u001b')) return;
     for (const key of text) this.key(key);
     this.draw();

@@ -3,7 +3,7 @@ import type { Overview } from '../../../protocol/overview.js';
 import { CommandError, explained, socketOf } from '../context.js';
 import type { DaemonChoice } from '../context.js';
 
-/** A picture each time it is asked, over one connection; a new one after a failure. */
+/** Fetches overviews over one connection, and reconnects after a failure. */
 export class OverviewSource {
   private control: ControlClient | undefined;
 
@@ -27,7 +27,7 @@ export class OverviewSource {
   }
 }
 
-/** The first sentence of why there is no picture. */
+/** The first sentence of the error. */
 export function problemOf(error: unknown): string {
   if (error instanceof CommandError) return error.message.split('. ')[0]!;
   return error instanceof Error ? error.message : String(error);

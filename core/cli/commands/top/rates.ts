@@ -1,12 +1,12 @@
 import type { Overview } from '../../../protocol/overview.js';
 
-/** What a client, or the clients of this node in a group, did per second. */
+/** Per-second rates of a client, or of this node's clients in a group. */
 export interface ClientRate {
   readonly requests: number;
   readonly events: number;
 }
 
-/** Growth per second between two pictures; 0 where there is nothing to compare with. */
+/** Per-second rates between two overviews; 0 for the first. */
 export interface Rates {
   readonly sent: number;
   readonly delivered: number;
@@ -14,13 +14,13 @@ export interface Rates {
   readonly tokens: number;
   readonly bytesSent: number;
   readonly bytesReceived: number;
-  /** By the connection's id. */
+  /** By connection id. */
   readonly clients: Readonly<Record<number, ClientRate>>;
-  /** By name: what the clients of this node did in the group. */
+  /** By group name, for the clients of this node only. */
   readonly groups: Readonly<Record<string, ClientRate>>;
 }
 
-/** The rates between two pictures of the same daemon; another process began to count anew. */
+/** The rates are 0 if the daemon has restarted in between, because that resets its counters. */
 export function ratesBetween(before: Overview | undefined, now: Overview): Rates {
   const same = before !== undefined && before.startedMs === now.startedMs && now.nowMs > before.nowMs;
   const seconds = same ? (now.nowMs - before.nowMs) / 1000 : 1;
@@ -30,7 +30,7 @@ export function ratesBetween(before: Overview | undefined, now: Overview): Rates
   const groups: Record<string, { requests: number; events: number }> = {};
   for (const client of now.clients) {
     const old = same ? before.clients.find(({ id }) => id === client.id) : undefined;
-    // A connection that is new since the last picture began at 0.
+    // A connection opened since the last overview started at 0.
     const base = old ?? (same ? { requests: 0, events: 0 } : client);
     const rate = {
       requests: (client.requests - base.requests) / seconds,

@@ -8,15 +8,14 @@ import type { Style } from '../style.js';
 import { tableLines } from '../table.js';
 import type { Rates } from './rates.js';
 
-/** What clients and groups are sorted by. */
+/** Sort keys of clients and groups. */
 export const SORTS = ['requests', 'events', 'name'] as const;
 export type Sort = (typeof SORTS)[number];
 
-/** Everything `chorale top` shows. */
 export interface TopModel {
   readonly overview: Overview | undefined;
   readonly rates: Rates | undefined;
-  /** Why there is no newer picture. */
+  /** The error of the last refresh. */
   readonly problem: string | undefined;
   readonly paused: boolean;
   readonly help: boolean;
@@ -36,7 +35,7 @@ const HELP = [
   ' groups     all of the cluster; their rates are those of the clients of this node',
 ];
 
-/** The lines of a picture for a terminal of this size; the last tells the keys. */
+/** Renders a frame for a terminal of this size. The last line lists the keys. */
 export function topView(model: TopModel, width: number, height: number, style: Style): string[] {
   const room = Math.max(0, height - 1);
   const body = model.help ? HELP : bodyOf(model, width, room, style);
@@ -74,7 +73,7 @@ function bodyOf({ overview, rates, problem, sort }: TopModel, width: number, roo
   const top = [...head, ...warnings.slice(0, roomy ? 4 : 1), ...gap, ...nodes, ...(nodes.length > 0 ? gap : [])];
   const left = Math.max(0, room - top.length);
   const groups = indented(groupLines(overview, rates, sort, style));
-  // Groups get at most half of what is left, unless clients need less.
+  // Groups get at most half of the remaining lines, unless clients need less.
   const clients = indented(clientLines(overview, rates, sort, style));
   const forGroups = Math.min(groups.length, Math.max(Math.floor(left / 2), left - clients.length - 1));
   const shownGroups = groups.slice(0, forGroups);
@@ -107,7 +106,7 @@ function headLines(overview: Overview, rates: Rates, width: number, style: Style
   ];
 }
 
-/** As many of them on a line as fit. */
+/** Puts as many parts on each line as fit. */
 function packed(parts: readonly string[], width: number): string[] {
   const lines: string[] = [];
   for (const part of parts) {

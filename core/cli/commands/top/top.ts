@@ -11,7 +11,7 @@ import { OverviewSource } from './overview-source.js';
 import { ratesBetween } from './rates.js';
 import { topLine } from './top-view.js';
 
-/** Shows the node again and again until the person has had enough. */
+/** Shows the node's status repeatedly until the user quits. */
 export async function top(choice: DaemonChoice, options: TopOptions, io: CommandIo): Promise<void> {
   const stop = io.untilInterrupted();
   if (io.terminal === undefined || !io.stdin.isTTY || options.json) {
@@ -20,7 +20,7 @@ export async function top(choice: DaemonChoice, options: TopOptions, io: Command
   }
   const source = new OverviewSource(choice);
   try {
-    // Without a daemon at the start it ends as every command does.
+    // If no daemon runs at the start, fail like every other command.
     const first = await source.next();
     await new LiveTop(source, options, io, io.terminal).run(first, stop);
   } finally {
@@ -47,7 +47,7 @@ async function topLines(choice: DaemonChoice, options: TopOptions, io: CommandIo
   );
 }
 
-/** Resolves after a time, or when there is no more reason to wait. */
+/** Resolves after the delay, or when `stop` is aborted. */
 export function pause(milliseconds: number, stop: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const over = (): void => {

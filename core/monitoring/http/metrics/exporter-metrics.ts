@@ -4,10 +4,7 @@ import type { Metric, Sample } from './exposition.js';
 
 type Link = Overview['links'][number];
 
-/**
- * What ha_cluster_exporter makes of the output of Corosync's tools, under its names: whoever has its dashboards and alerts goes on with
- * them.
- */
+/** The Corosync metrics of ha_cluster_exporter under their original names, so that its dashboards and alerts keep working. */
 export const EXPORTER_METRICS: readonly Metric<NodePicture>[] = [
   {
     name: 'ha_cluster_corosync_quorate',
@@ -62,7 +59,7 @@ export const EXPORTER_METRICS: readonly Metric<NodePicture>[] = [
   },
 ];
 
-/** A node that is gone is no fault of a link. */
+/** A link is not faulty because of a node that has left the ring. */
 export function isFaulty({ hosts }: Link, members: readonly number[]): boolean {
   return hosts.some(({ nodeId, up }) => !up && members.includes(nodeId));
 }

@@ -2,19 +2,18 @@ import { printable } from '../../../base/printable.js';
 
 export type Labels = Readonly<Record<string, string | number>>;
 
-/** A number, with its labels if there may be several. */
+/** A value, with labels if the metric has several series. */
 export type Sample = number | readonly [labels: Labels, value: number];
 
-/** One name with all its numbers. */
 export interface Metric<Picture> {
   readonly name: string;
   readonly type: 'counter' | 'gauge' | 'histogram';
   readonly help: string;
-  /** None: the name is left out. */
+  /** A metric without samples is omitted. */
   readonly samples: (picture: Picture) => readonly Sample[];
 }
 
-/** What Prometheus wants to be told the text is. */
+/** The content type of Prometheus' text format. */
 export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** The metrics in Prometheus' text format. */
@@ -36,7 +35,7 @@ export function exposition<Picture>(metrics: readonly Metric<Picture>[], picture
   return `${lines.join('\n')}\n`;
 }
 
-/** The label `part` of a histogram's sample is the end of its name. */
+/** The label `part` of a histogram's sample is the suffix of its name. */
 function seriesLine(name: string, type: string, [labels, value]: readonly [Labels, number]): string {
   const { part = '', ...rest } = labels;
   const isHistogram = type === 'histogram';
@@ -51,7 +50,7 @@ function escaped(text: string): string {
 }
 
 function quoted(text: string): string {
-  // The format has an escape of its own for a line feed.
+  // The format has its own escape for a line feed.
   return escaped(text.replace(/[^\n]+/g, printable)).replaceAll('"', '\\"');
 }
 

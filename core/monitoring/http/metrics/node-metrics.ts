@@ -13,7 +13,7 @@ const STATES: readonly NodeState[] = [
   'left',
 ];
 
-/** A row for most metrics: what it is called, what it says, and where it is in the overview. */
+/** Defines a metric with a single sample from the overview. */
 function one(
   type: 'counter' | 'gauge',
   name: string,
@@ -38,7 +38,6 @@ function each(
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, number) => all + number, 0);
 
-/** How this node and its ring do. */
 const RING: readonly Metric<NodePicture>[] = [
   each('gauge', 'build_info', 'Version, cluster and node that the numbers are of; always 1', (it) => [
     [{ version: it.version, cluster: it.clusterName, node_id: it.status.nodeId }, 1],

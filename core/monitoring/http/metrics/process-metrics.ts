@@ -1,6 +1,6 @@
 import type { Metric } from './exposition.js';
 
-/** The process, under the names that all programs have for it. */
+/** The standard process metrics of Prometheus clients. */
 export const PROCESS_METRICS: readonly Metric<unknown>[] = [
   {
     name: 'process_cpu_seconds_total',

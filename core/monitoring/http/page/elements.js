@@ -1,6 +1,6 @@
 const SVG = 'http://www.w3.org/2000/svg';
 
-/** An element with its attributes and what is in it. Texts stay texts, whoever wrote them. */
+/** Creates an element. Strings become text nodes and are never parsed as HTML. */
 export function el(name, attributes = {}, ...children) {
   return filled(document.createElement(name), attributes, children);
 }
@@ -30,7 +30,7 @@ function printable(child) {
   );
 }
 
-/** Gives an element what is in others. What is the same stays as it is, with its focus, its selection and its open parts. */
+/** Replaces an element's children. Unchanged nodes are kept, with their focus, selection and open state. */
 export function show(element, ...children) {
   patchChildren(element, filled(document.createElement('div'), {}, children));
 }
@@ -49,7 +49,7 @@ function patchChildren(old, wanted) {
 }
 
 function patch(old, wanted) {
-  // What is open is the reader's choice.
+  // The user controls the `open` attribute.
   const names = [...old.attributes, ...wanted.attributes].map(({ name }) => name).filter((name) => name !== 'open');
   for (const name of names) {
     const value = wanted.getAttribute(name);
@@ -59,7 +59,7 @@ function patch(old, wanted) {
   patchChildren(old, wanted);
 }
 
-/** A table with its heads; the first cell of a row says what the row is about. */
+/** Creates a table. The first cell of each row is its header. */
 export function table(heads, rows) {
   const cell = (content, at) => (at === 0 ? el('th', { scope: 'row' }, content) : el('td', {}, content));
   return el(
@@ -74,7 +74,7 @@ export function table(heads, rows) {
   );
 }
 
-/** A word that says how something is: `good`, `doubtful`, `bad` or `plain`. */
+/** Creates a status badge. `kind` is `good`, `doubtful`, `bad` or `plain`. */
 export function state(kind, text) {
   return el('span', { class: `state ${kind}` }, text);
 }

@@ -1,7 +1,7 @@
-/** The links of a node that has ended are down for so long, at the most, before the others go on without it: no fault of theirs. */
+/** A link that goes down less than this long before its node leaves the ring indicates a node failure, not a link fault. */
 const ENDING_MS = 30_000;
 
-/** When a member was not reached over one of the links, though it went on as a member: the oldest first. */
+/** The periods in which a link to a node was down while that node stayed a member, oldest first. */
 export function linkFaults({ overview, history, linkChanges }) {
   return linkChanges.flatMap(({ timeMs, nodeId, link, isUp }, index) => {
     const ring = history.findLast((change) => change.timeMs <= timeMs);

@@ -4,7 +4,7 @@ import { loadSections, pluginParts } from './plugins.js';
 import { historyPart } from './timeline.js';
 import { plain } from './words.js';
 
-/** From one picture to the next question; longer while nobody answers. */
+/** Delay between polls; longer while the node does not respond. */
 const PAUSE_MS = 1000;
 const PAUSE_AFTER_FAILURE_MS = 3000;
 const PATIENCE_MS = 8000;
@@ -20,7 +20,7 @@ function ask(path, options = {}) {
   return fetch(path, { ...options, headers, cache: 'no-store', signal: AbortSignal.timeout(PATIENCE_MS) });
 }
 
-/** Looks once; resolves to the pause until the next time, or undefined where somebody has to do something first. */
+/** Polls once. Resolves to the delay until the next poll, or undefined if the user must enter a token first. */
 async function look() {
   try {
     const answer = await ask('cluster.json');
@@ -39,7 +39,7 @@ async function look() {
     await loadSections(picture);
     draw();
   } catch (error) {
-    // A mistake in one part: the others, and the next picture, may be all right.
+    // A bug in one section must not stop the polling.
     reportError(error);
   }
   return PAUSE_MS;
@@ -62,7 +62,6 @@ function draw() {
   show(at('plugins'), ...pluginParts(picture, token !== ''));
 }
 
-/** Asks for the token. */
 function letIn() {
   main.hidden = true;
   at('entrance').hidden = false;
@@ -77,7 +76,7 @@ async function run() {
     const pauseMs = await look();
     if (pauseMs === undefined) return;
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
-    // Nobody looks: nothing is asked.
+    // Do not poll while the page is hidden.
     if (document.hidden)
       await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
   }

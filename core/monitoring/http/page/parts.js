@@ -1,7 +1,7 @@
 import { el, state, table } from './elements.js';
 import { count, duration, nameOf, namesOf, shortTime, timeOfDay } from './words.js';
 
-/** What each state of a node means to who looks. */
+/** The badge of each node state. */
 const STATES = {
   operational: ['good', 'is on a ring'],
   synchronizing: ['doubtful', 'synchronizes its services'],
@@ -69,7 +69,7 @@ function quorumText({ provider, quorate, totalVotes, needed, expectedVotes, qdev
   return [word, ` ${totalVotes} of ${expectedVotes} votes, ${needed} needed${device}`];
 }
 
-/** Members only: a node that is away is no fault of a link. */
+/** Counts members only: a link is not faulty because of a node that has left the ring. */
 function linkText(overview, { address, transport, reached, hosts, sealing }) {
   const { members, nodeId: self } = overview.status;
   const ways = hosts.filter(({ nodeId }) => members.includes(nodeId));
@@ -86,7 +86,7 @@ function linkText(overview, { address, transport, reached, hosts, sealing }) {
   ];
 }
 
-/** What there may be much of: each is folded where it is long. */
+/** The lists that can be long, as collapsible sections. */
 export function detailParts(picture) {
   const { overview, counts, locks, checkpoints } = picture;
   const { status, groups, clients } = overview;

@@ -2,12 +2,12 @@ import { el, svg } from './elements.js';
 import { linkFaults } from './link-faults.js';
 import { nameOf, namesOf, shortTime, timeOfDay } from './words.js';
 
-/** Changes that are drawn and told. */
+/** Membership changes shown. */
 const SHOWN = 30;
 const WIDTH = 1000;
 const HEIGHT = 10;
 
-/** Who was on the ring when, and what happened, the last first. */
+/** The membership timeline and the list of changes, newest first. */
 export function historyPart(picture) {
   const { overview } = picture;
   const changes = picture.history.slice(-SHOWN);

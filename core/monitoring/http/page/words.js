@@ -12,7 +12,7 @@ export function duration(milliseconds) {
   return `${Math.floor(seconds / size)} ${unit}`;
 }
 
-/** Of a short time: `0.25 ms`, `96 ms`, `1.2 s`. */
+/** `0.25 ms`, `96 ms`, `1.2 s`. */
 export function shortTime(milliseconds) {
   if (milliseconds >= 1000) return `${(milliseconds / 1000).toFixed(1)} s`;
   return `${milliseconds >= 10 ? Math.round(milliseconds) : milliseconds.toFixed(2)} ms`;
@@ -24,14 +24,14 @@ export function count(number) {
   return number >= 1e4 ? `${(number / 1e3).toFixed(1)} k` : `${Math.round(number)}`;
 }
 
-/** With the day, where that is not the day of `now`. */
+/** Includes the date if it differs from that of `now`. */
 export function timeOfDay(milliseconds, now) {
   const time = new Date(milliseconds);
   const isToday = time.toDateString() === new Date(now).toDateString();
   return isToday ? time.toLocaleTimeString() : time.toLocaleString();
 }
 
-/** What a node is called: `n3`, or `node 3` if it has no name. */
+/** `n3`, or `node 3` if the node has no name. */
 export function nameOf({ overview }, nodeId) {
   return overview.nodes.find((node) => node.nodeId === nodeId)?.name ?? `node ${nodeId}`;
 }

@@ -10,14 +10,14 @@ export interface Refusal {
   readonly text: string;
 }
 
-/** Who may look, and who may change something. */
+/** Authorizes reads and operations. */
 export class Access {
   /** By file. */
   private readonly tokens = new Map<string, { readonly changedMs: number; readonly digest: Buffer }>();
 
   constructor(private readonly config: HttpConfig) {}
 
-  /** Why somebody may not look; undefined: he may. A client without a wanted certificate does not come this far. */
+  /** Undefined if the request may read. The TLS handshake has already rejected a client without a required certificate. */
   toLook({ headers }: IncomingMessage): Refusal | undefined {
     const { tokenFile, adminTokenFile, tls } = this.config;
     if (tokenFile !== undefined) {
@@ -25,7 +25,7 @@ export class Access {
       return { status: 401, text: 'this needs the token of system.http_token_file: "Authorization: Bearer TOKEN"' };
     }
     if (tls?.caFile !== undefined || isOwnName(headers.host)) return undefined;
-    // A page from anywhere can give this address a name of its own, and read what the browser may.
+    // DNS rebinding: any web site could point its own name at this address and read it through the browser.
     return { status: 403, text: 'ask for this page by its address, or as localhost' };
   }
 
@@ -50,7 +50,7 @@ export class Access {
     return { status: 401, text: 'this needs the token of system.http_admin_token_file: "Authorization: Bearer TOKEN"' };
   }
 
-  /** The file is checked each time, so that a new token counts at once. */
+  /** Checks the file on every request, so that a new token takes effect at once. */
   private hasToken({ authorization = '' }: IncomingMessage['headers'], file: string | undefined): boolean {
     if (file === undefined) return false;
     const changedMs = statSync(file).mtimeMs;
@@ -67,7 +67,7 @@ function digestOf(text: string): Buffer {
   return createHash('sha256').update(text).digest();
 }
 
-/** Whether a Host header has an address, or the one name that is always this machine's. */
+/** Whether a Host header is an IP address or localhost. */
 function isOwnName(host = ''): boolean {
   const name = host.replace(/:\d+$/, '');
   return name.toLowerCase() === 'localhost' || ipBytes(name.replace(/^\[(.*)\]$/, '$1')) !== undefined;

@@ -1,13 +1,12 @@
-/** Of one address: so many questions a second, and so many at once. */
+/** Requests per second and burst size, per address. */
 const RATE = 20;
 const BURST = 40;
-/** Of all addresses together. */
+/** The same limits for all addresses together. */
 const RATE_OF_ALL = 100;
 const BURST_OF_ALL = 200;
-/** Addresses that are remembered. */
+/** Addresses tracked at a time. */
 const ADDRESSES = 1000;
 
-/** Questions that may be asked now; they come back with time. */
 class Allowance {
   private left: number;
 
@@ -19,7 +18,7 @@ class Allowance {
     this.left = burst;
   }
 
-  /** Whether nothing would change if it were forgotten. */
+  /** A full bucket equals a new one, so it can be dropped. */
   isFull(now: number): boolean {
     return this.left + ((now - this.at) / 1000) * this.rate >= this.burst;
   }
@@ -33,17 +32,17 @@ class Allowance {
   }
 }
 
-/** Keeps those who ask too much from the answers of the others. */
+/** Limits request rates, so that one client cannot starve the others. */
 export class Admission {
   private readonly all: Allowance;
   private readonly addresses = new Map<string, Allowance>();
 
-  /** `now`: milliseconds. */
+  /** `now` returns milliseconds. */
   constructor(private readonly now: () => number = () => performance.now()) {
     this.all = new Allowance(RATE_OF_ALL, BURST_OF_ALL, now());
   }
 
-  /** The status that refuses a question: 429, this address asks too much; 503, all together do. Undefined: it may be answered. */
+  /** Returns 429 if this address is over its limit, 503 if all addresses together are, and undefined to admit the request. */
   refusal(address: string): 429 | 503 | undefined {
     const now = this.now();
     let own = this.addresses.get(address);

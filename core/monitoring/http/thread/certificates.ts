@@ -5,7 +5,7 @@ import type { HttpTlsConfig } from '../../../config/model.js';
 import type { ThreadNews } from '../http-service.js';
 import { readTls } from '../secrets.js';
 
-/** Certificates are renewed while the node runs: has the server go over to new files, until it closes. */
+/** Reloads the certificate files when they change, until the server closes. */
 export function followCertificates(
   config: HttpTlsConfig,
   server: Server,
@@ -21,7 +21,7 @@ export function followCertificates(
       server.setSecureContext({ ...readTls(config) });
       say({ severity: 'info', text: `HTTPS has a new certificate from ${config.certFile}` });
     } catch (error) {
-      // The other file may be written next, and is a change again.
+      // The matching file may not be written yet; its change triggers another reload.
       const text = `HTTPS keeps its old certificate: ${messageOf(error)}; mend ${config.certFile} and its key`;
       say({ severity: 'error', text });
     }
@@ -30,7 +30,7 @@ export function followCertificates(
   server.once('close', () => clearInterval(timer));
 }
 
-/** Another text when a file is another one. */
+/** The result changes whenever one of the files is modified. */
 function timesOf({ certFile, keyFile, caFile = certFile }: HttpTlsConfig): string {
   return [certFile, keyFile, caFile].map((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs).join();
 }

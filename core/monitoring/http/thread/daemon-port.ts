@@ -1,12 +1,11 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { Answered, Asked, QuestionName, Questions } from '../questions.js';
 
-/** A loop that answers nothing for so long does not run. */
+/** An event loop that does not answer within this time counts as stalled. */
 const PATIENCE_MS = 2000;
 
-/** Whom the HTTP side asks. */
 export interface Daemon {
-  /** Rejects with a text for people. */
+  /** Rejects with a message for the HTTP client. */
   ask<Name extends QuestionName>(name: Name, question: Questions[Name]['question']): Promise<Questions[Name]['answer']>;
 }
 
@@ -16,7 +15,7 @@ interface Waiting {
   readonly timer: NodeJS.Timeout;
 }
 
-/** The daemon's own thread. */
+/** Sends queries to the daemon's main thread. */
 export class DaemonPort implements Daemon {
   private readonly waiting = new Map<number, Waiting>();
   private lastId = 0;

@@ -13,7 +13,7 @@ import type { Daemon } from './daemon-port.js';
 import { routesTo, textReply } from './replies.js';
 import type { Reply, RouteOf } from './replies.js';
 
-/** Longer than usual between two scrapes, so that their connection is kept. */
+/** Longer than the usual scrape interval, so that Prometheus keeps its connection. */
 const KEPT_MS = 65_000;
 const LIMITS: ServerOptions = {
   maxHeaderSize: 8192,
@@ -22,15 +22,15 @@ const LIMITS: ServerOptions = {
   keepAliveTimeout: KEPT_MS,
   connectionsCheckingInterval: 1000,
 };
-/** When there are more, the oldest has to go. */
+/** Beyond this limit, the oldest connection is closed. */
 const CONNECTIONS = 100;
 const BODY_BYTES = 4096;
 const TIMES = {
-  /** In which a client has to take its answer. */
+  /** Time for a client to read its response. */
   answerMs: 10_000,
-  /** Until the address is tried again, when another program has it. */
+  /** Delay before listening is retried. */
   retryMs: 5000,
-  /** Between two looks whether certificates are new. */
+  /** Interval of checks for renewed certificates. */
   renewMs: 30_000,
 };
 
@@ -46,9 +46,9 @@ const HEADERS = {
   'x-content-type-options': 'nosniff',
 } as const;
 
-/** Serves metrics, health and the page. Whoever is slow, silent or greedy costs no more than his connection, and that for a while. */
+/** Serves metrics, health checks and the web page. A slow, idle or flooding client holds only its connection, for a bounded time. */
 export class HttpFront {
-  /** The oldest first. */
+  /** Oldest first. */
   readonly connections = new Set<Socket>();
   private readonly access: Access;
   private readonly admission = new Admission();
@@ -67,7 +67,7 @@ export class HttpFront {
     this.routeOf = routesTo(daemon);
   }
 
-  /** Resolves when the address is served: while another program has it, or a file is no good, it is tried again. */
+  /** Resolves when the server listens. Retries while the address is in use or a file is invalid. */
   async listen(): Promise<void> {
     const { host, port, tls } = this.config;
     const place = `${host.includes(':') ? `[${host}]` : host}:${port}`;
@@ -100,7 +100,7 @@ export class HttpFront {
       server.once('error', reject);
       server.listen(port, host, () => {
         server.off('error', reject);
-        // Of one connection, no matter of the others.
+        // An error of one connection does not affect the others.
         server.on('error', () => undefined);
         resolve();
       });
@@ -166,7 +166,7 @@ export class HttpFront {
   }
 }
 
-/** Undefined: it is too long, and the rest is not read. */
+/** Undefined if the body is too long; the rest is not read. */
 async function bodyOf(request: IncomingMessage): Promise<string | undefined> {
   const chunks: Buffer[] = [];
   let length = 0;

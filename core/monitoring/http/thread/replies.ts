@@ -9,7 +9,7 @@ import { PROCESS_METRICS } from '../metrics/process-metrics.js';
 import type { Daemon } from './daemon-port.js';
 import { SharedAnswer } from './shared-answer.js';
 
-/** Between two pictures of the daemon, however many ask. */
+/** Minimum intervals between queries to the daemon, however many clients there are. */
 const METRICS_MS = 250;
 const CLUSTER_MS = 900;
 const HEALTH_MS = 100;
@@ -21,19 +21,18 @@ export interface Reply {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Something that can be asked for. */
 export interface Route {
   readonly method: 'GET' | 'POST';
-  /** Everybody may have it, as often as he likes: it says nothing of the cluster, or hardly anything. */
+  /** Exempt from authorization and rate limits, because it reveals next to nothing about the cluster. */
   readonly isOpen: boolean;
-  /** Rejects where the daemon does not answer. */
+  /** Rejects if the daemon does not answer. */
   reply(body: string, from: string): Promise<Reply>;
 }
 
 const PAGE = new URL('../page/', import.meta.url);
 const HTML = 'text/html; charset=utf-8';
 const SCRIPT = 'text/javascript; charset=utf-8';
-/** Path, file and type of each part of the page. */
+/** Path, file and content type of the page's static files. */
 const FILES = [
   ['/', 'index.html', HTML],
   ['/page.css', 'page.css', 'text/css; charset=utf-8'],

@@ -1,15 +1,15 @@
-/** Of the daemon's loop, pictures take at most this part. */
+/** Snapshots take at most this fraction of the daemon's event loop. */
 const COST_PART = 0.01;
 const AFTER_FAILURE_MS = 250;
 
-/** An answer that is made for all who ask within a time, however many they are. */
+/** Caches an answer for a time and shares it among all requests. */
 export class SharedAnswer<T> {
   private answer: Promise<T> | undefined;
   private until = 0;
 
   /**
-   * `keepMs`: how long an answer serves. One that was dear serves longer.
-   * @param make gives the answer, and the milliseconds of the daemon's loop that it cost
+   * @param keepMs how long an answer is cached; an expensive one is cached longer
+   * @param make returns the answer, and the milliseconds of the daemon's event loop that it took
    */
   constructor(
     private readonly keepMs: number,
