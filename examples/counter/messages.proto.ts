@@ -1,14 +1,14 @@
 // Made from messages.proto by "chorale proto". Change that file and run it again, not this one.
 import protobuf from 'protobufjs/minimal.js';
 
-/** Ring message 0: add to a counter. All nodes get all of them in one order. */
+/** Ring message 0: add to a counter. All nodes deliver these in the same order. */
 export interface Add {
   counter: string;
   /** Negative to subtract. */
   amount: number;
   /** The run of the sending node: see Share. */
   run: number;
-  /** Names the request at the node that sent it. */
+  /** Identifies the request on the sending node. */
   request: number;
 }
 
@@ -52,7 +52,7 @@ function readAdd(reader: protobuf.Reader, length: number): Add {
   return message;
 }
 
-/** Ring message 1, in synchronization only: some of what the sender has counted. */
+/** Ring message 1, during synchronization only: a batch of the sender's shares. */
 export interface State {
   shares: Share[];
 }
@@ -82,7 +82,7 @@ function readState(reader: protobuf.Reader, length: number): State {
   return message;
 }
 
-/** What one run of one node has added to a counter, and what it has taken away. Both only grow. */
+/** The totals that one run of one node has added to and subtracted from a counter. Both only grow. */
 export interface Share {
   counter: string;
   node: number;
@@ -136,7 +136,7 @@ function readShare(reader: protobuf.Reader, length: number): Share {
   return message;
 }
 
-/** Request 0, answered by Value when the addition is done on this node. */
+/** Request 0, answered by Value when this node has applied the addition. */
 export interface AddRequest {
   counter: string;
   amount: number;
@@ -172,7 +172,7 @@ function readAddRequest(reader: protobuf.Reader, length: number): AddRequest {
   return message;
 }
 
-/** Request 1, answered by Value at once. Request 2 (watch) has no body; its answer neither. */
+/** Request 1, answered by Value at once. Request 2 (watch) and its response have no body. */
 export interface GetRequest {
   counter: string;
 }
