@@ -94,7 +94,7 @@ const mayNamePlugins = [
   'core/config/{cluster-conf,convert}/**',
   // `quorum.provider: quorum_cman` is Corosync's directive. It selects that plugin, and is a released JSON value.
   'core/config/{directives/other,model,quorum}.ts',
-  'core/cli/commands/quorum/picture.ts',
+  'core/cli/commands/quorum/status.ts',
   // cman_tool starts the daemon, and passes its settings and a status pipe in CMAN_* environment variables.
   'core/config/{resolve,sources/join,sources/usual}.ts',
   'core/daemon/process/{options,start-report}.ts',

@@ -27,7 +27,7 @@ export function parseProto(proto: string, fileName: string, { keepCase = false }
   }
   const types: protobuf.Type[] = [];
   const enums: protobuf.Enum[] = [];
-  gather(root, types, enums, fileName);
+  collect(root, types, enums, fileName);
   if (types.length === 0) throw new ProtoError(`${fileName}: there is no message in it`);
   return { types, enums };
 }
@@ -38,15 +38,20 @@ export function checkField(field: protobuf.Field, where: string): void {
   if (field.required) throw new ProtoError(`${where} is required, which proto3 does not have; write syntax = "proto3"`);
 }
 
-function gather(space: protobuf.NamespaceBase, types: protobuf.Type[], enums: protobuf.Enum[], fileName: string): void {
+function collect(
+  space: protobuf.NamespaceBase,
+  types: protobuf.Type[],
+  enums: protobuf.Enum[],
+  fileName: string,
+): void {
   for (const nested of space.nestedArray) {
     if (nested instanceof protobuf.Type) {
       types.push(nested);
-      gather(nested, types, enums, fileName);
+      collect(nested, types, enums, fileName);
     } else if (nested instanceof protobuf.Enum) enums.push(nested);
     else if (nested instanceof protobuf.Service) {
       throw new ProtoError(`${fileName}: "service ${nested.name}" is not supported; describe its messages only`);
-    } else if (nested instanceof protobuf.Namespace) gather(nested, types, enums, fileName);
+    } else if (nested instanceof protobuf.Namespace) collect(nested, types, enums, fileName);
   }
   const names = [...types, ...enums].map((one) => one.name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);

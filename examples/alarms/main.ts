@@ -25,7 +25,7 @@ function from(source: string | undefined): EventFilter[] {
 }
 
 /** Returns the active alarms: a new subscription receives the retained events. */
-async function standing(source?: string): Promise<{ channel: EvtChannel; alarms: EvtEvent[] }> {
+async function activeAlarms(source?: string): Promise<{ channel: EvtChannel; alarms: EvtEvent[] }> {
   const alarms: EvtEvent[] = [];
   const channel = await openAlarms((event) => alarms.push(event));
   await channel.eventSubscribe(from(source), 1);
@@ -55,7 +55,7 @@ program
   .command('list [source]')
   .description('print the alarms that stand')
   .action(async (source: string | undefined) => {
-    const { channel, alarms } = await standing(source);
+    const { channel, alarms } = await activeAlarms(source);
     alarms.forEach(print);
     if (alarms.length === 0) console.log('no alarms');
     await channel.library.finalize();
@@ -65,7 +65,7 @@ program
   .command('clear <source>')
   .description('clear the alarms of a source')
   .action(async (source: string) => {
-    const { channel, alarms } = await standing(source);
+    const { channel, alarms } = await activeAlarms(source);
     for (const alarm of alarms) await channel.eventRetentionTimeClear(alarm.attributesGet().eventId);
     console.log(`${alarms.length} cleared`);
     await channel.library.finalize();

@@ -12,11 +12,11 @@ export const Event = { CHANGED: 0 } as const;
 /** Indexes in `messages`. */
 const Message = { ADD: 0, STATE: 1 } as const;
 const HEADER_BYTES = 16;
-const NAME_LENGTH = 64;
-const COUNTERS = 1000;
+const MAX_NAME_LENGTH = 64;
+const MAX_COUNTERS = 1000;
 /** Per addition. */
-const AMOUNT = 1e12;
-const SHARES_A_MESSAGE = 100;
+const MAX_AMOUNT = 1e12;
+const SHARES_PER_MESSAGE = 100;
 
 /**
  * Replicated counters. The state changes only through ordered messages: a client's addition is multicast, and every node applies it on
@@ -75,8 +75,8 @@ export class CounterEngine implements ServiceEngine, SyncParticipant {
     (client: Client, message: MessageView): void => {
       const { counter, amount } = AddRequest.decode(bodyOf(message));
       checkName(counter);
-      if (amount === 0 || Math.abs(amount) > AMOUNT) {
-        throw new CsError('ERR_INVALID_PARAM', `an amount is not 0 and at most ${AMOUNT}`);
+      if (amount === 0 || Math.abs(amount) > MAX_AMOUNT) {
+        throw new CsError('ERR_INVALID_PARAM', `an amount is not 0 and at most ${MAX_AMOUNT}`);
       }
       const request = (this.lastRequest = (this.lastRequest + 1) >>> 0);
       const add = Add.encode({ counter, amount, run: this.run, request });
@@ -108,7 +108,7 @@ export class CounterEngine implements ServiceEngine, SyncParticipant {
 
   syncProcess(): boolean {
     while (this.toSend.length > 0) {
-      const shares = this.toSend.slice(0, SHARES_A_MESSAGE);
+      const shares = this.toSend.slice(0, SHARES_PER_MESSAGE);
       if (!this.ring.multicast(Message.STATE, [State.encode({ shares })])) return false;
       this.toSend.splice(0, shares.length);
     }
@@ -136,7 +136,7 @@ export class CounterEngine implements ServiceEngine, SyncParticipant {
   /** Deterministic: it depends only on replicated state. */
   private fits(counter: string, node: number, run: number, amount: number): boolean {
     const { counters } = this.shares;
-    return (counters.has(counter) || counters.size < COUNTERS) && this.shares.takes(counter, node, run, amount);
+    return (counters.has(counter) || counters.size < MAX_COUNTERS) && this.shares.canAdd(counter, node, run, amount);
   }
 
   private valueOf(id: number, counter: string): Uint8Array {
@@ -157,8 +157,8 @@ function bodyOf(message: MessageView): Uint8Array {
 }
 
 function checkName(counter: string): void {
-  if (counter.length === 0 || counter.length > NAME_LENGTH) {
-    throw new CsError('ERR_INVALID_PARAM', `a counter's name has 1 to ${NAME_LENGTH} characters`);
+  if (counter.length === 0 || counter.length > MAX_NAME_LENGTH) {
+    throw new CsError('ERR_INVALID_PARAM', `a counter's name has 1 to ${MAX_NAME_LENGTH} characters`);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Share } from './messages.proto.js';
 
 /** Sums are exact up to this value. */
-const MOST = Number.MAX_SAFE_INTEGER;
+const MAX_SUM = Number.MAX_SAFE_INTEGER;
 
 /**
  * A PN-counter (a CRDT): a counter's value is the sum of one share per run of each node. A share only grows, and only through the
@@ -21,10 +21,10 @@ export class Shares {
   }
 
   /** Whether all sums stay exact after this addition. */
-  takes(counter: string, node: number, run: number, amount: number): boolean {
+  canAdd(counter: string, node: number, run: number, amount: number): boolean {
     const share = this.shares.get(keyOf(counter, node, run));
-    const most = Math.max(share?.added ?? 0, share?.taken ?? 0, Math.abs(this.value(counter)));
-    return most + Math.abs(amount) <= MOST;
+    const largest = Math.max(share?.added ?? 0, share?.taken ?? 0, Math.abs(this.value(counter)));
+    return largest + Math.abs(amount) <= MAX_SUM;
   }
 
   add(counter: string, node: number, run: number, amount: number): void {

@@ -10,7 +10,7 @@ const ATTRIBUTES = {
   size: Array<number>(4).fill(1_000_000),
   retentionTime: 0n,
 };
-const SOON = 30n * SA_TIME_ONE_SECOND;
+const TIMEOUT = 30n * SA_TIME_ONE_SECOND;
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (data: Uint8Array): string => new TextDecoder().decode(data);
@@ -25,7 +25,7 @@ function connect(): Promise<Msg> {
 
 /** Opens the queue for reading, which only one worker can do at a time. */
 function openJobs(msg: Msg): Promise<MsgQueue> {
-  return msg.queueOpen(JOBS, ATTRIBUTES, OpenFlags.CREATE, SOON);
+  return msg.queueOpen(JOBS, ATTRIBUTES, OpenFlags.CREATE, TIMEOUT);
 }
 
 program
@@ -34,7 +34,7 @@ program
   .option('--urgent', 'before all that are not')
   .action(async (words: string[], { urgent }: { urgent?: true }) => {
     const msg = await connect();
-    await msg.messageSend(JOBS, { priority: urgent ? 0 : 3, data: bytes(words.join(' ')) }, SOON);
+    await msg.messageSend(JOBS, { priority: urgent ? 0 : 3, data: bytes(words.join(' ')) }, TIMEOUT);
     console.log('added');
     await msg.finalize();
   });
@@ -44,7 +44,7 @@ program
   .description('have a job done and wait for the result')
   .action(async (words: string[]) => {
     const msg = await connect();
-    const { message } = await msg.messageSendReceive(JOBS, { priority: 0, data: bytes(words.join(' ')) }, SOON);
+    const { message } = await msg.messageSendReceive(JOBS, { priority: 0, data: bytes(words.join(' ')) }, TIMEOUT);
     console.log(text(message.data));
     await msg.finalize();
   });
@@ -71,7 +71,7 @@ program
     for (let left = Number(jobs ?? Infinity); left > 0; left--) {
       const { message, senderId } = await queue.messageGet(SA_TIME_END);
       console.log(`doing: ${text(message.data)}`);
-      if (senderId !== 0n) await msg.messageReply({ data: bytes(`done: ${text(message.data)}`) }, senderId, SOON);
+      if (senderId !== 0n) await msg.messageReply({ data: bytes(`done: ${text(message.data)}`) }, senderId, TIMEOUT);
     }
     await msg.finalize();
   });

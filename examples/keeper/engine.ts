@@ -2,9 +2,9 @@ import type { Configuration, PluginContext, Processes, ProcessEvent, RunningProc
 
 export const SERVICE = { id: 61, name: 'keeper' } as const;
 /** Interval of the check whether the program should run on this node. */
-const LOOK_MS = 200;
+const POLL_MS = 200;
 /** Delay before a start: the previous node needs time to stop its copy. It also applies after the program has failed. */
-const WAIT_MS = 2000;
+const START_DELAY_MS = 2000;
 
 /**
  * Keeps one copy of a program running in the cluster, on the quorate member with the lowest id. The program is killed as soon as
@@ -21,11 +21,11 @@ export class KeeperEngine implements ServiceEngine {
   private chosenAt: number | undefined;
 
   constructor(private readonly context: PluginContext) {
-    const look = context.clock.timer(() => {
+    const poll = context.clock.timer(() => {
       this.decide();
-      look.start(LOOK_MS);
+      poll.start(POLL_MS);
     });
-    look.start(LOOK_MS);
+    poll.start(POLL_MS);
   }
 
   configurationChanged({ kind, members }: Configuration): void {
@@ -46,7 +46,7 @@ export class KeeperEngine implements ServiceEngine {
       this.program?.signal('SIGKILL');
     } else {
       this.chosenAt ??= clock.now();
-      if (this.program === undefined && clock.now() >= this.chosenAt + WAIT_MS) this.begin();
+      if (this.program === undefined && clock.now() >= this.chosenAt + START_DELAY_MS) this.begin();
     }
   }
 

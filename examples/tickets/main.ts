@@ -4,7 +4,7 @@ import { B_01_01, SA_TIME_ONE_HOUR, SA_TIME_ONE_SECOND } from 'chorale/sdk';
 import { CkptLibrary, CreationFlags, OpenFlags, SA_CKPT_DEFAULT_SECTION_ID } from 'chorale/ckpt';
 import type { CkptCheckpoint } from 'chorale/ckpt';
 
-const TICKETS_A_SECOND = 10;
+const TICKETS_PER_SECOND = 10;
 const LAST = { sectionId: SA_CKPT_DEFAULT_SECTION_ID };
 
 /** One section of 8 bytes with the last ticket number, retained for an hour after the last program closes it. */
@@ -41,7 +41,7 @@ new Command('tickets')
       // Replicate the number before issuing it.
       await tickets.write([{ ...LAST, dataBuffer }]);
       console.log(`ticket ${last}`);
-      await delay(1000 / TICKETS_A_SECOND);
+      await delay(1000 / TICKETS_PER_SECOND);
     }
   })
   .parseAsync()

@@ -66,11 +66,11 @@ function shortOf(name) {
 }
 
 function adminOf({ admin }) {
-  return admin === 'UNLOCKED' ? [] : [state('doubtful', plain(admin))];
+  return admin === 'UNLOCKED' ? [] : [state('warning', plain(admin))];
 }
 
 function workOf({ assignment, active, standby, admin }) {
-  const kind = assignment === 'FULLY_ASSIGNED' ? 'good' : assignment === 'UNASSIGNED' ? 'bad' : 'doubtful';
+  const kind = assignment === 'FULLY_ASSIGNED' ? 'good' : assignment === 'UNASSIGNED' ? 'bad' : 'warning';
   const roles = [
     ['active', active],
     ['standby', standby],
@@ -83,7 +83,7 @@ function workOf({ assignment, active, standby, admin }) {
 
 function unitOf(unit) {
   const isFailed = unit.operational === 'DISABLED' || unit.presence.endsWith('FAILED');
-  const kind = isFailed ? 'bad' : unit.readiness === 'IN_SERVICE' ? 'good' : 'doubtful';
+  const kind = isFailed ? 'bad' : unit.readiness === 'IN_SERVICE' ? 'good' : 'warning';
   const text = isFailed ? plain(unit.presence) : plain(unit.readiness);
   return [el('small', {}, `unit on ${shortOf(unit.node)} `), state(kind, text), ' ', ...adminOf(unit)];
 }
@@ -91,7 +91,7 @@ function unitOf(unit) {
 function presenceOf({ presence }) {
   return [
     el('small', {}, 'component '),
-    state(presence === 'INSTANTIATED' ? 'good' : presence.endsWith('FAILED') ? 'bad' : 'doubtful', plain(presence)),
+    state(presence === 'INSTANTIATED' ? 'good' : presence.endsWith('FAILED') ? 'bad' : 'warning', plain(presence)),
   ];
 }
 

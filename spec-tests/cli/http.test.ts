@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/loopback-layout.js';
-import type { ClusterPicture } from '../../core/monitoring/http/questions.js';
+import type { ClusterSnapshot } from '../../core/monitoring/http/queries.js';
 import { CHORALED, TestCluster, run } from './processes.js';
 
 const TOKEN = 'correct-horse-battery-staple';
@@ -80,7 +80,7 @@ describe('cli: system.http', function () {
     const { stdout } = await cluster.command(1, 'amf', '--json');
     const { applications } = JSON.parse(stdout) as { applications: readonly AmfApplication[] };
     expect(applications[0]!.groups[0]!.units[0]).to.include({ name, admin: 'LOCKED' });
-    const picture = (await (await ask('/cluster.json')).json()) as ClusterPicture;
+    const picture = (await (await ask('/cluster.json')).json()) as ClusterSnapshot;
     expect(picture.history).to.have.length.above(0);
     expect(picture).to.include.keys('amf', 'locks', 'warnings');
     expect(picture.plainMembers).to.deep.equal([]);

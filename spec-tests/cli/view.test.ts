@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { ansiStyle, plainStyle } from '../../core/cli/commands/style.js';
 import { EventLog } from '../../core/cli/demo/event-log.js';
-import { readLogLine, tellsOfTheCluster } from '../../core/cli/demo/log-line.js';
+import { readLogLine, isClusterEvent } from '../../core/cli/demo/log-line.js';
 import { Screen, clip } from '../../core/cli/commands/screen.js';
 import { view } from '../../core/cli/demo/view.js';
 import type { DemoModel, NodeView } from '../../core/cli/demo/view.js';
@@ -171,7 +171,7 @@ describe('cli: events of the demonstration', () => {
   });
 
   it('are those lines of the logs that tell who comes and goes, and what goes wrong', () => {
-    const told = (line: string): boolean => tellsOfTheCluster(readLogLine(line));
+    const told = (line: string): boolean => isClusterEvent(readLogLine(line));
     expect(told('notice  [TOTEM ] A new membership (1.5) was formed. Members joined: 1')).to.equal(true);
     expect(told('error   [CPG   ] something is wrong')).to.equal(true);
     expect(told('notice  [MAIN  ] Node was shut down by a signal (SIGTERM)')).to.equal(true);

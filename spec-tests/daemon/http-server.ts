@@ -1,30 +1,30 @@
 import { PassThrough } from 'node:stream';
 import type { HttpConfig } from '../../core/config/model.js';
 import type { Daemon } from '../../core/monitoring/http/thread/daemon-port.js';
-import { HttpFront } from '../../core/monitoring/http/thread/http-front.js';
-import type { HttpTimes } from '../../core/monitoring/http/thread/http-front.js';
-import type { ThreadNews } from '../../core/monitoring/http/http-service.js';
-import type { ClusterPicture, PluginRoutes, QuestionName } from '../../core/monitoring/http/questions.js';
+import { HttpServer } from '../../core/monitoring/http/thread/http-server.js';
+import type { HttpTimes } from '../../core/monitoring/http/thread/http-server.js';
+import type { ThreadLogLine } from '../../core/monitoring/http/http-service.js';
+import type { ClusterSnapshot, PluginRoutes, QueryName } from '../../core/monitoring/http/queries.js';
 import { freePort } from '../../core/platform/loopback-layout.js';
 import { monitoring } from '../../plugins/amf/monitoring.js';
 import { Lines } from '../cli/lines.js';
 import { overview } from '../cli/overviews.js';
-import { clusterPicture } from './cluster-pictures.js';
+import { clusterPicture } from './cluster-snapshots.js';
 
 /** A daemon that answers what a test wants, and keeps what it was asked. */
 export class FakeDaemon implements Daemon {
-  readonly asked: [name: QuestionName, question: unknown][] = [];
+  readonly asked: [name: QueryName, question: unknown][] = [];
   notReady: string | undefined;
   /** Why it answers nothing. */
   failure: string | undefined;
-  picture: ClusterPicture = clusterPicture();
+  picture: ClusterSnapshot = clusterPicture();
   plugins: PluginRoutes[] = [{ service: 'amf', page: monitoring.page!.href, hasOperations: true }];
 
-  async ask(name: QuestionName, question: unknown): Promise<never> {
+  async ask(name: QueryName, question: unknown): Promise<never> {
     this.asked.push([name, question]);
     if (this.failure !== undefined) throw new Error(this.failure);
     const durations = { classes: [], count: 0, seconds: 0 };
-    const answers: Record<QuestionName, unknown> = {
+    const answers: Record<QueryName, unknown> = {
       alive: null,
       ready: this.notReady,
       node: { overview: overview(), durations, linkFailures: [], pluginMetrics: [], costMs: 0 },
@@ -35,14 +35,14 @@ export class FakeDaemon implements Daemon {
     return answers[name] as never;
   }
 
-  count(name: QuestionName): number {
+  count(name: QueryName): number {
     return this.asked.filter(([one]) => one === name).length;
   }
 }
 
 export interface Served {
   readonly daemon: FakeDaemon;
-  readonly front: HttpFront;
+  readonly front: HttpServer;
   readonly port: number;
   /** What it said, each with its severity in front. */
   readonly news: Lines;
@@ -60,7 +60,7 @@ export async function prepare(config: Partial<HttpConfig> = {}, times: HttpTimes
   const port = await freePort(['127.0.0.1']);
   const daemon = new FakeDaemon();
   const said = new PassThrough();
-  const say = ({ severity, text }: ThreadNews): boolean => said.write(`${severity} ${text}\n`);
-  const front = new HttpFront({ host: '127.0.0.1', port, ...config }, daemon, say, times);
+  const say = ({ severity, text }: ThreadLogLine): boolean => said.write(`${severity} ${text}\n`);
+  const front = new HttpServer({ host: '127.0.0.1', port, ...config }, daemon, say, times);
   return { daemon, front, port, news: new Lines(said) };
 }

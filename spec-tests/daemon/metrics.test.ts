@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { exposition } from '../../core/monitoring/http/metrics/exposition.js';
 import { EXPORTER_METRICS } from '../../core/monitoring/http/metrics/exporter-metrics.js';
-import type { NodePicture } from '../../core/monitoring/http/questions.js';
+import type { NodeSnapshot } from '../../core/monitoring/http/queries.js';
 import type { Overview } from '../../core/protocol/overview.js';
 import { overview } from '../cli/overviews.js';
 import { ALL_METRICS, metricsTable } from './metrics.js';
@@ -10,7 +10,7 @@ import { ALL_METRICS, metricsTable } from './metrics.js';
 const ROOT = new URL('../../', import.meta.url);
 const textOf = (file: string): string => readFileSync(new URL(file, ROOT), 'utf8');
 
-function picture(changes: Partial<Overview> = {}): NodePicture {
+function picture(changes: Partial<Overview> = {}): NodeSnapshot {
   const durations = { classes: [{ seconds: 0.5, count: 2 }], count: 3, seconds: 4.5 };
   const linkFailures = [{ link: 1, nodeId: 3, count: 2 }];
   return { overview: overview(changes), durations, linkFailures, pluginMetrics: [], costMs: 1 };

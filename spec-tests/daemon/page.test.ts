@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import type { HttpConfig } from '../../core/config/model.js';
 import { chromiumPath, startBrowser } from '../support/browser.js';
-import { clusterPicture } from './cluster-pictures.js';
+import { clusterPicture } from './cluster-snapshots.js';
 import { serve } from './http-server.js';
 import type { Served } from './http-server.js';
 

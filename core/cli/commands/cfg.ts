@@ -18,8 +18,8 @@ export const cfgFamily: CommandFamily = (program, context) => {
     .command('cfg')
     .summary('nodes and links; reload, kill, shut down')
     .description('Shows nodes and links, and gives orders to this daemon or to all, as corosync-cfgtool does.');
-  addShowing(cfg, context);
-  addOrders(cfg, context);
+  addQueries(cfg, context);
+  addActions(cfg, context);
 };
 
 /** A node with its name, as `chorale cfg nodes --json` prints it. */
@@ -28,7 +28,7 @@ interface NamedNode extends NodeState {
   readonly local: boolean;
 }
 
-function addShowing(cfg: Command, { io, daemon }: CommandContext): void {
+function addQueries(cfg: Command, { io, daemon }: CommandContext): void {
   withJson(
     cfg
       .command('rings')
@@ -81,7 +81,7 @@ function addShowing(cfg: Command, { io, daemon }: CommandContext): void {
   });
 }
 
-function addOrders(cfg: Command, { io, daemon }: CommandContext): void {
+function addActions(cfg: Command, { io, daemon }: CommandContext): void {
   withJson(
     cfg
       .command('reload')

@@ -130,8 +130,8 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
       )
       .argument('<file>', 'the file, or - for standard input'),
   ).action(async (file: string, json: JsonOption) => {
-    const orders = await readKeyFile(file, io.stdin);
-    const counts = await withService(daemon(), openCmap, (client) => loadKeys(client, orders));
+    const commands = await readKeyFile(file, io.stdin);
+    const counts = await withService(daemon(), openCmap, (client) => loadKeys(client, commands));
     done(io, json, `${counts.set} keys are set, ${counts.deleted} deleted`, { ...counts });
   });
 }

@@ -16,7 +16,7 @@ const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion 
 type Shell = keyof typeof SHELLS;
 
 /** Timeout for the daemon's response while the user waits after Tab, in seconds. */
-const PATIENCE_S = 2;
+const TIMEOUT_S = 2;
 
 /** `chorale completion`, and the hidden `chorale complete`, which the scripts call to query the daemon. */
 export const completionFamily: CommandFamily = (program, { io, daemon }) => {
@@ -37,7 +37,7 @@ export const completionFamily: CommandFamily = (program, { io, daemon }) => {
     .argument('[beginning]')
     .action(async (what: LiveName, beginning = '') => {
       try {
-        const names = await LIVE[what]({ timeout: PATIENCE_S, ...daemon() }, beginning);
+        const names = await LIVE[what]({ timeout: TIMEOUT_S, ...daemon() }, beginning);
         for (const name of names) if (name.startsWith(beginning)) io.out(name);
       } catch {
         // An error message would garble the user's command line.

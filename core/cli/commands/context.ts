@@ -32,7 +32,7 @@ export class CommandError extends Error {
   }
 }
 
-const USUAL_TIMEOUT_S = 10;
+const DEFAULT_TIMEOUT_S = 10;
 
 export function socketOf(choice: DaemonChoice): string {
   return choice.socket ?? instancePath(choice.instance);
@@ -43,7 +43,7 @@ export function withControl<T>(choice: DaemonChoice, work: (control: ControlClie
   return withService(choice, (where) => ControlClient.connect(where), work);
 }
 
-interface Closing {
+interface Closeable {
   close(): void;
 }
 
@@ -51,7 +51,7 @@ interface Closing {
  * Connects to a service with `open`, runs `work`, and disconnects. Rejects with a CommandError, also on timeout: a request that needs
  * the ring blocks until a ring has formed.
  */
-export async function withService<C extends Closing, T>(
+export async function withService<C extends Closeable, T>(
   choice: DaemonChoice,
   open: (where: ConnectOptions) => Promise<C>,
   work: (client: C) => Promise<T>,
@@ -65,7 +65,7 @@ export async function withService<C extends Closing, T>(
 }
 
 /** Like `withService`, without a timeout for `work`. */
-export async function followService<C extends Closing, T>(
+export async function followService<C extends Closeable, T>(
   choice: DaemonChoice,
   open: (where: ConnectOptions) => Promise<C>,
   work: (client: C) => Promise<T>,
@@ -81,7 +81,7 @@ export async function followService<C extends Closing, T>(
   }
 }
 
-export function timeoutOf({ timeout = USUAL_TIMEOUT_S }: DaemonChoice): number {
+export function timeoutOf({ timeout = DEFAULT_TIMEOUT_S }: DaemonChoice): number {
   return timeout * 1000;
 }
 

@@ -15,18 +15,18 @@ import type { JsonOption } from './options.js';
 import type { CommandFamily } from './command-io.js';
 
 /** Corosync's default key file. */
-export const DEFAULT_KEY_FILE = '/etc/corosync/authkey';
+const DEFAULT_KEY_FILE = '/etc/corosync/authkey';
 
 /** Key sizes in bytes, as in corosync-keygen. */
-const USUAL_SIZE = 256;
-const LEAST_SIZE = 128;
-const MOST_SIZE = 4096;
+const DEFAULT_SIZE = 256;
+const MIN_SIZE = 128;
+const MAX_SIZE = 4096;
 const KEY_MODE = 0o400;
 
 /** Anyone who can read a satellite's key can impersonate that satellite. */
 const SATELLITE_KEY_MODE = 0o600;
 /** Per invocation. */
-const MOST_SATELLITES = 10_000;
+const MAX_SATELLITES = 10_000;
 
 interface KeygenOptions extends JsonOption {
   readonly keyFile: string;
@@ -49,7 +49,7 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
       )
       .option('-k, --key-file <file>', 'where to write it', DEFAULT_KEY_FILE)
       .addOption(
-        new Option('-s, --size <bytes>', `${LEAST_SIZE} to ${MOST_SIZE}`).argParser(keySize).default(USUAL_SIZE),
+        new Option('-s, --size <bytes>', `${MIN_SIZE} to ${MAX_SIZE}`).argParser(keySize).default(DEFAULT_SIZE),
       )
       .option('-f, --force', 'put it in the place of a key that is there')
       .addOption(
@@ -155,14 +155,14 @@ function nodeIds(text: string): NodeIds {
   if (range === undefined) {
     throw new InvalidArgumentError('Give the node id of a satellite, or the first and last of several: 1001-1100.');
   }
-  if (range[1] - range[0] >= MOST_SATELLITES) throw new InvalidArgumentError(`Give ${MOST_SATELLITES} at most.`);
+  if (range[1] - range[0] >= MAX_SATELLITES) throw new InvalidArgumentError(`Give ${MAX_SATELLITES} at most.`);
   return range;
 }
 
 function keySize(text: string): number {
   const size = Number(text);
-  if (!/^\d+$/.test(text) || size < LEAST_SIZE || size > MOST_SIZE) {
-    throw new InvalidArgumentError(`A key has ${LEAST_SIZE} to ${MOST_SIZE} bytes.`);
+  if (!/^\d+$/.test(text) || size < MIN_SIZE || size > MAX_SIZE) {
+    throw new InvalidArgumentError(`A key has ${MIN_SIZE} to ${MAX_SIZE} bytes.`);
   }
   return size;
 }

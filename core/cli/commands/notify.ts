@@ -68,7 +68,7 @@ export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
         {
           daemon: { path: socketOf(daemon()), timeoutMs: timeoutOf(daemon()) },
           print: (line) => io.out(line),
-          complain: complainer(io),
+          complain: errorReporter(io),
           signal: stop.signal,
         },
       ).catch((error: unknown) => {
@@ -87,7 +87,7 @@ export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
 const BACKGROUND = 'CHORALE_NOTIFY_BACKGROUND';
 
 /** Reports errors and suppresses consecutive repeats. The background process reports to syslog. */
-function complainer(io: CommandIo): (text: string) => void {
+function errorReporter(io: CommandIo): (text: string) => void {
   const log = process.env[BACKGROUND] === undefined ? undefined : new SyslogTarget();
   let last = '';
   return (text) => {

@@ -72,8 +72,8 @@ export function seconds(text: string): number {
   return number;
 }
 
-function whole(text: string, least: number, problem: string): number {
+function whole(text: string, min: number, problem: string): number {
   const number = Number(text);
-  if (!/^\d+$/.test(text) || number < least || number > 0xffff_ffff) throw new InvalidArgumentError(problem);
+  if (!/^\d+$/.test(text) || number < min || number > 0xffff_ffff) throw new InvalidArgumentError(problem);
   return number;
 }

@@ -6,8 +6,8 @@ import { CommandError, withService } from './context.js';
 import { CommandExit } from './exit-codes.js';
 import { countOption, done, show, votes, withJson } from './options.js';
 import type { CountOption, JsonOption } from './options.js';
-import { NODE_ORDERS, nodeRows, readQuorum, statusLines } from './quorum/picture.js';
-import type { PictureOptions } from './quorum/picture.js';
+import { NODE_ORDERS, nodeRows, readQuorum, statusLines } from './quorum/status.js';
+import type { QuorumStatusOptions } from './quorum/status.js';
 import { removeQdevice } from './quorum/qdevice.js';
 import { openVotes } from './quorum/votes.js';
 import { watchQuorum } from './quorum/watch.js';
@@ -20,20 +20,20 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
     .command('quorum')
     .summary('quorum, votes and members')
     .description('Shows and changes quorum and votes, as corosync-quorumtool does.');
-  withPicture(
+  withStatusOptions(
     quorum
       .command('status')
       .summary('may this node serve, and with whom?')
       .description('Shows quorum, votes and members. Ends with 0 if the node is quorate, with 4 if it is not.'),
-  ).action(async (options: PictureOptions & JsonOption) => {
-    const picture = await readQuorum(daemon());
-    show(io, options, picture, () => statusLines(picture, options, io.style).join('\n'));
-    if (!picture.quorate) finish(CommandExit.UNHEALTHY);
+  ).action(async (options: QuorumStatusOptions & JsonOption) => {
+    const status = await readQuorum(daemon());
+    show(io, options, status, () => statusLines(status, options, io.style).join('\n'));
+    if (!status.quorate) finish(CommandExit.UNHEALTHY);
   });
-  withPicture(quorum.command('nodes').description('the members, a row each')).action(
-    async (options: PictureOptions & JsonOption) => {
-      const picture = await readQuorum(daemon());
-      show(io, options, picture.nodes, () => nodeRows(picture, options, io.style).join('\n'));
+  withStatusOptions(quorum.command('nodes').description('the members, a row each')).action(
+    async (options: QuorumStatusOptions & JsonOption) => {
+      const status = await readQuorum(daemon());
+      show(io, options, status.nodes, () => nodeRows(status, options, io.style).join('\n'));
     },
   );
   withJson(
@@ -61,7 +61,7 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
     await withService(daemon(), openVotes, (client) => client.setVotes(nodeId, number));
     done(io, json, `node ${nodeId} has ${number} ${number === 1 ? 'vote' : 'votes'}`, { nodeId, votes: number });
   });
-  withPicture(
+  withStatusOptions(
     quorum
       .command('watch')
       .summary('quorum now, and at each change')
@@ -69,7 +69,7 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
     'one JSON object a change, each as "quorum status --json"',
   )
     .addOption(countOption('end after so many, the first included'))
-    .action((options: PictureOptions & JsonOption & CountOption) =>
+    .action((options: QuorumStatusOptions & JsonOption & CountOption) =>
       watchQuorum(daemon(), options, io, io.untilInterrupted()),
     );
   withJson(
@@ -99,7 +99,7 @@ async function expectVotes(client: VotequorumClient, number: number): Promise<vo
   }
 }
 
-function withPicture(command: Command, json?: string): Command {
+function withStatusOptions(command: Command, json?: string): Command {
   return withJson(command, json)
     .option('--hex', 'node ids in hexadecimal')
     .addOption(new Option('-o, --order <by>', 'order of the nodes').choices(NODE_ORDERS).default('id'));

@@ -64,7 +64,7 @@ async function run(recording: Recording, options: ReplayOptions, output: Output)
   const outcome = await daemon.replay.run(untilUs);
   if (outcome.difference !== undefined && options.verify !== true) {
     for (const { timeUs, subsystem, text } of recordedInputs(recording, outcome.timeUs, untilUs))
-      report.told(recording.header.startedMs + timeUs / 1000, subsystem, text);
+      report.unreplayedInput(recording.header.startedMs + timeUs / 1000, subsystem, text);
   }
   report.ends(recording, outcome, daemon.replay.timeMs, daemon.replay.node.dump(), options.verify === true);
   return outcome;
@@ -88,7 +88,7 @@ interface Report {
   logged(timeMs: number, rank: number, subsystem: string, text: string): void;
   configured(timeMs: number, configuration: Configuration): void;
   /** An input that the recorded node received after the replay diverged. */
-  told(timeMs: number, subsystem: string, text: string): void;
+  unreplayedInput(timeMs: number, subsystem: string, text: string): void;
   ends(recording: Recording, outcome: ReplayOutcome, timeMs: number, dump: unknown, verified: boolean): void;
 }
 
@@ -98,7 +98,7 @@ class TextReport implements Report {
   begins({ header, durationUs, stop }: Recording): void {
     const from = formatTime(header.startedMs, 'hires');
     this.output.out(
-      `-- node ${header.options.nodeId}, from ${from}, ${(durationUs / 1e6).toFixed(3)} s; ${HOW_IT_ENDED[stop]}`,
+      `-- node ${header.options.nodeId}, from ${from}, ${(durationUs / 1e6).toFixed(3)} s; ${STOP_REASONS[stop]}`,
     );
     if (header.version !== packageVersion()) {
       this.output.err(`warning: Chorale ${header.version} recorded this, and ${packageVersion()} may do otherwise`);
@@ -119,7 +119,7 @@ class TextReport implements Report {
     this.output.out(`${formatTime(timeMs, 'hires')} -- ${text}`);
   }
 
-  told(timeMs: number, subsystem: string, text: string): void {
+  unreplayedInput(timeMs: number, subsystem: string, text: string): void {
     this.output.out(`${formatTime(timeMs, 'hires')} -- told: [${subsystem}] ${text}`);
   }
 
@@ -149,7 +149,7 @@ class JsonReport implements Report {
     this.write({ kind: 'configuration', timeMs, type, ringId: formatRingId(ringId), members, joined, left });
   }
 
-  told(timeMs: number, subsystem: string, text: string): void {
+  unreplayedInput(timeMs: number, subsystem: string, text: string): void {
     this.write({ kind: 'told', timeMs, subsystem, text });
   }
 
@@ -163,7 +163,7 @@ class JsonReport implements Report {
   }
 }
 
-const HOW_IT_ENDED: Readonly<Record<Recording['stop'], string>> = {
+const STOP_REASONS: Readonly<Record<Recording['stop'], string>> = {
   closed: 'to the end of the daemon',
   full: 'until the file had all the bytes it may have',
   behind: 'until the disk did not keep up',

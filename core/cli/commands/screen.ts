@@ -1,8 +1,8 @@
 const ENTER = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const LEAVE = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 /** Synchronized output: terminals that support it show a frame only when it is complete. */
-const FRAME_BEGINS = '\u001b[?2026h';
-const FRAME_ENDS = '\u001b[?2026l';
+const BEGIN_FRAME = '\u001b[?2026h';
+const END_FRAME = '\u001b[?2026l';
 const CLEAR = '\u001b[2J';
 const CLEAR_LINE = '\u001b[K';
 
@@ -29,7 +29,7 @@ export class Screen {
   }
 
   enter(): void {
-    if (!this.active) process.on('exit', this.giveBack);
+    if (!this.active) process.on('exit', this.restoreTerminal);
     this.active = true;
     this.shown = [];
     this.terminal.write(`${ENTER}${CLEAR}`);
@@ -44,7 +44,7 @@ export class Screen {
     );
     this.shown = frame;
     const text = changes.join('');
-    if (text !== '') this.terminal.write(`${FRAME_BEGINS}${text}${FRAME_ENDS}`);
+    if (text !== '') this.terminal.write(`${BEGIN_FRAME}${text}${END_FRAME}`);
   }
 
   /** Forces a full redraw, after a resize or after other output to the terminal. */
@@ -58,12 +58,12 @@ export class Screen {
   leave(): void {
     if (!this.active) return;
     this.active = false;
-    process.off('exit', this.giveBack);
+    process.off('exit', this.restoreTerminal);
     this.terminal.write(LEAVE);
   }
 
   /** Restores the terminal however the process exits. */
-  private readonly giveBack = (): void => this.leave();
+  private readonly restoreTerminal = (): void => this.leave();
 }
 
 const RESET = '\u001b[0m';

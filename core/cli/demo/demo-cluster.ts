@@ -4,13 +4,13 @@ import type { LoopbackLayout } from '../../platform/loopback-layout.js';
 import { DemoNode } from './demo-node.js';
 import type { NodeListener } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
-import { tellsOfTheCluster } from './log-line.js';
+import { isClusterEvent } from './log-line.js';
 import { OrderCheck } from './order-check.js';
 
 /** Interval between batches of messages. */
 const TICK_MS = 20;
 /** Sending pauses while more deliveries than this wait to be compared. */
-const MOST_BACKLOG = 200_000;
+const MAX_BACKLOG = 200_000;
 /** Timeout for the last messages to reach all nodes. */
 const SETTLE_MS = 5_000;
 
@@ -31,10 +31,10 @@ export class DemoCluster {
   private due = 0;
 
   constructor(
-    places: LoopbackLayout,
-    private readonly tell: (event: DemoEvent) => void,
+    layout: LoopbackLayout,
+    private readonly onEvent: (event: DemoEvent) => void,
   ) {
-    this.nodes = NODE_IDS.map((id) => new DemoNode(id, places, this.listener));
+    this.nodes = NODE_IDS.map((id) => new DemoNode(id, layout, this.listener));
   }
 
   get elapsedMs(): number {
@@ -56,17 +56,17 @@ export class DemoCluster {
   }
 
   kill(id: number): void {
-    this.say(`node ${id} is killed (SIGKILL): it says nothing to the others`);
+    this.report(`node ${id} is killed (SIGKILL): it says nothing to the others`);
     this.node(id).kill();
   }
 
   leave(id: number): void {
-    this.say(`node ${id} is asked to leave (SIGTERM)`);
+    this.report(`node ${id} is asked to leave (SIGTERM)`);
     this.node(id).leave();
   }
 
-  startAgain(id: number): void {
-    this.say(`node ${id} is started again`);
+  restart(id: number): void {
+    this.report(`node ${id} is started again`);
     this.node(id).start();
   }
 
@@ -86,7 +86,7 @@ export class DemoCluster {
   async judge(): Promise<Verdict> {
     this.rate = 0;
     const ids = this.up.map(({ id }) => id);
-    const settled = (): boolean => this.check.isSettled(ids) && this.up.every((node) => node.hasAllOfItsOwn);
+    const settled = (): boolean => this.check.isSettled(ids) && this.up.every((node) => node.hasDeliveredOwnMessages);
     for (const end = performance.now() + SETTLE_MS; !settled() && performance.now() < end;) await sleep(TICK_MS);
     const { faults, compared } = this.check;
     if (faults.length > 0) return { good: false, text: `result: the order is not the same everywhere: ${faults[0]}` };
@@ -114,8 +114,8 @@ export class DemoCluster {
       .join(', ');
   }
 
-  private say(text: string): void {
-    this.tell({ atMs: this.elapsedMs, nodes: [], text });
+  private report(text: string): void {
+    this.onEvent({ atMs: this.elapsedMs, nodes: [], text });
   }
 
   private tick(): void {
@@ -124,7 +124,7 @@ export class DemoCluster {
     this.due = Math.min(this.due + (this.rate * (now - this.lastTick)) / 1000, this.rate / 4 + 1);
     this.lastTick = now;
     const count = Math.floor(this.due);
-    if (count === 0 || this.check.backlog > MOST_BACKLOG) return;
+    if (count === 0 || this.check.backlog > MAX_BACKLOG) return;
     this.due -= count;
     for (const node of this.nodes) node.send(count);
   }
@@ -133,12 +133,12 @@ export class DemoCluster {
     changed: (node, key, members) => this.check.begin(node, key, members),
     delivered: (node, delivery) => this.check.deliver(node, delivery),
     logged: (node, line) => {
-      if (tellsOfTheCluster(line)) this.tell({ atMs: this.elapsedMs, nodes: [node], text: line.text });
+      if (isClusterEvent(line)) this.onEvent({ atMs: this.elapsedMs, nodes: [node], text: line.text });
     },
-    ended: (node, byItself) => {
+    ended: (node, failure) => {
       this.check.gone(node);
-      if (byItself === undefined) return;
-      for (const line of `node ${node} has ended by itself: ${byItself}`.split('\n')) this.say(line);
+      if (failure === undefined) return;
+      for (const line of `node ${node} has ended by itself: ${failure}`.split('\n')) this.report(line);
     },
   };
 }

@@ -25,11 +25,11 @@ const GROUP = 'demo';
 const RETRY_MS = 50;
 const STATUS_MS = 250;
 /** Limit of multicasts in flight. */
-const MOST_PENDING = 256;
+const MAX_PENDING = 256;
 /** A node that has not left after this time is killed. */
 const STOP_DEADLINE_MS = 7000;
 /** Log lines to show when the node exits unexpectedly. */
-const KEPT_LINES = 12;
+const MAX_LOG_LINES = 12;
 
 /** The state of the node's process; `status` has the state that the daemon reports. */
 export type NodeLife = 'starting' | 'up' | 'stopping' | 'killed' | 'left' | 'failed';
@@ -40,7 +40,7 @@ export interface NodeListener {
   delivered(node: number, delivery: Delivery): void;
   logged(node: number, line: LogLine): void;
   /** The process has exited. `failure` is the cause of an unexpected exit. */
-  ended(node: number, byItself?: string): void;
+  ended(node: number, failure?: string): void;
 }
 
 type DaemonProcess = ChildProcessByStdio<Writable, null, Readable>;
@@ -63,7 +63,7 @@ export class DemoNode {
 
   constructor(
     readonly id: number,
-    private readonly places: LoopbackLayout,
+    private readonly layout: LoopbackLayout,
     private readonly listener: NodeListener,
   ) {}
 
@@ -85,7 +85,7 @@ export class DemoNode {
         stdio: ['pipe', 'ignore', 'pipe'],
         // Detached from the terminal, so that Ctrl-C and SIGHUP reach only the demo, which stops the nodes in order.
         detached: true,
-        env: { ...process.env, CHORALE_RUN_DIR: this.places.runDirectory },
+        env: { ...process.env, CHORALE_RUN_DIR: this.layout.runDirectory },
       },
     );
     this.child = child;
@@ -99,7 +99,7 @@ export class DemoNode {
     child.on('close', (code, signal) =>
       this.ended(child, signal === null ? `exit code ${code}` : `killed by ${signal}`),
     );
-    void this.attend(child);
+    void this.connectClients(child);
   }
 
   /** Simulates a crash. */
@@ -132,7 +132,7 @@ export class DemoNode {
     const { client } = this;
     if (client === undefined || this.life !== 'up') return;
     const settled = (): void => void (client === this.client && this.pending--);
-    for (let i = 0; i < count && this.pending < MOST_PENDING; i++) {
+    for (let i = 0; i < count && this.pending < MAX_PENDING; i++) {
       this.pending++;
       this.sent++;
       client.multicast(messageOf(this.sent)).then(settled, settled);
@@ -140,23 +140,23 @@ export class DemoNode {
   }
 
   /** Whether the node has delivered every message that it sent. */
-  get hasAllOfItsOwn(): boolean {
+  get hasDeliveredOwnMessages(): boolean {
     return this.pending === 0 && this.delivered === this.sent;
   }
 
   private daemonArguments(): string[] {
-    return ['-c', configFile(this.places, this.id), '-i', instanceOf(this.id)];
+    return ['-c', configFile(this.layout, this.id), '-i', instanceOf(this.id)];
   }
 
   private get socket(): string {
-    return join(this.places.runDirectory, `choraled-${instanceOf(this.id)}.sock`);
+    return join(this.layout.runDirectory, `choraled-${instanceOf(this.id)}.sock`);
   }
 
   /** Connects to the daemon as soon as it listens, joins the group, and polls its status. */
-  private async attend(child: DaemonProcess): Promise<void> {
+  private async connectClients(child: DaemonProcess): Promise<void> {
     const alive = (): boolean => this.child === child;
     const control = await untilConnected(alive, () => ControlClient.connect({ path: this.socket }));
-    void this.follow(child, control);
+    void this.pollStatus(child, control);
     const connection = await untilConnected(alive, () => connect('cpg', { path: this.socket }));
     if (connection === undefined) return;
     const client = new CpgClient(connection, { pid: process.pid, clock: nodeClock, ringAtJoin: true });
@@ -173,7 +173,7 @@ export class DemoNode {
     }
   }
 
-  private async follow(child: DaemonProcess, control: ControlClient | undefined): Promise<void> {
+  private async pollStatus(child: DaemonProcess, control: ControlClient | undefined): Promise<void> {
     while (control !== undefined && this.child === child) {
       try {
         this.status = await control.status();
@@ -202,7 +202,7 @@ export class DemoNode {
 
   private line(text: string): void {
     this.lastLines.push(text);
-    if (this.lastLines.length > KEPT_LINES) this.lastLines.shift();
+    if (this.lastLines.length > MAX_LOG_LINES) this.lastLines.shift();
     this.listener.logged(this.id, readLogLine(text));
   }
 

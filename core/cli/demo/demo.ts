@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { styleFor } from '../commands/style.js';
 import { makeLayout, temporaryDirectory } from '../../platform/loopback-layout.js';
-import { Caretaker } from './caretaker.js';
+import { CleanupProcess } from './cleanup-process.js';
 import { DemoCluster } from './demo-cluster.js';
 import type { Verdict } from './demo-cluster.js';
 import type { DemoEvent } from './event-log.js';
@@ -18,22 +18,22 @@ export async function runDemo(options: DemoOptions): Promise<boolean> {
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop.abort());
   const live = !options.plain && isTerminal();
-  const places = await makeLayout(await temporaryDirectory('chorale-demo-'), ['host_timeout: 400']);
-  const caretaker = new Caretaker(places.directory);
+  const layout = await makeLayout(await temporaryDirectory('chorale-demo-'), ['host_timeout: 400']);
+  const cleanup = new CleanupProcess(layout.directory);
   const log = new EventLog();
-  const tell = (event: DemoEvent): void => (live ? log.add(event) : print(event.atMs, eventLine(event)));
-  const cluster = new DemoCluster(places, tell);
+  const onEvent = (event: DemoEvent): void => (live ? log.add(event) : print(event.atMs, eventLine(event)));
+  const cluster = new DemoCluster(layout, onEvent);
   let verdict: Verdict;
   try {
-    if (!live) print(0, `three nodes start at 127.0.0.1, 127.0.0.2 and 127.0.0.3, UDP port ${places.port}`);
+    if (!live) print(0, `three nodes start at 127.0.0.1, 127.0.0.2 and 127.0.0.3, UDP port ${layout.port}`);
     cluster.start();
     verdict = live
       ? await runLive(cluster, options, log, styleFor(process.stdout), stop.signal)
       : await runPlain(cluster, options, print, stop.signal);
   } finally {
     await cluster.stop();
-    await rm(places.directory, { recursive: true, force: true });
-    await caretaker.finish();
+    await rm(layout.directory, { recursive: true, force: true });
+    await cleanup.finish();
   }
   process.stdout.write(`${verdict.text}\n`);
   return verdict.good;

@@ -9,22 +9,22 @@ export interface DemoEvent {
 /** Equal events of different nodes within this time are merged. */
 const SAME_CHANGE_MS = 3000;
 /** Number of recent events searched for a match. */
-const LOOK_BACK = 8;
-const KEPT = 200;
+const MERGE_WINDOW = 8;
+const MAX_EVENTS = 200;
 
 /** The most recent events, with equal events of several nodes merged. */
 export class EventLog {
   private events: DemoEvent[] = [];
 
   add(event: DemoEvent): void {
-    for (let i = this.events.length - 1; i >= Math.max(0, this.events.length - LOOK_BACK); i--) {
+    for (let i = this.events.length - 1; i >= Math.max(0, this.events.length - MERGE_WINDOW); i--) {
       const known = this.events[i]!;
-      if (!tellsTheSame(known, event)) continue;
+      if (!isSameEvent(known, event)) continue;
       this.events[i] = { ...known, nodes: [...known.nodes, ...event.nodes].sort((a, b) => a - b) };
       return;
     }
     this.events.push(event);
-    if (this.events.length > KEPT) this.events = this.events.slice(-KEPT);
+    if (this.events.length > MAX_EVENTS) this.events = this.events.slice(-MAX_EVENTS);
   }
 
   /** The last `count`, oldest first. */
@@ -33,7 +33,7 @@ export class EventLog {
   }
 }
 
-function tellsTheSame(known: DemoEvent, event: DemoEvent): boolean {
+function isSameEvent(known: DemoEvent, event: DemoEvent): boolean {
   return (
     known.text === event.text &&
     event.nodes.length > 0 &&

@@ -8,7 +8,7 @@ import { view } from './view.js';
 const FRAME_MS = 200;
 /** The rates that the s key cycles through, in messages per second per node. */
 const RATES: readonly number[] = [100, 500, 2000, 0, 10];
-const MOST_EVENTS = 100;
+const MAX_EVENTS = 100;
 const CTRL_C = '\u0003';
 
 /** Runs the interactive demo until the user quits. */
@@ -20,20 +20,20 @@ export async function runLive(
   stop: AbortSignal,
 ): Promise<Verdict> {
   const screen = new Screen(process.stdout);
-  const giveBack = (): void => {
+  const restoreTerminal = (): void => {
     screen.leave();
     if (process.stdin.isTTY) process.stdin.setRawMode(false);
   };
   // Restore the terminal however the process exits.
-  process.on('exit', giveBack);
+  process.on('exit', restoreTerminal);
   process.stdin.setRawMode(true).resume();
   screen.enter();
   cluster.rate = options.rate;
   try {
     await new Controls(cluster, log, style, screen).run(stop);
   } finally {
-    giveBack();
-    process.off('exit', giveBack);
+    restoreTerminal();
+    process.off('exit', restoreTerminal);
     process.stdin.pause();
   }
   process.stdout.write('the nodes leave ...\n');
@@ -96,7 +96,7 @@ class Controls {
   }
 
   private toggle(id: number): void {
-    if (!this.cluster.node(id).runs) this.cluster.startAgain(id);
+    if (!this.cluster.node(id).runs) this.cluster.restart(id);
     else if (this.leaving) this.cluster.leave(id);
     else this.cluster.kill(id);
   }
@@ -132,7 +132,7 @@ class Controls {
       elapsedMs,
       rate,
       leaving: this.leaving,
-      events: this.log.last(MOST_EVENTS),
+      events: this.log.last(MAX_EVENTS),
     };
     screen.draw(view(model, screen.width, screen.height, this.style));
   };

@@ -44,7 +44,7 @@ interface Epoch {
 
 const SHOWN_DIGITS = 16;
 /** Epochs are kept for nodes that have not reached them yet. Beyond this limit, the oldest unused ones are dropped. */
-const MOST_EPOCHS = 32;
+const MAX_EPOCHS = 32;
 
 /**
  * Compares the delivery orders of the nodes, message by message.
@@ -213,7 +213,7 @@ export class OrderCheck {
   private forgetOldest(): void {
     const inUse = new Set(this.current.values());
     for (const key of this.epochs.keys()) {
-      if (this.epochs.size <= MOST_EPOCHS) return;
+      if (this.epochs.size <= MAX_EPOCHS) return;
       if (!inUse.has(key)) this.epochs.delete(key);
     }
   }

@@ -6,10 +6,10 @@ import type { DemoNode } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
 
 /** Time allowed in addition to the sending phases. With the default length, a run always ends within 60 s. */
-const BESIDES_MS = 30_000;
+const OVERHEAD_MS = 30_000;
 /** Timeout of a membership change, generous for a busy machine. */
 const CHANGE_MS = 30_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const LINE_MS = 1000;
 /** The node that is killed and restarted. */
 const VICTIM = 3;
@@ -31,7 +31,7 @@ export async function runPlain(
   print: PrintAt,
   interrupt: AbortSignal,
 ): Promise<Verdict> {
-  const stop = AbortSignal.any([interrupt, AbortSignal.timeout(options.seconds * 1000 + BESIDES_MS)]);
+  const stop = AbortSignal.any([interrupt, AbortSignal.timeout(options.seconds * 1000 + OVERHEAD_MS)]);
   const survivors = NODE_IDS.filter((id) => id !== VICTIM);
   const phaseMs = (options.seconds * 1000) / 3;
   const lines = setInterval(() => print(cluster.elapsedMs, summary(cluster)), LINE_MS);
@@ -43,7 +43,7 @@ export async function runPlain(
     cluster.kill(VICTIM);
     await until(cluster, () => cluster.isCluster(survivors), `nodes ${survivors.join(' and ')} to go on alone`, stop);
     await sending(phaseMs, stop);
-    cluster.startAgain(VICTIM);
+    cluster.restart(VICTIM);
     await until(cluster, () => cluster.isCluster(NODE_IDS), `node ${VICTIM} to come back`, stop);
     await sending(phaseMs, stop);
     const verdict = await cluster.judge();
@@ -92,7 +92,7 @@ async function until(cluster: DemoCluster, holds: () => boolean, what: string, s
     if (performance.now() > end) {
       throw new Error(`waited ${CHANGE_MS / 1000} s in vain for ${what} (${summary(cluster)})`);
     }
-    await pause(LOOK_MS, stop);
+    await pause(POLL_MS, stop);
   }
 }
 

@@ -53,7 +53,7 @@ function mainPage(root: CommandNode, families: readonly CommandNode[], sources: 
   for (const [tool, command] of tableRows(sources.commandsText)) {
     if (tool?.startsWith('`corosync-')) page.entry(tool.replace(/`/g, ''), command!);
   }
-  surroundings(page);
+  environmentAndFiles(page);
   page.heading('See also');
   page.paragraph(
     [...families.map(({ path }) => `chorale-${path[0]!}(1)`), 'choraled(8)', 'choraled.conf(5)'].join(', '),
@@ -137,7 +137,7 @@ function exitStatus(page: ManualPage): void {
   for (const [code, meaning] of EXIT_MEANINGS) page.entry(`${code}`, sentence(meaning));
 }
 
-function surroundings(page: ManualPage): void {
+function environmentAndFiles(page: ManualPage): void {
   page.heading('Environment');
   for (const [name, text] of ENVIRONMENT) page.entry(name, text);
   page.heading('Files');

@@ -61,8 +61,8 @@ export function daemonPage(version: string): ManualPage {
   );
   page.heading('Options');
   for (const { flags, description, defaultText } of tree.options) {
-    const usual = defaultText === undefined ? '' : ` If not given: ${defaultText}.`;
-    page.entry(flags, `${description.charAt(0).toUpperCase()}${description.slice(1)}.${usual}`);
+    const defaultNote = defaultText === undefined ? '' : ` If not given: ${defaultText}.`;
+    page.entry(flags, `${description.charAt(0).toUpperCase()}${description.slice(1)}.${defaultNote}`);
   }
   page.heading('Signals');
   for (const [names, text] of SIGNALS) page.entry(names, text);

@@ -2,7 +2,7 @@ import type { LibqbServer } from '../../ipc/server.js';
 import { logPage } from '../../log/log-page.js';
 import type { HttpService } from '../../monitoring/http/http-service.js';
 import { NodeOverview } from '../../monitoring/overview/node-overview.js';
-import type { OverviewSurroundings } from '../../monitoring/overview/node-overview.js';
+import type { OverviewDependencies } from '../../monitoring/overview/node-overview.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { ControlService } from '../control-service.js';
@@ -50,7 +50,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
     attach: (node) => {
       const own = { node, machine: new LocalMachine(), config: () => daemon.config, now: () => nodeClock.now() };
       const witness = { hasLifeline: () => false };
-      overview = new NodeOverview({ ...own, witness, ...daemon.merged('status') } as OverviewSurroundings);
+      overview = new NodeOverview({ ...own, witness, ...daemon.merged('status') } as OverviewDependencies);
     },
     start: () => {
       const { node } = daemon;

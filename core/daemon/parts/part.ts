@@ -5,7 +5,7 @@ import type { Capabilities } from '../../host/capabilities.js';
 import { Container } from '../../host/container.js';
 import type { ServiceIdentifier } from '../../host/container.js';
 import type { Plugin } from '../../host/plugin.js';
-import type { OverviewSurroundings } from '../../monitoring/overview/node-overview.js';
+import type { OverviewDependencies } from '../../monitoring/overview/node-overview.js';
 import type { ChoraleNode, NodeBindings } from '../../node/node.js';
 import { Icmap } from '../../services/cmap/index.js';
 import type { DaemonCommands } from '../flight-recorder.js';
@@ -18,7 +18,7 @@ export interface Part<Prepared = unknown> {
   readonly services?: readonly Plugin[];
   readonly capabilities?: Capabilities;
   /** The part's sources for `chorale status` and the metrics. */
-  readonly status?: Partial<OverviewSurroundings>;
+  readonly status?: Partial<OverviewDependencies>;
   /** The node is built and not started. */
   attach?(node: ChoraleNode): void;
   start?(): void | Promise<void>;

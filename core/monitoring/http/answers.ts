@@ -6,13 +6,13 @@ import { quorumView } from '../overview/quorum-view.js';
 import type { QuorumConfig } from '../../config/model.js';
 import type { HttpAnswers } from './http-service.js';
 import { operate, pageStates, pluginMetrics, pluginRoutes } from './plugin-answers.js';
-import type { ClusterPicture, Part } from './questions.js';
+import type { ClusterSnapshot, Part } from './queries.js';
 
 /** Entries per list on the page. The limit bounds the time that a snapshot blocks the ring. */
-const SHOWN = 200;
+const MAX_SHOWN = 200;
 
 /** Process names looked up per snapshot; later snapshots fill in the rest. */
-const NAMES = 50;
+const MAX_NAME_LOOKUPS = 50;
 
 export interface AnswerSources {
   readonly node: ChoraleNode;
@@ -28,12 +28,12 @@ export function httpAnswers({ node, overview, log, quorumConfig }: AnswerSources
     ready: () => notReady(node, quorumConfig()),
     node: () =>
       timed(() => ({
-        overview: overview.look(0),
+        overview: overview.snapshot(0),
         durations: overview.history.durations,
         linkFailures: overview.linkHistory.failures,
         pluginMetrics: pluginMetrics(node.host.services),
       })),
-    cluster: () => timed(() => clusterPicture(node, overview)),
+    cluster: () => timed(() => clusterSnapshot(node, overview)),
     plugins: () => pluginRoutes(node.host.services),
     operate: (command) => operate(node, command, log),
   };
@@ -49,12 +49,12 @@ function notReady(node: ChoraleNode, config: QuorumConfig): string | undefined {
   return provider === 'corosync_votequorum' ? `not quorate: ${totalVotes} of ${needed} votes needed` : 'not quorate';
 }
 
-function clusterPicture(node: ChoraleNode, overview: NodeOverview): Omit<ClusterPicture, 'costMs'> {
-  const now = overview.look(NAMES);
+function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<ClusterSnapshot, 'costMs'> {
+  const now = overview.snapshot(MAX_NAME_LOOKUPS);
   const locks = partOf(node, 'lck');
   const checkpoints = partOf(node, 'ckpt');
-  const picture = {
-    overview: { ...now, clients: now.clients.slice(0, SHOWN), groups: now.groups.slice(0, SHOWN) },
+  const snapshot = {
+    overview: { ...now, clients: now.clients.slice(0, MAX_SHOWN), groups: now.groups.slice(0, MAX_SHOWN) },
     counts: { clients: now.clients.length, groups: now.groups.length },
     history: overview.history.changes,
     linkChanges: overview.linkHistory.changes,
@@ -64,10 +64,10 @@ function clusterPicture(node: ChoraleNode, overview: NodeOverview): Omit<Cluster
     ...(checkpoints !== undefined && { checkpoints }),
     sections: [],
   };
-  const states = pageStates(node.host.services, SHOWN).filter(
-    ([service, state]) => state !== undefined && !Object.hasOwn(picture, service),
+  const states = pageStates(node.host.services, MAX_SHOWN).filter(
+    ([service, state]) => state !== undefined && !Object.hasOwn(snapshot, service),
   );
-  return { ...picture, ...Object.fromEntries(states), sections: states.map(([service]) => service) };
+  return { ...snapshot, ...Object.fromEntries(states), sections: states.map(([service]) => service) };
 }
 
 function plainMembers(node: ChoraleNode): readonly number[] {
@@ -79,10 +79,10 @@ function plainMembers(node: ChoraleNode): readonly number[] {
 }
 
 function partOf(node: ChoraleNode, service: string): Part | undefined {
-  const state = node.host.service(service)?.dump(SHOWN + 1);
+  const state = node.host.service(service)?.dump(MAX_SHOWN + 1);
   if (typeof state !== 'object' || state === null) return undefined;
   const entries = Object.entries(state);
-  return { entries: Object.fromEntries(entries.slice(0, SHOWN)), more: entries.length > SHOWN };
+  return { entries: Object.fromEntries(entries.slice(0, MAX_SHOWN)), more: entries.length > MAX_SHOWN };
 }
 
 function timed<T extends object>(make: () => T): T & { readonly costMs: number } {

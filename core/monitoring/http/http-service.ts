@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { HttpConfig } from '../../config/model.js';
 import type { NativeAddon } from '../../platform/native.js';
-import type { Answered, Asked, Questions, QuestionName } from './questions.js';
+import type { AnswerMessage, QueryMessage, Queries, QueryName } from './queries.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);
 /** The thread holds only responses of a few hundred kilobytes. */
@@ -12,13 +12,13 @@ const MEMORY = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };
 const PAUSE_MS = 5000;
 
 export type HttpAnswers = {
-  readonly [Name in QuestionName]: (
-    question: Questions[Name]['question'],
-  ) => Questions[Name]['answer'] | Promise<Questions[Name]['answer']>;
+  readonly [Name in QueryName]: (
+    query: Queries[Name]['query'],
+  ) => Queries[Name]['answer'] | Promise<Queries[Name]['answer']>;
 };
 
 /** A log line from the HTTP thread. */
-export interface ThreadNews {
+export interface ThreadLogLine {
   readonly severity: 'info' | 'error';
   readonly text: string;
 }
@@ -62,7 +62,7 @@ export class HttpService {
       const thread = new Worker(MAIN, { workerData: this.config, resourceLimits: MEMORY, name: 'http' });
       this.thread = thread;
       thread.unref();
-      thread.on('message', (message: Asked | ThreadNews) => {
+      thread.on('message', (message: QueryMessage | ThreadLogLine) => {
         if ('severity' in message) this.log.log(message.severity, message.text);
         else void this.answer(thread, message);
       });
@@ -82,14 +82,14 @@ export class HttpService {
     this.restart = setTimeout(() => this.start(), PAUSE_MS).unref();
   }
 
-  private async answer(thread: Worker, { id, name, question }: Asked): Promise<void> {
-    const say = (answered: Answered): void => thread.postMessage(answered);
+  private async answer(thread: Worker, { id, name, query }: QueryMessage): Promise<void> {
+    const respond = (answered: AnswerMessage): void => thread.postMessage(answered);
     try {
-      const answer = this.answers[name] as (question: unknown) => unknown;
-      say({ id, answer: await answer(question) });
+      const answer = this.answers[name] as (query: unknown) => unknown;
+      respond({ id, answer: await answer(query) });
     } catch (error) {
       // This also catches an answer that cannot be cloned.
-      say({ id, failure: messageOf(error) });
+      respond({ id, failure: messageOf(error) });
     }
   }
 }

@@ -8,7 +8,7 @@ import { NodeEntropy } from '../../platform/node-entropy.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { guarded, synchronous } from '../overview/plugin-views.js';
 import type { Sample } from './metrics/exposition.js';
-import type { Operation, PluginRoutes, SampledMetric } from './questions.js';
+import type { Operation, PluginRoutes, SampledMetric } from './queries.js';
 
 /** Per metric. The HTTP thread has a small heap. */
 const MAX_SAMPLES = 10_000;

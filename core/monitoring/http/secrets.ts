@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { messageOf } from '../../base/errors.js';
 import type { HttpConfig, HttpTlsConfig } from '../../config/model.js';
 
-const TOKEN_LEAST = 16;
+const MIN_TOKEN_LENGTH = 16;
 
 export interface TlsFiles {
   readonly cert: Buffer;
@@ -13,9 +13,9 @@ export interface TlsFiles {
 /** Reads a bearer token. Throws an Error that gives the remedy. */
 export function readToken(file: string, directive = 'http_token_file'): string {
   const token = read(directive, file).toString('utf8').trim();
-  if (token.length >= TOKEN_LEAST && /^[\x21-\x7e]+$/.test(token)) return token;
+  if (token.length >= MIN_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(token)) return token;
   throw new Error(
-    `system.${directive}: ${file} has no word of ${TOKEN_LEAST} or more letters, digits and signs: make one with "openssl rand -hex 32"`,
+    `system.${directive}: ${file} has no word of ${MIN_TOKEN_LENGTH} or more letters, digits and signs: make one with "openssl rand -hex 32"`,
   );
 }
 

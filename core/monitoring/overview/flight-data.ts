@@ -13,9 +13,9 @@ const HEADER = 40;
 const CHUNK_HEADER = 8;
 const CHUNK_MAGIC = 0xa1a1a1a1;
 /** libqb rejects longer messages. The limit includes the format, the text and their terminators. */
-const MESSAGE_MOST = 512;
+const MAX_MESSAGE_BYTES = 512;
 const FORMAT = '%s\0';
-const TEXT_MOST = MESSAGE_MOST - FORMAT.length - 1;
+const MAX_TEXT_BYTES = MAX_MESSAGE_BYTES - FORMAT.length - 1;
 
 /** Writes the most recent log lines to the file that corosync-blackbox prints. */
 export class FlightData {
@@ -63,9 +63,9 @@ export function flightData(lines: readonly RecentLine[]): Uint8Array {
 
 /** Encodes a line's severity, subsystem, time and text. A long text continues in further chunks. */
 function chunksOf({ rank, subsystem, timeMs, text }: RecentLine): Buffer[] {
-  return piecesOf(Buffer.from(text.replaceAll('\0', ' '))).map((piece) => {
+  return fragmentsOf(Buffer.from(text.replaceAll('\0', ' '))).map((fragment) => {
     const name = Buffer.from(`${subsystem}\0`);
-    const message = Buffer.concat([Buffer.from(FORMAT), piece, Buffer.from('\0')]);
+    const message = Buffer.concat([Buffer.from(FORMAT), fragment, Buffer.from('\0')]);
     const length = 13 + name.length + 16 + 4 + message.length;
     const chunk = Buffer.alloc(CHUNK_HEADER + Math.ceil(length / 4) * 4);
     chunk.writeUInt32LE(length, 0);
@@ -84,14 +84,14 @@ function chunksOf({ rank, subsystem, timeMs, text }: RecentLine): Buffer[] {
 }
 
 /** Splits a text at character boundaries. libqb cannot print an empty text. */
-function piecesOf(text: Buffer): Buffer[] {
+function fragmentsOf(text: Buffer): Buffer[] {
   if (text.length === 0) return [Buffer.from(' ')];
-  const pieces: Buffer[] = [];
+  const fragments: Buffer[] = [];
   for (let from = 0; from < text.length;) {
-    let to = Math.min(text.length, from + TEXT_MOST);
+    let to = Math.min(text.length, from + MAX_TEXT_BYTES);
     while (to < text.length && (text[to]! & 0xc0) === 0x80) to--;
-    pieces.push(text.subarray(from, to));
+    fragments.push(text.subarray(from, to));
     from = to;
   }
-  return pieces;
+  return fragments;
 }

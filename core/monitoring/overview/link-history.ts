@@ -2,7 +2,7 @@ import type { Machine } from '../../base/machine.js';
 import type { LinkChange } from '../../knet/status.js';
 
 /** Changes kept. A starting node causes one per link. */
-const KEPT = 200;
+const MAX_CHANGES = 200;
 
 export interface TimedLinkChange extends LinkChange {
   readonly timeMs: number;
@@ -25,7 +25,7 @@ export class LinkHistory {
 
   changed(change: LinkChange): void {
     this.changes.push({ ...change, timeMs: this.machine.epochMs() });
-    if (this.changes.length > KEPT) this.changes.shift();
+    if (this.changes.length > MAX_CHANGES) this.changes.shift();
     const { link, nodeId, isUp } = change;
     const key = `${link} ${nodeId}`;
     const { count } = this.downs.get(key) ?? { count: 0 };

@@ -24,7 +24,7 @@ import { withSatellites } from './satellite-view.js';
 import { RingHistory } from './ring-history.js';
 import type { RingChange } from './ring-history.js';
 
-export interface OverviewSurroundings {
+export interface OverviewDependencies {
   readonly node: ChoraleNode;
   readonly machine: Machine;
   /** The active configuration. */
@@ -69,24 +69,24 @@ export class NodeOverview {
   /** Cache of process names, by connection. */
   private readonly programs = new WeakMap<object, string>();
 
-  constructor(private readonly surroundings: OverviewSurroundings) {
-    const { node, machine } = surroundings;
+  constructor(private readonly dependencies: OverviewDependencies) {
+    const { node, machine } = dependencies;
     this.startedMs = machine.epochMs();
     this.history = new RingHistory(node, machine);
     this.linkHistory = new LinkHistory(machine);
-    surroundings.onLinkChange((change) => this.linkHistory.changed(change));
+    dependencies.onLinkChange((change) => this.linkHistory.changed(change));
   }
 
   get now(): Overview {
-    return this.look(Infinity);
+    return this.snapshot(Infinity);
   }
 
   /** Looks up at most `names` process names, because lookups are slow. The others stay empty until a later call. */
-  look(names: number): Overview {
-    const { node, machine } = this.surroundings;
-    const config = this.surroundings.config();
-    const log = this.surroundings.log();
-    const storeFailure = this.surroundings.storeFailure();
+  snapshot(names: number): Overview {
+    const { node, machine } = this.dependencies;
+    const config = this.dependencies.config();
+    const log = this.dependencies.log();
+    const storeFailure = this.dependencies.storeFailure();
     const { ring, waiting } = node.ringCounters;
     const cpg = this.cpg();
     const { last, count } = this.history;
@@ -99,15 +99,15 @@ export class NodeOverview {
       nowMs: machine.epochMs(),
       nodes: this.nodes(config),
       quorum: quorumView(node, config.quorum),
-      links: linkViews(config, node.members, this.surroundings.sealing(), this.surroundings.links()),
-      keys: this.surroundings.keys(),
-      rejected: this.surroundings.rejected(),
+      links: linkViews(config, node.members, this.dependencies.sealing(), this.dependencies.links()),
+      keys: this.dependencies.keys(),
+      rejected: this.dependencies.rejected(),
       clients: this.clients(cpg, names),
       groups: groupsOf(cpg),
       ...(last === undefined ? {} : { lastChange: changeView(last, count) }),
       totals: this.totals(),
       plugins: pluginViews(node.host.services),
-      ...(ring.lastTokenAt > 0 ? { tokenAgeMs: Math.max(0, this.surroundings.now() - ring.lastTokenAt) } : {}),
+      ...(ring.lastTokenAt > 0 ? { tokenAgeMs: Math.max(0, this.dependencies.now() - ring.lastTokenAt) } : {}),
       tokenTimeoutMs: config.totem.tokenMs,
       continuousGather: ring.continuousGather,
       messagesWaiting: waiting,
@@ -120,7 +120,7 @@ export class NodeOverview {
   }
 
   private failover({ totem }: ClusterConfig): FailoverView {
-    const { node, witness } = this.surroundings;
+    const { node, witness } = this.dependencies;
     const { leaseMs = 0, obstacle, roundTripsMs } = node.leaseStatus ?? {};
     const refusal = obstacle ?? 'a member is Corosync, an older Chorale, or has no host_timeout';
     return {
@@ -139,7 +139,7 @@ export class NodeOverview {
 
   /** The nodes of the nodelist in its order, then unlisted members. */
   private nodes(config: ClusterConfig): NodeView[] {
-    const { node } = this.surroundings;
+    const { node } = this.dependencies;
     const known = config.nodes.map(({ nodeId, name, address, addresses = [address] }) => ({
       nodeId,
       ...(name === undefined ? {} : { name }),
@@ -147,7 +147,7 @@ export class NodeOverview {
     }));
     const others = node.members.filter((nodeId) => !known.some((one) => one.nodeId === nodeId));
     const addressesOf = (nodeId: number): string[] =>
-      this.surroundings.peers().flatMap((peer) => (peer.nodeId === nodeId ? [peer.address] : []));
+      this.dependencies.peers().flatMap((peer) => (peer.nodeId === nodeId ? [peer.address] : []));
     return [...known, ...others.map((nodeId) => ({ nodeId, addresses: addressesOf(nodeId) }))].map((one) => ({
       ...one,
       local: one.nodeId === node.nodeId,
@@ -157,18 +157,18 @@ export class NodeOverview {
   }
 
   private cpg(): CpgDump {
-    const service = this.surroundings.node.host.service('cpg');
+    const service = this.dependencies.node.host.service('cpg');
     return (service?.engine?.dump?.() as CpgDump | undefined) ?? { processes: [], connections: [] };
   }
 
   /** The clients of services, without control connections. */
   private clients({ connections }: CpgDump, names: number): ClientView[] {
-    const { node, machine } = this.surroundings;
+    const { node, machine } = this.dependencies;
     const groups = new Map(connections.map(({ client, group }) => [client, group]));
-    let unasked = names;
+    let lookupsLeft = names;
     const programOf = (client: { readonly pid: number }): string => {
       const known = this.programs.get(client);
-      if (known !== undefined || unasked-- <= 0) return known ?? '';
+      if (known !== undefined || lookupsLeft-- <= 0) return known ?? '';
       const name = machine.processName(client.pid);
       this.programs.set(client, name);
       return name;
@@ -192,7 +192,7 @@ export class NodeOverview {
   }
 
   private totals(): TotalsView {
-    const { ring, packing, transport } = this.surroundings.node.ringCounters;
+    const { ring, packing, transport } = this.dependencies.node.ringCounters;
     const sum = (...names: string[]): number => names.reduce((all, name) => all + (transport[name] ?? 0), 0);
     return {
       sent: packing.sent,

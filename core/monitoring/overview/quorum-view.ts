@@ -22,7 +22,7 @@ export function quorumView(node: ChoraleNode, { provider }: QuorumConfig): Quoru
     needed: electorate.quorum,
     totalVotes: present.reduce((sum, { votes }) => sum + votes, castsVote ? qdevice.votes : 0),
     expectedVotes: us.expectedVotes,
-    highestExpected: present.reduce((most, { expectedVotes }) => Math.max(most, expectedVotes), 0),
+    highestExpected: present.reduce((max, { expectedVotes }) => Math.max(max, expectedVotes), 0),
     flags: flagsOf(votequorum),
     waitingForAll: (us.flags & NodeFlag.WAIT_FOR_ALL_STATUS) !== 0,
     ...((us.flags & NodeFlag.QDEVICE_REGISTERED) === 0

@@ -2,9 +2,9 @@ import type { Machine } from '../../base/machine.js';
 import { formatRingId } from '../../base/ring.js';
 import type { ChoraleNode } from '../../node/node.js';
 
-const KEPT = 100;
+const MAX_CHANGES = 100;
 /** Upper bounds of the histogram buckets, in seconds. */
-const BOUNDS = [0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30] as const;
+const BUCKETS = [0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30] as const;
 
 /** A ring that this node was on. */
 export interface RingChange {
@@ -33,7 +33,7 @@ export class RingHistory {
   /** Includes changes that are no longer kept. */
   count = 0;
   private readonly all: RingChange[] = [];
-  private readonly counts = BOUNDS.map(() => 0);
+  private readonly counts = BUCKETS.map(() => 0);
   private timed = 0;
   private seconds = 0;
 
@@ -59,7 +59,7 @@ export class RingHistory {
 
   get durations(): ChangeDurations {
     return {
-      classes: BOUNDS.map((seconds, at) => ({ seconds, count: this.counts[at]! })),
+      classes: BUCKETS.map((seconds, at) => ({ seconds, count: this.counts[at]! })),
       count: this.timed,
       seconds: this.seconds,
     };
@@ -80,7 +80,7 @@ export class RingHistory {
       left,
       cause: this.count === 1 ? '' : begin,
     });
-    if (this.all.length > KEPT) this.all.shift();
+    if (this.all.length > MAX_CHANGES) this.all.shift();
   }
 
   private served(): void {
@@ -91,7 +91,7 @@ export class RingHistory {
     this.all[this.all.length - 1] = { ...last, tookMs };
     this.timed++;
     this.seconds += tookMs / 1000;
-    BOUNDS.forEach((bound, at) => {
+    BUCKETS.forEach((bound, at) => {
       if (tookMs <= bound * 1000) this.counts[at]!++;
     });
   }

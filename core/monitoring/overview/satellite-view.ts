@@ -9,10 +9,10 @@ import { flagNames } from '../../services/votequorum/index.js';
 export function withSatellites(node: ChoraleNode, overview: Overview): Overview {
   const engine = node.host.service('satellites')?.engine;
   if (engine instanceof SatellitesEngine) return { ...overview, satellites: engine.counts };
-  return engine instanceof SatelliteEngine ? fromOutside(overview, engine.picture) : overview;
+  return engine instanceof SatelliteEngine ? satelliteOverview(overview, engine.picture) : overview;
 }
 
-function fromOutside(overview: Overview, picture: SatellitePicture): Overview {
+function satelliteOverview(overview: Overview, picture: SatellitePicture): Overview {
   const { parent: nodeId, address, state, ringId, members, quorate, nodes, word } = picture;
   // Fields about the satellite's own ring would mislead.
   const about: Partial<Overview> = { ...overview };

@@ -51,9 +51,9 @@ export function plainInput(typeText: string, text: string): TypedInput {
   const [, sign, bits] = /^([iu])(8|16|32|64)$/.exec(type) ?? [];
   if (sign === undefined) throw usage(`${typeText} is no type: use one of ${KEY_TYPES.join(', ')}`);
   const value = wholeNumber(text);
-  const [least, most] = rangeOf(sign === 'i', BigInt(bits!));
-  if (value === undefined || value < least || value > most) {
-    throw usage(`${text} is no ${type}: give a whole number from ${least} to ${most}`);
+  const [min, max] = rangeOf(sign === 'i', BigInt(bits!));
+  if (value === undefined || value < min || value > max) {
+    throw usage(`${text} is no ${type}: give a whole number from ${min} to ${max}`);
   }
   return bits === '64' ? { type: type as 'u64', value } : { type: type as 'u32', value: Number(value) };
 }
@@ -64,7 +64,7 @@ function wholeNumber(text: string): bigint | undefined {
   return text.startsWith('-') ? -value : value;
 }
 
-function rangeOf(signed: boolean, bits: bigint): [least: bigint, most: bigint] {
+function rangeOf(signed: boolean, bits: bigint): [min: bigint, max: bigint] {
   return signed ? [-(2n ** (bits - 1n)), 2n ** (bits - 1n) - 1n] : [0n, 2n ** bits - 1n];
 }
 

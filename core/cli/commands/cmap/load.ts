@@ -11,12 +11,12 @@ import type { TypedInput } from './input.js';
 import { removeKeys } from './remove.js';
 
 /** One line of a key file. */
-export type KeyOrder =
+export type KeyCommand =
   | { readonly kind: 'set'; readonly key: string; readonly input: TypedInput }
   | { readonly kind: 'delete'; readonly key: string; readonly prefix: boolean };
 
 /** Parses a whole key file; `-` is standard input. Rejects with a CommandError that names the line. */
-export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>): Promise<KeyOrder[]> {
+export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>): Promise<KeyCommand[]> {
   let content: DecodedText;
   try {
     content = file === '-' ? decodeText(await buffer(stdin)) : await readTextFile(file);
@@ -27,26 +27,26 @@ export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>
   const name = file === '-' ? 'standard input' : file;
   const [unknown] = content.byteLines;
   if (unknown !== undefined) throw new CommandError(CommandExit.USAGE, `${name}:${unknown}: save it as UTF-8`);
-  return content.text.split('\n').flatMap((line, i) => orderIn(line, `${name}:${i + 1}`));
+  return content.text.split('\n').flatMap((line, i) => parseLine(line, `${name}:${i + 1}`));
 }
 
 /** Applies the lines of a key file in order. */
 export async function loadKeys(
   client: CmapClient,
-  orders: readonly KeyOrder[],
+  commands: readonly KeyCommand[],
 ): Promise<{ readonly set: number; readonly deleted: number }> {
   let set = 0;
   let deleted = 0;
-  for (const order of orders) {
-    if (order.kind === 'set') {
-      await client.set(order.key, order.input.type, order.input.value);
+  for (const command of commands) {
+    if (command.kind === 'set') {
+      await client.set(command.key, command.input.type, command.input.value);
       set++;
-    } else deleted += (await removeKeys(client, [order.key], order.prefix)).length;
+    } else deleted += (await removeKeys(client, [command.key], command.prefix)).length;
   }
   return { set, deleted };
 }
 
-function orderIn(line: string, where: string): KeyOrder[] {
+function parseLine(line: string, where: string): KeyCommand[] {
   const words = line.trim();
   if (words === '' || words.startsWith('#')) return [];
   const [, carets, key] = /^(\^{0,2})(\S*)/.exec(words)!;

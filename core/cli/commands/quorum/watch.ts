@@ -6,13 +6,13 @@ import { show } from '../options.js';
 import type { CountOption, JsonOption } from '../options.js';
 import type { CommandIo } from '../command-io.js';
 import { decisions } from './decisions.js';
-import { pictureOf, statusLines } from './picture.js';
-import type { PictureOptions } from './picture.js';
+import { statusOf, statusLines } from './status.js';
+import type { QuorumStatusOptions } from './status.js';
 
 /** Prints the quorum status now and after each change. */
 export async function watchQuorum(
   choice: DaemonChoice,
-  options: PictureOptions & JsonOption & CountOption,
+  options: QuorumStatusOptions & JsonOption & CountOption,
   io: CommandIo,
   stop: AbortSignal,
 ): Promise<void> {
@@ -24,9 +24,9 @@ export async function watchQuorum(
     if (stop.aborted) return;
     let shown = 0;
     for await (const decision of decisions(events, provided)) {
-      const picture = await pictureOf(choice, decision);
+      const status = await statusOf(choice, decision);
       const heading = io.style.bold(`${shown === 0 ? '' : '\n'}${formatTime(Date.now(), 'on')}`);
-      show(io, options, picture, () => [heading, ...statusLines(picture, options, io.style)].join('\n'));
+      show(io, options, status, () => [heading, ...statusLines(status, options, io.style)].join('\n'));
       if (++shown === options.count) break;
     }
     stop.removeEventListener('abort', end);

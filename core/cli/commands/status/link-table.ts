@@ -5,14 +5,17 @@ import { tableLines } from '../table.js';
 
 /** The state of each link to each other node. Empty for transports without per-node link state. */
 export function linkTable({ links, nodes }: Overview, style: Style): string[] {
-  const told = links.filter(({ hosts }) => hosts.length > 0);
-  if (told.length === 0) return [];
-  const columns = [{ title: 'nodeid', right: true }, ...told.map(({ link }) => ({ title: `link ${link}` }))] as const;
+  const reported = links.filter(({ hosts }) => hosts.length > 0);
+  if (reported.length === 0) return [];
+  const columns = [
+    { title: 'nodeid', right: true },
+    ...reported.map(({ link }) => ({ title: `link ${link}` })),
+  ] as const;
   const rows = nodes
     .filter(({ local, addresses }) => !local && addresses.length > 0)
     .map(({ nodeId }) => [
       style.bold(`${nodeId}`),
-      ...told.map(({ hosts }) => {
+      ...reported.map(({ hosts }) => {
         const host = hosts.find((one) => one.nodeId === nodeId);
         return host === undefined ? '-' : hostText(host, style);
       }),

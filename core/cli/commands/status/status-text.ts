@@ -23,7 +23,7 @@ const MEANING: Readonly<Record<NodeState, string>> = {
 };
 
 /** Rows of clients and of groups that are shown without --all. */
-const CLIENTS = 8;
+const MAX_ROWS = 8;
 
 export interface StatusOptions {
   /** Show all clients and groups. */
@@ -38,7 +38,7 @@ export function statusData(overview: Overview): unknown {
 
 export function statusText(overview: Overview, style: Style, { all }: StatusOptions = {}): string {
   const warnings = warningsOf(overview);
-  const limit = all ? Infinity : CLIENTS;
+  const limit = all ? Infinity : MAX_ROWS;
   const blocks = [
     fieldLines(fieldsOf(overview, style), style),
     nodeTable(overview, style),
@@ -93,7 +93,7 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
       `link ${link}`,
       `${transport} at ${address} port ${port}, ${reached} of ${others} other nodes ${reached === others ? 'reached' : style.yellow('reached')}`,
     ]),
-    ...sealingField(overview, style),
+    ...encryptionField(overview, style),
     ...satellitesField(overview),
     [
       'rates',
@@ -162,7 +162,7 @@ function tokenText({ status, tokenAgeMs, tokenTimeoutMs, totals }: Overview): st
   return `${rotation}seen ${Math.round(tokenAgeMs)} ms ago, lost after ${tokenTimeoutMs} ms (${times(totals.tokensLost)} so far)`;
 }
 
-function sealingField({ links, keys }: Overview, style: Style): [string, string][] {
+function encryptionField({ links, keys }: Overview, style: Style): [string, string][] {
   const sealing = links[0]?.sealing;
   if (sealing === undefined) return [];
   const parts = [sealing === 'none' ? style.yellow('none') : style.green(sealing)];

@@ -45,7 +45,7 @@ export class LiveTop {
   /** Resolves when the user quits, `stop` is aborted, or `options.count` is reached. */
   async run(first: Overview, stop: AbortSignal): Promise<void> {
     const { stdin } = this.io;
-    process.on('exit', this.giveBack);
+    process.on('exit', this.restoreTerminal);
     stdin.setRawMode(true).resume();
     this.screen.enter();
     stdin.on('data', this.typed);
@@ -65,14 +65,14 @@ export class LiveTop {
       stdin.off('data', this.typed);
       this.terminal.off('resize', this.redraw);
       process.off('SIGCONT', this.resume);
-      process.off('exit', this.giveBack);
-      this.giveBack();
+      process.off('exit', this.restoreTerminal);
+      this.restoreTerminal();
       stdin.pause();
     }
   }
 
   /** Restores the terminal however the process exits. */
-  private readonly giveBack = (): void => {
+  private readonly restoreTerminal = (): void => {
     this.screen.leave();
     this.io.stdin.setRawMode(false);
   };

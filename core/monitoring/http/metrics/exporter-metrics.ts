@@ -1,11 +1,11 @@
 import type { Overview } from '../../../protocol/overview.js';
-import type { NodePicture } from '../questions.js';
+import type { NodeSnapshot } from '../queries.js';
 import type { Metric, Sample } from './exposition.js';
 
 type Link = Overview['links'][number];
 
 /** The Corosync metrics of ha_cluster_exporter under their original names, so that its dashboards and alerts keep working. */
-export const EXPORTER_METRICS: readonly Metric<NodePicture>[] = [
+export const EXPORTER_METRICS: readonly Metric<NodeSnapshot>[] = [
   {
     name: 'ha_cluster_corosync_quorate',
     type: 'gauge',
@@ -60,6 +60,6 @@ export const EXPORTER_METRICS: readonly Metric<NodePicture>[] = [
 ];
 
 /** A link is not faulty because of a node that has left the ring. */
-export function isFaulty({ hosts }: Link, members: readonly number[]): boolean {
+function isFaulty({ hosts }: Link, members: readonly number[]): boolean {
   return hosts.some(({ nodeId, up }) => !up && members.includes(nodeId));
 }

@@ -5,26 +5,26 @@ export type Labels = Readonly<Record<string, string | number>>;
 /** A value, with labels if the metric has several series. */
 export type Sample = number | readonly [labels: Labels, value: number];
 
-export interface Metric<Picture> {
+export interface Metric<Snapshot> {
   readonly name: string;
   readonly type: 'counter' | 'gauge' | 'histogram';
   readonly help: string;
   /** A metric without samples is omitted. */
-  readonly samples: (picture: Picture) => readonly Sample[];
+  readonly samples: (snapshot: Snapshot) => readonly Sample[];
 }
 
 /** The content type of Prometheus' text format. */
 export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** The metrics in Prometheus' text format. */
-export function exposition<Picture>(metrics: readonly Metric<Picture>[], picture: Picture): string {
+export function exposition<Snapshot>(metrics: readonly Metric<Snapshot>[], snapshot: Snapshot): string {
   const lines: string[] = [];
   const names = new Set<string>();
   for (const { name, type, help, samples } of metrics) {
     // A plugin's metric may have the name of another: the first one wins.
     if (names.has(name)) continue;
     names.add(name);
-    const all = samples(picture);
+    const all = samples(snapshot);
     if (all.length === 0) continue;
     lines.push(`# HELP ${name} ${escaped(help)}`, `# TYPE ${name} ${type}`);
     for (const sample of all) {

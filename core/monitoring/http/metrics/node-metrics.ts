@@ -1,6 +1,6 @@
 import type { NodeState } from '../../../protocol/node-status.js';
 import type { Overview } from '../../../protocol/overview.js';
-import type { NodePicture } from '../questions.js';
+import type { NodeSnapshot } from '../queries.js';
 import type { Metric, Sample } from './exposition.js';
 
 const STATES: readonly NodeState[] = [
@@ -19,8 +19,8 @@ function one(
   name: string,
   help: string,
   of: (overview: Overview) => number | undefined,
-): Metric<NodePicture> {
-  const samples = ({ overview }: NodePicture): readonly Sample[] => {
+): Metric<NodeSnapshot> {
+  const samples = ({ overview }: NodeSnapshot): readonly Sample[] => {
     const value = of(overview);
     return value === undefined ? [] : [value];
   };
@@ -32,13 +32,13 @@ function each(
   name: string,
   help: string,
   samples: (overview: Overview) => readonly Sample[],
-): Metric<NodePicture> {
+): Metric<NodeSnapshot> {
   return { name: `chorale_${name}`, type, help, samples: ({ overview }) => samples(overview) };
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, number) => all + number, 0);
 
-const RING: readonly Metric<NodePicture>[] = [
+const RING: readonly Metric<NodeSnapshot>[] = [
   each('gauge', 'build_info', 'Version, cluster and node that the numbers are of; always 1', (it) => [
     [{ version: it.version, cluster: it.clusterName, node_id: it.status.nodeId }, 1],
   ]),
@@ -77,7 +77,7 @@ const RING: readonly Metric<NodePicture>[] = [
   one('gauge', 'ring_window_frames', 'Frames that a rotation may carry', ({ status }) => status.tuning?.windowSize),
 ];
 
-const TRAFFIC: readonly Metric<NodePicture>[] = [
+const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
   one('counter', 'messages_sent_total', 'Messages that this node gave to the ring', ({ totals }) => totals.sent),
   one('counter', 'messages_delivered_total', 'Messages delivered to this node', ({ totals }) => totals.delivered),
   one('gauge', 'frames_waiting', 'Frames that wait for the token', (it) => it.messagesWaiting),
@@ -125,7 +125,7 @@ const TRAFFIC: readonly Metric<NodePicture>[] = [
   ),
 ];
 
-const SERVICES: readonly Metric<NodePicture>[] = [
+const SERVICES: readonly Metric<NodeSnapshot>[] = [
   one('gauge', 'quorate', 'Whether the node may work', ({ quorum }) => Number(quorum.quorate)),
   one('gauge', 'quorum_votes', 'Votes that are there', ({ quorum }) => votes(quorum, quorum.totalVotes)),
   one('gauge', 'quorum_votes_needed', 'Votes that make quorum', ({ quorum }) => votes(quorum, quorum.needed)),
@@ -165,4 +165,4 @@ function votes({ provider }: Overview['quorum'], count: number): number | undefi
   return provider === 'none' ? undefined : count;
 }
 
-export const NODE_METRICS: readonly Metric<NodePicture>[] = [...RING, ...TRAFFIC, ...SERVICES];
+export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [...RING, ...TRAFFIC, ...SERVICES];

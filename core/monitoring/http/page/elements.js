@@ -74,7 +74,7 @@ export function table(heads, rows) {
   );
 }
 
-/** Creates a status badge. `kind` is `good`, `doubtful`, `bad` or `plain`. */
+/** Creates a status badge. `kind` is `good`, `warning`, `bad` or `plain`. */
 export function state(kind, text) {
   return el('span', { class: `state ${kind}` }, text);
 }

@@ -7,36 +7,36 @@ import { plain } from './words.js';
 /** Delay between polls; longer while the node does not respond. */
 const PAUSE_MS = 1000;
 const PAUSE_AFTER_FAILURE_MS = 3000;
-const PATIENCE_MS = 8000;
+const TIMEOUT_MS = 8000;
 const TOKEN = 'chorale-token';
 
 const at = (id) => document.getElementById(id);
 const main = document.querySelector('main');
-let picture;
+let snapshot;
 let token = sessionStorage.getItem(TOKEN) ?? '';
 
 function ask(path, options = {}) {
   const headers = token === '' ? {} : { authorization: `Bearer ${token}` };
-  return fetch(path, { ...options, headers, cache: 'no-store', signal: AbortSignal.timeout(PATIENCE_MS) });
+  return fetch(path, { ...options, headers, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) });
 }
 
 /** Polls once. Resolves to the delay until the next poll, or undefined if the user must enter a token first. */
-async function look() {
+async function poll() {
   try {
     const answer = await ask('cluster.json');
-    if (answer.status === 401) return letIn();
+    if (answer.status === 401) return askForToken();
     if (!answer.ok) throw new Error((await answer.text()).trimEnd());
-    picture = await answer.json();
+    snapshot = await answer.json();
   } catch (error) {
     document.body.classList.add('stale');
     show(
       at('freshness'),
-      picture === undefined ? `no answer: ${error.message}; tries again` : freshnessText(picture, true),
+      snapshot === undefined ? `no answer: ${error.message}; tries again` : freshnessText(snapshot, true),
     );
     return PAUSE_AFTER_FAILURE_MS;
   }
   try {
-    await loadSections(picture);
+    await loadSections(snapshot);
     draw();
   } catch (error) {
     // A bug in one section must not stop the polling.
@@ -46,23 +46,23 @@ async function look() {
 }
 
 function draw() {
-  const { clusterName } = picture.overview;
+  const { clusterName } = snapshot.overview;
   document.title = `${clusterName} – Chorale`;
   document.body.classList.remove('stale');
   at('entrance').hidden = true;
   main.hidden = false;
   show(at('cluster'), clusterName);
-  show(at('summary'), ...summary(picture));
-  show(at('freshness'), freshnessText(picture, false));
-  show(at('warnings'), ...warningsPart(picture));
-  show(at('nodes'), ...nodesPart(picture));
-  show(at('ring'), ...ringPart(picture));
-  show(at('history'), ...historyPart(picture));
-  show(at('details'), ...detailParts(picture));
-  show(at('plugins'), ...pluginParts(picture, token !== ''));
+  show(at('summary'), ...summary(snapshot));
+  show(at('freshness'), freshnessText(snapshot, false));
+  show(at('warnings'), ...warningsPart(snapshot));
+  show(at('nodes'), ...nodesPart(snapshot));
+  show(at('ring'), ...ringPart(snapshot));
+  show(at('history'), ...historyPart(snapshot));
+  show(at('details'), ...detailParts(snapshot));
+  show(at('plugins'), ...pluginParts(snapshot, token !== ''));
 }
 
-function letIn() {
+function askForToken() {
   main.hidden = true;
   at('entrance').hidden = false;
   show(at('refusal'), token === '' ? '' : 'That is not the token of this node.');
@@ -73,7 +73,7 @@ function letIn() {
 
 async function run() {
   for (;;) {
-    const pauseMs = await look();
+    const pauseMs = await poll();
     if (pauseMs === undefined) return;
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
     // Do not poll while the page is hidden.

@@ -4,7 +4,7 @@ import { count, duration, nameOf, namesOf, shortTime, timeOfDay } from './words.
 /** The badge of each node state. */
 const STATES = {
   operational: ['good', 'is on a ring'],
-  synchronizing: ['doubtful', 'synchronizes its services'],
+  synchronizing: ['warning', 'synchronizes its services'],
   waiting: ['bad', 'has no network'],
 };
 
@@ -15,7 +15,7 @@ export function summary({ overview }) {
   return [
     state(kind, `${nameOf({ overview }, status.nodeId)} ${text}`),
     state(quorum.quorate ? 'good' : 'bad', quorum.quorate ? 'quorate' : 'not quorate'),
-    state(there === nodes.length ? 'good' : 'doubtful', `${there} of ${nodes.length} nodes`),
+    state(there === nodes.length ? 'good' : 'warning', `${there} of ${nodes.length} nodes`),
   ];
 }
 
@@ -23,13 +23,13 @@ export function warningsPart({ warnings }) {
   return warnings.length === 0 ? [] : [el('ul', {}, ...warnings.map((text) => el('li', {}, text)))];
 }
 
-export function nodesPart(picture) {
-  const { nodes } = picture.overview;
+export function nodesPart(snapshot) {
+  const { nodes } = snapshot.overview;
   const rows = nodes.map((node) => [
     [node.name ?? `node ${node.nodeId}`, el('small', {}, ` ${node.nodeId}`)],
     node.addresses.map((address) => el('div', {}, address)),
     node.votes ?? '',
-    nodeState(picture, node),
+    nodeState(snapshot, node),
   ]);
   return [el('h2', { id: 'nodes-title' }, 'Nodes'), table(['Node', 'Address', 'Votes', 'State'], rows)];
 }
@@ -81,14 +81,14 @@ function linkText(overview, { address, transport, reached, hosts, sealing }) {
   return [
     others === 0
       ? state('plain', 'nobody else')
-      : state(there >= others ? 'good' : 'doubtful', `reaches ${there} of ${others}`),
+      : state(there >= others ? 'good' : 'warning', `reaches ${there} of ${others}`),
     ` ${[address, transport, ...(sealing && sealing !== 'none' ? [sealing] : []), ...texts].join(', ')}`,
   ];
 }
 
 /** The lists that can be long, as collapsible sections. */
-export function detailParts(picture) {
-  const { overview, counts, locks, checkpoints } = picture;
+export function detailParts(snapshot) {
+  const { overview, counts, locks, checkpoints } = snapshot;
   const { status, groups, clients } = overview;
   return [
     part('Services', status.services.length, ['Service', 'State', 'Programs'], () =>
@@ -99,7 +99,7 @@ export function detailParts(picture) {
       ]),
     ),
     part('Groups', counts.groups, ['Group', 'Members', 'On'], () =>
-      groups.map(({ name, processes, nodes }) => [name, processes, namesOf(picture, nodes)]),
+      groups.map(({ name, processes, nodes }) => [name, processes, namesOf(snapshot, nodes)]),
     ),
     part('Programs of this node', counts.clients, ['Program', 'Service', 'Requests', 'Events'], () =>
       clients.map(({ program, pid, service, requests, events }) => [

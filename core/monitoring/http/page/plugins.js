@@ -21,14 +21,14 @@ export function loadSections({ sections: services }) {
 }
 
 /** One section for each such plugin. A script that throws loses only its own section. */
-export function pluginParts(picture, mayOperate) {
-  return picture.sections
+export function pluginParts(snapshot, mayOperate) {
+  return snapshot.sections
     .filter((service) => sections.has(service))
     .map((service) => {
       const attributes = { 'data-service': service, 'aria-label': service };
       try {
         const draw = sections.get(service);
-        return el('section', attributes, draw(picture[service], { el, state, table, plain, mayOperate }));
+        return el('section', attributes, draw(snapshot[service], { el, state, table, plain, mayOperate }));
       } catch (error) {
         return el('section', attributes, failure(service, error));
       }

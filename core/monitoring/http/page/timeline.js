@@ -3,23 +3,23 @@ import { linkFaults } from './link-faults.js';
 import { nameOf, namesOf, shortTime, timeOfDay } from './words.js';
 
 /** Membership changes shown. */
-const SHOWN = 30;
+const MAX_SHOWN = 30;
 const WIDTH = 1000;
 const HEIGHT = 10;
 
 /** The membership timeline and the list of changes, newest first. */
-export function historyPart(picture) {
-  const { overview } = picture;
-  const changes = picture.history.slice(-SHOWN);
+export function historyPart(snapshot) {
+  const { overview } = snapshot;
+  const changes = snapshot.history.slice(-MAX_SHOWN);
   const title = el('h2', { id: 'history-title' }, 'History');
   if (changes.length === 0) return [title, el('p', {}, 'This node was on no ring yet.')];
   const from = changes[0].timeMs;
-  const faults = linkFaults(picture).filter(({ timeMs }) => timeMs >= from);
+  const faults = linkFaults(snapshot).filter(({ timeMs }) => timeMs >= from);
   const whole = Math.max(1000, overview.nowMs - from);
   const at = (timeMs) => ((timeMs - from) / whole) * WIDTH;
   const nodes = [...new Set([...overview.nodes.map(({ nodeId }) => nodeId), ...changes.flatMap((one) => one.members)])];
   const lanes = nodes.map((nodeId) => [
-    el('span', { class: 'lane-name' }, nameOf(picture, nodeId)),
+    el('span', { class: 'lane-name' }, nameOf(snapshot, nodeId)),
     svg(
       'svg',
       { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: 'none' },
@@ -59,7 +59,9 @@ export function historyPart(picture) {
       { class: 'changes', reversed: true, tabindex: '0', 'aria-label': 'Changes, the last first' },
       ...[...changes, ...faults]
         .sort((a, b) => b.timeMs - a.timeMs)
-        .map((one) => line(picture, one.timeMs, 'link' in one ? faultTexts(picture, one) : changeTexts(picture, one))),
+        .map((one) =>
+          line(snapshot, one.timeMs, 'link' in one ? faultTexts(snapshot, one) : changeTexts(snapshot, one)),
+        ),
     ),
   ];
 }
@@ -69,20 +71,20 @@ function line({ overview }, timeMs, [text, more]) {
   return el('li', {}, time, ' ', el('span', {}, text), ' ', el('small', {}, more));
 }
 
-function faultTexts(picture, { nodeId, link, timeMs, endMs, isOver }) {
-  const text = `link ${link} to ${nameOf(picture, nodeId)} ${isOver ? 'was' : 'is'} down`;
+function faultTexts(snapshot, { nodeId, link, timeMs, endMs, isOver }) {
+  const text = `link ${link} to ${nameOf(snapshot, nodeId)} ${isOver ? 'was' : 'is'} down`;
   return [text, isOver ? `for ${shortTime(endMs - timeMs)}` : 'other links carry the ring'];
 }
 
-function changeTexts(picture, change) {
+function changeTexts(snapshot, change) {
   const { ringId, members, tookMs } = change;
   const served = tookMs === undefined ? '' : `, served after ${shortTime(tookMs)}`;
-  return [whatHappened(picture, change), `ring ${ringId} of ${namesOf(picture, members)}${served}`];
+  return [whatHappened(snapshot, change), `ring ${ringId} of ${namesOf(snapshot, members)}${served}`];
 }
 
-function whatHappened(picture, { joined, left, cause, members }) {
-  const came = joined.length === 0 ? [] : [`${namesOf(picture, joined)} came`];
-  const went = left.map(({ nodeId, why }) => `${nameOf(picture, nodeId)} is gone: ${why}`);
-  if (cause === '') return `${namesOf(picture, members)}: the first ring since this daemon started`;
+function whatHappened(snapshot, { joined, left, cause, members }) {
+  const came = joined.length === 0 ? [] : [`${namesOf(snapshot, joined)} came`];
+  const went = left.map(({ nodeId, why }) => `${nameOf(snapshot, nodeId)} is gone: ${why}`);
+  if (cause === '') return `${namesOf(snapshot, members)}: the first ring since this daemon started`;
   return [...went, ...came].join('; ') || `the same nodes formed the ring anew: ${cause}`;
 }

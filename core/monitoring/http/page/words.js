@@ -8,7 +8,7 @@ const UNITS = [
 /** `12 s`, `3 min`, `4 h`. */
 export function duration(milliseconds) {
   const seconds = Math.max(0, Math.floor(milliseconds / 1000));
-  const [size, unit] = UNITS.find(([least]) => seconds >= least) ?? [1, 's'];
+  const [size, unit] = UNITS.find(([min]) => seconds >= min) ?? [1, 's'];
   return `${Math.floor(seconds / size)} ${unit}`;
 }
 
@@ -36,8 +36,8 @@ export function nameOf({ overview }, nodeId) {
   return overview.nodes.find((node) => node.nodeId === nodeId)?.name ?? `node ${nodeId}`;
 }
 
-export function namesOf(picture, nodeIds) {
-  return nodeIds.map((nodeId) => nameOf(picture, nodeId)).join(', ');
+export function namesOf(snapshot, nodeIds) {
+  return nodeIds.map((nodeId) => nameOf(snapshot, nodeId)).join(', ');
 }
 
 /** `INSTANTIATION_FAILED` as `instantiation failed`. */

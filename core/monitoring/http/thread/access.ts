@@ -18,18 +18,18 @@ export class Access {
   constructor(private readonly config: HttpConfig) {}
 
   /** Undefined if the request may read. The TLS handshake has already rejected a client without a required certificate. */
-  toLook({ headers }: IncomingMessage): Refusal | undefined {
+  checkRead({ headers }: IncomingMessage): Refusal | undefined {
     const { tokenFile, adminTokenFile, tls } = this.config;
     if (tokenFile !== undefined) {
       if (this.hasToken(headers, tokenFile) || this.hasToken(headers, adminTokenFile)) return undefined;
       return { status: 401, text: 'this needs the token of system.http_token_file: "Authorization: Bearer TOKEN"' };
     }
-    if (tls?.caFile !== undefined || isOwnName(headers.host)) return undefined;
+    if (tls?.caFile !== undefined || isAddressOrLocalhost(headers.host)) return undefined;
     // DNS rebinding: any web site could point its own name at this address and read it through the browser.
     return { status: 403, text: 'ask for this page by its address, or as localhost' };
   }
 
-  toChange(request: IncomingMessage): Refusal | undefined {
+  checkWrite(request: IncomingMessage): Refusal | undefined {
     if (this.config.adminTokenFile === undefined) {
       return { status: 403, text: 'operations need a token: name a file with one in system.http_admin_token_file' };
     }
@@ -58,8 +58,8 @@ export class Access {
       const directive = file === this.config.tokenFile ? 'http_token_file' : 'http_admin_token_file';
       this.tokens.set(file, { changedMs, digest: digestOf(readToken(file, directive)) });
     }
-    const [, said = ''] = /^Bearer +(\S+) *$/i.exec(authorization) ?? [];
-    return timingSafeEqual(digestOf(said), this.tokens.get(file)!.digest);
+    const [, token = ''] = /^Bearer +(\S+) *$/i.exec(authorization) ?? [];
+    return timingSafeEqual(digestOf(token), this.tokens.get(file)!.digest);
   }
 }
 
@@ -68,7 +68,7 @@ function digestOf(text: string): Buffer {
 }
 
 /** Whether a Host header is an IP address or localhost. */
-function isOwnName(host = ''): boolean {
+function isAddressOrLocalhost(host = ''): boolean {
   const name = host.replace(/:\d+$/, '');
   return name.toLowerCase() === 'localhost' || ipBytes(name.replace(/^\[(.*)\]$/, '$1')) !== undefined;
 }

@@ -2,31 +2,31 @@ import { statSync } from 'node:fs';
 import type { Server } from 'node:https';
 import { messageOf } from '../../../base/errors.js';
 import type { HttpTlsConfig } from '../../../config/model.js';
-import type { ThreadNews } from '../http-service.js';
+import type { ThreadLogLine } from '../http-service.js';
 import { readTls } from '../secrets.js';
 
 /** Reloads the certificate files when they change, until the server closes. */
 export function followCertificates(
   config: HttpTlsConfig,
   server: Server,
-  say: (news: ThreadNews) => void,
+  log: (line: ThreadLogLine) => void,
   everyMs: number,
 ): void {
   let seen = timesOf(config);
-  const look = (): void => {
+  const poll = (): void => {
     const times = timesOf(config);
     if (times === seen) return;
     seen = times;
     try {
       server.setSecureContext({ ...readTls(config) });
-      say({ severity: 'info', text: `HTTPS has a new certificate from ${config.certFile}` });
+      log({ severity: 'info', text: `HTTPS has a new certificate from ${config.certFile}` });
     } catch (error) {
       // The matching file may not be written yet; its change triggers another reload.
       const text = `HTTPS keeps its old certificate: ${messageOf(error)}; mend ${config.certFile} and its key`;
-      say({ severity: 'error', text });
+      log({ severity: 'error', text });
     }
   };
-  const timer = setInterval(look, everyMs).unref();
+  const timer = setInterval(poll, everyMs).unref();
   server.once('close', () => clearInterval(timer));
 }
 

@@ -1,12 +1,12 @@
 import type { MessagePort } from 'node:worker_threads';
-import type { Answered, Asked, QuestionName, Questions } from '../questions.js';
+import type { AnswerMessage, QueryMessage, QueryName, Queries } from '../queries.js';
 
 /** An event loop that does not answer within this time counts as stalled. */
-const PATIENCE_MS = 2000;
+const TIMEOUT_MS = 2000;
 
 export interface Daemon {
   /** Rejects with a message for the HTTP client. */
-  ask<Name extends QuestionName>(name: Name, question: Questions[Name]['question']): Promise<Questions[Name]['answer']>;
+  ask<Name extends QueryName>(name: Name, query: Queries[Name]['query']): Promise<Queries[Name]['answer']>;
 }
 
 interface Waiting {
@@ -22,27 +22,24 @@ export class DaemonPort implements Daemon {
 
   constructor(
     private readonly port: Pick<MessagePort, 'postMessage' | 'on'>,
-    private readonly patienceMs = PATIENCE_MS,
+    private readonly timeoutMs = TIMEOUT_MS,
   ) {
-    port.on('message', (answered: Answered) => this.answered(answered));
+    port.on('message', (answered: AnswerMessage) => this.answered(answered));
   }
 
-  ask<Name extends QuestionName>(
-    name: Name,
-    question: Questions[Name]['question'],
-  ): Promise<Questions[Name]['answer']> {
+  ask<Name extends QueryName>(name: Name, query: Queries[Name]['query']): Promise<Queries[Name]['answer']> {
     const id = ++this.lastId;
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.waiting.delete(id);
-        reject(new Error(`the daemon's loop has not answered for ${this.patienceMs} ms`));
-      }, this.patienceMs);
+        reject(new Error(`the daemon's loop has not answered for ${this.timeoutMs} ms`));
+      }, this.timeoutMs);
       this.waiting.set(id, { resolve, reject, timer });
-      this.port.postMessage({ id, name, question } satisfies Asked);
+      this.port.postMessage({ id, name, query } satisfies QueryMessage);
     });
   }
 
-  private answered(answered: Answered): void {
+  private answered(answered: AnswerMessage): void {
     const waiting = this.waiting.get(answered.id);
     if (waiting === undefined) return;
     this.waiting.delete(answered.id);

@@ -1,7 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import type { HttpConfig } from '../../../config/model.js';
 import { DaemonPort } from './daemon-port.js';
-import { HttpFront } from './http-front.js';
+import { HttpServer } from './http-server.js';
 
 const port = parentPort!;
-await new HttpFront(workerData as HttpConfig, new DaemonPort(port), (news) => port.postMessage(news)).listen();
+await new HttpServer(workerData as HttpConfig, new DaemonPort(port), (line) => port.postMessage(line)).listen();

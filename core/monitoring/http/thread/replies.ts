@@ -54,14 +54,14 @@ export type RouteOf = (path: string) => Promise<Route | undefined>;
 /** Finds the route of a path. The daemon's own paths take precedence over those of plugins. */
 export function routesTo(daemon: Daemon): RouteOf {
   const metrics = new SharedAnswer(METRICS_MS, async () => {
-    const picture = await daemon.ask('node', null);
-    const ofPlugins = picture.pluginMetrics.map((metric) => ({ ...metric, samples: () => metric.samples }));
-    const text = exposition([...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS, ...ofPlugins], picture);
-    return { answer: reply(200, EXPOSITION_TYPE, text), costMs: picture.costMs };
+    const snapshot = await daemon.ask('node', null);
+    const ofPlugins = snapshot.pluginMetrics.map((metric) => ({ ...metric, samples: () => metric.samples }));
+    const text = exposition([...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS, ...ofPlugins], snapshot);
+    return { answer: reply(200, EXPOSITION_TYPE, text), costMs: snapshot.costMs };
   });
   const cluster = new SharedAnswer(CLUSTER_MS, async () => {
-    const picture = await daemon.ask('cluster', null);
-    return { answer: reply(200, 'application/json', plainJson(picture)), costMs: picture.costMs };
+    const snapshot = await daemon.ask('cluster', null);
+    return { answer: reply(200, 'application/json', plainJson(snapshot)), costMs: snapshot.costMs };
   });
   const alive = new SharedAnswer(HEALTH_MS, async () => {
     await daemon.ask('alive', null);

@@ -1,5 +1,5 @@
 /** Snapshots take at most this fraction of the daemon's event loop. */
-const COST_PART = 0.01;
+const MAX_LOOP_SHARE = 0.01;
 const AFTER_FAILURE_MS = 250;
 
 /** Caches an answer for a time and shares it among all requests. */
@@ -28,7 +28,7 @@ export class SharedAnswer<T> {
     let keepMs = AFTER_FAILURE_MS;
     try {
       const { answer, costMs = 0 } = await this.make();
-      keepMs = Math.max(this.keepMs, costMs / COST_PART);
+      keepMs = Math.max(this.keepMs, costMs / MAX_LOOP_SHARE);
       return answer;
     } finally {
       this.until = performance.now() + keepMs;

@@ -2,12 +2,12 @@
 const RATE = 20;
 const BURST = 40;
 /** The same limits for all addresses together. */
-const RATE_OF_ALL = 100;
-const BURST_OF_ALL = 200;
+const TOTAL_RATE = 100;
+const TOTAL_BURST = 200;
 /** Addresses tracked at a time. */
-const ADDRESSES = 1000;
+const MAX_ADDRESSES = 1000;
 
-class Allowance {
+class TokenBucket {
   private left: number;
 
   constructor(
@@ -33,13 +33,13 @@ class Allowance {
 }
 
 /** Limits request rates, so that one client cannot starve the others. */
-export class Admission {
-  private readonly all: Allowance;
-  private readonly addresses = new Map<string, Allowance>();
+export class RateLimiter {
+  private readonly all: TokenBucket;
+  private readonly addresses = new Map<string, TokenBucket>();
 
   /** `now` returns milliseconds. */
   constructor(private readonly now: () => number = () => performance.now()) {
-    this.all = new Allowance(RATE_OF_ALL, BURST_OF_ALL, now());
+    this.all = new TokenBucket(TOTAL_RATE, TOTAL_BURST, now());
   }
 
   /** Returns 429 if this address is over its limit, 503 if all addresses together are, and undefined to admit the request. */
@@ -47,15 +47,15 @@ export class Admission {
     const now = this.now();
     let own = this.addresses.get(address);
     if (own === undefined) {
-      if (this.addresses.size >= ADDRESSES) this.forget(now);
-      if (this.addresses.size >= ADDRESSES) return 503;
-      this.addresses.set(address, (own = new Allowance(RATE, BURST, now)));
+      if (this.addresses.size >= MAX_ADDRESSES) this.forget(now);
+      if (this.addresses.size >= MAX_ADDRESSES) return 503;
+      this.addresses.set(address, (own = new TokenBucket(RATE, BURST, now)));
     }
     if (!own.take(now)) return 429;
     return this.all.take(now) ? undefined : 503;
   }
 
   private forget(now: number): void {
-    for (const [address, allowance] of this.addresses) if (allowance.isFull(now)) this.addresses.delete(address);
+    for (const [address, bucket] of this.addresses) if (bucket.isFull(now)) this.addresses.delete(address);
   }
 }

@@ -1,4 +1,4 @@
-import type { ClusterPicture } from '../../core/monitoring/http/questions.js';
+import type { ClusterSnapshot } from '../../core/monitoring/http/queries.js';
 import type { RingChange } from '../../core/monitoring/overview/ring-history.js';
 import { client, overview } from '../cli/overviews.js';
 
@@ -11,7 +11,7 @@ function change(minute: number, ringId: string, members: number[], more: Partial
 }
 
 /** A cluster in which something has happened: node 3 is away, one link is down, and applications run. */
-export function clusterPicture(changes: Partial<ClusterPicture['overview']> = {}): ClusterPicture {
+export function clusterPicture(changes: Partial<ClusterSnapshot['overview']> = {}): ClusterSnapshot {
   const base = overview();
   const [service] = base.status.services;
   const names = ['cmap', 'cfg', 'cpg', 'quorum', 'votequorum', 'lck', 'ckpt', 'amf', 'tuning'];

@@ -14,7 +14,7 @@ const SCRIPT = [
 ].join('\n');
 
 /** Removes the demo's files even if the demo is killed. */
-export class Caretaker {
+export class CleanupProcess {
   private readonly shell: ChildProcessByStdio<Writable, null, null>;
   private readonly ended: Promise<void>;
 

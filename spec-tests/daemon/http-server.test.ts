@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { MessageChannel } from 'node:worker_threads';
 import { expect } from 'chai';
 import type { HttpConfig } from '../../core/config/model.js';
-import type { Answered, Asked } from '../../core/monitoring/http/questions.js';
+import type { AnswerMessage, QueryMessage } from '../../core/monitoring/http/queries.js';
 import { DaemonPort } from '../../core/monitoring/http/thread/daemon-port.js';
-import type { HttpFront, HttpTimes } from '../../core/monitoring/http/thread/http-front.js';
+import type { HttpServer, HttpTimes } from '../../core/monitoring/http/thread/http-server.js';
 import type { Lines } from '../cli/lines.js';
 import type { FakeDaemon } from './http-server.js';
 import { spawnSync } from '../support/commands.js';
@@ -43,7 +43,7 @@ describe('daemon: HTTP', () => {
   const directory = mkdtempSync(join(tmpdir(), 'chorale-http-'));
   const tokenFile = join(directory, 'token');
   let daemon: FakeDaemon;
-  let front: HttpFront;
+  let front: HttpServer;
   let port: number;
   let news: Lines;
 
@@ -213,7 +213,7 @@ describe('daemon: HTTP', () => {
     expect(await asking.ask('alive', null).catch((error: Error) => error.message)).to.equal(
       "the daemon's loop has not answered for 50 ms",
     );
-    there.on('message', ({ id }: Asked) => there.postMessage({ id, answer: null } satisfies Answered));
+    there.on('message', ({ id }: QueryMessage) => there.postMessage({ id, answer: null } satisfies AnswerMessage));
     expect(await new DaemonPort(here).ask('alive', null)).to.equal(null);
     here.close();
   });

@@ -5,21 +5,21 @@ import type { ChangeDurations, RingChange } from '../overview/ring-history.js';
 import type { Metric, Sample } from './metrics/exposition.js';
 
 /** The HTTP thread's queries to the main thread, and their answers. */
-export interface Questions {
+export interface Queries {
   /** Any answer proves that the event loop runs. */
-  readonly alive: { readonly question: null; readonly answer: null };
+  readonly alive: { readonly query: null; readonly answer: null };
   /** The reason why the node is not ready; undefined if it is. */
-  readonly ready: { readonly question: null; readonly answer: string | undefined };
-  readonly node: { readonly question: null; readonly answer: NodePicture };
-  readonly cluster: { readonly question: null; readonly answer: ClusterPicture };
-  readonly plugins: { readonly question: null; readonly answer: readonly PluginRoutes[] };
-  readonly operate: { readonly question: Operation; readonly answer: null };
+  readonly ready: { readonly query: null; readonly answer: string | undefined };
+  readonly node: { readonly query: null; readonly answer: NodeSnapshot };
+  readonly cluster: { readonly query: null; readonly answer: ClusterSnapshot };
+  readonly plugins: { readonly query: null; readonly answer: readonly PluginRoutes[] };
+  readonly operate: { readonly query: Operation; readonly answer: null };
 }
 
-export type QuestionName = keyof Questions;
+export type QueryName = keyof Queries;
 
 /** The input of the metrics. */
-export interface NodePicture {
+export interface NodeSnapshot {
   readonly overview: Overview;
   readonly durations: ChangeDurations;
   readonly linkFailures: readonly LinkFailures[];
@@ -29,7 +29,7 @@ export interface NodePicture {
 }
 
 /** The input of the web page. */
-export interface ClusterPicture {
+export interface ClusterSnapshot {
   /** Its lists of clients and groups are truncated. */
   readonly overview: Overview;
   /** The lengths of those lists before truncation. */
@@ -71,10 +71,10 @@ export interface Operation {
   readonly from: string;
 }
 
-export interface Asked {
+export interface QueryMessage {
   readonly id: number;
-  readonly name: QuestionName;
-  readonly question: unknown;
+  readonly name: QueryName;
+  readonly query: unknown;
 }
 
-export type Answered = { readonly id: number } & ({ readonly answer: unknown } | { readonly failure: string });
+export type AnswerMessage = { readonly id: number } & ({ readonly answer: unknown } | { readonly failure: string });

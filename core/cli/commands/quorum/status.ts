@@ -14,7 +14,7 @@ import { fieldLines, tableLines } from '../table.js';
 
 export const NODE_ORDERS = ['id', 'name', 'address'] as const;
 
-export interface PictureOptions {
+export interface QuorumStatusOptions {
   /** Node ids in hexadecimal. */
   readonly hex?: true;
   readonly order: (typeof NODE_ORDERS)[number];
@@ -33,7 +33,7 @@ export interface QuorumNode {
 }
 
 /** The output of `chorale quorum status --json`. */
-export interface QuorumPicture {
+export interface QuorumStatus {
   readonly provider: 'corosync_votequorum' | 'quorum_cman' | 'none';
   readonly nodeId: number;
   readonly ringId: string;
@@ -49,17 +49,17 @@ export interface QuorumPicture {
   readonly nodes: readonly QuorumNode[];
 }
 
-export async function readQuorum(choice: DaemonChoice): Promise<QuorumPicture> {
+export async function readQuorum(choice: DaemonChoice): Promise<QuorumStatus> {
   const decision = await withService(choice, openQuorum, async (client) => {
     const provided = (await client.type()) === 'set';
     for await (const decision of decisions(await client.track({ changes: false }), provided)) return decision;
     throw new Error("the quorum service told nothing: see the daemon's log");
   });
-  return pictureOf(choice, decision);
+  return statusOf(choice, decision);
 }
 
 /** Adds names, addresses and votes to a quorum decision. */
-export async function pictureOf(choice: DaemonChoice, decision: QuorumDecision): Promise<QuorumPicture> {
+export async function statusOf(choice: DaemonChoice, decision: QuorumDecision): Promise<QuorumStatus> {
   const { quorate, ringId, members, provided } = decision;
   const [known, local] = await Promise.all([
     readNodes(choice),
@@ -87,13 +87,13 @@ export async function pictureOf(choice: DaemonChoice, decision: QuorumDecision):
   };
 }
 
-export function statusLines(picture: QuorumPicture, options: PictureOptions, style: Style): string[] {
-  const { votes, quorate } = picture;
+export function statusLines(status: QuorumStatus, options: QuorumStatusOptions, style: Style): string[] {
+  const { votes, quorate } = status;
   const fields: [string, string][] = [
-    ['node', idText(picture.nodeId, options)],
-    ['ring', picture.ringId],
-    ['nodes', `${picture.nodes.filter(({ nodeId }) => nodeId !== 0).length}`],
-    ['provider', picture.provider],
+    ['node', idText(status.nodeId, options)],
+    ['ring', status.ringId],
+    ['nodes', `${status.nodes.filter(({ nodeId }) => nodeId !== 0).length}`],
+    ['provider', status.provider],
     ['quorate', quorate ? style.green('yes') : style.red('no: activity is blocked')],
   ];
   if (votes !== null) {
@@ -105,10 +105,10 @@ export function statusLines(picture: QuorumPicture, options: PictureOptions, sty
       ['flags', votes.flags.join(' ') || 'none'],
     );
   }
-  return [...fieldLines(fields, style), '', ...nodeRows(picture, options, style)];
+  return [...fieldLines(fields, style), '', ...nodeRows(status, options, style)];
 }
 
-export function nodeRows({ nodes, votes }: QuorumPicture, options: PictureOptions, style: Style): string[] {
+export function nodeRows({ nodes, votes }: QuorumStatus, options: QuorumStatusOptions, style: Style): string[] {
   const device = nodes.some(({ nodeId, qdevice }) => nodeId === 0 || qdevice !== 'NR');
   const columns = [
     { title: 'nodeid', right: true },
@@ -184,12 +184,12 @@ function flagsOf(info: VotequorumInfo): string[] {
   return flags.filter(([holds]) => holds).map(([, word]) => word);
 }
 
-function idText(nodeId: number, { hex }: PictureOptions): string {
+function idText(nodeId: number, { hex }: QuorumStatusOptions): string {
   return hex ? `0x${nodeId.toString(16).padStart(8, '0')}` : `${nodeId}`;
 }
 
 /** The quorum device, node 0, is always last. */
-function order({ order: by }: PictureOptions): (a: QuorumNode, b: QuorumNode) => number {
+function order({ order: by }: QuorumStatusOptions): (a: QuorumNode, b: QuorumNode) => number {
   const key = (node: QuorumNode): string => (by === 'name' ? (node.name ?? '') : (node.addresses[0] ?? ''));
   return (a, b) => {
     if ((a.nodeId === 0) !== (b.nodeId === 0)) return a.nodeId === 0 ? 1 : -1;

@@ -4,27 +4,27 @@ import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { messageOf } from '../../../base/errors.js';
 import type { HttpConfig, HttpTlsConfig } from '../../../config/model.js';
-import type { ThreadNews } from '../http-service.js';
+import type { ThreadLogLine } from '../http-service.js';
 import { readTls } from '../secrets.js';
 import { Access } from './access.js';
-import { Admission } from './admission.js';
+import { RateLimiter } from './rate-limiter.js';
 import { followCertificates } from './certificates.js';
 import type { Daemon } from './daemon-port.js';
 import { routesTo, textReply } from './replies.js';
 import type { Reply, RouteOf } from './replies.js';
 
 /** Longer than the usual scrape interval, so that Prometheus keeps its connection. */
-const KEPT_MS = 65_000;
+const KEEP_ALIVE_MS = 65_000;
 const LIMITS: ServerOptions = {
   maxHeaderSize: 8192,
   headersTimeout: 5000,
   requestTimeout: 5000,
-  keepAliveTimeout: KEPT_MS,
+  keepAliveTimeout: KEEP_ALIVE_MS,
   connectionsCheckingInterval: 1000,
 };
 /** Beyond this limit, the oldest connection is closed. */
-const CONNECTIONS = 100;
-const BODY_BYTES = 4096;
+const MAX_CONNECTIONS = 100;
+const MAX_BODY_BYTES = 4096;
 const TIMES = {
   /** Time for a client to read its response. */
   answerMs: 10_000,
@@ -47,11 +47,11 @@ const HEADERS = {
 } as const;
 
 /** Serves metrics, health checks and the web page. A slow, idle or flooding client holds only its connection, for a bounded time. */
-export class HttpFront {
+export class HttpServer {
   /** Oldest first. */
   readonly connections = new Set<Socket>();
   private readonly access: Access;
-  private readonly admission = new Admission();
+  private readonly rateLimiter = new RateLimiter();
   private readonly routeOf: RouteOf;
   private readonly times: typeof TIMES;
   private server: Server | undefined;
@@ -59,7 +59,7 @@ export class HttpFront {
   constructor(
     private readonly config: HttpConfig,
     daemon: Daemon,
-    private readonly say: (news: ThreadNews) => void,
+    private readonly log: (line: ThreadLogLine) => void,
     times: HttpTimes = {},
   ) {
     this.times = { ...TIMES, ...times };
@@ -71,15 +71,15 @@ export class HttpFront {
   async listen(): Promise<void> {
     const { host, port, tls } = this.config;
     const place = `${host.includes(':') ? `[${host}]` : host}:${port}`;
-    for (let said = ''; ;) {
+    for (let lastError = ''; ;) {
       try {
         await this.attempt();
-        this.say({ severity: 'info', text: `HTTP${tls === undefined ? '' : 'S'} is served at ${place}` });
+        this.log({ severity: 'info', text: `HTTP${tls === undefined ? '' : 'S'} is served at ${place}` });
         return;
       } catch (error) {
         const text = `Metrics and the page are not served at ${place}: ${messageOf(error)}. Change system.http, or what has the address; it is tried again`;
-        if (text !== said) this.say({ severity: 'error', text });
-        said = text;
+        if (text !== lastError) this.log({ severity: 'error', text });
+        lastError = text;
         await new Promise((resolve) => setTimeout(resolve, this.times.retryMs));
       }
     }
@@ -92,8 +92,9 @@ export class HttpFront {
 
   private attempt(): Promise<void> {
     const { host, port, tls } = this.config;
-    const asked = (request: IncomingMessage, response: ServerResponse): void => void this.asked(request, response);
-    const server = tls === undefined ? createServer(LIMITS, asked) : this.secureServer(tls, asked);
+    const handleRequest = (request: IncomingMessage, response: ServerResponse): void =>
+      void this.handleRequest(request, response);
+    const server = tls === undefined ? createServer(LIMITS, handleRequest) : this.secureServer(tls, handleRequest);
     this.server = server;
     server.on('connection', (socket: Socket) => this.connected(socket));
     return new Promise((resolve, reject) => {
@@ -107,16 +108,16 @@ export class HttpFront {
     });
   }
 
-  private secureServer(tls: HttpTlsConfig, asked: RequestListener): Server {
+  private secureServer(tls: HttpTlsConfig, handleRequest: RequestListener): Server {
     const options = { ...LIMITS, ...readTls(tls), requestCert: tls.caFile !== undefined, handshakeTimeout: 5000 };
-    const server = createTlsServer(options, asked);
-    server.once('listening', () => followCertificates(tls, server, this.say, this.times.renewMs));
+    const server = createTlsServer(options, handleRequest);
+    server.once('listening', () => followCertificates(tls, server, this.log, this.times.renewMs));
     return server;
   }
 
   private connected(socket: Socket): void {
     const { connections } = this;
-    if (connections.size >= CONNECTIONS) {
+    if (connections.size >= MAX_CONNECTIONS) {
       const [oldest] = connections;
       oldest!.destroy();
       connections.delete(oldest!);
@@ -125,7 +126,7 @@ export class HttpFront {
     socket.once('close', () => connections.delete(socket));
   }
 
-  private async asked(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  private async handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const late = setTimeout(() => request.socket.destroy(), this.times.answerMs);
     response.once('close', () => clearTimeout(late));
     const { status, type, body, headers } = await this.replyTo(request).catch((error: unknown) =>
@@ -154,13 +155,13 @@ export class HttpFront {
     const refusal = route.isOpen ? undefined : this.refusalOf(request, from);
     if (refusal !== undefined) return refusal;
     const body = method === 'POST' ? await bodyOf(request) : '';
-    return body === undefined ? textReply(413, `at most ${BODY_BYTES} bytes are read`) : route.reply(body, from);
+    return body === undefined ? textReply(413, `at most ${MAX_BODY_BYTES} bytes are read`) : route.reply(body, from);
   }
 
   private refusalOf(request: IncomingMessage, from: string): Reply | undefined {
-    const tooMuch = this.admission.refusal(from);
-    if (tooMuch !== undefined) return textReply(tooMuch, 'asked too often: once a second is enough');
-    const refusal = request.method === 'POST' ? this.access.toChange(request) : this.access.toLook(request);
+    const limitStatus = this.rateLimiter.refusal(from);
+    if (limitStatus !== undefined) return textReply(limitStatus, 'handleRequest too often: once a second is enough');
+    const refusal = request.method === 'POST' ? this.access.checkWrite(request) : this.access.checkRead(request);
     if (refusal === undefined) return undefined;
     return textReply(refusal.status, refusal.text, refusal.status === 401 ? { 'www-authenticate': 'Bearer' } : {});
   }
@@ -172,7 +173,7 @@ async function bodyOf(request: IncomingMessage): Promise<string | undefined> {
   let length = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     length += chunk.length;
-    if (length > BODY_BYTES) return undefined;
+    if (length > MAX_BODY_BYTES) return undefined;
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');
