@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import '../daemon/process/engine-flags.js';
+import '../daemon/process/v8-flags.js';
 import type * as Daemon from '../daemon/process/main.js';
 
 /** The build bundles the daemon's modules (esbuild.config.js). */

@@ -48,7 +48,7 @@ export class ControlService extends LocalService {
         return client.respond([responseMessage(id, StatusReply.encode(statusReply(this.actions.status())))]);
       case ControlRequest.DUMP:
         return client.respond([
-          responseMessage(id, DumpReply.encode({ json: JSON.stringify(this.actions.dump(), plain) })),
+          responseMessage(id, DumpReply.encode({ json: JSON.stringify(this.actions.dump(), jsonReplacer) })),
         ]);
       case ControlRequest.RELOAD:
         return this.answer(client, id, this.actions.reload());
@@ -114,7 +114,7 @@ function statusReply(status: NodeStatus): StatusReply {
 }
 
 /** JSON replacer for bigint, Map and Set. */
-function plain(_key: string, value: unknown): unknown {
+function jsonReplacer(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
   if (value instanceof Map) return Object.fromEntries(value);
   if (value instanceof Set) return [...value];

@@ -7,11 +7,11 @@ import type { ChoraleNode } from '../node/node.js';
 import { cpus } from '../platform/cpus.js';
 import { CONTROL_SERVICE } from '../protocol/control.js';
 import { socketName } from '../protocol/libqb/names.js';
-import { LibqbServer, TAKEN } from '../ipc/server.js';
+import { LibqbServer, NAME_IN_USE } from '../ipc/server.js';
 import { prepareDirectory } from '../protocol/socket-path.js';
 import type { Icmap } from '../services/cmap/index.js';
 
-export interface LibqbSurroundings {
+export interface LibqbDependencies {
   readonly node: ChoraleNode;
   readonly map: Icmap;
   readonly config: ClusterConfig;
@@ -24,7 +24,7 @@ export interface LibqbSurroundings {
  * Serves Corosync's client libraries: one socket for each loaded service that takes requests, including services loaded later. Throws
  * an Error that includes the remedy if a socket name is in use.
  */
-export function openLibqbServer({ node, map, config, log, path }: LibqbSurroundings): LibqbServer {
+export function openLibqbServer({ node, map, config, log, path }: LibqbDependencies): LibqbServer {
   const { qbIpcType, ipcQueueBytes, ipcAllQueuesBytes, schedRr } = config.system;
   prepareDirectory(path);
   const server = new LibqbServer({
@@ -69,6 +69,6 @@ export function checkClientSockets(services: readonly string[], path: string): v
   if (service === undefined) return;
   throw new StartError(
     ExitCode.SERVICE_ENGINE,
-    `clients of service ${service} cannot be served at ${socketName(service, { path })}: ${TAKEN}`,
+    `clients of service ${service} cannot be served at ${socketName(service, { path })}: ${NAME_IN_USE}`,
   );
 }

@@ -60,9 +60,9 @@ export function peersOf(config: ClusterConfig): Peer[] {
  * The addresses of the other daemons on every link.
  * @param unlisted nodes that are not in the nodelist
  */
-export function witnessOptionsOf(
+export function failureDetectorOptionsOf(
   { totem, nodes, localNode }: ClusterConfig,
-  strangers: readonly Peer[] = [],
+  unlisted: readonly Peer[] = [],
 ): FailureDetectorOptions {
   const links = totem.links ?? [{ ...totem.interface, link: 0 }];
   return {
@@ -71,7 +71,7 @@ export function witnessOptionsOf(
       port: mcastPort,
       dscp: totem.ipDscp,
     })),
-    peers: [...nodes, ...strangers]
+    peers: [...nodes, ...unlisted]
       .filter(({ nodeId }) => nodeId !== localNode.nodeId)
       .map(({ nodeId, address, addresses = [address] }: Peer & Pick<NodeConfig, 'addresses'>) => ({
         nodeId,

@@ -73,7 +73,7 @@ export class NodePlugins {
 
   /** Call when all services are synchronized. */
   synchronized(): void {
-    for (const look of this.waiting) look();
+    for (const check of this.waiting) check();
   }
 
   /** Loads a plugin, given the operator's working directory `typedIn`. Resolves to a message for the operator once it serves. */
@@ -203,21 +203,21 @@ export class NodePlugins {
   /** Describes a loaded service once it has synchronized or failed, or after a timeout. */
   private outcome(name: string): Promise<string> {
     return new Promise((resolve) => {
-      const look = (): void => {
+      const check = (): void => {
         const service = this.daemon.node.host.service(name);
         if (service !== undefined && service.state !== 'failed' && !service.ready) return;
         clearTimeout(limit);
-        this.waiting.delete(look);
+        this.waiting.delete(check);
         if (service === undefined) resolve('was unloaded meanwhile');
         else resolve(service.failure === undefined ? 'serves' : `failed in ${service.failure}`);
       };
       const limit = setTimeout(() => {
-        this.waiting.delete(look);
+        this.waiting.delete(check);
         resolve('serves when the ring has formed again');
       }, SERVING_MS);
       limit.unref();
-      this.waiting.add(look);
-      look();
+      this.waiting.add(check);
+      check();
     });
   }
 }

@@ -33,20 +33,20 @@ export async function openNodeTransport(
   keys = readKeys(config, loggerOf('KNET')),
 ): Promise<NodeTransport> {
   const isKnet = config.totem.transport === 'knet';
-  const usual = { slots: DEFAULT_SLOTS, largeSlots: isKnet ? KNET_LARGE_SLOTS : DEFAULT_LARGE_SLOTS, ...extras };
+  const withDefaults = { slots: DEFAULT_SLOTS, largeSlots: isKnet ? KNET_LARGE_SLOTS : DEFAULT_LARGE_SLOTS, ...extras };
   try {
     if (!isKnet) {
       const options = {
         ...transportOptionsOf(config),
         // Corosync's delay before the first frame only serves links that need time to come up.
         firstCheck: 0,
-        ...usual,
+        ...withDefaults,
         sealer: keys.sealer,
         log: loggerOf('TOTEM'),
       };
       return { transport: await openTransport(options), keys };
     }
-    const knet = await KnetDriver.open(config, keys, usual, loggerOf('KNET'));
+    const knet = await KnetDriver.open(config, keys, withDefaults, loggerOf('KNET'));
     return { transport: knet.transport, keys, knet };
   } catch (error) {
     throw new StartError(ExitCode.TRANSPORT, messageOf(error), { cause: error });
@@ -56,12 +56,12 @@ export async function openNodeTransport(
 /** Loads and activates the configured keys. Throws a StartError that includes the remedy. */
 export function readKeys({ totem }: ClusterConfig, log: Logger): KeyRing {
   const keys = new KeyRing(log);
-  usable(() => keys.start(totem));
+  requireKey(() => keys.start(totem));
   return keys;
 }
 
 /** Reads a key without which the node cannot start: a failure becomes a StartError. */
-export function usable<Key>(read: () => Key): Key {
+export function requireKey<Key>(read: () => Key): Key {
   try {
     return read();
   } catch (error) {

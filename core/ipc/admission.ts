@@ -7,8 +7,8 @@ import { CONNECTION_RESPONSE_BYTES } from '../protocol/libqb/handshake.js';
 const { EAGAIN, EACCES, ENOSYS, EMFILE, ENOMEM, EIO } = constants.errno;
 
 /** Limits the message size that a client requests to the maximum of Corosync's libraries. */
-export function granted(wish: number): number {
-  return Math.min(Math.max(wish, CONNECTION_RESPONSE_BYTES), MAX_CLIENT_MESSAGE_BYTES);
+export function grantedSize(requested: number): number {
+  return Math.min(Math.max(requested, CONNECTION_RESPONSE_BYTES), MAX_CLIENT_MESSAGE_BYTES);
 }
 
 /** The errno that the client's library maps back to this error. */

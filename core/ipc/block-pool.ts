@@ -1,7 +1,7 @@
 /** Block sizes are powers of two, starting here. */
-const LEAST_BYTES = 64 * 1024;
+const MIN_BLOCK_BYTES = 64 * 1024;
 /** Idle blocks beyond this total are left to the garbage collector. */
-const IDLE_BYTES = 8 * 1024 * 1024;
+const MAX_IDLE_BYTES = 8 * 1024 * 1024;
 
 /** A pool of reusable memory blocks. */
 export class BlockPool {
@@ -19,12 +19,12 @@ export class BlockPool {
   }
 
   give(block: Uint8Array): void {
-    if (this.idleBytes + block.length > IDLE_BYTES) return;
+    if (this.idleBytes + block.length > MAX_IDLE_BYTES) return;
     this.idleBytes += block.length;
     (this.idle[Math.log2(block.length)] ??= []).push(block);
   }
 }
 
 function sizeFor(length: number): number {
-  return length <= LEAST_BYTES ? LEAST_BYTES : 2 ** Math.ceil(Math.log2(length));
+  return length <= MIN_BLOCK_BYTES ? MIN_BLOCK_BYTES : 2 ** Math.ceil(Math.log2(length));
 }

@@ -127,9 +127,9 @@ export class Connection implements ClientChannel {
       this.carrier?.postpone();
       return;
     }
-    const most = this.host.requestsAtOnce;
+    const limit = this.host.requestsAtOnce;
     for (let done = 0; this.open && !this.blocked; done++) {
-      if (done >= most) {
+      if (done >= limit) {
         this.ready = this.held >= 0 || this.carrier!.more;
         break;
       }

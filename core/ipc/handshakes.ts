@@ -3,7 +3,7 @@ import type { NativeIpcPoller } from '../platform/native-ipc.js';
 import { CONNECTION_REQUEST_BYTES, readConnectionRequest } from '../protocol/libqb/handshake.js';
 
 /** Beyond this many pending handshakes, the oldest is closed. */
-const MOST = 256;
+const MAX_PENDING = 256;
 /** Time limit for a client's connection request. */
 const TIMEOUT_MS = 5_000;
 
@@ -17,7 +17,7 @@ interface Pending {
   credentials: Credentials | undefined;
 }
 
-export type Greeting =
+export type HandshakeResult =
   | { readonly kind: 'wait' }
   | { readonly kind: 'close'; readonly why: string }
   | {
@@ -27,7 +27,7 @@ export type Greeting =
       readonly credentials: Credentials;
     };
 
-const WAIT: Greeting = { kind: 'wait' };
+const WAIT: HandshakeResult = { kind: 'wait' };
 
 /** Tracks new connections until their connection request has arrived. Bounded in number and time. */
 export class Handshakes {
@@ -49,8 +49,8 @@ export class Handshakes {
   }
 
   begin(socket: number, service: string): void {
-    if (this.pending.size >= MOST) {
-      this.giveUp(this.pending.keys().next().value!, `${MOST} others wait to be let in`);
+    if (this.pending.size >= MAX_PENDING) {
+      this.giveUp(this.pending.keys().next().value!, `${MAX_PENDING} others wait to be let in`);
     }
     const request = new Uint8Array(CONNECTION_REQUEST_BYTES);
     this.pending.set(socket, { service, since: performance.now(), request, got: 0, credentials: undefined });
@@ -58,7 +58,7 @@ export class Handshakes {
   }
 
   /** Reads the available bytes. Any result but `wait` ends the handshake and passes the socket to the caller. */
-  read(socket: number): Greeting {
+  read(socket: number): HandshakeResult {
     const pending = this.pending.get(socket)!;
     while (pending.got < CONNECTION_REQUEST_BYTES) {
       const got = this.poller.receive(socket, pending.request.subarray(pending.got));
@@ -87,9 +87,9 @@ export class Handshakes {
     clearInterval(this.timer);
   }
 
-  private finish(socket: number, greeting: Greeting): Greeting {
+  private finish(socket: number, result: HandshakeResult): HandshakeResult {
     this.forget(socket);
-    return greeting;
+    return result;
   }
 
   private forget(socket: number): void {

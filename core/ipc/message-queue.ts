@@ -14,8 +14,8 @@ interface Block {
 }
 
 /** The initial capacity of `lengths`, and the largest that an empty queue keeps. */
-const PLACES = 64;
-const PLACES_KEPT = 4096;
+const INITIAL_CAPACITY = 64;
+const MAX_IDLE_CAPACITY = 4096;
 
 /** A FIFO of messages for one client. Messages are copied into pooled blocks, so a temporarily slow client creates no garbage. */
 export class MessageQueue {
@@ -25,7 +25,7 @@ export class MessageQueue {
   /** Offset of the first message in the first block. */
   private start = 0;
   /** A circular buffer of message lengths. */
-  private lengths = new Int32Array(PLACES);
+  private lengths = new Int32Array(INITIAL_CAPACITY);
   private head = 0;
   private count = 0;
 
@@ -69,7 +69,7 @@ export class MessageQueue {
     this.account(-this.bytes);
     while (this.blocks.length > 0) this.dropFirstBlock();
     this.start = 0;
-    if (this.lengths.length > PLACES_KEPT) this.lengths = new Int32Array(PLACES);
+    if (this.lengths.length > MAX_IDLE_CAPACITY) this.lengths = new Int32Array(INITIAL_CAPACITY);
     this.head = this.count = 0;
   }
 

@@ -12,15 +12,15 @@ export interface RecentClientsHost {
 }
 
 /** Empty polls after which a client is left to the poller. */
-const SILENT_LOOKS = 64;
-const RECENT_MOST = 64;
+const MAX_EMPTY_POLLS = 64;
+const MAX_RECENT = 64;
 /** A program that waits for a message wakes up, reads it and replies within this time. */
 const ANSWER_MS = 0.1;
 /** A client that has a CPU usually replies within PROMPT_MS; after that the daemon yields its own CPU for YIELD_MS. */
 const PROMPT_MS = 0.02;
-const TURN_MS = 0.04;
+const YIELD_MS = 0.04;
 /** Waits that are skipped after one without a reply. The number doubles each time, up to this limit. */
-const BACKOFF_MOST = 64;
+const MAX_BACKOFF = 64;
 
 /**
  * Recently active clients. Their requests are read from shared memory ahead of the poller when a token may have arrived. If they tend
@@ -28,7 +28,7 @@ const BACKOFF_MOST = 64;
  */
 export class RecentClients implements Answers {
   /** For each client, the number of empty polls since its last request. */
-  private readonly looks = new Map<Connection, number>();
+  private readonly emptyPolls = new Map<Connection, number>();
   /** Waits still to be skipped, and the number for the next backoff. */
   private backoff = 0;
   private nextBackoff = 1;
@@ -39,45 +39,45 @@ export class RecentClients implements Answers {
     private readonly host: RecentClientsHost,
     private readonly cpus?: Cpus,
   ) {
-    this.pauses = cpus && new FloodPauses(cpus, () => this.mostUnread);
+    this.pauses = cpus && new FloodPauses(cpus, () => this.maxUnread);
   }
 
   /** Call before serving: lets the requests of a flooding client accumulate. */
-  gather(): void {
-    if (this.looks.size > 0) this.pauses?.pauseIfWorthIt();
+  pauseForFlood(): void {
+    if (this.emptyPolls.size > 0) this.pauses?.pauseIfWorthIt();
   }
 
   /** Marks a client as active. */
   note(connection: Connection): void {
-    if (this.looks.size < RECENT_MOST) this.looks.set(connection, 0);
+    if (this.emptyPolls.size < MAX_RECENT) this.emptyPolls.set(connection, 0);
   }
 
   forget(connection: Connection): void {
-    this.looks.delete(connection);
+    this.emptyPolls.delete(connection);
   }
 
   /** Serves the requests that are already in shared memory, so that their messages leave with a token that may have just arrived. */
   serve(): void {
     let served = false;
-    for (const [connection, looks] of this.looks) {
+    for (const [connection, emptyPolls] of this.emptyPolls) {
       if (connection.hasRequest) {
-        this.looks.set(connection, 0);
+        this.emptyPolls.set(connection, 0);
         this.host.serve(connection);
         served = true;
-      } else if (looks < SILENT_LOOKS) this.looks.set(connection, looks + 1);
-      else this.looks.delete(connection);
+      } else if (emptyPolls < MAX_EMPTY_POLLS) this.emptyPolls.set(connection, emptyPolls + 1);
+      else this.emptyPolls.delete(connection);
     }
     if (served) this.host.served();
   }
 
   expected(): boolean {
-    if (this.looks.size === 0) return false;
+    if (this.emptyPolls.size === 0) return false;
     if (this.backoff > 0) {
       this.backoff--;
       return false;
     }
     // A client that sends without waiting for delivery gains more from a rotation than from a longer token hold.
-    if (!this.someoneAsks) return true;
+    if (!this.hasRequest) return true;
     this.backOff();
     return false;
   }
@@ -89,34 +89,34 @@ export class RecentClients implements Answers {
   within(ms: number): boolean {
     const { cpus } = this;
     const began = performance.now();
-    const most = Math.min(ms, ANSWER_MS);
+    const max = Math.min(ms, ANSWER_MS);
     let waited = 0;
     let areAllBusy: boolean | undefined;
     do {
       // The client may be waiting for this CPU.
-      if (cpus && waited > PROMPT_MS && (areAllBusy ??= cpus.areAllBusy())) cpus.yieldFor(TURN_MS);
-      if (!this.someoneAsks) continue;
+      if (cpus && waited > PROMPT_MS && (areAllBusy ??= cpus.areAllBusy())) cpus.yieldFor(YIELD_MS);
+      if (!this.hasRequest) continue;
       this.nextBackoff = 1;
       this.serve();
       return true;
-    } while ((waited = performance.now() - began) < most);
+    } while ((waited = performance.now() - began) < max);
     this.backOff();
     return false;
   }
 
-  private get someoneAsks(): boolean {
-    for (const connection of this.looks.keys()) if (connection.hasRequest) return true;
+  private get hasRequest(): boolean {
+    for (const connection of this.emptyPolls.keys()) if (connection.hasRequest) return true;
     return false;
   }
 
-  private get mostUnread(): number {
-    let most = 0;
-    for (const connection of this.looks.keys()) most = Math.max(most, connection.unread);
-    return most;
+  private get maxUnread(): number {
+    let max = 0;
+    for (const connection of this.emptyPolls.keys()) max = Math.max(max, connection.unread);
+    return max;
   }
 
   private backOff(): void {
     this.backoff = this.nextBackoff;
-    this.nextBackoff = Math.min(2 * this.nextBackoff, BACKOFF_MOST);
+    this.nextBackoff = Math.min(2 * this.nextBackoff, MAX_BACKOFF);
   }
 }

@@ -7,7 +7,7 @@ import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
 import { loadNative } from '../platform/native.js';
 import { ACCEPT_NONE, ACCEPT_REJECTED, IPC_READY, READY_FIELDS } from '../platform/native-ipc.js';
 import type { NativeIpcPoller } from '../platform/native-ipc.js';
-import { descriptorLimit, errnoOf, granted, procnameOf } from './admission.js';
+import { descriptorLimit, errnoOf, grantedSize, procnameOf } from './admission.js';
 import { mayConnect } from './authorization.js';
 import type { AuthorizationRules } from './authorization.js';
 import { Wakeups } from '../protocol/libqb/wakeups.js';
@@ -19,7 +19,7 @@ import { makeDirectory, removeDirectory, removeLeftovers } from './directories.j
 import { CONNECTION_RESPONSE_BYTES, ConnectionType, writeConnectionResponse } from '../protocol/libqb/handshake.js';
 import type { Cpus } from '../platform/cpus.js';
 import { Handshakes } from './handshakes.js';
-import type { Greeting } from './handshakes.js';
+import type { HandshakeResult } from './handshakes.js';
 import { RecentClients } from './recent-clients.js';
 import { QueueBudget } from './message-queue.js';
 import { RateControl } from './rate-control.js';
@@ -48,7 +48,7 @@ export interface LibqbServerOptions {
 }
 
 /** The remedy if another daemon holds a service's socket name. */
-export const TAKEN =
+export const NAME_IN_USE =
   'corosync or another choraled runs on this host: stop it, or give this one an instance name of its own.';
 
 const QUEUE_BYTES = 64 * 1024 * 1024;
@@ -60,20 +60,20 @@ const BACKLOG = 128;
 /** Anyone may open a socket file: the daemon checks credentials itself. */
 const PATH_MODE = 0o777;
 /** Connections accepted per service and wake-up. */
-const ACCEPT_MOST = 16;
+const MAX_ACCEPTS = 16;
 /** Rounds for the remaining requests of a disconnected client: enough for a full ring buffer. */
-const LAST_ROUNDS = 2000;
+const MAX_LAST_ROUNDS = 2000;
 /** File descriptors reserved for the daemon itself. */
 const SPARE_DESCRIPTORS = 32;
 /** Clients are refused when less than this fraction of memory is free, since the OOM killer might pick the daemon. */
 const SPARE_MEMORY = 1 / 50;
 /** Polling interval for a full client buffer or send queue, and its maximum for clients that do not read. */
 const RETRY_MS = 1;
-const SLOWEST_RETRY_MS = 16;
+const MAX_RETRY_MS = 16;
 
-type Request = Greeting & { readonly kind: 'request' };
+type Request = HandshakeResult & { readonly kind: 'request' };
 
-interface Place {
+interface Entry {
   readonly connection: Connection;
   readonly directory: string;
   /** The sockets registered with the poller. */
@@ -111,13 +111,13 @@ export class LibqbServer implements ConnectionHost {
   private readonly handshakes: Handshakes;
   /** Connects and disconnects share one queue, so a program that reconnects finds its old connection gone. */
   private readonly turns = new TurnQueue<Request | Connection>((socket, who) =>
-    who instanceof Connection ? this.takeAway(who) : this.admit(socket, who),
+    who instanceof Connection ? this.remove(who) : this.admit(socket, who),
   );
   private readonly rate = new RateControl();
   private readonly listening = new Map<number, Listening>();
   /** By each of a connection's sockets. */
-  private readonly places = new Map<number, Place>();
-  private readonly connections = new Map<Connection, Place>();
+  private readonly bySocket = new Map<number, Entry>();
+  private readonly connections = new Map<Connection, Entry>();
   private readonly waiting = new Set<Connection>();
   private readonly ready = new Set<Connection>();
   readonly recent: RecentClients;
@@ -178,7 +178,7 @@ export class LibqbServer implements ConnectionHost {
   close(): void {
     if (this.closed) return;
     this.closed = true;
-    for (const connection of this.connections.keys()) this.takeAway(connection);
+    for (const connection of this.connections.keys()) this.remove(connection);
     for (const { service } of [...this.listening.values()]) this.withdraw(service);
     this.handshakes.close();
     this.turns.close();
@@ -217,7 +217,7 @@ export class LibqbServer implements ConnectionHost {
   }
 
   ended(connection: Connection): void {
-    this.takeAway(connection);
+    this.remove(connection);
   }
 
   private listen(service: string, name: string): number {
@@ -229,7 +229,7 @@ export class LibqbServer implements ConnectionHost {
       const { code } = error as NodeJS.ErrnoException;
       const advice =
         code === 'EADDRINUSE'
-          ? TAKEN
+          ? NAME_IN_USE
           : `${messageOf(error)}. Set CHORALE_RUN_DIR to a directory that this user can write to.`;
       throw new Error(`clients of service ${service} cannot be served at ${name}: ${advice}`, { cause: error });
     }
@@ -269,22 +269,22 @@ export class LibqbServer implements ConnectionHost {
   }
 
   private wake(count: number): void {
-    this.recent.gather();
+    this.recent.pauseForFlood();
     const { ready } = this.poller;
     for (let i = 0; i < count && !this.closed; i++) {
       const socket = ready[i * READY_FIELDS]!;
       const what = ready[i * READY_FIELDS + 1]!;
-      const place = this.places.get(socket);
-      if (place !== undefined) this.told(place.connection, socket, what);
+      const entry = this.bySocket.get(socket);
+      if (entry !== undefined) this.handleReady(entry.connection, socket, what);
       else if (this.listening.has(socket)) this.accept(socket);
-      else if (this.handshakes.has(socket)) this.greet(socket);
-      const gone = place === undefined && (what & IPC_READY.HUNG_UP) !== 0;
+      else if (this.handshakes.has(socket)) this.readHandshake(socket);
+      const gone = entry === undefined && (what & IPC_READY.HUNG_UP) !== 0;
       if (gone && this.turns.remove(socket)) this.poller.closeSocket(socket);
     }
     this.updateLevel();
   }
 
-  private told(connection: Connection, socket: number, what: number): void {
+  private handleReady(connection: Connection, socket: number, what: number): void {
     if ((what & IPC_READY.HUNG_UP) !== 0 && socket === connection.socket) connection.dying = true;
     if ((what & IPC_READY.WRITABLE) !== 0) connection.flush();
     this.recent.note(connection);
@@ -293,13 +293,13 @@ export class LibqbServer implements ConnectionHost {
 
   private serve(connection: Connection): void {
     connection.serve();
-    this.goOn(connection);
+    this.scheduleNext(connection);
   }
 
   /** Schedules another round if requests remain. A disconnected client is removed once it has none or cannot be served. */
-  private goOn(connection: Connection): void {
+  private scheduleNext(connection: Connection): void {
     if (!connection.open) return;
-    if (connection.dying && (!connection.ready || ++connection.lastRounds > LAST_ROUNDS)) {
+    if (connection.dying && (!connection.ready || ++connection.lastRounds > MAX_LAST_ROUNDS)) {
       this.turns.add(connection.socket, connection);
     } else if (connection.ready) {
       this.due(connection);
@@ -335,7 +335,7 @@ export class LibqbServer implements ConnectionHost {
       if (connection.queuedBytes < queueBytes * CAUGHT_UP) connection.behind = false;
     }
     if (this.waiting.size === 0 || this.closed) return;
-    this.retryMs = this.budget.bytes < before ? RETRY_MS : Math.min(2 * this.retryMs, SLOWEST_RETRY_MS);
+    this.retryMs = this.budget.bytes < before ? RETRY_MS : Math.min(2 * this.retryMs, MAX_RETRY_MS);
     this.retry = setTimeout(this.flushWaiting, this.retryMs);
   };
 
@@ -358,7 +358,7 @@ export class LibqbServer implements ConnectionHost {
 
   private accept(listening: number): void {
     const { service } = this.listening.get(listening)!;
-    for (let i = 0; i < ACCEPT_MOST; i++) {
+    for (let i = 0; i < MAX_ACCEPTS; i++) {
       const socket = this.poller.accept(listening);
       if (socket === ACCEPT_NONE) return;
       if (socket === ACCEPT_REJECTED) {
@@ -367,15 +367,15 @@ export class LibqbServer implements ConnectionHost {
         return;
       }
       this.handshakes.begin(socket, service);
-      this.greet(socket);
+      this.readHandshake(socket);
     }
   }
 
-  private greet(socket: number): void {
-    const greeting = this.handshakes.read(socket);
-    if (greeting.kind === 'wait') return;
-    if (greeting.kind === 'close') this.poller.closeSocket(socket);
-    else this.turns.add(socket, greeting);
+  private readHandshake(socket: number): void {
+    const result = this.handshakes.read(socket);
+    if (result.kind === 'wait') return;
+    if (result.kind === 'close') this.poller.closeSocket(socket);
+    else this.turns.add(socket, result);
   }
 
   private admit(socket: number, { service, maxMessage, credentials }: Request): void {
@@ -389,7 +389,7 @@ export class LibqbServer implements ConnectionHost {
       this.check(socket, service, credentials);
       port = gate.open(service, credentials, connection);
       directory = makeDirectory(credentials.pid, this.poller.descriptor(socket));
-      const own = { service, directory, socket, maxMessage: granted(maxMessage), scratch: this.scratch };
+      const own = { service, directory, socket, maxMessage: grantedSize(maxMessage), scratch: this.scratch };
       carrier = this.carrier({ ...own, ...credentials });
       if (this.poller.send(socket, writeConnectionResponse(carrier.offer)) !== CONNECTION_RESPONSE_BYTES) {
         throw new Error('it went away');
@@ -407,10 +407,10 @@ export class LibqbServer implements ConnectionHost {
       return;
     }
     const sockets = [socket, ...(carrier instanceof SocketCarrier ? carrier.sockets : [])];
-    const place = { connection, directory, sockets };
-    this.connections.set(connection, place);
+    const entry = { connection, directory, sockets };
+    this.connections.set(connection, entry);
     for (const one of [socket, ...(carrier instanceof SocketCarrier ? carrier.sockets : [])])
-      this.places.set(one, place);
+      this.bySocket.set(one, entry);
     this.counters.accepted++;
     connection.attach(port, carrier);
   }
@@ -448,20 +448,20 @@ export class LibqbServer implements ConnectionHost {
     this.poller.closeSocket(socket);
   }
 
-  private takeAway(connection: Connection): void {
-    const place = this.connections.get(connection);
+  private remove(connection: Connection): void {
+    const entry = this.connections.get(connection);
     // Its service ended it before it was admitted.
-    if (place === undefined) return;
+    if (entry === undefined) return;
     this.turns.remove(connection.socket);
     this.connections.delete(connection);
     this.waiting.delete(connection);
     this.ready.delete(connection);
     this.recent.forget(connection);
     this.counters.closed++;
-    for (const socket of place.sockets) this.places.delete(socket);
+    for (const socket of entry.sockets) this.bySocket.delete(socket);
     connection.close();
     this.poller.closeSocket(connection.socket);
-    removeDirectory(place.directory);
+    removeDirectory(entry.directory);
   }
 }
 

@@ -12,7 +12,7 @@ import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 const CONTROL_BYTES = 24;
 const ControlWord = { REQUESTS: 0, FLOW_CONTROL: 1, RESPONSES: 2, EVENTS: 4 } as const;
 const { EAGAIN, ENOBUFS, ECONNREFUSED } = constants.errno;
-const LATER: ReadonlySet<number> = new Set([EAGAIN, ENOBUFS, ECONNREFUSED]);
+const RETRYABLE: ReadonlySet<number> = new Set([EAGAIN, ENOBUFS, ECONNREFUSED]);
 
 /** The socket for one direction; it connects to the client's on the first send. */
 class DatagramEnd {
@@ -32,12 +32,12 @@ class DatagramEnd {
   send(message: Uint8Array): boolean | string {
     if (!this.connected) {
       const error = -this.poller.connectDatagram(this.socket, `@${this.peer}`);
-      if (error !== 0) return LATER.has(error) ? false : `its socket cannot be reached (errno ${error})`;
+      if (error !== 0) return RETRYABLE.has(error) ? false : `its socket cannot be reached (errno ${error})`;
       this.connected = true;
     }
     const sent = this.poller.send(this.socket, message);
     if (sent === message.length) return true;
-    if (LATER.has(-sent)) return false;
+    if (RETRYABLE.has(-sent)) return false;
     return `a message of ${message.length} bytes could not be sent (errno ${-sent}): raise net.core.wmem_max, or use shm`;
   }
 }

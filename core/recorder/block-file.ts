@@ -6,7 +6,7 @@ import type { StopReason } from './format.js';
 
 const BLOCK_BYTES = 64 * 1024;
 /** The recording stops when this many blocks (8 MiB) are waiting for the disk. */
-const MOST_BLOCKS = 128;
+const MAX_PENDING_BLOCKS = 128;
 /** A partial block is written after this time, which bounds the loss if the process is killed. */
 const FLUSH_MS = 1000;
 /** Size of the end block. */
@@ -35,7 +35,7 @@ export class BlockFile {
   private readonly idle: Buffer[] = [];
   /** Pending blocks, oldest first; the first `inFlight` of them are being written. */
   private readonly writing: Writing[] = [];
-  private underWay = 0;
+  private inFlight = 0;
   private sinceMs = 0;
   private readonly timer: NodeJS.Timeout;
 
@@ -67,12 +67,12 @@ export class BlockFile {
   copy(bytes: Uint8Array, offset: number, length: number): void {
     for (const end = offset + length; offset < end;) {
       if (this.at === BLOCK_BYTES) this.next();
-      const piece = Math.min(end - offset, BLOCK_BYTES - this.at);
+      const chunk = Math.min(end - offset, BLOCK_BYTES - this.at);
       // Most chunks are short, and subarray would allocate.
-      if (piece < 128) for (let i = 0; i < piece; i++) this.block[this.at + i] = bytes[offset + i]!;
-      else this.block.set(bytes.subarray(offset, offset + piece), this.at);
-      this.at += piece;
-      offset += piece;
+      if (chunk < 128) for (let i = 0; i < chunk; i++) this.block[this.at + i] = bytes[offset + i]!;
+      else this.block.set(bytes.subarray(offset, offset + chunk), this.at);
+      this.at += chunk;
+      offset += chunk;
     }
   }
 
@@ -97,7 +97,7 @@ export class BlockFile {
   close(): void {
     this.flush();
     this.stop('closed', '');
-    if (this.underWay > 0 && performance.now() - this.sinceMs > HANGS_MS) return;
+    if (this.inFlight > 0 && performance.now() - this.sinceMs > HANGS_MS) return;
     try {
       for (const { block, length, position } of this.writing) writeSync(this.file, block, 0, length, position);
     } catch {
@@ -115,7 +115,7 @@ export class BlockFile {
       this.stop('full', `it has all of its ${this.limit} bytes (system.flight_recorder_limit)`);
       return;
     }
-    if (this.writing.length >= MOST_BLOCKS) {
+    if (this.writing.length >= MAX_PENDING_BLOCKS) {
       this.stop('behind', `the disk does not take it fast enough`);
       return;
     }
@@ -136,19 +136,19 @@ export class BlockFile {
 
   /** One write at a time, so that a hung disk blocks only one thread of the pool. */
   private write(): void {
-    if (this.underWay > 0 || this.writing.length === 0) return;
+    if (this.inFlight > 0 || this.writing.length === 0) return;
     const blocks = this.writing.map(({ block, length }) => block.subarray(0, length));
-    this.underWay = blocks.length;
+    this.inFlight = blocks.length;
     this.sinceMs = performance.now();
     const total = blocks.reduce((sum, block) => sum + block.length, 0);
     writev(this.file, blocks, this.writing[0]!.position, (error, written) => this.written(total, error, written));
   }
 
   private written(total: number, error: NodeJS.ErrnoException | null, written: number): void {
-    for (const { block } of this.writing.splice(0, this.underWay)) {
+    for (const { block } of this.writing.splice(0, this.inFlight)) {
       if (block.length === BLOCK_BYTES) this.idle.push(block);
     }
-    this.underWay = 0;
+    this.inFlight = 0;
     if (error !== null || written < total) {
       this.stop(
         'write failed',
@@ -157,7 +157,7 @@ export class BlockFile {
     }
     this.write();
     // The last write has completed.
-    if (this.stopReason !== undefined && this.underWay === 0) close(this.file, () => undefined);
+    if (this.stopReason !== undefined && this.inFlight === 0) close(this.file, () => undefined);
   }
 }
 

@@ -5,7 +5,7 @@ import type { OutputDigest } from './output-digest.js';
 const RESPONSE = 1;
 const EVENT = 2;
 const END = 3;
-const LET_IN = 4;
+const ADMITTED = 4;
 const REFUSED = 5;
 const HELD = 6;
 
@@ -29,8 +29,8 @@ export class ClientDigest {
     this.digest.number(Output.CLIENTS, code);
   }
 
-  letIn(connection: number): void {
-    this.begin(LET_IN, connection);
+  admitted(connection: number): void {
+    this.begin(ADMITTED, connection);
   }
 
   refused(connection: number): void {

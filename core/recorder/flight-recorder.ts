@@ -94,7 +94,7 @@ export class FlightRecorder {
   }
 
   /** Whether a query made now comes from the node, and is to be recorded. */
-  get asking(): boolean {
+  get isInInput(): boolean {
     return this.on && this.depth > 0;
   }
 

@@ -82,8 +82,8 @@ export const OUTPUTS = ['frames sent', 'answers to clients', 'bytes stored', 'me
 export type OutputKind = (typeof OUTPUTS)[number];
 
 /** A client's request has at most 1 MiB, but a configuration as JSON may be longer. */
-export const MOST_FIELD_BYTES = 16 * 1024 * 1024;
-export const MOST_BATCH_FRAMES = 65536;
+export const MAX_FIELD_BYTES = 16 * 1024 * 1024;
+export const MAX_BATCH_FRAMES = 65536;
 
 export interface RecordingHeader {
   /** Chorale's version: another one may behave differently on the same inputs. */
@@ -138,6 +138,6 @@ export function fromJson(text: string): unknown {
  * Readings of `FrameMemory.free` are capped at this value and recorded only below it. With a daemon's frame memory it is far more than
  * the longest message needs.
  */
-export function plentyOf(slots: number): number {
+export function freeCapOf(slots: number): number {
   return slots >> 2;
 }

@@ -1,4 +1,4 @@
-import { MOST_FIELD_BYTES } from './format.js';
+import { MAX_FIELD_BYTES } from './format.js';
 
 /** A record is missing or malformed. `cut`: the data ends within it. */
 export class BadRecord extends Error {
@@ -14,7 +14,7 @@ export class BadRecord extends Error {
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
 /** Enough for a tag and one number, which a reader may peek at and then rewind. */
-const LOOK_BYTES = 16;
+const PEEK_BYTES = 16;
 
 /**
  * Reads records field by field with bounds checks, holding one chunk of the recording at a time. `at` may be rewound to its value at
@@ -50,7 +50,7 @@ export class RecordCursor {
 
   /** Returns the next tag without consuming it; -1 at the end. */
   peek(): number {
-    this.has(LOOK_BYTES);
+    this.has(PEEK_BYTES);
     return this.at < this.bytes.length ? this.bytes[this.at]! : -1;
   }
 
@@ -59,22 +59,22 @@ export class RecordCursor {
     return this.bytes[this.at++]!;
   }
 
-  number(most = Number.MAX_SAFE_INTEGER): number {
+  number(max = Number.MAX_SAFE_INTEGER): number {
     let number = 0;
     let scale = 1;
     for (;;) {
       if (!this.has(1)) throw new BadRecord('it ends within a number', true);
       const byte = this.bytes[this.at++]!;
       number += (byte & 0x7f) * scale;
-      if (number > most) throw new BadRecord(`a number is above ${most}`);
+      if (number > max) throw new BadRecord(`a number is above ${max}`);
       if (byte < 0x80) return number;
       scale *= 0x80;
     }
   }
 
   /** Returns a byte string without copying; its buffer is never reused. */
-  field(most = MOST_FIELD_BYTES): Uint8Array {
-    const length = this.number(most);
+  field(max = MAX_FIELD_BYTES): Uint8Array {
+    const length = this.number(max);
     if (!this.has(length)) throw new BadRecord('it ends within a byte string', true);
     const start = this.at;
     this.at += length;
@@ -95,19 +95,19 @@ export class RecordCursor {
     let there = this.bytes.length - this.at;
     if (there >= length) return true;
     if (this.ended) return false;
-    const pieces = [this.bytes.subarray(this.at)];
+    const chunks = [this.bytes.subarray(this.at)];
     while (there < length) {
-      const piece = this.next();
-      this.ended = piece === undefined;
-      if (piece === undefined) break;
-      pieces.push(piece);
-      there += piece.length;
+      const chunk = this.next();
+      this.ended = chunk === undefined;
+      if (chunk === undefined) break;
+      chunks.push(chunk);
+      there += chunk.length;
     }
     const joined = new Uint8Array(there);
     let to = 0;
-    for (const piece of pieces) {
-      joined.set(piece, to);
-      to += piece.length;
+    for (const chunk of chunks) {
+      joined.set(chunk, to);
+      to += chunk.length;
     }
     this.passed += this.at;
     this.at = 0;

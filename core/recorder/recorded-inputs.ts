@@ -37,9 +37,9 @@ export function* recordedInputs(recording: Recording, afterUs: number, untilUs =
   const reader = new InputReader(recording.records());
   try {
     for (;;) {
-      const told = reader.next();
-      if (told === undefined) return;
-      for (const input of told) {
+      const inputs = reader.next();
+      if (inputs === undefined) return;
+      for (const input of inputs) {
         if (input.timeUs > untilUs) return;
         if (input.timeUs > afterUs) yield input;
       }
@@ -72,25 +72,25 @@ class InputReader {
       case Tag.RECEIVE:
         return Array.from({ length: cursor.number() }, () => this.frame(cursor.field())).flat();
       case Tag.INTERFACE:
-        return this.say('TOTEM', `The network interface is ${cursor.number() === 1 ? 'up' : 'down'}`);
+        return this.line('TOTEM', `The network interface is ${cursor.number() === 1 ? 'up' : 'down'}`);
       case Tag.OPEN: {
         const service = cursor.text();
         const pid = cursor.number();
         for (let i = 0; i < 2; i++) cursor.number();
         this.programs.set(this.connections++, [service, pid]);
-        return this.say(service.toUpperCase(), `Process ${pid} connects`);
+        return this.line(service.toUpperCase(), `Process ${pid} connects`);
       }
       case Tag.CLOSE: {
         const number = cursor.number();
         const [service, pid] = this.programs.get(number) ?? ['ipc', 0];
         this.programs.delete(number);
-        return this.say(service.toUpperCase(), `Process ${pid} ends its connection`);
+        return this.line(service.toUpperCase(), `Process ${pid} ends its connection`);
       }
       case Tag.ENDED:
-        return this.say('TOTEM', `The process of node ${cursor.number()} is said to have ended`);
+        return this.line('TOTEM', `The process of node ${cursor.number()} is said to have ended`);
       default:
         skipFields(cursor, tag);
-        return SIMPLE.has(tag) ? this.say('MAIN', SIMPLE.get(tag)!) : [];
+        return SIMPLE.has(tag) ? this.line('MAIN', SIMPLE.get(tag)!) : [];
     }
   }
 
@@ -104,7 +104,7 @@ class InputReader {
         if (token === undefined || this.forming === formatRingId(token.ringId)) return [];
         this.forming = formatRingId(token.ringId);
         this.members = token.members;
-        return this.say('TOTEM', `Ring ${this.forming} is being formed. Members: ${token.members.join(' ')}`);
+        return this.line('TOTEM', `Ring ${this.forming} is being formed. Members: ${token.members.join(' ')}`);
       }
       case FrameType.ORF_TOKEN: {
         const { token } = this;
@@ -114,14 +114,14 @@ class InputReader {
         if (this.ring !== undefined && sameRing(ring, this.ring)) return [];
         this.ring = ring;
         if (formatRingId(ring) !== this.forming) this.members = [];
-        return this.say('TOTEM', `The first token of ring ${formatRingId(ring)} has come`);
+        return this.line('TOTEM', `The first token of ring ${formatRingId(ring)} has come`);
       }
       default:
         return [];
     }
   }
 
-  private say(subsystem: string, text: string): RecordedInput[] {
+  private line(subsystem: string, text: string): RecordedInput[] {
     const { timeUs, ring, members, sequence } = this;
     return [{ timeUs, subsystem, text, ring, members, sequence }];
   }

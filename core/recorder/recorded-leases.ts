@@ -5,15 +5,15 @@ import type { ReplayFeed } from './replay-feed.js';
 /** Records the lease table. A read is recorded only if the lease agent has changed the cell since the node last saw it. */
 export function recordingLeases(inner: LeaseBinding, recorder: FlightRecorder): LeaseBinding {
   const seen = new Map<number, number>();
-  const answer = (value: number, usual: number): number => {
+  const answer = (value: number, implied: number): number => {
     recorder.called();
-    if (value !== usual) recorder.unusual(value);
+    if (value !== implied) recorder.unusual(value);
     return value;
   };
   const cells: SharedCells = {
     load: (index) => {
       const value = inner.cells.load(index);
-      if (recorder.asking) seen.set(index, answer(value, seen.get(index) ?? 0));
+      if (recorder.isInInput) seen.set(index, answer(value, seen.get(index) ?? 0));
       return value;
     },
     store: (index, value) => {
@@ -22,7 +22,7 @@ export function recordingLeases(inner: LeaseBinding, recorder: FlightRecorder): 
     },
     replace: (index, expected, value) => {
       const isReplaced = inner.cells.replace(index, expected, value);
-      if (recorder.asking) answer(Number(isReplaced), 1);
+      if (recorder.isInInput) answer(Number(isReplaced), 1);
       if (isReplaced) seen.set(index, value);
       return isReplaced;
     },
@@ -35,7 +35,7 @@ export function replayedLeases(feed: ReplayFeed): LeaseBinding {
   const seen = new Map<number, number>();
   const cells: SharedCells = {
     load: (index) => {
-      const value = feed.asking ? feed.unusual() : undefined;
+      const value = feed.isInInput ? feed.unusual() : undefined;
       if (value !== undefined) seen.set(index, value);
       return seen.get(index) ?? 0;
     },

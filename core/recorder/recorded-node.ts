@@ -14,7 +14,7 @@ import { recordingLeases } from './recorded-leases.js';
 import { RecordingClients } from './recording-clients.js';
 import { RecordingEntropy, RecordingStore } from './recording-store.js';
 import { RecordingTransport } from './recording-transport.js';
-import { RecordingWitness } from './recording-witness.js';
+import { RecordingFailureDetector } from './recording-failure-detector.js';
 
 /**
  * A node whose inputs are recorded, built from the same bindings as any other. Calls through its own methods and `clients` are
@@ -22,8 +22,8 @@ import { RecordingWitness } from './recording-witness.js';
  */
 export class RecordedNode extends ChoraleNode {
   private readonly recording: RecordingClients;
-  private readonly configurationFollowers: ((configuration: Configuration) => void)[] = [];
-  private readonly synchronizedFollowers: (() => void)[] = [];
+  private readonly configurationListeners: ((configuration: Configuration) => void)[] = [];
+  private readonly synchronizedListeners: (() => void)[] = [];
   /** The clock for in-process connections, which are not part of the node. */
   private readonly outside: ClockScope;
 
@@ -36,9 +36,9 @@ export class RecordedNode extends ChoraleNode {
     this.outside = new ClockScope(bindings.clock);
     super.onConfiguration((configuration) => {
       recorder.configured(configuration);
-      recorder.out(() => this.configurationFollowers.forEach((follow) => follow(configuration)));
+      recorder.out(() => this.configurationListeners.forEach((listener) => listener(configuration)));
     });
-    super.onSynchronized(() => recorder.out(() => this.synchronizedFollowers.forEach((follow) => follow())));
+    super.onSynchronized(() => recorder.out(() => this.synchronizedListeners.forEach((listener) => listener())));
     recorder.end();
   }
 
@@ -52,7 +52,7 @@ export class RecordedNode extends ChoraleNode {
 
   protected override farewell(): void {
     // Called from within `leave` if there was nothing to send, otherwise as a separate input.
-    if (this.recorder.asking) this.recorder.out(() => this.lastStep());
+    if (this.recorder.isInInput) this.recorder.out(() => this.lastStep());
     else this.lastStep();
   }
 
@@ -79,11 +79,11 @@ export class RecordedNode extends ChoraleNode {
   }
 
   override onConfiguration(listener: (configuration: Configuration) => void): void {
-    this.configurationFollowers.push(listener);
+    this.configurationListeners.push(listener);
   }
 
   override onSynchronized(listener: () => void): void {
-    this.synchronizedFollowers.push(listener);
+    this.synchronizedListeners.push(listener);
   }
 
   override dump(): Record<string, unknown> {
@@ -111,7 +111,7 @@ function recorded(bindings: NodeBindings, recorder: FlightRecorder): NodeBinding
     clock: recorder.clock satisfies Clock,
     entropy: new RecordingEntropy(bindings.entropy, recorder),
     store: new RecordingStore(bindings.store, recorder),
-    witness: bindings.witness && new RecordingWitness(bindings.witness, recorder),
+    witness: bindings.witness && new RecordingFailureDetector(bindings.witness, recorder),
     leases: bindings.leases && recordingLeases(bindings.leases, recorder),
   };
 }

@@ -27,7 +27,7 @@ export class RecordingClients implements ClientGate {
     return recorder.input(Tag.OPEN, fields, () => {
       try {
         const port = gate.open(service, credentials, recording);
-        digest?.letIn(number);
+        digest?.admitted(number);
         return digest === undefined
           ? new OutsidePort(port, recorder, number)
           : new RecordingPort(port, recorder, digest, number);

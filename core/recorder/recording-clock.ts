@@ -13,7 +13,7 @@ export class RecordingClock implements Clock {
 
   now(): number {
     const us = this.recorder.readUs();
-    if (this.recorder.asking) this.recorder.reading(us);
+    if (this.recorder.isInInput) this.recorder.reading(us);
     return us / 1000;
   }
 

@@ -15,7 +15,7 @@ export class RecordingEntropy implements Entropy {
 
   below(limit: number): number {
     const number = this.inner.below(limit);
-    if (this.recorder.asking) this.recorder.value(Tag.ENTROPY, number);
+    if (this.recorder.isInInput) this.recorder.value(Tag.ENTROPY, number);
     return number;
   }
 }
@@ -33,13 +33,13 @@ export class RecordingStore implements Store {
     try {
       bytes = this.inner.load(key);
     } catch (error) {
-      if (recorder.asking) {
+      if (recorder.isInInput) {
         recorder.value(Tag.LOADED, 2);
         recorder.text(messageOf(error));
       }
       throw error;
     }
-    if (recorder.asking) {
+    if (recorder.isInInput) {
       recorder.value(Tag.LOADED, bytes === undefined ? 0 : 1);
       if (bytes !== undefined) recorder.field(bytes, 0, bytes.length);
     }
@@ -56,18 +56,18 @@ export class RecordingStore implements Store {
     try {
       this.inner.save(key, bytes);
     } catch (error) {
-      if (recorder.asking) {
+      if (recorder.isInInput) {
         recorder.value(Tag.SAVED, 0);
         recorder.text(messageOf(error));
       }
       throw error;
     }
-    if (recorder.asking) recorder.value(Tag.SAVED, 1);
+    if (recorder.isInInput) recorder.value(Tag.SAVED, 1);
   }
 
   kept(key: string): Kept {
     const kept = this.inner.kept?.(key) ?? 'yes';
-    if (this.recorder.asking) this.recorder.value(Tag.KEPT, KEPT.indexOf(kept));
+    if (this.recorder.isInInput) this.recorder.value(Tag.KEPT, KEPT.indexOf(kept));
     return kept;
   }
 }

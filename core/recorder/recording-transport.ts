@@ -2,25 +2,25 @@ import { FrameMemory } from '../net/frame-memory.js';
 import { ForwardingTransport } from '../net/forwarding-transport.js';
 import type { FrameBatch, Transport } from '../net/transport.js';
 import type { FlightRecorder } from './flight-recorder.js';
-import { plentyOf, Tag } from './format.js';
+import { freeCapOf, Tag } from './format.js';
 import { Output } from './output-digest.js';
 
 /** The frame memory is shared with the driver, so a failed allocation has to be recorded. */
 class RecordingFrameMemory extends FrameMemory {
-  private readonly plenty: number;
+  private readonly freeCap: number;
 
   constructor(
     private readonly inner: FrameMemory,
     private readonly recorder: FlightRecorder,
   ) {
     super(inner.lent);
-    this.plenty = plentyOf(inner.lent.slots);
+    this.freeCap = freeCapOf(inner.lent.slots);
   }
 
   override allocate(length: number): number {
     const frame = this.inner.allocate(length);
     this.recorder.called();
-    if (frame < 0 && this.recorder.asking) this.recorder.unusual(-1);
+    if (frame < 0 && this.recorder.isInInput) this.recorder.unusual(-1);
     return frame;
   }
 
@@ -31,8 +31,8 @@ class RecordingFrameMemory extends FrameMemory {
   override get free(): number {
     const { free } = this.inner;
     this.recorder.called();
-    if (free >= this.plenty) return this.plenty;
-    if (this.recorder.asking) this.recorder.unusual(free);
+    if (free >= this.freeCap) return this.freeCap;
+    if (this.recorder.isInInput) this.recorder.unusual(free);
     return free;
   }
 }
@@ -72,13 +72,13 @@ export class RecordingTransport extends ForwardingTransport {
     if (this.recorder.on) this.sent(nodeId, frame, length);
     const taken = super.unicast(frame, length, nodeId);
     this.recorder.called();
-    if (!taken && this.recorder.asking) this.recorder.unusual(0);
+    if (!taken && this.recorder.isInInput) this.recorder.unusual(0);
     return taken;
   }
 
   override discardPending(): number {
     const discarded = super.discardPending();
-    if (this.recorder.asking) this.recorder.value(Tag.DISCARDED, discarded);
+    if (this.recorder.isInInput) this.recorder.value(Tag.DISCARDED, discarded);
     return discarded;
   }
 

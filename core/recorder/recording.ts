@@ -1,14 +1,14 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
 import { messageOf } from '../base/errors.js';
-import { fromJson, KEPT, MAGIC, MOST_BATCH_FRAMES, OUTPUTS, Tag } from './format.js';
+import { fromJson, KEPT, MAGIC, MAX_BATCH_FRAMES, OUTPUTS, Tag } from './format.js';
 import type { RecordingHeader, StopReason } from './format.js';
 import { BadRecord, RecordCursor } from './record-cursor.js';
 import { RecordingBlocks } from './recording-blocks.js';
-import type { ReadPiece } from './recording-blocks.js';
+import type { ReadChunk } from './recording-blocks.js';
 
 /** Limit for the frame memory that a recording's header may specify. */
-const MOST_FRAME_BYTES = 2 ** 31;
+const MAX_FRAME_MEMORY_BYTES = 2 ** 31;
 
 /** The file is not a recording that this version can replay; the message gives cause and remedy. */
 export class RecordingError extends Error {
@@ -32,11 +32,11 @@ export interface Recording {
 export function readRecording(path: string): Recording {
   const file = openFile(path);
   try {
-    const piece = (position: number, length: number): Uint8Array => {
+    const chunk = (position: number, length: number): Uint8Array => {
       const bytes = new Uint8Array(length);
       return bytes.subarray(0, readSync(file, bytes, 0, length, position));
     };
-    return checkRecording(piece, () => closeSync(file), path);
+    return checkRecording(chunk, () => closeSync(file), path);
   } catch (error) {
     closeSync(file);
     throw error;
@@ -51,21 +51,21 @@ export function parseRecording(bytes: Uint8Array, name: string): Recording {
   );
 }
 
-function checkRecording(piece: ReadPiece, close: () => void, name: string): Recording {
-  const magic = piece(0, MAGIC.length);
+function checkRecording(chunk: ReadChunk, close: () => void, name: string): Recording {
+  const magic = chunk(0, MAGIC.length);
   if (!MAGIC.every((byte, index) => magic[index] === byte)) {
     throw new RecordingError(
       `${name} is no recording of a flight recorder, or of another version of Chorale: give the file that ` +
         'system.flight_recorder names, and the version that wrote it',
     );
   }
-  const blocks = new RecordingBlocks(piece);
+  const blocks = new RecordingBlocks(chunk);
   const cursor = new RecordCursor(() => blocks.next());
   const header = readHeader(cursor, name);
   const begin = cursor.position;
   const { end, ...scanned } = scan(cursor, blocks, name);
   const records = (): RecordCursor => {
-    const again = new RecordingBlocks(piece, end);
+    const again = new RecordingBlocks(chunk, end);
     const replayed = new RecordCursor(() => again.next());
     replayed.skip(begin);
     return replayed;
@@ -97,7 +97,7 @@ function readHeader(cursor: RecordCursor, name: string): RecordingHeader {
       counts.every((count) => Number.isSafeInteger(count) && count > 0) &&
       slotBytes % 64 === 0 &&
       slotBytes <= LARGE_FRAME_BYTES &&
-      slots * slotBytes + largeSlots * LARGE_FRAME_BYTES <= MOST_FRAME_BYTES &&
+      slots * slotBytes + largeSlots * LARGE_FRAME_BYTES <= MAX_FRAME_MEMORY_BYTES &&
       Number.isFinite(startedMs) &&
       Number.isSafeInteger(clockUs) &&
       typeof version === 'string' &&
@@ -162,7 +162,7 @@ function skip(cursor: RecordCursor, tag: number): number {
 export function skipFields(cursor: RecordCursor, tag: number): void {
   switch (tag) {
     case Tag.RECEIVE:
-      for (let left = cursor.number(MOST_BATCH_FRAMES); left > 0; left--) cursor.field(LARGE_FRAME_BYTES);
+      for (let left = cursor.number(MAX_BATCH_FRAMES); left > 0; left--) cursor.field(LARGE_FRAME_BYTES);
       break;
     case Tag.OPEN:
       cursor.text();
@@ -204,7 +204,7 @@ export function skipFields(cursor: RecordCursor, tag: number): void {
       cursor.number();
       break;
     case Tag.ANSWERS:
-      for (let left = cursor.number(MOST_BATCH_FRAMES); left > 0; left--) {
+      for (let left = cursor.number(MAX_BATCH_FRAMES); left > 0; left--) {
         cursor.number(0xffffffff);
         cursor.number();
       }

@@ -4,7 +4,7 @@ import type { Kept, Store } from '../base/store.js';
 import type { Witness } from '../base/witness.js';
 import { FrameMemory } from '../net/frame-memory.js';
 import type { FrameReceiver, Transport } from '../net/transport.js';
-import { KEPT, plentyOf, Tag } from './format.js';
+import { KEPT, freeCapOf, Tag } from './format.js';
 import type { RecordingHeader } from './format.js';
 import { Output } from './output-digest.js';
 import type { ReplayFeed } from './replay-feed.js';
@@ -20,7 +20,7 @@ export class ReplayClock implements Clock {
 
   now(): number {
     const { feed } = this;
-    if (feed.asking && feed.expect(Tag.NOW, 'reads the clock')) feed.pass(feed.cursor.number());
+    if (feed.isInInput && feed.expect(Tag.NOW, 'reads the clock')) feed.pass(feed.cursor.number());
     return feed.nowUs / 1000;
   }
 
@@ -62,7 +62,7 @@ export class ReplayEntropy implements Entropy {
 
   below(limit: number): number {
     const { feed } = this;
-    if (!feed.asking || !feed.expect(Tag.ENTROPY, 'takes a random number')) return 0;
+    if (!feed.isInInput || !feed.expect(Tag.ENTROPY, 'takes a random number')) return 0;
     return feed.cursor.number() % limit;
   }
 }
@@ -72,7 +72,7 @@ export class ReplayStore implements Store {
 
   load(key: string): Uint8Array | undefined {
     const { feed } = this;
-    if (!feed.asking || !feed.expect(Tag.LOADED, `loads "${key}"`)) return undefined;
+    if (!feed.isInInput || !feed.expect(Tag.LOADED, `loads "${key}"`)) return undefined;
     const found = feed.cursor.number();
     if (found === 0) return undefined;
     const bytes = feed.cursor.field();
@@ -85,19 +85,19 @@ export class ReplayStore implements Store {
     feed.digest.begin(Output.STORE, bytes.length);
     feed.digest.bytes(Output.STORE, encoder.encode(key));
     feed.digest.bytes(Output.STORE, bytes);
-    if (!feed.asking || !feed.expect(Tag.SAVED, `saves "${key}"`)) return;
+    if (!feed.isInInput || !feed.expect(Tag.SAVED, `saves "${key}"`)) return;
     if (feed.cursor.number() === 0) throw new Error(decoder.decode(feed.cursor.field()));
   }
 
   kept(): Kept {
     const { feed } = this;
-    if (!feed.asking || feed.cursor.peek() !== Tag.KEPT) return 'yes';
+    if (!feed.isInInput || feed.cursor.peek() !== Tag.KEPT) return 'yes';
     feed.cursor.at++;
     return KEPT[feed.cursor.number()] ?? 'yes';
   }
 }
 
-export class ReplayWitness implements Witness {
+export class ReplayFailureDetector implements Witness {
   private ended: ((nodeId: number) => void) | undefined;
 
   open(ended: (nodeId: number) => void): void {
@@ -108,21 +108,21 @@ export class ReplayWitness implements Witness {
     this.ended = undefined;
   }
 
-  tell(nodeId: number): void {
+  reportExit(nodeId: number): void {
     this.ended?.(nodeId);
   }
 }
 
 /** Frame memory of the recorded node's size. Failed allocations come from the recording. */
 class ReplayFrameMemory extends FrameMemory {
-  private readonly plenty: number;
+  private readonly freeCap: number;
 
   constructor(
     memory: FrameMemory,
     private readonly feed: ReplayFeed,
   ) {
     super(memory.lent);
-    this.plenty = plentyOf(memory.lent.slots);
+    this.freeCap = freeCapOf(memory.lent.slots);
   }
 
   override allocate(length: number): number {
@@ -130,7 +130,7 @@ class ReplayFrameMemory extends FrameMemory {
   }
 
   override get free(): number {
-    return this.feed.unusual() ?? this.plenty;
+    return this.feed.unusual() ?? this.freeCap;
   }
 
   /** Allocates a frame for received data. */
@@ -205,7 +205,7 @@ export class ReplayTransport implements Transport {
 
   discardPending(): number {
     const { feed } = this;
-    return feed.asking && feed.expect(Tag.DISCARDED, 'throws waiting frames away') ? feed.cursor.number() : 0;
+    return feed.isInInput && feed.expect(Tag.DISCARDED, 'throws waiting frames away') ? feed.cursor.number() : 0;
   }
 
   close(): void {

@@ -38,7 +38,7 @@ export class ReplayClients {
     };
     try {
       const port = this.gate.open(service, credentials, channel);
-      digest?.letIn(number);
+      digest?.admitted(number);
       this.connections.set(number, { port, digest, held: undefined });
     } catch (error) {
       if (!(error instanceof CsError)) throw error;

@@ -45,7 +45,7 @@ export class ReplayFeed {
   }
 
   /** Whether a query made now comes from the node, and is answered from the recording. */
-  get asking(): boolean {
+  get isInInput(): boolean {
     return this.depth > 0 && this.difference === undefined;
   }
 
@@ -64,7 +64,7 @@ export class ReplayFeed {
   /** The recorded result of a call that is recorded only when it differs from the default; otherwise undefined. */
   unusual(): number | undefined {
     this.calls++;
-    if (!this.asking || !this.takeIf(Tag.UNUSUAL, this.calls)) return undefined;
+    if (!this.isInInput || !this.takeIf(Tag.UNUSUAL, this.calls)) return undefined;
     this.calls = 0;
     return this.cursor.number() - 1;
   }

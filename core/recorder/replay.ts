@@ -13,7 +13,7 @@ import { isInput, RecordingError } from './recording.js';
 import type { Recording } from './recording.js';
 import { BadRecord } from './record-cursor.js';
 import { replayedLeases } from './recorded-leases.js';
-import { ReplayClock, ReplayEntropy, ReplayStore, ReplayTransport, ReplayWitness } from './replay-bindings.js';
+import { ReplayClock, ReplayEntropy, ReplayStore, ReplayTransport, ReplayFailureDetector } from './replay-bindings.js';
 import { LocalService } from '../host/local-service.js';
 import { ReplayClients } from './replay-clients.js';
 import { ReplayFeed } from './replay-feed.js';
@@ -21,7 +21,7 @@ import type { Difference } from './replay-feed.js';
 import { ReplayedNode } from './replayed-node.js';
 
 /** Inputs replayed per event loop iteration. */
-const INPUTS_A_TURN = 4096;
+const INPUTS_PER_TURN = 4096;
 
 export interface ReplayBindings {
   readonly loggerOf: LoggerOf;
@@ -52,7 +52,7 @@ export class Replay {
   private readonly replayClock: ReplayClock;
   private readonly transport: ReplayTransport;
   /** Absent for recordings of older versions. */
-  private readonly witness: ReplayWitness | undefined;
+  private readonly witness: ReplayFailureDetector | undefined;
   private made: ReplayedNode | undefined;
   private clients: ReplayClients | undefined;
   private commands: NonNullable<ReplayBindings['commands']> = {};
@@ -68,8 +68,8 @@ export class Replay {
     this.feed = new ReplayFeed(recording);
     this.replayClock = new ReplayClock(this.feed);
     this.transport = new ReplayTransport(this.feed, recording.header);
-    const hadWitness = recording.header.options.parameters?.hostTimeoutMs !== undefined;
-    if (hadWitness) this.witness = new ReplayWitness();
+    const hadFailureDetector = recording.header.options.parameters?.hostTimeoutMs !== undefined;
+    if (hadFailureDetector) this.witness = new ReplayFailureDetector();
   }
 
   get clock(): Clock {
@@ -156,7 +156,7 @@ export class Replay {
         if (feed.timeUs + passed > untilUs) break;
         const work = this.input();
         if (work !== undefined) await work;
-        if (this.inputs % INPUTS_A_TURN === 0) {
+        if (this.inputs % INPUTS_PER_TURN === 0) {
           await new Promise((resolve) => setImmediate(resolve));
           yield;
         }
@@ -216,7 +216,7 @@ export class Replay {
       case Tag.CLOSE:
         return clients.close(cursor.number());
       case Tag.ENDED:
-        return this.witness?.tell(cursor.number());
+        return this.witness?.reportExit(cursor.number());
       case Tag.DISTURBED:
         return this.feed.differ('inputs', 'the recording is of a version that probed hosts');
       case Tag.START:
@@ -224,7 +224,7 @@ export class Replay {
       case Tag.LEAVE:
         return void node.leave();
       case Tag.FAREWELL:
-        return node.takeSecondStep();
+        return node.finishLeave();
       case Tag.CRASH:
         return node.crash();
       case Tag.REFORM:

@@ -24,7 +24,7 @@ export class ReplayedNode extends ChoraleNode {
     if (this.inLeave) this.leaving();
   }
 
-  takeSecondStep(): void {
+  finishLeave(): void {
     super.farewell();
   }
 }

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import type { Logger } from '../../core/base/logger.js';
-import { ClientKeys } from '../../core/daemon/keys/client-keys.js';
-import { PauseKeys } from '../../core/daemon/keys/pause-keys.js';
-import { RingKeys } from '../../core/daemon/keys/ring-keys.js';
-import { showServices } from '../../core/daemon/keys/service-keys.js';
+import { ClientKeys } from '../../core/daemon/cmap/client-keys.js';
+import { PauseKeys } from '../../core/daemon/cmap/pause-keys.js';
+import { RingKeys } from '../../core/daemon/cmap/ring-keys.js';
+import { publishServices } from '../../core/daemon/cmap/service-keys.js';
 import { Icmap, StatisticsMap } from '../../core/services/cmap/index.js';
 import { readNumber, textOf } from '../../core/protocol/cmap.js';
 import counter from '../../examples/counter/index.js';
@@ -53,7 +53,7 @@ describe('the keys that a daemon fills', () => {
     const cluster = new TestCluster([1], () => [{ plugin: noting.plugin }]);
     const map = new Icmap();
     cluster.startAll();
-    showServices(map, cluster.node(1).host);
+    publishServices(map, cluster.node(1).host);
     await cluster.formed(1);
     expect(map.string('internal_configuration.service.40.name')).to.equal('noting');
     expect(number(map, 'runtime.services.noting.service_id')).to.equal(40);

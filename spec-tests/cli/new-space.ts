@@ -1,5 +1,5 @@
 /** Prints how many bytes V8 has for new objects, after many that stayed. */
-import '../../core/daemon/process/engine-flags.js';
+import '../../core/daemon/process/v8-flags.js';
 import { getHeapSpaceStatistics } from 'node:v8';
 
 const kept = Array.from({ length: 10_000 }, () => new Array<number>(1000).fill(0));

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { loadConfig } from '../../core/config/load.js';
 import { LeaseSockets } from '../../core/daemon/leases/lease-sockets.js';
-import { witnessOptionsOf } from '../../core/daemon/node-options.js';
+import { failureDetectorOptionsOf } from '../../core/daemon/node-options.js';
 import { openNodeTransport } from '../../core/daemon/node-transport.js';
 import { TcpFailureDetector } from '../../core/net/failure-detector/tcp-failure-detector.js';
 import { execFileSync } from '../support/commands.js';
@@ -40,7 +40,7 @@ describe('the type of service of the ring’s sockets', () => {
     const file = join(directory, 'node.conf');
     const totem = `totem {\nversion: 2\nip_dscp: af41\ninterface {\nmcastport: ${port}\n}\n}`;
     writeFileSync(file, `${totem}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n`);
-    const [link] = witnessOptionsOf((await loadConfig(file)).config).links;
+    const [link] = failureDetectorOptionsOf((await loadConfig(file)).config).links;
     const daemons = [1, 2].map((id) => {
       const peers = [{ nodeId: 3 - id, addresses: [`127.0.0.${3 - id}`] }];
       return new TcpFailureDetector({ links: [{ ...link!, localAddress: `127.0.0.${id}` }], peers }, silentLogger);

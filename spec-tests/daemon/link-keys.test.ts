@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { ClusterConfig } from '../../core/config/model.js';
-import { LinkKeys } from '../../core/daemon/keys/link-keys.js';
+import { LinkKeys } from '../../core/daemon/cmap/link-keys.js';
 import type { LinkReadings } from '../../core/daemon/machine/machine-store.js';
 import { ownStatistics } from '../../core/knet/status.js';
 import { Handling } from '../../core/knet/traffic.js';
@@ -25,15 +25,15 @@ describe('cmap: the statistics of links', () => {
     const statistics = new StatisticsMap(new FakeClock(), () => undefined);
     const read = (): number => new DataView(statistics.get(KEY)!.bytes.slice().buffer).getUint32(0, true);
     const keys = new LinkKeys(statistics, () => readings);
-    keys.show(withLinks(0, 1));
+    keys.publish(withLinks(0, 1));
     expect(read()).to.equal(5);
     keys.clear();
     upCount = 6;
     expect(read()).to.equal(1);
-    keys.show(withLinks(0));
+    keys.publish(withLinks(0));
     expect(statistics.get(KEY)).to.equal(undefined);
     upCount = 1;
-    keys.show(withLinks(0, 1));
+    keys.publish(withLinks(0, 1));
     expect(read()).to.equal(1);
   });
 });

@@ -7,7 +7,7 @@ export interface OutsideEvent {
 }
 
 export interface EventPort<Event> {
-  tell(event: Event): void;
+  emit(event: Event): void;
   /** Later events are dropped. */
   close(): void;
 }
@@ -21,20 +21,20 @@ export class EventPorts {
   private opened = 0;
 
   /** `enter` records the event, if a recorder is active, and dispatches it. */
-  constructor(private readonly enter: (event: OutsideEvent, happen: () => void) => void) {}
+  constructor(private readonly enter: (event: OutsideEvent, dispatch: () => void) => void) {}
 
   open<Event>(user: CapabilityUser, what: string, listener: (event: Event) => void): EventPort<Event> {
     const port = ++this.opened;
     this.listeners.set(port, (event) => user.run(what, () => listener(event as Event)));
     return {
-      tell: (event) => {
-        if (this.listeners.has(port)) this.enter({ port, event }, () => this.happen({ port, event }));
+      emit: (event) => {
+        if (this.listeners.has(port)) this.enter({ port, event }, () => this.dispatch({ port, event }));
       },
       close: () => this.listeners.delete(port),
     };
   }
 
-  happen({ port, event }: OutsideEvent): void {
+  dispatch({ port, event }: OutsideEvent): void {
     this.listeners.get(port)?.(event);
   }
 }

@@ -16,7 +16,7 @@ import { MapConfiguration } from './map-configuration.js';
 
 export function daemonCapabilities(map: Icmap, power: Power, ports: EventPorts, helper: ProcessHelper): Capabilities {
   return {
-    ...inside(map),
+    ...internalCapabilities(map),
     power: () => power,
     processes: (user) => new LocalProcesses(user, ports, helper),
     sockets: (user) => new LocalSockets(user, ports),
@@ -26,26 +26,26 @@ export function daemonCapabilities(map: Icmap, power: Power, ports: EventPorts, 
 
 /** The capabilities of a replayed node: they have no external effects, and their events come from the recording through the same ports. */
 export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilities {
-  const nothing = (): void => undefined;
+  const noop = (): void => undefined;
   const power: Power = {
     open: () => {
       throw new Error('this is a replay');
     },
-    restartMachine: nothing,
-    powerOff: nothing,
+    restartMachine: noop,
+    powerOff: noop,
   };
   return {
-    ...inside(map),
+    ...internalCapabilities(map),
     power: () => power,
     processes: (user): Processes => ({
       start: ({ program }, listener) => {
         ports.open(user, `process ${program}`, listener);
-        return { signal: nothing };
+        return { signal: noop };
       },
       end: (name, ended, failed) => void ports.open(user, `end of ${name}`, endListener(ended, failed)),
       watch: (pid, _depth, ended) => {
         ports.open(user, `watch on ${pid}`, ended);
-        return { stop: nothing };
+        return { stop: noop };
       },
     }),
     workers: (user): Workers => ({
@@ -57,14 +57,14 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
     sockets: (user): Sockets => ({
       listen: ({ path }, listener) => {
         ports.open(user, `socket ${path}`, listener);
-        return { write: nothing, end: nothing, close: nothing };
+        return { write: noop, end: noop, close: noop };
       },
     }),
   };
 }
 
 /** Capabilities that need only the node's cmap and store. */
-function inside(map: Icmap): Capabilities {
+function internalCapabilities(map: Icmap): Capabilities {
   return {
     configuration: (user) => new MapConfiguration(map, user),
     files: ({ store }) => new StoredFiles(store),

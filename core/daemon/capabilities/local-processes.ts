@@ -8,7 +8,7 @@ import type { EventPorts } from './event-ports.js';
 /** Runs an engine's programs through the process helper, each in its own process group. */
 export class LocalProcesses implements Processes {
   /** Process groups that are killed when the engine stops. */
-  private readonly ours = new Set<number>();
+  private readonly groups = new Set<number>();
   private hasStarted = false;
 
   constructor(
@@ -19,7 +19,7 @@ export class LocalProcesses implements Processes {
     user.onEnd(() => {
       if (!this.hasStarted) return;
       // Kill immediately: other nodes may take over their work.
-      for (const pid of this.ours) signalGroup(pid, 'SIGKILL');
+      for (const pid of this.groups) signalGroup(pid, 'SIGKILL');
       this.helper.ask({ kind: 'end', mark: this.engineMark }, () => undefined);
     });
   }
@@ -34,14 +34,14 @@ export class LocalProcesses implements Processes {
     const id = this.helper.ask({ kind: 'start', command, ...mark }, (event) => {
       if (event.kind === 'started') {
         group = event.pid;
-        if (!command.outlives) this.ours.add(group);
+        if (!command.outlives) this.groups.add(group);
         for (const name of waiting) signalGroup(group, name);
       } else if (event.kind === 'ended') {
-        if (group !== undefined) this.ours.delete(group);
+        if (group !== undefined) this.groups.delete(group);
         group = undefined;
       }
       const isDue = event.kind === 'output' ? !hasEnded || command.outputAfterEnd : !hasEnded;
-      if (isDue && (event.kind === 'started' || event.kind === 'output' || event.kind === 'ended')) port.tell(event);
+      if (isDue && (event.kind === 'started' || event.kind === 'output' || event.kind === 'ended')) port.emit(event);
       hasEnded ||= event.kind === 'ended';
       if (event.kind !== 'closed') return;
       port.close();
@@ -62,7 +62,7 @@ export class LocalProcesses implements Processes {
     const ask = (): void => {
       const id = this.helper.ask({ kind: 'end', mark: this.markOf(name) }, (event) => {
         if (event.kind === 'denied') {
-          if (!isDenied) port.tell(event);
+          if (!isDenied) port.emit(event);
           isDenied = true;
           return;
         }
@@ -70,7 +70,7 @@ export class LocalProcesses implements Processes {
         // The helper has died: repeat the request with its successor.
         if (event.kind === 'closed') ask();
         if (event.kind !== 'gone') return;
-        port.tell(event);
+        port.emit(event);
         port.close();
       });
     };
@@ -80,7 +80,7 @@ export class LocalProcesses implements Processes {
   watch(pid: number, depth: number, ended: (end: WatchedEnd) => void): { stop(): void } {
     const port = this.ports.open<WatchedEnd>(this.user, `watch on ${pid}`, ended);
     const id = this.helper.ask({ kind: 'watch', pid, depth }, (event) => {
-      if (event.kind === 'watched') port.tell(event.end);
+      if (event.kind === 'watched') port.emit(event.end);
     });
     return {
       stop: () => {

@@ -7,7 +7,7 @@ import { removeDeadSocket } from '../../platform/dead-socket.js';
 import type { EventPort, EventPorts } from './event-ports.js';
 
 /** A connection is closed when more output than this is waiting for its program. */
-const UNREAD_MOST = 4 << 20;
+const MAX_UNREAD_BYTES = 4 << 20;
 
 /** Unix stream sockets at which an engine listens on this machine. */
 export class LocalSockets implements Sockets {
@@ -44,7 +44,7 @@ class LocalSocket implements ListeningSocket {
     this.server = createServer({ allowHalfOpen: false }, (socket) => this.connected(socket));
     this.server.on('listening', () => {
       if (options.mode !== undefined) chmodSync(options.path, options.mode);
-      port.tell({ kind: 'listening' });
+      port.emit({ kind: 'listening' });
     });
     this.server.on('error', (error: NodeJS.ErrnoException) => this.failed(error));
     this.begin();
@@ -55,7 +55,7 @@ class LocalSocket implements ListeningSocket {
     if (socket === undefined) return;
     // Copied because the engine may reuse its buffer.
     socket.write(new Uint8Array(bytes));
-    if (socket.writableLength > UNREAD_MOST) socket.destroy();
+    if (socket.writableLength > MAX_UNREAD_BYTES) socket.destroy();
   }
 
   end(connection: number): void {
@@ -81,27 +81,27 @@ class LocalSocket implements ListeningSocket {
   private connected(socket: Socket): void {
     const connection = ++this.accepted;
     this.connections.set(connection, socket);
-    this.port.tell({ kind: 'connected', connection });
-    socket.on('data', (bytes) => this.port.tell({ kind: 'received', connection, bytes: new Uint8Array(bytes) }));
+    this.port.emit({ kind: 'connected', connection });
+    socket.on('data', (bytes) => this.port.emit({ kind: 'received', connection, bytes: new Uint8Array(bytes) }));
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {
       this.connections.delete(connection);
-      this.port.tell({ kind: 'ended', connection });
+      this.port.emit({ kind: 'ended', connection });
     });
   }
 
   /** Removes a stale socket file left by a killed daemon and retries; reports any other error. */
   private failed(error: NodeJS.ErrnoException): void {
     const { path } = this.options;
-    const give = (): void => this.port.tell({ kind: 'failed', why: error.message });
+    const report = (): void => this.port.emit({ kind: 'failed', why: error.message });
     if (error.code !== 'EADDRINUSE' || path.startsWith('@')) {
-      give();
+      report();
       return;
     }
     const probe = connect(path);
     probe.on('connect', () => {
       probe.destroy();
-      give();
+      report();
     });
     probe.on('error', ({ code }: NodeJS.ErrnoException) => {
       try {
@@ -109,7 +109,7 @@ class LocalSocket implements ListeningSocket {
         removeDeadSocket(path);
         this.begin();
       } catch {
-        give();
+        report();
       }
     });
   }

@@ -42,7 +42,7 @@ export class LocalWorkers implements Workers {
     );
     const finish = (result: WorkerResult<unknown>): void => {
       if ('output' in result) output = result.output;
-      port.tell('output' in result ? {} : result);
+      port.emit('output' in result ? {} : result);
       port.close();
     };
     if (this.jobs.push({ module: task.module, input, done: finish }) === 1) this.next();

@@ -14,7 +14,7 @@ import { compressionName, knetOptionsOf } from './knet-options.js';
 /** A slot holds a packet of a standard MTU, or a jumbo frame if the interface supports those. */
 const SLOT_BYTES = 2048;
 const JUMBO_SLOT_BYTES = 9216;
-const MTU_OF_A_SLOT = 2000;
+const MAX_SLOT_MTU = 2000;
 
 /** Options that do not come from the configuration. */
 export interface KnetExtras {
@@ -76,10 +76,8 @@ export class KnetDriver {
   /** Rejects with an Error that includes the remedy if a port cannot be bound. */
   static async open(config: ClusterConfig, keys: KeyRing, extras: KnetExtras, log: Logger): Promise<KnetDriver> {
     const native = loadNative();
-    const longest = Math.max(
-      ...config.totem.links!.map(({ bindAddress }) => native.interfaceOf(bindAddress)?.mtu ?? 0),
-    );
-    const isJumbo = longest > MTU_OF_A_SLOT && longest < LARGE_FRAME_BYTES / 2;
+    const maxMtu = Math.max(...config.totem.links!.map(({ bindAddress }) => native.interfaceOf(bindAddress)?.mtu ?? 0));
+    const isJumbo = maxMtu > MAX_SLOT_MTU && maxMtu < LARGE_FRAME_BYTES / 2;
     const arena = new native.Arena(isJumbo ? JUMBO_SLOT_BYTES : SLOT_BYTES, extras.slots, extras.largeSlots);
     const sockets = await openSockets(config, new Set(), arena, keys.sealer, extras);
     return new KnetDriver(config, arena, keys, extras, log, sockets);

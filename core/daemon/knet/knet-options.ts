@@ -5,7 +5,7 @@ import type { Sealing } from '../../knet/sizes.js';
 
 /** The compression method numbers used in packets. */
 const METHODS = { none: 0, zlib: 1, lz4: 2, lz4hc: 3, lzo2: 4, lzma: 5, bzip2: 6, zstd: 7 } as const;
-const USUAL_THRESHOLD = 100;
+const DEFAULT_THRESHOLD = 100;
 
 /** The knet options of the configured node, given the encryption of its outgoing packets. */
 export function knetOptionsOf({ totem, nodes, localNode }: ClusterConfig, sealing: Sealing): KnetOptions {
@@ -26,7 +26,7 @@ export function knetOptionsOf({ totem, nodes, localNode }: ClusterConfig, sealin
     mtu: totem.knetMtu,
     sealing,
     compression:
-      model === 'none' ? undefined : { method: METHODS[model], level, threshold: threshold || USUAL_THRESHOLD },
+      model === 'none' ? undefined : { method: METHODS[model], level, threshold: threshold || DEFAULT_THRESHOLD },
   };
 }
 

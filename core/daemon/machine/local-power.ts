@@ -19,14 +19,14 @@ export class LocalPower implements Power {
   }
 
   restartMachine(): void {
-    this.pull(SysrqCommand.RESTART, 'restarted');
+    this.sysrq(SysrqCommand.RESTART, 'restarted');
   }
 
   powerOff(): void {
-    this.pull(SysrqCommand.OFF, 'turned off');
+    this.sysrq(SysrqCommand.OFF, 'turned off');
   }
 
-  private pull(to: SysrqCommand, what: string): void {
+  private sysrq(to: SysrqCommand, what: string): void {
     this.log.log('emerg', `the machine is ${what}: a resource has failed`);
     try {
       triggerSysrq(to);

@@ -9,7 +9,7 @@ import type { ZeroCopyFile, ZeroCopyMapping, ZeroCopyMemory } from '../../servic
 const DIRECTORIES = ['/dev/shm', '/run', '/var/run'];
 const NAME = /^corosync_zerocopy-[A-Za-z0-9]{6}$/;
 /** Delay before files of disconnected clients are removed, so that one scan covers many clients. */
-const TIDY_MS = 200;
+const CLEANUP_DELAY_MS = 200;
 
 /**
  * The zero-copy buffers of Corosync's library, which are files in memory. The library expects the daemon to unlink them, whether or
@@ -41,7 +41,7 @@ export class ZeroCopyFiles implements ZeroCopyMemory {
     this.due ??= setTimeout(() => {
       this.due = undefined;
       for (const directory of DIRECTORIES) void this.tidyIn(directory);
-    }, TIDY_MS).unref();
+    }, CLEANUP_DELAY_MS).unref();
   }
 
   /** A file's creator keeps it mapped until it exits, so a file without a writer is stale. */

@@ -20,7 +20,7 @@ export const ipcPart = definePart('ipc', (daemon): Part & { readonly serveEarly:
   let server: LibqbServer | undefined;
   return {
     serveEarly: () => {
-      server?.recent.gather();
+      server?.recent.pauseForFlood();
       server?.recent.serve();
     },
     bindings: {

@@ -4,13 +4,13 @@ import { runtimeEntries } from '../../config/entries.js';
 import type { ClusterConfig, CmapEntry } from '../../config/model.js';
 import type { Plugin } from '../../host/plugin.js';
 import { StatisticsMap, cmapPlugin, requireTypes, setEntries } from '../../services/cmap/index.js';
-import { ClientKeys } from '../keys/client-keys.js';
-import { LinkKeys } from '../keys/link-keys.js';
-import { PauseKeys } from '../keys/pause-keys.js';
-import { RingKeys } from '../keys/ring-keys.js';
-import { showServices } from '../keys/service-keys.js';
-import { showTriggers } from '../keys/trigger-keys.js';
-import { followTunables } from '../keys/tunable-keys.js';
+import { ClientKeys } from '../cmap/client-keys.js';
+import { LinkKeys } from '../cmap/link-keys.js';
+import { PauseKeys } from '../cmap/pause-keys.js';
+import { RingKeys } from '../cmap/ring-keys.js';
+import { publishServices } from '../cmap/service-keys.js';
+import { publishTriggers } from '../cmap/trigger-keys.js';
+import { trackTunables } from '../cmap/tunable-keys.js';
 import { StoredLinks, StoredMachine } from '../machine/machine-store.js';
 import { NetworkView } from '../network-view.js';
 import { definePurePart } from './part.js';
@@ -35,7 +35,7 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
   const ipc = new ClientKeys(statistics, (pid) => machine.processName(pid));
   const schedmiss = new PauseKeys(statistics);
   const network = new NetworkView(daemon, () => storedLinks);
-  knet.show(daemon.config);
+  knet.publish(daemon.config);
   requireTypes(map, typeOfKey);
   return {
     network,
@@ -55,20 +55,20 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
         shutdown: (reason) => effects.shutdown(0, reason),
       }),
     /** Publishes the ring parameters and links that are in use. */
-    showRing: (config: ClusterConfig): void => {
+    publishRing: (config: ClusterConfig): void => {
       setEntries(map, [...runtimeEntries(config), ...portEntries(config)]);
-      knet.show(config);
+      knet.publish(config);
     },
     attach: (node) => {
-      showServices(map, node.host);
+      publishServices(map, node.host);
       totem.attach(node);
       ipc.attach(node);
-      showTriggers(map, effects);
+      publishTriggers(map, effects);
       const retuned = (next: ClusterConfig): void => {
         effects.retune(next);
         setEntries(map, runtimeEntries(next));
       };
-      followTunables({ map, log, config: () => daemon.config, retuned });
+      trackTunables({ map, log, config: () => daemon.config, retuned });
     },
   };
 });

@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import type { Logging } from '../../log/logging.js';
 import type { RecentLines } from '../../log/recent-lines.js';
 import type { CfgEffects } from '../../services/cfg/index.js';
-import type { Triggers } from '../keys/trigger-keys.js';
+import type { Triggers } from '../cmap/trigger-keys.js';
 import type { TransportExtras, openNodeTransport } from '../node-transport.js';
 import { defineKey } from './part.js';
 

@@ -48,7 +48,7 @@ export const machinePart = definePart('machine', (daemon): Part => {
 
 /** The entry points for events from processes, sockets and threads. */
 export const portsPart = definePurePart('ports', (daemon): Part & { readonly ports: EventPorts } => ({
-  ports: new EventPorts((event, happen) => daemon.get(recorderPart).command('outside', event, happen)),
+  ports: new EventPorts((event, dispatch) => daemon.get(recorderPart).command('outside', event, dispatch)),
 }));
 
 /** The capabilities that plugins may require. */

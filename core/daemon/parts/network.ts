@@ -5,8 +5,8 @@ import type { CfgEngine, KeyId } from '../../services/cfg/index.js';
 import { PacketWatch } from '../encryption/packet-watch.js';
 import type { NewSockets } from '../knet/knet-driver.js';
 import { LeaseThread } from '../leases/lease-thread.js';
-import { nodeOptionsOf, ringParametersOf, witnessOptionsOf } from '../node-options.js';
-import { Strangers } from '../strangers/strangers.js';
+import { nodeOptionsOf, ringParametersOf, failureDetectorOptionsOf } from '../node-options.js';
+import { UnlistedNodes } from '../unlisted-nodes/unlisted-nodes.js';
 import { tuningLimitsOf } from '../tuning-limits.js';
 import { ipcPart } from './clients.js';
 import { dependencies } from './dependencies.js';
@@ -69,22 +69,25 @@ export const networkPart = definePart('network', async (daemon) => {
 export const peersPart = definePart('peers', (daemon) => {
   const { keys, bindings } = daemon.get(networkPart);
   const listeners: (() => void)[] = [];
-  const unlisted = new Strangers(() => {
+  const unlisted = new UnlistedNodes(() => {
     for (const listener of listeners) listener();
     reconfigureRing();
   });
-  const leaseNetwork = () => ({ ...witnessOptionsOf(daemon.config, unlisted.met), keys: keys.leaseKeys });
+  const leaseNetwork = () => ({
+    ...failureDetectorOptionsOf(daemon.config, unlisted.discovered),
+    keys: keys.leaseKeys,
+  });
   const leases = new LeaseThread(daemon.config.localNode.nodeId, leaseNetwork, daemon.loggerOf('TOTEM'));
   keys.keysChanged = () => leases.reconfigure();
-  const peers = () => unlisted.beside(daemon.config);
+  const peers = () => unlisted.peersWith(daemon.config);
   const reconfigureRing = (): void => {
     leases.reconfigure();
     daemon.node.reconfigure(peers(), ringParametersOf(daemon.config.totem));
   };
   return {
-    unlisted: unlisted.met,
+    unlisted: unlisted.discovered,
     onUnlisted: (listener: () => void) => listeners.push(listener),
-    bindings: { transport: unlisted.on(bindings.transport, daemon.config), leases },
+    bindings: { transport: unlisted.wrap(bindings.transport, daemon.config), leases },
     status: { peers },
     commitReload: reconfigureRing,
     retune: () => daemon.get(recorderPart).out(reconfigureRing),
@@ -94,8 +97,8 @@ export const peersPart = definePart('peers', (daemon) => {
 /** Detects the exit of another daemon before the token timeout. */
 export const failureDetectorPart = definePart('failure detector', (daemon) => {
   const { unlisted, onUnlisted } = daemon.get(peersPart);
-  const witness = new TcpFailureDetector(witnessOptionsOf(daemon.config), daemon.log);
-  const configure = (config = daemon.config): void => witness.configure(witnessOptionsOf(config, unlisted));
+  const witness = new TcpFailureDetector(failureDetectorOptionsOf(daemon.config), daemon.log);
+  const configure = (config = daemon.config): void => witness.configure(failureDetectorOptionsOf(config, unlisted));
   onUnlisted(configure);
   return { bindings: { witness }, status: { witness }, commitReload: configure };
 });

@@ -6,7 +6,7 @@ import type { Plugin } from '../../host/plugin.js';
 import type { LinkTimes, SatelliteLinks, ServerRules } from '../../satellites/server/messages.js';
 import { SATELLITE_LINKS, satellitesPlugin } from '../../services/satellites/index.js';
 import { isChorale } from '../../services/tuning/index.js';
-import { usable } from '../node-transport.js';
+import { requireKey } from '../node-transport.js';
 import { ServerThread } from '../satellites/server-thread.js';
 import { portsPart } from './machine.js';
 import { definePart } from './part.js';
@@ -19,7 +19,7 @@ export const satelliteServerPart = definePart(
     const { satellites, localNode } = daemon.config;
     if (satellites === undefined) return {};
     const { ports } = daemon.get(portsPart);
-    const server = usable(() => new ServerThread(localNode.nodeId, satellites, ports, loadNative(), daemon.log));
+    const server = requireKey(() => new ServerThread(localNode.nodeId, satellites, ports, loadNative(), daemon.log));
     return {
       services: servicesOf(daemon),
       capabilities: { [SATELLITE_LINKS]: (user) => server.linksOf(user) },

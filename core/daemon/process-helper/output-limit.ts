@@ -1,10 +1,10 @@
 /** More than a service normally logs, and little enough not to delay the ring. */
-const BYTES_A_SECOND = 1 << 20;
+const MAX_BYTES_PER_SECOND = 1 << 20;
 
 /** Rate-limits a program's output, and reports the number of dropped bytes. */
 export class OutputLimit {
-  private room = BYTES_A_SECOND;
-  private left = 0;
+  private room = MAX_BYTES_PER_SECOND;
+  private dropped = 0;
   private since = 0;
 
   constructor(
@@ -15,7 +15,7 @@ export class OutputLimit {
   take(bytes: Uint8Array): void {
     if (this.now() - this.since >= 1000) this.begin();
     if (bytes.length > this.room) {
-      this.left += bytes.length;
+      this.dropped += bytes.length;
       this.room = 0;
       return;
     }
@@ -26,8 +26,8 @@ export class OutputLimit {
   /** Starts a new interval. Called after each second and at the end of the output. */
   begin(): void {
     this.since = this.now();
-    this.room = BYTES_A_SECOND;
-    if (this.left > 0) this.pass(new TextEncoder().encode(`\n(${this.left} bytes more are left out)\n`));
-    this.left = 0;
+    this.room = MAX_BYTES_PER_SECOND;
+    if (this.dropped > 0) this.pass(new TextEncoder().encode(`\n(${this.dropped} bytes more are left out)\n`));
+    this.dropped = 0;
   }
 }

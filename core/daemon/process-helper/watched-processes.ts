@@ -1,12 +1,12 @@
 import type { ProcessEnd, WatchedEnd } from '../../base/processes.js';
 import { processTable } from './process-table.js';
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 interface Watch {
   readonly pid: number;
   readonly depth: number;
-  readonly tell: (end: WatchedEnd) => void;
+  readonly listener: (end: WatchedEnd) => void;
   readonly known: Set<number>;
 }
 
@@ -18,9 +18,9 @@ export class WatchedProcesses {
   /** `isProgram`: the helper started the process, and has not received its exit status yet. */
   constructor(private readonly isProgram: (pid: number) => boolean) {}
 
-  watch(id: number, pid: number, depth: number, tell: (end: WatchedEnd) => void): void {
-    this.watches.set(id, { pid, depth, tell, known: new Set([pid]) });
-    this.look();
+  watch(id: number, pid: number, depth: number, listener: (end: WatchedEnd) => void): void {
+    this.watches.set(id, { pid, depth, listener, known: new Set([pid]) });
+    this.poll();
   }
 
   forget(id: number): void {
@@ -29,24 +29,24 @@ export class WatchedProcesses {
 
   /** Reports the exit of one of the helper's own programs, whose status is known. */
   ended(pid: number, how: ProcessEnd): void {
-    for (const { known, tell } of this.watches.values()) if (known.delete(pid)) tell({ pid, ...how });
+    for (const { known, listener } of this.watches.values()) if (known.delete(pid)) listener({ pid, ...how });
   }
 
-  private look(): void {
+  private poll(): void {
     clearTimeout(this.timer);
     if (this.watches.size === 0) return;
     const parents = new Map(
       processTable().flatMap(({ pid, parent, isZombie }) => (isZombie ? [] : [[pid, parent] as const])),
     );
-    for (const { pid, depth, tell, known } of this.watches.values()) {
+    for (const { pid, depth, listener, known } of this.watches.values()) {
       for (const one of known) {
         if (parents.has(one) || this.isProgram(one)) continue;
         known.delete(one);
-        tell({ pid: one });
+        listener({ pid: one });
       }
       for (const one of parents.keys()) if (isWithin(one, pid, depth, parents)) known.add(one);
     }
-    this.timer = setTimeout(() => this.look(), LOOK_MS);
+    this.timer = setTimeout(() => this.poll(), POLL_MS);
   }
 }
 

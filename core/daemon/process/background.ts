@@ -16,19 +16,19 @@ const FORWARDED: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT', 'S
  * @param args the arguments of this process
  */
 export async function startInBackground(args: readonly string[]): Promise<number> {
-  let nothing: number;
+  let devNull: number;
   try {
-    nothing = openSync('/dev/null', 'r+');
+    devNull = openSync('/dev/null', 'r+');
   } catch (error) {
     await reportToStderr.failed(DaemonExit.STANDARD_STREAMS, `/dev/null cannot be opened: ${messageOf(error)}`);
     return DaemonExit.STANDARD_STREAMS;
   }
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args, '-f', BACKGROUND_FLAG], {
     detached: true,
-    stdio: [nothing, nothing, nothing, 'ipc'],
+    stdio: [devNull, devNull, devNull, 'ipc'],
   });
-  closeSync(nothing);
-  const message = await answerOf(child);
+  closeSync(devNull);
+  const message = await reportOf(child);
   if (message.kind === 'started') {
     child.disconnect();
     child.unref();
@@ -41,7 +41,7 @@ export async function startInBackground(args: readonly string[]): Promise<number
 }
 
 /** The child's first message, or a failure if it exits without one. */
-function answerOf(child: ChildProcess): Promise<StartMessage> {
+function reportOf(child: ChildProcess): Promise<StartMessage> {
   return new Promise((resolve) => {
     const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
     const settle = (message: StartMessage): void => {

@@ -15,7 +15,7 @@ import { MachineStore, StoredFiles } from '../machine/machine-store.js';
 import { importServices } from '../node-plugins.js';
 import { roleOf } from '../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
-import { doubtsOnHost, missingOnHost, pidFilePath } from './requirements.js';
+import { hostWarnings, missingOnHost, pidFilePath } from './requirements.js';
 
 /** The output and exit code of `choraled -t`. */
 export interface CheckResult {
@@ -38,8 +38,8 @@ export async function checkConfiguration(file: string, instance: string | undefi
     }
     const running = pidOfRunning(config);
     if (hasAddon) missing.push(...(await tryNode(config, running === undefined && hasAddress)));
-    const doubts = hasAddon && hasAddress ? doubtsOnHost(config, { instance }) : [];
-    const notes = [...warnings, ...doubts, ...(await doubtsOfPlugins(config))].map((warning) => `warning: ${warning}`);
+    const onHost = hasAddon && hasAddress ? hostWarnings(config, { instance }) : [];
+    const notes = [...warnings, ...onHost, ...(await pluginWarnings(config))].map((warning) => `warning: ${warning}`);
     const [first] = missing;
     if (first !== undefined)
       return { exitCode: first.exitCode, lines: [...notes, ...missing.flatMap(({ message }) => message.split('\n'))] };
@@ -52,7 +52,7 @@ export async function checkConfiguration(file: string, instance: string | undefi
 }
 
 /** Problems in plugins' files. They leave the plugin idle, but do not prevent the start. */
-async function doubtsOfPlugins(config: ClusterConfig): Promise<string[]> {
+async function pluginWarnings(config: ClusterConfig): Promise<string[]> {
   const nothing = { load: () => undefined, save: () => undefined };
   const files = new StoredFiles(new MachineStore(nothing, new LocalMachine(), undefined, config.file));
   // A plugin that cannot be imported is reported by the dry run as a start error.

@@ -6,26 +6,26 @@ import { join } from 'node:path';
  * 1 limits real-time runtime.
  */
 export class ControlGroup {
-  private readonly processorTime: string;
+  private readonly cpuRoot: string;
 
   constructor(
     root = '/sys/fs/cgroup',
     private readonly ownGroups = '/proc/self/cgroup',
   ) {
     const cpu = join(root, 'cpu');
-    this.processorTime = existsSync(join(cpu, 'cgroup.procs')) ? cpu : root;
+    this.cpuRoot = existsSync(join(cpu, 'cgroup.procs')) ? cpu : root;
   }
 
   /** Moves the process with all its threads to the root cgroup. Throws if that is not permitted. */
   leave(): void {
-    writeFileSync(join(this.processorTime, 'cgroup.procs'), `${process.pid}`);
+    writeFileSync(join(this.cpuRoot, 'cgroup.procs'), `${process.pid}`);
   }
 
   /** The path of the cgroup's `cpu.rt_runtime_us` if it is 0, in which case no privilege grants real-time priority. */
   get withoutRealTime(): string | undefined {
     try {
       const [, own] = /^\d+:(?:[^:]*,)?cpu(?:,[^:]*)?:(.*)$/m.exec(readFileSync(this.ownGroups, 'utf8')) ?? [];
-      const file = join(this.processorTime, own!, 'cpu.rt_runtime_us');
+      const file = join(this.cpuRoot, own!, 'cpu.rt_runtime_us');
       return Number(readFileSync(file, 'utf8')) === 0 ? file : undefined;
     } catch {
       return undefined; // version 2, or no control groups at all

@@ -8,8 +8,8 @@ export type PriorityCalls = Pick<NativeAddon, 'roundRobinRange' | 'setRoundRobin
 
 type OwnGroup = Pick<ControlGroup, 'leave' | 'withoutRealTime'>;
 
-const MOST_URGENT = -20;
-const LEAST_URGENT = 19;
+const MIN_NICE = -20;
+const MAX_NICE = 19;
 
 /**
  * Sets the configured priority and locks memory, so that other load on the machine delays the token as little as possible. A step that
@@ -23,7 +23,7 @@ export function raisePriority(
 ): void {
   if (system.moveToRootCgroup === 'yes') leaveGroup(group, log);
   if (system.schedRr) {
-    if (!setRoundRobin(system, native, log, group)) setNice(MOST_URGENT, native, log);
+    if (!setRoundRobin(system, native, log, group)) setNice(MIN_NICE, native, log);
   } else if (system.priority !== undefined) {
     setNice(niceValue(system.priority), native, log);
   }
@@ -72,9 +72,9 @@ function setNice(value: number, native: PriorityCalls, log: Logger): void {
 }
 
 function niceValue(priority: number | 'min' | 'max'): number {
-  if (priority === 'max') return MOST_URGENT;
-  if (priority === 'min') return LEAST_URGENT;
-  return Math.min(LEAST_URGENT, Math.max(MOST_URGENT, priority));
+  if (priority === 'max') return MIN_NICE;
+  if (priority === 'min') return MAX_NICE;
+  return Math.min(MAX_NICE, Math.max(MIN_NICE, priority));
 }
 
 function lockMemory(native: PriorityCalls, log: Logger): void {

@@ -28,7 +28,7 @@ export interface Call {
 type Requirement = (config: ClusterConfig, call: Call) => void;
 
 /** The host's prerequisites, checked before the node creates anything, and by `choraled -t`. */
-const REQUIREMENTS: readonly Requirement[] = [nodeOfThatName, logFiles, addon, runDirectory, stateDirectory, httpFiles];
+const REQUIREMENTS: readonly Requirement[] = [instanceName, logFiles, addon, runDirectory, stateDirectory, httpFiles];
 
 /** One error for each unmet prerequisite. */
 export function missingOnHost(config: ClusterConfig, call: Call): StartError[] {
@@ -44,43 +44,45 @@ export function missingOnHost(config: ClusterConfig, call: Call): StartError[] {
 }
 
 /** Warnings about problems that do not prevent a start. */
-export function doubtsOnHost(config: ClusterConfig, call: Call): string[] {
+export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   const { system, totem } = config;
-  const doubts = doubtfulName(config, call);
+  const warnings = instanceNameWarnings(config, call);
   const { bindAddress } = totem.interface;
   const network = loadNative().interfaceOf(bindAddress);
   if (network?.up !== true) {
-    doubts.push(`the address of this node, ${bindAddress}, is on no interface that is up: the node would wait for it`);
+    warnings.push(
+      `the address of this node, ${bindAddress}, is on no interface that is up: the node would wait for it`,
+    );
   }
   const partition = totem.transport === 'iba' && network !== null ? partitionWarning(network.name) : undefined;
-  if (partition !== undefined) doubts.push(partition);
+  if (partition !== undefined) warnings.push(partition);
   // Nodes that all share one machine cannot be partitioned.
   if (config.quorum.provider === 'none' && config.nodes.slice(1).some(({ address }) => !isLoopback(address))) {
-    doubts.push(
+    warnings.push(
       'there is no quorum provider, so each side of a partition counts as quorate: add "quorum { provider: corosync_votequorum }"',
     );
   }
   if (reliesOnDefaultOfSecauth(config)) {
-    doubts.push(
+    warnings.push(
       "packets are not encrypted, because totem.secauth is not set, but Corosync's development version encrypts by default: " +
         'write "secauth: on" or "secauth: off" before such a node joins',
     );
   }
   if (system.schedRr && roleOf(config).isLatencyCritical && !mayHaveRealTimePriority()) {
-    doubts.push(
+    warnings.push(
       'this user gets no real-time priority, and a busy machine can delay the token past its time-out: run the daemon as root, or ' +
         'with CAP_SYS_NICE or LimitRTPRIO=99; or set "system { sched_rr: no }"',
     );
   }
   const { http } = system;
   if (http?.tokenFile !== undefined && http.tls === undefined && !isLoopback(http.host)) {
-    doubts.push(
+    warnings.push(
       'system.http: the token is sent unencrypted, and who listens on the way has it: name a certificate in http_cert_file and http_key_file',
     );
   }
   const frameBytes = slotBytesFor(totem.netMtu) * DEFAULT_SLOTS + LARGE_FRAME_BYTES * DEFAULT_LARGE_SLOTS;
   if (totem.transport === 'iba' && !mayLockMemory(frameBytes)) {
-    doubts.push(
+    warnings.push(
       `this user may not lock the ${frameBytes >> 20} MiB of memory that an RDMA card works on, without which the node does not start: run ` +
         'the daemon as root, or with CAP_IPC_LOCK or LimitMEMLOCK=infinity',
     );
@@ -91,14 +93,16 @@ export function doubtsOnHost(config: ClusterConfig, call: Call): string[] {
     try {
       writableFile(recording);
     } catch (error) {
-      doubts.push(`the flight recorder cannot write ${recording}: ${messageOf(error)}; the node would run without it`);
+      warnings.push(
+        `the flight recorder cannot write ${recording}: ${messageOf(error)}; the node would run without it`,
+      );
     }
   }
-  return doubts;
+  return warnings;
 }
 
 /** Warns if `system.instance` matches no node. It is not an error, because earlier releases accepted it. */
-export function doubtfulName(config: ClusterConfig, call: Call): string[] {
+export function instanceNameWarnings(config: ClusterConfig, call: Call): string[] {
   const { file, nodes, localNode, system } = config;
   const { instance } = system;
   if (
@@ -145,7 +149,7 @@ export function stateDirectoryError(stateDir: string, cause: unknown): StartErro
   );
 }
 
-function nodeOfThatName(config: ClusterConfig, { instance }: Call): void {
+function instanceName(config: ClusterConfig, { instance }: Call): void {
   const { nodes, file } = config;
   if (instance === undefined || !roleOf(config).isInNodelist || nodes.some(({ name }) => name === instance)) return;
   throw new StartError(

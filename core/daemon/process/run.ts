@@ -16,17 +16,17 @@ import type { Logging } from '../../log/logging.js';
 import { RecentLines } from '../../log/recent-lines.js';
 import { loadNative } from '../../platform/native.js';
 import { createDaemonNode } from '../compose.js';
-import { Rehearsal } from '../rehearsal/rehearsal.js';
+import { WarmUp } from '../warm-up/warm-up.js';
 import { roleOf } from '../roles/index.js';
 import { builtInFeatures, packageVersion } from '../../platform/version.js';
 import { BLACKBOX_FILE, writeRecords } from '../../log/record-file.js';
 import { DaemonExit } from './exit-codes.js';
-import { DaemonLife } from './life.js';
+import { DaemonLifecycle } from './lifecycle.js';
 import type { RunOptions } from './options.js';
 import { PidFile } from './pid-file.js';
 import { raisePriority } from './priority.js';
 import {
-  doubtfulName,
+  instanceNameWarnings,
   missingOnHost,
   namesStateDirectory,
   pidFilePath,
@@ -47,9 +47,9 @@ export async function runDaemon(options: RunOptions): Promise<number> {
   const report = startReport(options.background, process.env);
   const program = new DaemonProcess(options);
   try {
-    const life = await program.start();
+    const lifecycle = await program.start();
     report.started();
-    return await program.finish(await life.end());
+    return await program.finish(await lifecycle.end());
   } catch (error) {
     const { exitCode, text } = failureOf(error);
     const shown = program.logFailure(text) && report === reportToStderr;
@@ -65,13 +65,13 @@ class DaemonProcess {
   private pidFile: PidFile | undefined;
   private namedPidFile: PidFile | undefined;
   /** Referenced until the node is created: see WarmUp. */
-  rehearsal: Rehearsal | undefined;
+  warmUp: WarmUp | undefined;
   private readonly recent = new RecentLines();
 
   constructor(private readonly options: RunOptions) {}
 
   /** Rejects with a StartError or a ConfigError. */
-  async start(): Promise<DaemonLife> {
+  async start(): Promise<DaemonLifecycle> {
     // Captured now, so that a reload resolves relative paths the same way after the daemon has changed to its state directory.
     const environment = thisHost(this.options.instance);
     const { config, warnings } = await loadConfig(this.options.config, environment);
@@ -85,7 +85,7 @@ class DaemonProcess {
     for (const warning of warnings) log.log('warning', warning);
 
     throwMissing(missingOnHost(config, this.options));
-    for (const doubt of doubtfulName(config, this.options)) log.log('warning', doubt);
+    for (const warning of instanceNameWarnings(config, this.options)) log.log('warning', warning);
     const native = loadNative();
     const socket = resolve(socketPath(config.system.runName));
     this.pidFile = PidFile.lock(pidFilePath(config), native);
@@ -98,7 +98,7 @@ class DaemonProcess {
     native.releaseMemory();
     const { isLatencyCritical } = roleOf(config);
     if (config.system.rehearsal && isLatencyCritical) {
-      this.rehearsal = await this.rehearse(socket.replace(/sock$/, 'rehearsal'), config, log);
+      this.warmUp = await this.runWarmUp(socket.replace(/sock$/, 'rehearsal'), config, log);
     }
     const { plainPriority } = this.options;
     if (isLatencyCritical) raisePriority({ ...config.system, ...(plainPriority && { schedRr: false }) }, native, log);
@@ -113,19 +113,19 @@ class DaemonProcess {
         return next.config;
       },
     });
-    this.rehearsal = undefined;
+    this.warmUp = undefined;
     const systemd = new Systemd(native, notifyEnvironment(), log);
-    const life = new DaemonLife(daemon, logging, systemd, this.options.withStdin ? process.stdin : undefined);
+    const lifecycle = new DaemonLifecycle(daemon, logging, systemd, this.options.withStdin ? process.stdin : undefined);
     const running = (): bigint => daemon.config.totem.configVersion;
-    sourceOf(this.options.config, environment).watch?.(running, () => life.requestReload());
-    return life;
+    sourceOf(this.options.config, environment).watch?.(running, () => lifecycle.requestReload());
+    return lifecycle;
   }
 
-  private async rehearse(directory: string, { totem, system }: ClusterConfig, log: Logger): Promise<Rehearsal> {
-    const rehearsal = new Rehearsal(directory, undefined, undefined, totem.transport, system.schedRr);
+  private async runWarmUp(directory: string, { totem, system }: ClusterConfig, log: Logger): Promise<WarmUp> {
+    const warmUp = new WarmUp(directory, undefined, undefined, totem.transport, system.schedRr);
     try {
-      await rehearsal.run();
-      const { messages, milliseconds } = rehearsal;
+      await warmUp.run();
+      const { messages, milliseconds } = warmUp;
       log.log('debug', `Rehearsed with ${messages} messages in ${Math.round(milliseconds)} ms`);
     } catch (error) {
       log.log(
@@ -133,7 +133,7 @@ class DaemonProcess {
         `This node is slow for its first thousands of messages, because its rehearsal failed: ${messageOf(error)}`,
       );
     }
-    return rehearsal;
+    return warmUp;
   }
 
   /** Logs a startup failure. Returns false if the log does not go to standard error. */

@@ -38,13 +38,13 @@ export const reportToStderr: StartReport = {
 };
 
 const reportToParent: StartReport = {
-  started: () => void tell({ kind: 'started' }),
-  failed: (exitCode, text) => tell({ kind: 'failed', exitCode, text }),
+  started: () => void sendToParent({ kind: 'started' }),
+  failed: (exitCode, text) => sendToParent({ kind: 'failed', exitCode, text }),
 };
 
 /** `cman_tool join` reads the result from the pipe whose descriptor is in CMAN_PIPE. */
 function reportToCmanTool(descriptor: number): StartReport {
-  const say = (text: string): void => {
+  const write = (text: string): void => {
     try {
       writeSync(descriptor, `${text}\0`);
       closeSync(descriptor);
@@ -53,15 +53,15 @@ function reportToCmanTool(descriptor: number): StartReport {
     }
   };
   return {
-    started: () => say(`SUCCESS: ${process.pid}`),
-    failed: async (_exitCode, text) => say(text.slice(0, CMAN_TOOL_READS)),
+    started: () => write(`SUCCESS: ${process.pid}`),
+    failed: async (_exitCode, text) => write(text.slice(0, MAX_CMAN_TOOL_CHARACTERS)),
   };
 }
 
 /** Number of characters that are sure to fit in cman_tool's single read. */
-const CMAN_TOOL_READS = 250;
+const MAX_CMAN_TOOL_CHARACTERS = 250;
 
-function tell(message: StartMessage): Promise<void> {
+function sendToParent(message: StartMessage): Promise<void> {
   return new Promise((resolve) => {
     if (!process.connected) {
       resolve();

@@ -21,14 +21,14 @@ export function notifyEnvironment(): NotifyEnvironment {
 }
 
 /** Retry interval while systemd's socket is full. */
-const AGAIN_MS = 50;
+const RETRY_MS = 50;
 
 /** Sends sd_notify messages. Does nothing unless systemd started the daemon. */
 export class Systemd {
   private isReady = false;
   /** Messages that got EAGAIN. They must not be lost, because systemd waits for READY=1. */
   private waiting: string[] = [];
-  private again: NodeJS.Timeout | undefined;
+  private retry: NodeJS.Timeout | undefined;
   private failed = false;
   private watchdog: NodeJS.Timeout | undefined;
 
@@ -77,14 +77,14 @@ export class Systemd {
   }
 
   private sendWaiting(): void {
-    clearTimeout(this.again);
+    clearTimeout(this.retry);
     for (let state; (state = this.waiting[0]) !== undefined; this.waiting.shift()) {
       try {
         this.native.sdNotify(state);
         this.failed = false;
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'EAGAIN') {
-          this.again = setTimeout(() => this.sendWaiting(), AGAIN_MS).unref();
+          this.retry = setTimeout(() => this.sendWaiting(), RETRY_MS).unref();
           return;
         }
         if (!this.failed) this.log.log('warning', `systemd cannot be told "${state}": ${messageOf(error)}`);

@@ -124,7 +124,7 @@ export class ReplayedDaemon {
     },
     reloadConfig: ({ config }) => this.daemon.useConfig(config),
     reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
-    outside: (event) => this.daemon.get(portsPart).ports.happen(event),
+    outside: (event) => this.daemon.get(portsPart).ports.dispatch(event),
   };
 
   /** Imports a plugin that was loaded at run time; rejects with a RecordingError. */

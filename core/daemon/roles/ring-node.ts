@@ -30,7 +30,7 @@ import type { Role } from './role.js';
 /** Corosync's exit code after a pload run. */
 const PLOAD_DONE = 99;
 
-const OPEN_RING =
+const UNENCRYPTED_NOTICE =
   'The ring is not encrypted: who reaches its network can read and forge messages. "secauth: on" with "transport: knet", and a key ' +
   'on every node ("chorale keygen"), close it';
 
@@ -46,7 +46,7 @@ const servicesPart = definePart(
 );
 
 const encryptionNoticePart = definePart('encryption notice', ({ config, log }): Part => ({
-  start: () => void (config.totem.keySource ?? log.log('notice', OPEN_RING)),
+  start: () => void (config.totem.keySource ?? log.log('notice', UNENCRYPTED_NOTICE)),
 }));
 
 /** A member of the Totem ring. */
@@ -67,10 +67,10 @@ export const ringNode: Role = {
 };
 
 function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
-  const { showRing, network, service } = daemon.get(cmapPart);
+  const { publishRing, network, service } = daemon.get(cmapPart);
   const { effects } = daemon.get(effectsPart);
   const { provider } = daemon.config.quorum;
-  showRing(daemon.config);
+  publishRing(daemon.config);
   return {
     services: [
       service(false),
@@ -90,7 +90,7 @@ function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
     ],
     configChanged: (config) => {
       replaceEntries(daemon.map, config.entries);
-      showRing(config);
+      publishRing(config);
     },
   };
 }

@@ -12,7 +12,7 @@ import { quorumPlugin } from '../../services/quorum/index.js';
 import { Tunnel, satelliteCpgPlugin, satellitePlugin } from '../../services/satellites/index.js';
 import { votequorumObserverPlugin } from '../../services/votequorum/index.js';
 import { wdPlugin } from '../../services/wd/index.js';
-import { readKeys, usable } from '../node-transport.js';
+import { readKeys, requireKey } from '../node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../parts/clients.js';
 import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../parts/machine.js';
 import { networkPart, peersPart } from '../parts/network.js';
@@ -34,7 +34,7 @@ const servicesPart = definePurePart('satellite services', (daemon): Part => {
   const link = {
     streams: new NodeStreams(),
     cipher: sodiumCipher,
-    key: usable(() => readOwnKey(sectionOf(daemon.config))),
+    key: requireKey(() => readOwnKey(sectionOf(daemon.config))),
     name: sectionOf(daemon.config).name,
     parents: () => sectionOf(daemon.config).parents,
     prefers: () => sectionOf(daemon.config).prefers,

@@ -18,7 +18,7 @@ import type { EventPort, EventPorts } from '../capabilities/event-ports.js';
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);
 const MEMORY = { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 16 };
 /** Delay before a failed thread is restarted. */
-const PAUSE_MS = 5000;
+const RESTART_MS = 5000;
 
 export type ThreadOrder = ServerOrder | { readonly kind: 'rules'; readonly rules: ServerRules };
 
@@ -80,7 +80,7 @@ export class ServerThread {
 /** The thread of one engine instance, restarted if it dies. */
 class ServerRun implements SatelliteLinksPort {
   private thread: Worker | undefined;
-  private again: NodeJS.Timeout | undefined;
+  private restart: NodeJS.Timeout | undefined;
   private isClosed = false;
 
   constructor(
@@ -100,7 +100,7 @@ class ServerRun implements SatelliteLinksPort {
     if (this.isClosed) return;
     this.isClosed = true;
     this.port.close();
-    clearTimeout(this.again);
+    clearTimeout(this.restart);
     this.order({ kind: 'leave' });
   }
 
@@ -109,7 +109,7 @@ class ServerRun implements SatelliteLinksPort {
       const thread = this.make();
       this.thread = thread;
       thread.unref();
-      thread.on('message', (report: ServerReport) => this.port.tell(report));
+      thread.on('message', (report: ServerReport) => this.port.emit(report));
       thread.on('error', (error) => this.failed(error));
       thread.on('exit', () => this.ended());
     } catch (error) {
@@ -119,11 +119,11 @@ class ServerRun implements SatelliteLinksPort {
   }
 
   private failed(error: unknown): void {
-    this.log.log('error', `satellites are not served for ${PAUSE_MS / 1000} s: ${messageOf(error)}`);
+    this.log.log('error', `satellites are not served for ${RESTART_MS / 1000} s: ${messageOf(error)}`);
   }
 
   private ended(): void {
     this.thread = undefined;
-    if (!this.isClosed) this.again = setTimeout(() => this.begin(), PAUSE_MS).unref();
+    if (!this.isClosed) this.restart = setTimeout(() => this.begin(), RESTART_MS).unref();
   }
 }

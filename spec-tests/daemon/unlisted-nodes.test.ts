@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { ClusterConfig } from '../../core/config/model.js';
-import { Strangers } from '../../core/daemon/strangers/strangers.js';
+import { UnlistedNodes } from '../../core/daemon/unlisted-nodes/unlisted-nodes.js';
 import type { Peer } from '../../core/net/transport.js';
 import { HEADER_BYTES, writeHeader } from '../../core/totem/wire/header.js';
 import { conf, load } from '../config/host.js';
@@ -20,8 +20,8 @@ async function peersAfter(config: ClusterConfig, ...senders: number[]): Promise<
   const transport = new ScriptedTransport(WatchedMemory.watched(2048, 16, 1), OWN.nodeId, []);
   let told = 0;
   let received = 0;
-  const strangers = new Strangers(() => told++);
-  strangers.on(transport, config).open({ receive: ({ count }) => (received += count), interfaceChanged: () => {} });
+  const unlisted = new UnlistedNodes(() => told++);
+  unlisted.wrap(transport, config).open({ receive: ({ count }) => (received += count), interfaceChanged: () => {} });
   const frames = Int32Array.from(senders, () => transport.frames.allocate(HEADER_BYTES));
   for (const [i, sender] of senders.entries()) {
     writeHeader(transport.frames.view, transport.frames.offsetOf(frames[i]!), 0, 0, sender, true);
@@ -29,15 +29,15 @@ async function peersAfter(config: ClusterConfig, ...senders: number[]): Promise<
   transport.receiver!.receive({ count: senders.length, frames, lengths: frames.map(() => HEADER_BYTES) });
   expect(received).to.equal(senders.length);
   await setImmediate();
-  return [strangers.beside(config), told];
+  return [unlisted.peersWith(config), told];
 }
 
 describe('nodes that no nodelist names', () => {
-  const stranger: Peer = { nodeId: 0x0a000002, address: '10.0.0.2' };
+  const unlistedNode: Peer = { nodeId: 0x0a000002, address: '10.0.0.2' };
 
   it('take part with udp, if their ids are their addresses', async () => {
-    const heard = [stranger.nodeId, 4, stranger.nodeId, OWN.nodeId];
-    expect(await peersAfter(await configOf('udp', 'no'), ...heard)).to.deep.equal([[OWN, stranger], 1]);
+    const heard = [unlistedNode.nodeId, 4, unlistedNode.nodeId, OWN.nodeId];
+    expect(await peersAfter(await configOf('udp', 'no'), ...heard)).to.deep.equal([[OWN, unlistedNode], 1]);
   });
 
   for (const [transport, blocks] of [
@@ -45,7 +45,7 @@ describe('nodes that no nodelist names', () => {
     ['udpu', 'no'],
   ] as const) {
     it(`are none with ${transport} and block_unlisted_ips ${blocks}`, async () => {
-      expect(await peersAfter(await configOf(transport, blocks), stranger.nodeId)).to.deep.equal([[OWN], 0]);
+      expect(await peersAfter(await configOf(transport, blocks), unlistedNode.nodeId)).to.deep.equal([[OWN], 0]);
     });
   }
 });

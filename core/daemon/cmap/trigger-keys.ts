@@ -16,7 +16,7 @@ const DUMP_STATE = 'runtime.blackbox.dump_state';
 const FORCE_GATHER = 'runtime.force_gather';
 
 /** Creates the trigger keys. As in Corosync, only `runtime.force_gather` is reset to `no`. */
-export function showTriggers(map: Icmap, triggers: Triggers): void {
+export function publishTriggers(map: Icmap, triggers: Triggers): void {
   for (const key of [DUMP_FLIGHT_DATA, DUMP_STATE, FORCE_GATHER]) map.setString(key, 'no');
   map.track(DUMP_FLIGHT_DATA, TrackEvent.MODIFY, () => triggers.dumpFlightData());
   map.track(DUMP_STATE, TrackEvent.MODIFY, () => triggers.dumpState());

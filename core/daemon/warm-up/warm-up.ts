@@ -11,10 +11,10 @@ import type { Daemon } from '../compose.js';
 import { configFile, instanceOf, makeLayout, NODE_IDS } from '../../platform/loopback-layout.js';
 import type { LoopbackLayout } from '../../platform/loopback-layout.js';
 import { peersOf, ringParametersOf } from '../node-options.js';
-import { compile } from './compiler.js';
-import { settleProcess } from './process-state.js';
-import { RehearsedClient } from './rehearsed-client.js';
-import { goRoundRing } from './ring-rounds.js';
+import { setOptimizer } from './optimizer.js';
+import { invalidateV8Assumptions } from './v8-assumptions.js';
+import { WarmUpClient } from './client.js';
+import { wrapRingBuffer } from './ring-buffer.js';
 
 /** Exchanges per client: in the phases that exercise rare paths, and in the final ones. */
 export interface Exchanges {
@@ -36,20 +36,20 @@ const UDPU = ['transport: udpu'];
 const KNET = ['transport: knet', 'knet_mtu: 1500'];
 /** No initial delay, since all nodes exist before a ring forms. More slots would make V8 collect garbage constantly. */
 const TRANSPORT = { firstCheck: 0, slots: 4096, largeSlots: 32 };
-const NOWHERE = { toStderr: false, toSyslog: false, toLogfile: false, subsystems: new Map(), blackbox: false };
+const NO_LOG_TARGETS = { toStderr: false, toSyslog: false, toLogfile: false, subsystems: new Map(), blackbox: false };
 
 /**
  * JIT warm-up: runs three daemons and their clients in this process, on the loopback interface, so that V8 has optimized the token and
  * message paths before the node joins a real ring. Otherwise the first few thousand messages are slow: unoptimized code is ten times
  * slower, and compilation competes for the CPU.
  */
-export class Rehearsal {
+export class WarmUp {
   /** Client messages that were delivered. */
   messages = 0;
   milliseconds = 0;
   /** Referenced because V8 discards optimized code together with the objects it was compiled for. */
   readonly daemons: Daemon[] = [];
-  private client: RehearsedClient | undefined;
+  private client: WarmUpClient | undefined;
   private clients = 0;
 
   /** `directory` holds temporary files; it is created and removed. */
@@ -65,20 +65,20 @@ export class Rehearsal {
   /** Nothing is left running once this settles. Rejects if the host lacks a prerequisite. */
   async run(): Promise<void> {
     const begin = performance.now();
-    const over = new AbortController();
-    settleProcess();
-    compile('nothing');
+    const abort = new AbortController();
+    invalidateV8Assumptions();
+    setOptimizer('off');
     try {
       await rm(this.directory, { recursive: true, force: true });
       await mkdir(this.directory, { mode: 0o700 });
-      goRoundRing(join(this.directory, 'ring'));
-      const played = this.play(over.signal);
+      wrapRingBuffer(join(this.directory, 'ring'));
+      const scenario = this.runScenario(abort.signal);
       // At the deadline the client loses its connection, which is not an error.
-      played.catch(() => undefined);
-      await Promise.race([played, delay(this.deadlineMs, undefined, { signal: over.signal })]);
+      scenario.catch(() => undefined);
+      await Promise.race([scenario, delay(this.deadlineMs, undefined, { signal: abort.signal })]);
     } finally {
-      over.abort();
-      compile('usual');
+      abort.abort();
+      setOptimizer('default');
       await Promise.all(this.daemons.map(end));
       // After the deadline the scenario may still be creating files, hence the retries.
       await rm(this.directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 20 });
@@ -90,21 +90,21 @@ export class Rehearsal {
    * V8 optimizes for the cases it has seen and deoptimizes on a new one: a node is created after others have run, a service stops,
    * another node has clients. So the rare cases come first, and the optimizer is off while nodes are created.
    */
-  private async play(over: AbortSignal): Promise<void> {
+  private async runScenario(abort: AbortSignal): Promise<void> {
     const { rare, last } = this.exchanges;
     // Multicast would reach other hosts, so udpu stands in for it; the node's code is the same.
-    const places = await makeLayout(this.directory, [...(this.transport === 'knet' ? KNET : UDPU), ...TOTEM]);
+    const layout = await makeLayout(this.directory, [...(this.transport === 'knet' ? KNET : UDPU), ...TOTEM]);
     // Loaded in advance, so that the first two nodes are created in one event loop iteration and neither forms a ring alone.
-    const configs = await Promise.all(NODE_IDS.map((id) => configOf(places, id, this.schedRr)));
-    const first = await this.start(places, configs[0]!, over);
-    const second = await this.start(places, configs[1]!, over);
+    const configs = await Promise.all(NODE_IDS.map((id) => configOf(layout, id, this.schedRr)));
+    const first = await this.start(layout, configs[0]!, abort);
+    const second = await this.start(layout, configs[1]!, abort);
     await onNewRing([first, second]);
     await this.connect(first, false);
     await this.exchange(rare);
-    const third = await this.start(places, configs[2]!, over);
+    const third = await this.start(layout, configs[2]!, abort);
     await onNewRing([first, second, third]);
-    over.throwIfAborted();
-    compile('eagerly');
+    abort.throwIfAborted();
+    setOptimizer('eager');
     await withLosses(first, () => this.exchange(rare));
     // On the idle ring the representative holds the token, which exercises the hold cancel.
     await delay(QUIET_MS);
@@ -123,10 +123,10 @@ export class Rehearsal {
     this.client!.close();
   }
 
-  private async start(places: LoopbackLayout, config: ClusterConfig, over: AbortSignal): Promise<Daemon> {
-    const daemon = await daemonOf(places, config, () => this.client?.answer());
-    if (over.aborted) await end(daemon);
-    over.throwIfAborted();
+  private async start(layout: LoopbackLayout, config: ClusterConfig, abort: AbortSignal): Promise<Daemon> {
+    const daemon = await daemonOf(layout, config, () => this.client?.answer());
+    if (abort.aborted) await end(daemon);
+    abort.throwIfAborted();
     this.daemons.push(daemon);
     return daemon;
   }
@@ -134,7 +134,7 @@ export class Rehearsal {
   /** Replaces the previous client. */
   private async connect({ socketPath }: Daemon, usesLists: boolean): Promise<void> {
     this.client?.close();
-    this.client = new RehearsedClient(await connect('cpg', { path: socketPath }), ++this.clients, usesLists);
+    this.client = new WarmUpClient(await connect('cpg', { path: socketPath }), ++this.clients, usesLists);
     await this.client.join();
   }
 
@@ -144,11 +144,11 @@ export class Rehearsal {
 }
 
 /** Runs `action` while the node omits its last peer, which then has to request retransmissions. */
-async function withLosses<T>({ node, config }: Daemon, does: () => Promise<T>): Promise<T> {
+async function withLosses<T>({ node, config }: Daemon, action: () => Promise<T>): Promise<T> {
   const peers = peersOf(config);
   const parameters = ringParametersOf(config.totem);
   node.reconfigure(peers.slice(0, -1), parameters);
-  const result = await does();
+  const result = await action();
   node.reconfigure(peers, parameters);
   return result;
 }
@@ -169,13 +169,16 @@ async function end(daemon: Daemon): Promise<void> {
   await daemon.leave();
 }
 
-async function configOf(places: LoopbackLayout, id: number, schedRr: boolean): Promise<ClusterConfig> {
-  const { config } = await loadConfig(configFile(places, id), thisHost(instanceOf(id)));
+async function configOf(layout: LoopbackLayout, id: number, schedRr: boolean): Promise<ClusterConfig> {
+  const { config } = await loadConfig(configFile(layout, id), thisHost(instanceOf(id)));
   return { ...config, system: { ...config.system, schedRr } };
 }
 
-function daemonOf(places: LoopbackLayout, config: ClusterConfig, answer: () => void): Promise<Daemon> {
-  const logging = createLogging({ ...config.logging, ...NOWHERE }, { program: 'rehearsal', hostname: '', pid: 0 });
-  const socketPath = join(places.runDirectory, `${config.localNode.nodeId}.sock`);
+function daemonOf(layout: LoopbackLayout, config: ClusterConfig, answer: () => void): Promise<Daemon> {
+  const logging = createLogging(
+    { ...config.logging, ...NO_LOG_TARGETS },
+    { program: 'rehearsal', hostname: '', pid: 0 },
+  );
+  const socketPath = join(layout.runDirectory, `${config.localNode.nodeId}.sock`);
   return createDaemonNode({ config, logging, socketPath, transport: TRANSPORT, clientsWoken: [answer] });
 }

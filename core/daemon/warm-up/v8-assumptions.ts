@@ -2,7 +2,7 @@
  * V8 assumes that certain things never happen in a process, and discards all code that relied on an assumption when it first fails.
  * This function invalidates those assumptions before anything is compiled.
  */
-export function settleProcess(): void {
+export function invalidateV8Assumptions(): void {
   // Assumption: no ArrayBuffer is ever detached. The first client disconnect detaches one.
   const buffer = new ArrayBuffer(8);
   structuredClone(buffer, { transfer: [buffer] });

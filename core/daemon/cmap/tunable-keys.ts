@@ -19,7 +19,7 @@ const RELOADING = 'config.reload_in_progress';
  * Applies tunable `totem.` keys as soon as clients set or delete them, as Corosync does. Inconsistent values are logged and ignored
  * (Corosync logs and uses them). A reload restores the values of the file.
  */
-export function followTunables({ map, log, config, retuned }: Tunables): void {
+export function trackTunables({ map, log, config, retuned }: Tunables): void {
   const { ADD, DELETE, MODIFY, PREFIX } = TrackEvent;
   map.track('totem.', ADD | DELETE | MODIFY | PREFIX, ({ key }) => {
     if (!isTunable(key) || (map.u8(RELOADING) ?? 0) !== 0) return;

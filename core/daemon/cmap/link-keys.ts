@@ -13,15 +13,15 @@ type Read = (link: LinkStatistics) => number;
 type Row = readonly [name: string, type: NumericType, read: Read];
 
 /** Packet and byte counters of one direction, per kind and in total. */
-function trafficRows(way: 'tx' | 'rx', of: 'sent' | 'received'): Row[] {
+function trafficRows(direction: 'tx' | 'rx', of: 'sent' | 'received'): Row[] {
   return (['packets', 'bytes'] as const).flatMap((unit): Row[] => [
-    ...KINDS.map((kind): Row => [`${way}_${kind}_${unit}`, U64, (link) => link[of][kind][unit]]),
-    [`${way}_total_${unit}`, U64, (link) => KINDS.reduce((sum, kind) => sum + link[of][kind][unit], 0)],
+    ...KINDS.map((kind): Row => [`${direction}_${kind}_${unit}`, U64, (link) => link[of][kind][unit]]),
+    [`${direction}_total_${unit}`, U64, (link) => KINDS.reduce((sum, kind) => sum + link[of][kind][unit], 0)],
   ]);
 }
 
 /** Always zero: a send fails only when the socket buffer is full, and that is counted for all links together. */
-const NOTHING: readonly Row[] = [
+const ALWAYS_ZERO: readonly Row[] = [
   ...KINDS.flatMap((kind): Row[] => [
     [`tx_${kind}_errors`, U32, () => 0],
     [`tx_${kind}_retries`, U32, () => 0],
@@ -45,7 +45,7 @@ const STATES: readonly Row[] = [
   ['latency_max', U32, ({ latency }) => latency.most],
   ['latency_ave', U32, ({ latency }) => latency.average],
   ['latency_samples', U32, ({ latency }) => latency.samples],
-  ...NOTHING,
+  ...ALWAYS_ZERO,
 ];
 
 /** Not measured: reading the clock would cost as much as the operation. */
@@ -82,21 +82,21 @@ export class LinkKeys {
   ) {}
 
   /** Publishes the links of this configuration and removes all others. */
-  show({ totem, nodes, localNode }: ClusterConfig): void {
-    const shown = new Set<string>();
-    if (totem.links !== undefined) this.showHandling(shown);
+  publish({ totem, nodes, localNode }: ClusterConfig): void {
+    const published = new Set<string>();
+    if (totem.links !== undefined) this.publishHandling(published);
     for (const { link } of totem.links ?? []) {
       for (const { nodeId } of nodes) {
         // A node's loopback is published as its first link.
-        if (nodeId !== localNode.nodeId || link === totem.links![0]!.link) this.showLink(nodeId, link, shown);
+        if (nodeId !== localNode.nodeId || link === totem.links![0]!.link) this.publishLink(nodeId, link, published);
       }
     }
     for (const key of this.keys) {
-      if (shown.has(key)) continue;
+      if (published.has(key)) continue;
       this.statistics.withdraw(key);
       this.bases.delete(key);
     }
-    this.keys = shown;
+    this.keys = published;
   }
 
   /** Resets the counters that clients see. */
@@ -109,18 +109,18 @@ export class LinkKeys {
     }
   }
 
-  private showHandling(shown: Set<string>): void {
+  private publishHandling(published: Set<string>): void {
     for (const [name, read] of HANDLING) {
       const key = `stats.knet.handle.${name}`;
-      shown.add(key);
+      published.add(key);
       if (!this.keys.has(key)) this.statistics.supplyNumber(key, U64, () => read(this.links().handling));
     }
   }
 
-  private showLink(nodeId: number, link: number, shown: Set<string>): void {
+  private publishLink(nodeId: number, link: number, published: Set<string>): void {
     for (const [name, type, read] of [...STATES, ...COUNTERS]) {
       const key = `stats.knet.node${nodeId}.link${link}.${name}`;
-      shown.add(key);
+      published.add(key);
       if (this.keys.has(key)) continue;
       this.statistics.supplyNumber(key, type, () => {
         const found = this.links().statistics(nodeId, link);

@@ -5,7 +5,7 @@ import { ValueType } from '../../services/cmap/index.js';
 import type { Icmap } from '../../services/cmap/index.js';
 
 /** The cmap keys of one service. */
-interface Shown {
+interface Published {
   readonly service: HostedService;
   /** Keys stored in the map. */
   readonly set: readonly string[];
@@ -14,20 +14,20 @@ interface Shown {
 }
 
 /** Updates `internal_configuration.service.*` and `runtime.services.*` as services are loaded and unloaded. */
-export function showServices(map: Icmap, host: PluginHost): void {
-  let shown: Shown[] = [];
+export function publishServices(map: Icmap, host: PluginHost): void {
+  let published: Published[] = [];
   const refresh = (): void => {
     const services = host.services;
-    for (const gone of shown.filter(({ service }) => !services.includes(service))) hide(map, gone);
-    const kept = shown.filter(({ service }) => services.includes(service));
+    for (const gone of published.filter(({ service }) => !services.includes(service))) unpublish(map, gone);
+    const kept = published.filter(({ service }) => services.includes(service));
     const added = services.filter((service) => !kept.some((one) => one.service === service));
-    shown = [...kept, ...added.map((service) => show(map, service))];
+    published = [...kept, ...added.map((service) => publish(map, service))];
   };
   host.onServicesChanged(refresh);
   refresh();
 }
 
-function show(map: Icmap, service: HostedService): Shown {
+function publish(map: Icmap, service: HostedService): Published {
   const { id, name, counters } = service;
   const own = id >= FIRST_OWN_SERVICE_ID;
   const configuration = `internal_configuration.service.${id}`;
@@ -46,7 +46,7 @@ function show(map: Icmap, service: HostedService): Shown {
   return { service, set: [`${configuration}.name`, `${configuration}.ver`, `${runtime}.service_id`], supplied };
 }
 
-function hide(map: Icmap, { set, supplied }: Shown): void {
+function unpublish(map: Icmap, { set, supplied }: Published): void {
   for (const key of set) map.delete(key);
   for (const key of supplied) map.withdraw(key);
 }

@@ -2,12 +2,12 @@ import { setFlagsFromString } from 'node:v8';
 
 /** The interrupt budget is the amount of executed bytecode after which V8 considers optimizing a function. */
 const FLAGS = {
-  nothing: '--no-turbofan --interrupt-budget=5000',
-  eagerly: '--turbofan --interrupt-budget=5000',
-  usual: '--turbofan --interrupt-budget=135168',
+  off: '--no-turbofan --interrupt-budget=5000',
+  eager: '--turbofan --interrupt-budget=5000',
+  default: '--turbofan --interrupt-budget=135168',
 } as const;
 
 /** Sets the mode of V8's optimizing compiler. Only V8 11 (Node.js 20) is known to honor these flags at run time. */
-export function compile(what: keyof typeof FLAGS): void {
+export function setOptimizer(what: keyof typeof FLAGS): void {
   if (process.versions.v8.startsWith('11.')) setFlagsFromString(FLAGS[what]);
 }

@@ -5,7 +5,7 @@ import type { StatisticsMap } from '../../services/cmap/index.js';
 
 type Counted = 'handled' | 'responses' | 'events' | 'delayed' | 'invalid';
 
-interface Shown {
+interface Published {
   readonly keys: readonly string[];
   /** The counter values at the last clear. */
   base: Readonly<Partial<Record<Counted, number>>>;
@@ -13,7 +13,7 @@ interface Shown {
 
 /** The statistics of client connections: `stats.ipcs.*`, a group of keys for each connection to a service. */
 export class ClientKeys implements ClientFollower {
-  private readonly shown = new Map<ClientSession, Shown>();
+  private readonly published = new Map<ClientSession, Published>();
   private closed = 0;
   private node: ChoraleNode | undefined;
 
@@ -24,7 +24,7 @@ export class ClientKeys implements ClientFollower {
 
   attach(node: ChoraleNode): void {
     this.node = node;
-    this.statistics.supplyNumber('stats.ipcs.global.active', ValueType.U64, () => this.shown.size);
+    this.statistics.supplyNumber('stats.ipcs.global.active', ValueType.U64, () => this.published.size);
     this.statistics.supplyNumber('stats.ipcs.global.closed', ValueType.U64, () => this.closed);
     node.hub.follow(this);
   }
@@ -35,21 +35,21 @@ export class ClientKeys implements ClientFollower {
     if (id === undefined) return;
     const prefix = `stats.ipcs.service${id}.${session.pid}.0x${session.id.toString(16)}`;
     const keys: string[] = [];
-    const shown: Shown = { keys, base: {} };
-    this.shown.set(session, shown);
+    const published: Published = { keys, base: {} };
+    this.published.set(session, published);
     const number = (name: string, type: 5 | 6 | 8, read: () => number): void => {
       keys.push(`${prefix}.${name}`);
       this.statistics.supplyNumber(`${prefix}.${name}`, type, read);
     };
     const counter = (name: string, counted: Counted): void =>
-      number(name, ValueType.U64, () => session[counted] - (shown.base[counted] ?? 0));
+      number(name, ValueType.U64, () => session[counted] - (published.base[counted] ?? 0));
     const procname = this.processName(session.pid);
     // Keys are added in Corosync's order, because trackers are notified of each.
     number('queueing', ValueType.I32, () => Number((session.load?.queued ?? 0) > 0));
     number('queued', ValueType.U32, () => session.load?.queued ?? 0);
     counter('invalid_request', 'invalid');
     counter('overload', 'delayed');
-    number('sent', ValueType.U32, () => session.events - (shown.base.events ?? 0));
+    number('sent', ValueType.U32, () => session.events - (published.base.events ?? 0));
     keys.push(`${prefix}.procname`);
     this.statistics.supplyString(`${prefix}.procname`, () => procname);
     counter('requests', 'handled');
@@ -62,19 +62,19 @@ export class ClientKeys implements ClientFollower {
   }
 
   disconnected(session: ClientSession): void {
-    const shown = this.shown.get(session);
-    if (shown === undefined) return;
-    this.shown.delete(session);
+    const published = this.published.get(session);
+    if (published === undefined) return;
+    this.published.delete(session);
     this.closed++;
-    for (const key of shown.keys) this.statistics.withdraw(key);
+    for (const key of published.keys) this.statistics.withdraw(key);
   }
 
   /** Resets the counters that clients see. */
   clear(): void {
     this.closed = 0;
-    for (const [session, shown] of this.shown) {
+    for (const [session, published] of this.published) {
       const { handled, responses, events, delayed, invalid } = session;
-      shown.base = { handled, responses, events, delayed, invalid };
+      published.base = { handled, responses, events, delayed, invalid };
     }
   }
 }

@@ -14,7 +14,7 @@ const LONG = messageOf(3000);
 /** Every BURST-th exchange is a burst of BURST messages, of which the last is long. */
 const BURST = 16;
 /** One in this many replies is skipped, as if it were late. */
-const SILENT = 4;
+const SKIP_EVERY = 4;
 
 /** A payload, and the libcpg request that multicasts it. */
 interface Message {
@@ -23,8 +23,8 @@ interface Message {
 }
 
 /** A client of cpg that sends messages to its own group. */
-export class RehearsedClient {
-  private heard: (messages: number) => void = () => undefined;
+export class WarmUpClient {
+  private onDelivered: (messages: number) => void = () => undefined;
   private readonly entry = new MulticastEntry(CpgGuarantee.AGREED);
   private readonly reader = new MessageReader();
   /** Messages sent but not yet delivered. */
@@ -42,7 +42,7 @@ export class RehearsedClient {
     private readonly pid: number,
     private readonly usesLists: boolean,
   ) {
-    connection.onEvent((event) => this.heard(this.messagesIn(event)));
+    connection.onEvent((event) => this.onDelivered(this.messagesIn(event)));
   }
 
   /** Resolves when the client has joined its group. */
@@ -62,7 +62,7 @@ export class RehearsedClient {
     this.answers = 0;
     return new Promise((resolve, reject) => {
       let turn = 0;
-      let came = 0;
+      let delivered = 0;
       const next = (): void => {
         this.awaited = turn++ % BURST === BURST - 1 ? BURST : 1;
         try {
@@ -71,12 +71,12 @@ export class RehearsedClient {
           reject(error as Error);
         }
       };
-      this.heard = (messages) => {
-        came += messages;
+      this.onDelivered = (messages) => {
+        delivered += messages;
         this.awaited -= messages;
         if (this.awaited > 0) return;
         if (turn < times) next();
-        else resolve(came - this.answers);
+        else resolve(delivered - this.answers);
       };
       next();
     });
@@ -84,7 +84,7 @@ export class RehearsedClient {
 
   /** Usually sends another message before the last one is read, as a client in a separate process would have by now. */
   answer(): void {
-    if (this.awaited === 0 || this.chances++ % SILENT === 0) return;
+    if (this.awaited === 0 || this.chances++ % SKIP_EVERY === 0) return;
     this.answers++;
     this.awaited++;
     this.send(SHORT);

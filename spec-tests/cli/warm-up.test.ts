@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Rehearsal } from '../../core/daemon/rehearsal/rehearsal.js';
+import { WarmUp } from '../../core/daemon/warm-up/warm-up.js';
 
 /** What keeps this process alive besides mocha, which has timers of its own and may be reading a file. */
 const handles = (): string[] =>
@@ -20,26 +20,26 @@ describe('rehearsal of the daemon', () => {
   afterEach(() => rm(parent, { recursive: true }));
 
   it('brings messages of clients round a ring inside the process, and all of them back, lost ones too', async () => {
-    const rehearsal = new Rehearsal(directory, { rare: 16, last: 32 }, 60_000);
-    await rehearsal.run();
+    const warmUp = new WarmUp(directory, { rare: 16, last: 32 }, 60_000);
+    await warmUp.run();
     // In every sixteenth exchange sixteen messages go at once.
-    expect(rehearsal.messages).to.equal((3 + 3 * 2) * (15 + 16));
-    const asked = rehearsal.daemons.map(({ node }) => node.ringCounters.ring.retransmitRequests);
+    expect(warmUp.messages).to.equal((3 + 3 * 2) * (15 + 16));
+    const asked = warmUp.daemons.map(({ node }) => node.ringCounters.ring.retransmitRequests);
     expect(Math.max(...asked)).to.be.greaterThan(0);
   });
 
   it('ends at its deadline, also before it has begun', async () => {
-    const rehearsal = new Rehearsal(directory, { rare: 16, last: 1e9 }, 500);
-    await rehearsal.run();
-    expect(rehearsal.milliseconds).to.be.greaterThan(499);
-    const late = new Rehearsal(directory, undefined, 0);
+    const warmUp = new WarmUp(directory, { rare: 16, last: 1e9 }, 500);
+    await warmUp.run();
+    expect(warmUp.milliseconds).to.be.greaterThan(499);
+    const late = new WarmUp(directory, undefined, 0);
     await late.run();
     expect(late.messages).to.equal(0);
   });
 
   it('leaves nothing behind: no file, and nothing that keeps the process alive', async () => {
     const before = handles();
-    await new Rehearsal(directory, { rare: 16, last: 16 }, 60_000).run();
+    await new WarmUp(directory, { rare: 16, last: 16 }, 60_000).run();
     expect(handles()).to.deep.equal(before);
     expect(existsSync(directory)).to.equal(false);
   });

@@ -16,7 +16,7 @@ const LEAVE_DEADLINE_MS = 5000;
 const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGQUIT'];
 
 /** Handles the signals, systemd notifications and shutdown of a running daemon. */
-export class DaemonLife {
+export class DaemonLifecycle {
   private readonly log: Logger;
   private readonly stopped: Promise<DaemonEnd>;
   private reloading: Promise<void> = Promise.resolve();

@@ -2,7 +2,7 @@ import type { Witness } from '../base/witness.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
 
-export class RecordingWitness implements Witness {
+export class RecordingFailureDetector implements Witness {
   constructor(
     private readonly inner: Witness,
     private readonly recorder: FlightRecorder,

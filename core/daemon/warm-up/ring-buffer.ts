@@ -11,7 +11,7 @@ const RING_BYTES = 100_000;
  * Wraps a small ring buffer. The warm-up clients' buffers are ten times larger and never wrap, and V8 would deoptimize code that has
  * never seen a buffer wrap or grow.
  */
-export function goRoundRing(base: string): void {
+export function wrapRingBuffer(base: string): void {
   const [uid, gid] = [process.getuid!(), process.getgid!()];
   const files = RingFiles.create(loadNative(), base, { maxMessage: RING_BYTES, uid, gid, forClientsMessages: false });
   const [writer, reader] = [new RingWriter(files), new RingReader(files)];
