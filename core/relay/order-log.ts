@@ -3,44 +3,44 @@ import { sameRing } from '../base/ring.js';
 import { isAfter } from './place.js';
 import type { Place } from './place.js';
 
-/** Bytes that a log keeps besides its entries, for each and for each chunk. */
+/** Memory overhead in bytes per entry and per chunk. */
 const ENTRY_COST = 32;
 const CHUNK_COST = 200;
 
-/** Entries of one ring, in a chunk. */
+/** The entries of a chunk that belong to one ring. */
 export interface Section {
   readonly ringId: RingId;
-  /** Number of its first entry in the chunk; that of the next one if it has none. */
+  /** Index of the section's first entry in the chunk. An empty section has the index of the next entry. */
   readonly first: number;
 }
 
-/** A piece of the order that every member of the ring has: what may be relayed. */
+/** A part of the total order that every ring member has received, so it is safe to relay. */
 export interface OrderChunk {
-  /** The rings that its entries belong to, the oldest first. */
+  /** The rings that the entries belong to, oldest first. */
   readonly sections: readonly Section[];
-  /** It leads from one ring to the next: all of it or nothing. */
+  /** The chunk spans a ring change and must be applied atomically. */
   readonly isStep: boolean;
-  /** Readers whose own messages are missing before its end: only another partition received them. */
+  /** Readers whose own messages are missing before the end of the chunk, because only another partition received them. */
   readonly unheard: readonly number[];
-  /** On the last of the rings there is nothing before the end of this frame that is not here, or was before. */
+  /** With this chunk, the last ring's entries are complete up to and including this frame. */
   readonly through: number;
-  /** Of each entry: the frame that it ends in, and where it ends in `bytes`. */
+  /** For each entry: the frame in which it ends, and its end offset in `bytes`. */
   readonly frames: Uint32Array;
   readonly ends: Uint32Array;
   readonly bytes: Uint8Array;
 }
 
-/** The latest part of the ring's order, for readers outside the ring that are slow or come from another ring node. */
+/** The latest part of the ring's total order, for readers outside the ring that are slow or fail over from another ring node. */
 export class OrderLog<Chunk extends OrderChunk> {
   private readonly chunks: Chunk[] = [];
-  /** Number of the first chunk that is kept. */
+  /** Number of the oldest retained chunk. */
   first = 0;
   private bytes = 0;
-  /** Numbers of the last chunks that lack something that a reader has said. */
+  /** By reader: the number of the last chunk that lacks one of its messages. */
   private readonly unheard = new Map<number, number>();
-  /** Where the order begins for those who have nothing. */
+  /** New readers start here. */
   private head: Place | undefined;
-  /** Everything behind this place is kept. */
+  /** Everything after this position is retained. */
   private begin: Place | undefined;
 
   constructor(private readonly most: number) {}
@@ -50,7 +50,7 @@ export class OrderLog<Chunk extends OrderChunk> {
     return this.first + this.chunks.length;
   }
 
-  /** How far the log goes; undefined: it has not begun. */
+  /** The latest position, or undefined if the log has not started. */
   get place(): Place | undefined {
     return this.head;
   }
@@ -68,18 +68,18 @@ export class OrderLog<Chunk extends OrderChunk> {
     while (this.bytes > this.most && this.chunks.length > 1) this.forgetFirst();
   }
 
-  /** Nothing has come up to this place that would be relayed. */
+  /** Advances the log to a position when there was nothing to relay. */
   passed(place: Place): void {
     this.begin ??= place;
     this.head = place;
   }
 
-  /** Whether all that a reader needs is here from a chunk on: nothing is forgotten, and nothing that it has said is missing. */
+  /** Whether the log is complete for a reader from a chunk on: nothing is discarded, and none of the reader's messages is missing. */
   has(reader: number, from: number): boolean {
     return from >= this.first && from > (this.unheard.get(reader) ?? -1);
   }
 
-  /** Number of the chunk from which on a reader reads that has everything up to a place; undefined: what it lacks is not known. */
+  /** The chunk at which a reader resumes if it has everything up to `place`. Undefined if the log lacks what the reader needs. */
   find(place: Place, reader: number): number | undefined {
     const from = this.behind(place);
     return from !== undefined && this.has(reader, from) ? from : undefined;
@@ -90,7 +90,7 @@ export class OrderLog<Chunk extends OrderChunk> {
       const { sections, through } = this.chunks[i]!;
       const isHere = sections.some(({ ringId }) => sameRing(ringId, place.ringId));
       if (sameRing(sections.at(-1)!.ringId, place.ringId) && !isAfter(through, place.frame)) return this.first + i + 1;
-      // On the same ring what lacks may begin in an earlier chunk.
+      // On the same ring, the missing entries may start in an earlier chunk.
       if (isHere && (i === 0 || this.isBefore(i - 1, place))) {
         return i === 0 && this.isForgotten(place) ? undefined : this.first + i;
       }
@@ -100,7 +100,7 @@ export class OrderLog<Chunk extends OrderChunk> {
     return isKnown ? this.first : undefined;
   }
 
-  /** Whether all of a chunk is before the place. */
+  /** Whether a whole chunk precedes the position. */
   private isBefore(i: number, place: Place): boolean {
     const { sections, through } = this.chunks[i]!;
     return !sameRing(sections.at(-1)!.ringId, place.ringId) || !isAfter(through, place.frame);
@@ -119,7 +119,7 @@ export class OrderLog<Chunk extends OrderChunk> {
   }
 }
 
-/** Number of the first entry of a chunk that somebody lacks who has everything up to a place. */
+/** Index of the first entry of a chunk that comes after `place`. */
 export function firstBehind({ sections, frames }: OrderChunk, place: Place): number {
   const section = sections.findLastIndex(({ ringId }) => sameRing(ringId, place.ringId));
   if (section < 0) return 0;

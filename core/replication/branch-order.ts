@@ -4,11 +4,11 @@ export interface QuorateRing {
   readonly members: readonly number[];
 }
 
-/** What decides the place of a branch in a merge. */
+/** The properties that rank a branch in a merge. */
 export interface RankedBranch {
   /** Ascending. */
   readonly nodes: readonly number[];
-  /** Its very last ring was quorate. */
+  /** The branch's most recent ring was quorate. */
   readonly quorate: boolean;
   readonly since?: number | undefined;
   /** The last ring on which it was quorate. Undefined: none, or a member runs a release that does not track it. */
@@ -18,11 +18,11 @@ export interface RankedBranch {
 /**
  * Orders branches by their quorate history, the most recent first; then by size, then by the lowest node id.
  *
- * Two rings with a majority share a node, so the later one has the higher sequence number. Rings that share none were quorate side
- * by side (`two_node`, or no quorum provider), and their numbers mean nothing to each other.
+ * Two rings with a majority share a node, so the later one has the higher sequence number. Rings that share none were quorate at the
+ * same time (`two_node`, or no quorum provider), and their numbers are not comparable.
  */
 export function inMergeOrder<B extends RankedBranch>(branches: readonly B[]): B[] {
-  // A node that was paused has not noticed that its last ring is history.
+  // A node that was paused has not noticed that its last ring is obsolete.
   const isCurrent = (branch: B): boolean => branch.quorate && !branches.some((other) => supersedes(other, branch));
   const recency = (branch: B): number => (isCurrent(branch) ? Number.MAX_SAFE_INTEGER : (branch.lastQuorate?.seq ?? 0));
   return [...branches].sort(
@@ -38,7 +38,7 @@ export function latestRing(rings: readonly (QuorateRing | undefined)[]): Quorate
 function supersedes(one: RankedBranch, other: RankedBranch): boolean {
   const [later, earlier] = [one.lastQuorate, other.lastQuorate];
   if (later === undefined || earlier === undefined || later.seq <= earlier.seq) return false;
-  // Nodes that began anew may have lost their ring sequence numbers with their state directories.
+  // Nodes that restarted without state may have lost their ring sequence numbers with their state directories.
   if (one.since !== undefined && other.since !== undefined && other.since > one.since) return false;
   return later.members.some((node) => earlier.members.includes(node));
 }

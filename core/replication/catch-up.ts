@@ -10,11 +10,11 @@ interface OwnMessage {
 }
 
 /**
- * The part of a state transfer that outlasts synchronization. The ring and all other services run meanwhile; only this service's
- * state is frozen, so that the snapshot can be read bit by bit.
+ * The part of a state transfer that outlasts synchronization. The ring and all other services run meanwhile. Only this service's state
+ * is frozen, so that the snapshot can be read incrementally.
  *
- * Messages of the service that were queued before the ring changed are delivered during the freeze. All members skip them, and
- * their senders send them again afterwards, ahead of anything newer. The freeze lasts until the next activation, also across rings.
+ * Messages of the service that were queued before the ring changed are delivered during the freeze. All members skip them, and their
+ * senders retransmit them afterwards, ahead of anything newer. The freeze lasts until the next activation, also across rings.
  */
 export class CatchUp {
   /** Messages of the service are skipped. */
@@ -31,7 +31,7 @@ export class CatchUp {
     private readonly transfer: Pick<StateTransfer<unknown>, 'step' | 'resume'>,
   ) {}
 
-  /** Nothing new may be multicast: it would be skipped, or overtake what has to be sent again. */
+  /** Nothing new may be multicast: it would be skipped, or overtake the retransmissions. */
   get blocks(): boolean {
     return this.frozen || this.unsent.length > 0;
   }
@@ -57,7 +57,7 @@ export class CatchUp {
     if (this.blocks) this.schedule();
   }
 
-  /** Goes on after the next token, behind the requests of clients that wait for room. */
+  /** Continues after the next token, after the client requests that wait for room. */
   schedule(): void {
     if (this.armed) return;
     this.armed = true;
@@ -75,7 +75,7 @@ export class CatchUp {
     if (!this.send()) this.schedule();
   }
 
-  /** False: the queue is full. */
+  /** Returns false if the ring's queue is full. */
   private send(): boolean {
     if (this.frozen) return this.transfer.resume();
     const refused = this.unsent.findIndex(({ fn, body, guarantee }) => !this.ring.multicast(fn, [body], guarantee));

@@ -1,41 +1,41 @@
 import type { Clock, Timer } from '../base/clock.js';
 import { DeadlineRecord } from './messages.proto.js';
 
-/** @internal A time that is awaited. */
+/** @internal */
 export interface Deadline {
   readonly key: string;
   readonly stamp: number;
-  /** When it passes, on this node's monotonic clock in milliseconds. */
+  /** Expiry time in milliseconds on this node's monotonic clock. */
   readonly due: number;
-  /** When to look at it. */
+  /** Time of the next check. */
   readonly at: number;
 }
 
 export interface ExpiriesOptions {
   readonly clock: Clock;
-  /** This node's place among those that have the service: the first announces at once, the others only if it does not. */
+  /** This node's rank among the participants. The first announces an expiry at once, the others only if it fails to. */
   readonly rank: () => number;
-  /** Multicasts that the time of `key` with this stamp has come. */
+  /** Multicasts that the deadline of `key` with this stamp has expired. */
   readonly announce: (key: string, stamp: number) => void;
 }
 
-/** How much longer each further node waits before it announces what the ones before it should have. */
+/** Extra delay per rank before a node announces an expiry that a lower rank should have announced. */
 const PATIENCE_MS = 2000;
-/** Two nodes that await the same time differ by the way of a message and by their clocks' rates, not by more. */
+/** Two nodes' copies of a deadline differ only by message latency and clock drift, which stay below this. */
 const SAME_MS = 1000;
-/** Longest wait of the timer: what is due later is looked at again then. */
+/** Maximum timer delay. Later deadlines are checked again after it. */
 const LONGEST_WAIT_MS = 2 ** 30;
 
 /**
- * Times at which something happens to the replicated state: an expiration, a retention time. Every node runs the same
- * deadlines on its own clock, one node announces that one has passed, and all act when that message comes, at the same
- * place of the order. Any member can do it for one that is gone.
+ * Deadlines in the replicated state, such as expirations and retention times. Every node tracks the same deadlines on its own clock.
+ * One node announces an expiry, and all act on that message at the same position in the total order. Any member can take over from a
+ * failed one.
  *
- * A stamp names one of the times that a thing has had, so that an announcement that crosses a change counts for nothing.
+ * A stamp identifies one deadline of a key, so that an announcement is ignored if the deadline has changed meanwhile.
  */
 export class Expiries {
   private readonly deadlines = new Map<string, Deadline>();
-  /** The earliest first; entries that are no longer in `deadlines` are passed over. */
+  /** Min-heap by `at`. Entries that are no longer in `deadlines` are skipped. */
   private readonly heap: Deadline[] = [];
   private readonly timer: Timer;
 
@@ -48,7 +48,7 @@ export class Expiries {
   }
 
   /**
-   * Sets the time of `key`, or moves it; Infinity: it has none. `stamp`: the same on all nodes, another one for each time of a
+   * Sets or moves the deadline of `key`. Infinity removes it. `stamp` must be the same on all nodes, and differ for each deadline of a
    * key.
    */
   start(key: string, delayMs: number, stamp: number): void {
@@ -63,33 +63,32 @@ export class Expiries {
     this.deadlines.delete(key);
   }
 
-  /** Milliseconds until the time of `key`, 0 if it has passed; undefined if it has none. */
+  /** Milliseconds until the deadline of `key`: 0 if it has passed, undefined if there is none. */
   remaining(key: string): number | undefined {
     const deadline = this.deadlines.get(key);
     return deadline && Math.max(0, deadline.due - this.options.clock.now());
   }
 
-  /** Forgets everything. */
   clear(): void {
     this.deadlines.clear();
     this.heap.length = 0;
     this.timer.stop();
   }
 
-  /** An announcement has come. True: it is of the time that `key` has, which has none from now on. */
+  /** Handles an announcement. If it matches the current deadline of `key`, removes that deadline and returns true. */
   take(key: string, stamp: number): boolean {
     if (this.deadlines.get(key)?.stamp !== stamp) return false;
     return this.deadlines.delete(key);
   }
 
-  /** @internal What another node needs to await the same. */
+  /** @internal The deadlines as records for state transfer. */
   *records(): Iterable<Uint8Array> {
     for (const { key, stamp } of this.deadlines.values()) {
       yield DeadlineRecord.encode({ key, stamp, remaining: this.remaining(key)! });
     }
   }
 
-  /** @internal A record that has come just now; what is awaited here, too, as it is here. */
+  /** @internal Decodes a record that has just arrived. Returns this node's own deadline if it is the same one. */
   read(record: Uint8Array): Deadline {
     const { key, stamp, remaining } = DeadlineRecord.decode(record);
     const due = this.options.clock.now() + remaining;
@@ -99,8 +98,8 @@ export class Expiries {
   }
 
   /**
-   * @internal The times of several branches take the place of those here; of a key the first. Undefined: those here. What the
-   * branches have alike, as a rule nearly all, stays where it is.
+   * @internal Replaces the deadlines with those of several branches; the first branch with a key wins. An undefined branch stands for
+   * this node's deadlines. Deadlines that the branches share, usually nearly all, stay in place.
    */
   merge(branches: readonly (readonly Deadline[] | undefined)[]): void {
     const own = branches.indexOf(undefined);
@@ -108,7 +107,7 @@ export class Expiries {
     for (const deadline of branches.slice(own + 1).flatMap((list) => list ?? [])) {
       if (!this.deadlines.has(deadline.key)) this.add(deadline);
     }
-    // The first one comes last, and has its way.
+    // The first branch is applied last, so that it wins.
     for (const list of branches.slice(0, Math.max(0, own)).reverse()) {
       for (const deadline of list!) if (this.deadlines.get(deadline.key) !== deadline) this.add(deadline);
     }
@@ -130,7 +129,7 @@ export class Expiries {
     }
     for (const deadline of passed) {
       const isMine = deadline.due + waitMs <= now;
-      // It counts until its announcement comes. This node's place may change meanwhile.
+      // The deadline stays until its announcement is delivered. This node's rank may change meanwhile.
       const at = isMine ? now + PATIENCE_MS : Math.min(deadline.due + waitMs, now + PATIENCE_MS);
       this.add({ ...deadline, at });
       if (isMine) this.options.announce(deadline.key, deadline.stamp);
@@ -144,7 +143,7 @@ export class Expiries {
     else this.timer.start(Math.min(LONGEST_WAIT_MS, Math.max(0, first.at - this.options.clock.now())));
   }
 
-  /** The earliest deadline that still counts. */
+  /** The earliest deadline that is still current. */
   private first(): Deadline | undefined {
     while (this.heap.length > 0 && this.deadlines.get(this.heap[0]!.key) !== this.heap[0]) this.pop();
     return this.heap[0];

@@ -1,6 +1,6 @@
 /**
- * Who something in the replicated state belongs to: one connection of one client, named the same on every node and never
- * used again: `NODE.RUN.CONNECTION`, where the run tells one life of the engine from the next.
+ * Identifies the client connection that owns something in the replicated state: `NODE.RUN.CONNECTION`, where the run is the
+ * incarnation of the engine. The id is the same on every node and is never reused.
  */
 export type OwnerId = string;
 
@@ -18,7 +18,7 @@ export function runOfOwner(owner: OwnerId): number {
   return parseInt(owner.slice(owner.indexOf('.') + 1, owner.lastIndexOf('.')), 16);
 }
 
-/** Owners' names by their numbers: those of each message are not written anew. */
+/** Caches owner ids, so that no string is built per message. */
 export class OwnerNames {
   private readonly nodes = new Map<number, { readonly run: number; readonly names: Map<number, OwnerId> }>();
 
@@ -31,7 +31,6 @@ export class OwnerNames {
     return name;
   }
 
-  /** The connection is over. */
   forget(node: number, connection: number): void {
     this.nodes.get(node)?.names.delete(connection);
   }

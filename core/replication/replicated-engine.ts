@@ -31,57 +31,57 @@ const Fn = { OPERATION: 0, GONE: 1, EXPIRED: 2, HELLO: 3, CHUNK: 4 } as const;
 /** u32 operation, u32 call, u32 connection, u32 run, i64 time, all little-endian; the operation's request follows. */
 const OPERATION_BYTES = 24;
 
-/** Of what a node has done for a client that has not asked: no client counts so far, and nobody is answered. */
+/** The call number of an operation that no client waits for. No client's call counter gets this high, and no reply is sent. */
 const NO_CALL = 2 ** 32 - 1;
 
-/** Between two log lines about a catch-up that is still running. */
+/** Interval between log lines about a catch-up that is still running. */
 const PROGRESS_INTERVAL_MS = 5000;
 
-/** What a handler returns that answers later, with `reply` or `refuse`. */
+/** Returned by a handler that will answer later with `reply` or `refuse`. */
 export const LATER = Symbol('later');
 
-/** Where a reply goes: one call of one client. Plain data, so that it can be part of the replicated state. */
+/** Identifies one call of one client. It is plain data, so that it can be part of the replicated state. */
 export interface ReplyTo {
   readonly owner: OwnerId;
   readonly call: number;
 }
 
-/** What an ordered operation is done with: the same on every node. */
+/** The context of an ordered operation, the same on every node. */
 export interface OrderedContext extends ReplyTo {
   /** The node the client is connected to. */
   readonly node: number;
-  /** When that node sent it, in nanoseconds since 1970 on its clock. */
+  /** The send time on that node's clock, in nanoseconds since 1970. */
   readonly time: bigint;
-  /** The number of this message: on all nodes the same, higher than any before. */
+  /** The number of this message: the same on all nodes, and higher than any before. */
   readonly sequence: number;
 }
 
-/** The end of a synchronization, the same on every node but for `replaced`. */
+/** The result of a synchronization. Except for `replaced`, it is the same on every node. */
 export interface Activation {
   readonly ringId: RingId;
   /** The members that have the service, by node id, ascending. */
   readonly participants: ReadonlyMap<number, Participant>;
   /** The state was merged from those of several branches. */
   readonly merged: boolean;
-  /** This node's state is another one than before: what this node alone derived from it has to be made anew. */
+  /** This node's state was replaced, so anything derived from it locally must be rebuilt. */
   readonly replaced: boolean;
 }
 
 export interface EngineIdentity {
   readonly id: number;
   readonly name: string;
-  /** Start order, low first; 10 if not given. */
+  /** Start order, lowest first. The default is 10. */
   readonly priority?: number;
-  /** What `ver` in the configuration has to be; 0 if not given. */
+  /** The required value of `ver` in the configuration. The default is 0. */
   readonly version?: number;
   /**
-   * The newest generation of the service's rules that this engine knows: one more each time that a release changes what an
-   * operation or a merge does to the state; 0 if not given. See `generation` of the engine.
+   * The newest generation of the service's rules that this engine knows. Increment it whenever a release changes the effect of an
+   * operation or a merge on the state. The default is 0. See the engine's `generation`.
    */
   readonly generation?: number;
   /**
-   * False: the state is always transferred within synchronization, and every service of the ring waits for it. If not given, a
-   * large state is transferred afterwards, and only this service waits.
+   * If false, the state is always transferred within synchronization, and every service of the ring waits for it. By default a large
+   * state is transferred afterwards, and only this service waits.
    */
   readonly catchUp?: boolean;
 }
@@ -89,15 +89,15 @@ export interface EngineIdentity {
 type OrderedHandler = (request: Uint8Array, context: OrderedContext) => void;
 
 /**
- * The engine of a service with replicated state `S`. What is the same in all of them is here:
+ * Base class for the engine of a service with replicated state `S`. It provides:
  *
- * - operations that clients declare (`serve`): ordered ones are multicast and done by every node, local ones at once;
- * - replies and notices to clients of this node (`reply`, `refuse`, `notify`), which do nothing on other nodes;
- * - clients and nodes that are gone (`ownersGone`);
- * - the exchange of state in synchronization (`snapshot`, `stage`, `load`, `merge`);
- * - times that pass for all nodes at once (`expiries`, `expired`).
+ * - client operations (`serve`): ordered ones are multicast and applied by every node, local ones are applied at once;
+ * - replies and notices to this node's clients (`reply`, `refuse`, `notify`), which do nothing on other nodes;
+ * - cleanup after lost clients and nodes (`ownersGone`);
+ * - state transfer in synchronization (`snapshot`, `stage`, `load`, `merge`);
+ * - deadlines that expire on all nodes at once (`expiries`, `expired`).
  *
- * A subclass keeps the rule of every engine: the state changes by what is the same on all nodes, alone.
+ * A subclass must be deterministic: only inputs that are the same on all nodes may change the state.
  */
 export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticipant {
   readonly id: number;
@@ -116,13 +116,12 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected readonly machine: PluginMachine;
   protected readonly nodeId: number;
   protected readonly expiries: Expiries;
-  /** The replicated state. */
   protected state: S;
   /** Members that have the service, as of the last synchronization, without those that have stopped it since. */
   protected participants: ReadonlyMap<number, Participant> = new Map();
   /**
-   * The generation of the rules that all members of the ring know, as of the last synchronization and on its way in `merge`.
-   * While a cluster is upgraded node by node, each keeps to the rules of the oldest one, so that their states stay the same.
+   * The generation of the rules that all ring members know, as of the last synchronization. It is already set when `merge` runs.
+   * During a rolling upgrade every node follows the rules of the oldest one, so that their states stay the same.
    */
   protected generation = 0;
 
@@ -150,7 +149,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   #transferring = false;
   #catchUpBegan = 0;
   #progressLogged = 0;
-  /** Something may have happened to the state since it began empty. */
+  /** The state may have changed since the engine started empty. */
   private touched = false;
 
   constructor(context: PluginContext, identity: EngineIdentity, initial: S) {
@@ -187,14 +186,14 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.state = initial;
   }
 
-  // What a service writes
+  // Methods that a service implements
 
   /** An empty state. */
   protected abstract stage(): S;
 
   /**
-   * A state as records of any length, in an order that `load` can take them in. A generator is read bit by bit. A merge does not send
-   * runs of records that are equal on all sides.
+   * Serializes a state as records of any length, in an order that `load` accepts. A generator is read incrementally. A merge does not
+   * send runs of records that are equal on all sides.
    */
   protected abstract snapshot(state: S): Iterable<SnapshotRecord<S>>;
 
@@ -202,10 +201,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected abstract load(stage: S, record: Uint8Array): void;
 
   /**
-   * One state from those of branches that changed apart, the same on every node: by the states and their order alone. The
-   * states given may be changed and used. Nothing may be granted or sent here: `ownersGone` and `activated` follow.
+   * Merges the states of branches that diverged. The result must depend only on the states and their order, so that it is the same on
+   * every node. The given states may be modified and reused. Grant and send nothing here: `ownersGone` and `activated` follow.
    *
-   * Branches may know the same owner: only the branch whose `nodes` hold the owner's node speaks for it (`speaksFor`).
+   * Several branches may know the same owner. The branch whose `nodes` include the owner's node is authoritative (`speaksFor`).
    */
   protected abstract merge(branches: readonly Branch<S>[]): S;
 
@@ -216,21 +215,21 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected mergeInSteps?(branches: readonly Branch<S>[]): Iterator<void, S>;
 
   /**
-   * These clients are gone, here or anywhere: drop what belonged to them, and go on with what waited for them. `outOfReach`:
-   * they were lost with their nodes, and may live on another side of a partition.
+   * Clients on any node are gone: release what they owned, and serve requests that waited for it. `outOfReach` means that they were
+   * lost with their nodes, and may still be alive in another partition.
    */
   protected abstract ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void;
 
-  /** The state agrees on all members again, and owners that are gone are dropped. */
+  /** Called when all members have the same state again and lost owners have been dropped. */
   protected activated?(activation: Activation): void;
 
   /**
-   * The time of `key`, set with `expiries.start`, has come: at the same place of the order on all nodes. The key may be of
-   * something that a merge has dropped.
+   * The deadline of `key`, set with `expiries.start`, has expired. All nodes call this at the same position in the total order. The
+   * key may belong to something that a merge has dropped.
    */
   protected expired?(key: string, sequence: number): void;
 
-  /** What the members learn of this one at each synchronization. */
+  /** Data about this member that all members receive at each synchronization. */
   protected announcement(): Uint8Array {
     return nothing;
   }
@@ -238,17 +237,17 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** A member stopped its engine without leaving the ring; `ownersGone` was called for its clients. */
   protected nodeStopped?(node: number): void;
 
-  /** Whether a client of this node may ask for an operation, by its id. Throws an SaError if not. */
+  /** Throws an SaError if a local client may not request the operation with this id. */
   protected allow?(client: Client, operation: number): void;
 
-  /** A client of this node has gone: drop what only this node knows of it. `ownersGone` follows for what all know. */
+  /** A local client has disconnected: drop its node-local data. `ownersGone` follows for its replicated data. */
   protected clientGone?(owner: OwnerId): void;
 
-  // What a service uses
+  // Methods that a service calls
 
   /**
-   * Serves an ordered operation: `handle` is called on every node at the same place of the order. What it returns, or the
-   * SaError it throws, goes to the client; LATER: `reply` or `refuse` will. It throws before it changes anything.
+   * Serves an ordered operation: every node calls `handle` at the same position in the total order. The client receives the result or
+   * the thrown SaError. Return LATER to answer with `reply` or `refuse`. `handle` may throw only before it changes anything.
    */
   protected serve<Q, R>(
     operation: Operation<Q, R>,
@@ -263,7 +262,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       if (reply !== LATER) this.reply(context, operation, reply);
     };
     this.answer(operation.id, (owner, call, body) => {
-      // Refused here if it cannot be read, so that what is multicast can be.
+      // A malformed request is refused here, so that it is never multicast.
       viewed(request, body);
       this.known.add(owner);
       if (!this.send(operation, call, this.clients.get(owner)!.id, body)) {
@@ -272,7 +271,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     });
   }
 
-  /** Serves a local operation: `handle` is called on this node alone, at once. */
+  /** Serves a local operation: `handle` is called at once, on this node only. */
   protected serveLocal<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
     if (operation.kind !== 'local') throw new Error(`operation ${operation.id} is ordered: use serve`);
     this.answer(operation.id, (owner, call, body) => {
@@ -289,18 +288,18 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     client.event(this.events.completion(to.call, partsOf(operation.reply, reply)));
   }
 
-  /** Answers a call with an error and its cause for a person, if its client is connected to this node. */
+  /** Answers a call with an error and a readable cause, if its client is connected to this node. */
   protected refuse(to: ReplyTo, error: SaErrorName, cause = ''): void {
     this.fail(to, { code: SaErrorCode[error], cause });
   }
 
-  /** Tells a client something, if it is connected to this node. */
+  /** Sends a notice to a client, if it is connected to this node. */
   protected notify<B>(owner: OwnerId, what: Notice<B>, body: B): void {
     const client = this.clients.get(owner);
     if (client !== undefined) client.event(this.events.notice(what, body));
   }
 
-  /** Has an ordered operation done on this node's own account: nobody is answered. It goes out as soon as it can. */
+  /** Multicasts an ordered operation on this node's own behalf, as soon as possible. No reply is sent. */
   protected command<Q>(operation: Operation<Q, unknown>, request: Q): void {
     const body = operation.request.encode(request);
     const message = new Uint8Array(OPERATION_BYTES + body.length);
@@ -311,8 +310,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   /**
-   * Has an ordered operation done for a client of this node that waits for it by another name: the answer is that call's, and nobody's
-   * without one. False: nothing can be sent now; somebody has to ask again later.
+   * Multicasts an ordered operation on behalf of a local client. The reply completes `call`, or is dropped without one. Returns false
+   * if nothing can be sent now, and the caller must retry later.
    */
   protected askFor<Q>(operation: Operation<Q, unknown>, request: Q, owner: OwnerId, call = NO_CALL): boolean {
     const client = this.clients.get(owner);
@@ -326,7 +325,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return this.clients.has(owner);
   }
 
-  // The host's side
+  // Methods that the host calls
 
   clientConnected(client: Client): void {
     const owner = ownerId(this.nodeId, this.run, client.id);
@@ -378,7 +377,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   #chunkCame(message: Uint8Array, sender: number): void {
     this.transfer.chunk(message, sender);
-    // Behind a transitional configuration the next ring's transfer takes over.
+    // After a transitional configuration, the next ring's transfer takes over.
     if (!this.#catchUp.frozen || this.#hostRing.synchronizing) return;
     const now = this.clock.now();
     const { bytes, isCaughtUp } = this.transfer;
@@ -397,7 +396,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       this.transfer.activate();
     this.#transferring = false;
     this.#catchUp.end();
-    // Who stopped while this went on has said hello before.
+    // An engine that stopped during the transfer had already sent its hello.
     const participants = new Map([...result.participants].filter(([node, { run }]) => this.stopped.get(node) !== run));
     const replaced = branches.length > 1 || (branches.length === 1 && own === undefined);
     this.generation = generation;
@@ -455,7 +454,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     }
     const call = data.getUint32(4, true);
     const run = data.getUint32(12, true);
-    // An engine that has stopped may have had messages on their way.
+    // An engine that has stopped may have had messages in flight.
     if (this.participants.get(sender)?.run !== run) return;
     const owner = this.ownerNames.of(sender, run, data.getUint32(8, true));
     const time = data.getBigInt64(16, true);
@@ -491,7 +490,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   private expiredCame({ key, stamp }: Expired): void {
-    // It is announced again until it has been taken.
+    // The expiry is announced again until it has been handled.
     if (this.#catchUp.frozen) return;
     this.sequence++;
     if (this.expiries.take(key, stamp)) this.expired?.(key, this.sequence);
@@ -564,15 +563,15 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 }
 
-/** Whether a branch speaks for an owner: the owner's node is in it, or in none of the branches. */
+/** Whether a branch is authoritative for an owner: the owner's node is in this branch, or in none. */
 export function speaksFor<S>(branch: Branch<S>, owner: OwnerId, branches: readonly Branch<S>[]): boolean {
   const node = nodeOfOwner(owner);
   return branch.nodes.includes(node) || !branches.some((other) => other.nodes.includes(node));
 }
 
 /**
- * Whether an owner may still live: no branch has another life of his node's engine. What outlives its owner is not for his node
- * to speak for then. True for all where not all members know this rule.
+ * Whether an owner may still be alive: no branch has another run of its node's engine. Otherwise that node is not authoritative for
+ * objects that outlive the owner. Always true unless all members know this rule.
  */
 export function mayLive<S>(owner: OwnerId, branches: readonly Branch<S>[]): boolean {
   return branches.every(({ runs }) => (runs?.get(nodeOfOwner(owner)) ?? runOfOwner(owner)) === runOfOwner(owner));
@@ -582,7 +581,7 @@ const nothing = new Uint8Array(0);
 const encoder = new TextEncoder();
 const NS_IN_MS = 1_000_000n;
 
-/** A SaAisErrorT, and what a person is told. */
+/** A SaAisErrorT and a readable cause. */
 interface Refusal {
   readonly code: number;
   readonly cause: string;
@@ -592,7 +591,7 @@ function withSynchronizing(ring: ServiceRing, get: () => boolean): ServiceRing {
   return Object.create(ring, { synchronizing: { get } }) as ServiceRing;
 }
 
-/** A service asks once for everything that an owner holds. */
+/** Services call `isGone` for every object that an owner holds, so the answers are cached. */
 function cached(isGone: (owner: OwnerId) => boolean): (owner: OwnerId) => boolean {
   const answers = new Map<OwnerId, boolean>();
   return (owner) => {
@@ -612,12 +611,12 @@ function sameRecords(one: Iterable<Uint8Array>, other: Iterable<Uint8Array>): bo
   return others.next().done === true;
 }
 
-/** A number for this life of the engine; 0 is none. */
+/** A random incarnation number for the engine. 0 is reserved for "none". */
 function newRun(entropy: Entropy): number {
   return 1 + entropy.below(2 ** 32 - 1);
 }
 
-/** What a handler refused a request with. Throws what is a bug. */
+/** Converts a handler's exception into a refusal. Any other exception is a bug and is rethrown. */
 function refusalOf(thrown: unknown): Refusal {
   if (thrown instanceof SaError) return { code: thrown.code, cause: thrown.advice };
   if (thrown instanceof Error && thrown.name === 'MalformedMessage') {

@@ -6,7 +6,7 @@ export const DIGEST_BYTES = 16;
 /** The average cost of a block, and the largest. */
 const BLOCK_COST = 64 * 1024;
 const MAX_BLOCK_COST = 4 * BLOCK_COST;
-/** What a record costs besides its bytes: short ones take longer to encode and load than to copy. */
+/** The fixed cost of a record: short ones take longer to encode and load than to copy. */
 const RECORD_COST = 512;
 /** A record of this size is a block by itself, so that a change next to it does not send it again. */
 const LARGE_RECORD_BYTES = 16 * 1024;

@@ -31,7 +31,7 @@ function* split(source: Iterable<Uint8Array>, deadlines: boolean): Generator<Chu
       yield take(true);
     }
     records.push(record);
-    // An empty record costs something too.
+    // Even an empty record has encoding overhead.
     room -= record.length + 4;
   }
   yield take(false, deadlines);

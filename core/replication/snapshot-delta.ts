@@ -82,7 +82,7 @@ export class SnapshotDelta<S> {
     return this.read(sources);
   }
 
-  /** A number stands for so many records that arrive. */
+  /** A number stands for that many records from the sender. */
   private *read(sources: (Block<S> | number)[]): Generator<SnapshotRecord<S> | undefined, void> {
     for (let source = sources.pop(); source !== undefined; source = sources.pop()) {
       if (typeof source === 'number') {

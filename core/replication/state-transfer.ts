@@ -13,22 +13,22 @@ import { SnapshotDelta, indexOf, listsOf } from './snapshot-delta.js';
 
 /** A member of the ring that has the service. */
 export interface Participant {
-  /** Which life of its engine it is. */
+  /** The incarnation of the member's engine. */
   readonly run: number;
-  /** What its engine tells of the member. */
+  /** Service-specific data about the member. */
   readonly announcement: Uint8Array;
 }
 
-/** Members that had the same state when synchronization began: a side of a partition, or those who stayed together. */
+/** Members that had the same state when synchronization began, such as one side of a partition. */
 export interface Branch<S> {
   /** Ascending. */
   readonly nodes: readonly number[];
-  /** Whether the very last ring of one of them was quorate. The order of the branches also accounts for earlier rings. */
+  /** Whether the most recent ring of one of the nodes was quorate. The order of the branches also accounts for earlier rings. */
   readonly quorate: boolean;
   /**
-   * Since when its state has been that of a quorate ring, in milliseconds since 1970. The sides of a partition have the same; nodes
-   * that were restarted while nobody who had the state could be reached have a later one than who has it still. Undefined: it
-   * never was, or not all members know this rule.
+   * When the state first belonged to a quorate ring, in milliseconds since 1970. All sides of a partition have the same value. Nodes
+   * that restarted while no holder of the state was reachable have a later value than those holders. Undefined if the state was never
+   * quorate, or if not all members know this rule.
    */
   readonly since?: number | undefined;
   /** The runs of the engines of `nodes`. Undefined: not all members know the rules that need it. */
@@ -36,28 +36,28 @@ export interface Branch<S> {
   readonly state: S;
 }
 
-/** What all members know at the end of synchronization, the same on each. */
+/** The result of a state transfer. */
 export interface TransferResult<S> {
   readonly ringId: RingId;
-  /** Of the ring. */
+  /** All members of the ring. */
   readonly members: readonly number[];
   /** By node id, ascending. */
   readonly participants: ReadonlyMap<number, Participant>;
-  /** The most recently quorate first, then the largest, then that with the lowest node id. Empty: nobody had any state. */
+  /** The most recently quorate first, then the largest, then the one with the lowest node id. Empty if no member had state. */
   readonly branches: readonly Branch<S>[];
-  /** The branches' states as one, if `mergeInSteps` has made it during a catch-up. */
+  /** The merged state, if `mergeInSteps` has produced it during a catch-up. */
   readonly merged: S | undefined;
-  /** The times that each branch awaits; undefined: its times are this node's. */
+  /** The deadlines of each branch. Undefined for this node's own branch. */
   readonly deadlines: readonly (readonly Deadline[] | undefined)[];
-  /** The position of this node's own branch; undefined: its engine was new, or its branch could not be sent. */
+  /** The index of this node's branch. Undefined if its engine was new, or its branch could not be sent. */
   readonly own: number | undefined;
-  /** The most ordered messages that a member has handled. */
+  /** The highest number of ordered messages that any member has handled. */
   readonly sequence: number;
   /** The newest generation of the service's rules that all participants know. */
   readonly generation: number;
 }
 
-/** What the transfer asks of the engine. */
+/** The engine, as the transfer needs it. */
 export interface TransferSource<S> {
   readonly nodeId: number;
   readonly run: number;
@@ -67,7 +67,7 @@ export interface TransferSource<S> {
   /** Whether the last ring that was synchronized was quorate at its end. */
   readonly quorate: boolean;
   readonly generation: number;
-  /** Nothing has happened to the state since it began, and nothing is in it. */
+  /** The state is empty and has not changed since the engine started. */
   readonly isUntouched: boolean;
   /** Milliseconds since 1970. */
   readonly epochMs: number;
@@ -78,37 +78,37 @@ export interface TransferSource<S> {
   /** Whether a member of the ring may have the service. */
   hasService(node: number): boolean;
   announcement(): Uint8Array;
-  /** The state as records of any length. It is read a few at a time; the state does not change meanwhile. */
+  /** The state as records of any length. They are read incrementally, and the state does not change meanwhile. */
   snapshot(): Iterable<SnapshotRecord<S>>;
   /** An empty state to load another branch into. */
   stage(): S;
   /** Adds one record of a snapshot to a stage. */
   load(stage: S, record: Uint8Array): void;
-  /** See `ReplicatedEngine`. Undefined: the service merges in one piece. */
+  /** See `ReplicatedEngine`. Undefined if the service merges in a single call. */
   mergeInSteps(branches: readonly Branch<S>[]): Iterator<void, S> | undefined;
   multicastHello(body: Uint8Array): boolean;
   multicastChunk(body: Uint8Array): boolean;
 }
 
-/** Chunks that are sent in one go: the ring's other work goes on between. Synchronization waits for one batch only. */
+/** Chunks per batch. The ring does other work between batches, and synchronization waits for one batch only. */
 const BATCH_CHUNKS = 4;
-/** Short records take longer to make than to send: a batch ends after so many. */
+/** Records per batch. Short records take longer to encode than to send. */
 const BATCH_RECORDS = 500;
 
 /** The work of one step of a catch-up, see `costOf`: a few milliseconds. */
 const STEP_COST = 256 * 1024;
 
-/** What a step of a catch-up ends with: there is more to do at once, or only after the next message. */
+/** The result of a catch-up step: continue at once, or wait for the next message. */
 type Step = 'more' | 'wait';
 
 const NO_CONTENT: ChunkContent = { records: [], cut: false, last: false, deadlines: false };
 
 interface Staged<S> {
   readonly sender: number;
-  /** Undefined: this node's own lineage, nothing needs loading. */
+  /** Undefined for this node's own lineage, which needs no loading. */
   readonly state: S | undefined;
   readonly deadlines: Deadline[];
-  /** The beginning of a record that was cut. */
+  /** The leading fragments of a record that spans chunks. */
   cut: Uint8Array[];
   /** Undefined: the sender sends its whole snapshot. */
   delta?: SnapshotDelta<S>;
@@ -118,12 +118,12 @@ interface Staged<S> {
 type StagedBranch<S> = Branch<S> & { readonly lineage: string; readonly deadlines: readonly Deadline[] };
 
 /**
- * The exchange of state in synchronization. Every member says hello first; whoever's hello is the first of its lineage in
- * the order of messages sends that lineage's state, so that each state is sent once, by a member that is there. Members of
- * the lineage itself keep what they have; the others load the records as they come, aside, and use them at the end.
+ * State transfer in synchronization. Every member first multicasts a hello. The member whose hello is ordered first within a lineage
+ * sends that lineage's state, so each state is sent once, by a live member. Members of that lineage keep their state. The others load
+ * the records into a stage as they arrive, and use it at activation.
  *
- * Nothing is sent where all members have one lineage. A state of more than one batch is finished after synchronization (`CatchUp`),
- * unless a member runs a release that cannot do that. At a merge, only those parts of it are sent that differ (`SnapshotDelta`).
+ * Nothing is sent if all members have the same lineage. A state of more than one batch is finished after synchronization (`CatchUp`),
+ * unless a member runs a release that cannot do that. A merge sends only the parts that differ (`SnapshotDelta`).
  */
 export class StateTransfer<S> {
   private lineage = '';
@@ -131,7 +131,7 @@ export class StateTransfer<S> {
   private since: number | undefined;
   private ringId: RingId | undefined;
   private members: readonly number[] = [];
-  /** Of the ring that this node was synchronized on last, at its end. */
+  /** Whether this node's last synchronized ring was quorate at its end. */
   private quorate = false;
   private lastQuorate: QuorateRing | undefined;
   /** The ring of the last activation, until it is known to be quorate. */
@@ -140,7 +140,7 @@ export class StateTransfer<S> {
   private readonly staged = new Map<string, Staged<S>>();
   private helloSent = false;
   private settled = false;
-  /** What is being sent. */
+  /** The chunks that this node is sending. */
   private chunks: Iterator<ChunkContent, void> | undefined;
   /** A chunk that the ring has refused. */
   private waiting: ChunkContent | undefined;
@@ -159,34 +159,34 @@ export class StateTransfer<S> {
   constructor(private readonly source: TransferSource<S>) {}
 
   init(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
-    // Quorum is counted anew before the services' turn: after a synchronization that was interrupted it is the new ring's.
+    // Quorum is recalculated before the services synchronize, so after an interrupted synchronization it describes the new ring.
     if (this.settled) this.quorate = this.source.quorate;
     this.noteQuorum();
     this.activeRing = undefined;
     this.settled = false;
     this.abort();
-    // A start while nobody who had the state could be reached makes no side of a partition, before something happens there.
+    // A node that started while no holder of the state was reachable is not a side of a partition until its state changes.
     if (this.source.isUntouched) {
       this.lineage = '';
       this.since = undefined;
       this.lastQuorate = undefined;
     }
-    // Who came along delivered the same messages; who did not may differ from now on.
+    // Surviving members delivered the same messages. The others may have diverged.
     if (this.lineage !== '') this.lineage += `|${transitional.join()}`;
     this.ringId = ringId;
     this.members = members;
-    // At once, so that all lineages are known when the service's turn comes.
+    // Sent at once, so that all lineages are known when the service's turn comes.
     this.sendHello();
   }
 
-  /** Remembers the present ring if it is quorate now: quorum may be lost before the ring ends. */
+  /** Records the current ring if it is quorate now, because quorum may be lost before the ring ends. */
   noteQuorum(): void {
     if (this.activeRing === undefined || !this.source.quorate) return;
     this.lastQuorate = this.activeRing;
     this.activeRing = undefined;
   }
 
-  /** The service's turn in synchronization. False while something is left to send in it. */
+  /** Runs the service's turn in synchronization. Returns false while there is more to send in it. */
   process(): boolean {
     if (!this.helloSent) this.sendHello();
     if (!this.hellos.has(this.source.nodeId)) return false;
@@ -208,14 +208,14 @@ export class StateTransfer<S> {
     return this.allCatchUp && (!this.allComplete || [...this.hellos.values()].some(({ resends }) => resends));
   }
 
-  /** Does one step of this node's work in a catch-up. True: the next one need not wait for a message. */
+  /** Runs one step of a catch-up. Returns true if the next step need not wait for a message. */
   step(): boolean {
     if (this.ringId === undefined) return false;
     this.steps ??= this.catchUp();
     return this.steps.next().value === 'more';
   }
 
-  /** Sends the next batch of a catch-up, once the last one is delivered. False: the ring's queue is full. */
+  /** Sends the next batch of a catch-up, once the last one is delivered. Returns false if the ring's queue is full. */
   resume(): boolean {
     while (this.control.length > 0) {
       if (!this.multicast(this.control[0]!)) return false;
@@ -228,7 +228,6 @@ export class StateTransfer<S> {
     return this.ringId !== undefined && [...this.hellos.keys()].every((node) => this.ready.has(node));
   }
 
-  /** A hello has come. */
   hello(message: Uint8Array, sender: number): void {
     const hello = Hello.decode(message);
     if (!this.isOfRing(hello) || !this.members.includes(sender) || this.hellos.has(sender)) return;
@@ -239,7 +238,7 @@ export class StateTransfer<S> {
     this.staged.set(lineage, { sender, state, deadlines: [], cut: [], complete: false });
   }
 
-  /** A chunk has come. Throws when it cannot be loaded: this node could not have the others' state then. */
+  /** Throws if the chunk cannot be loaded, because this node would then differ from the others. */
   chunk(message: Uint8Array, sender: number): void {
     const chunk = Chunk.decode(message);
     const lineage = this.hellos.get(sender)?.lineage ?? '';
@@ -272,7 +271,7 @@ export class StateTransfer<S> {
     });
   }
 
-  /** Every member has sent what it has. Throws when this node needs a state that its sender failed to send. */
+  /** Called when every member has sent its state. Throws if this node needs a state that its sender failed to send. */
   activate(): TransferResult<S> {
     const ringId = this.ringId!;
     const participants = new Map(
@@ -300,7 +299,7 @@ export class StateTransfer<S> {
     return { ringId, members, participants, branches, merged, deadlines, own, sequence, generation };
   }
 
-  /** Forgets what was collected. */
+  /** Discards everything collected for the current ring. */
   abort(): void {
     this.ringId = undefined;
     this.hellos.clear();
@@ -413,7 +412,7 @@ export class StateTransfer<S> {
     return this.allCatchUp && [...this.hellos.values()].every(({ lineage }) => lineage !== '');
   }
 
-  /** Sending so little is quicker than comparing it. */
+  /** Such a small state is quicker to send than to compare. */
   private get fitsInBatch(): boolean {
     let [chunks, records] = [0, 0];
     for (const chunk of this.chunksWith(this.source.snapshot())) {
@@ -449,7 +448,7 @@ export class StateTransfer<S> {
     this.helloSent = source.multicastHello(hello);
   }
 
-  /** False: the ring's queue is full. */
+  /** Returns false if the ring's queue is full. */
   private sendBatch(chunks: Iterator<ChunkContent, void>): boolean {
     let records = 0;
     for (let sent = 0; sent < BATCH_CHUNKS && records < BATCH_RECORDS && !this.allSent; sent++) {

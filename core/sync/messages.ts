@@ -9,19 +9,19 @@ export const SyncMessage = { BARRIER: 0, SERVICE_BUILD: 1 } as const;
 
 export const BARRIER_BYTES = 32;
 export const SERVICE_BUILD_BYTES = 552;
-/** Service ids are 0 to 63: a real node has a table of this many and writes past it when given more. */
+/** Service ids are 0 to 63. Corosync has a table of this size, and overflows it when it receives more. */
 export const SERVICE_IDS = 64;
 
 const RING_ID_AT = 16;
 const COUNT_AT = 32;
 const LIST_AT = 40;
 
-/** "I have sent the state of the service that is synchronized now." */
+/** A barrier announces that the sender has sent its state for the current service. */
 export function encodeBarrier(ringId: RingId, littleEndian: boolean): Uint8Array {
   return encodeHeader(SyncMessage.BARRIER, BARRIER_BYTES, ringId, littleEndian);
 }
 
-/** "These services of mine take part." Ids 0 to 63, ascending. */
+/** A service build lists the sender's participating services: ids 0 to 63, ascending. */
 export function encodeServiceBuild(ringId: RingId, ids: readonly number[], littleEndian: boolean): Uint8Array {
   const message = encodeHeader(SyncMessage.SERVICE_BUILD, SERVICE_BUILD_BYTES, ringId, littleEndian);
   const view = new DataView(message.buffer);
@@ -30,12 +30,12 @@ export function encodeServiceBuild(ringId: RingId, ids: readonly number[], littl
   return message;
 }
 
-/** Whether the message, a barrier or a service build, is about this ring. */
+/** Whether a barrier or a service build belongs to this ring. */
 export function isForRing(message: MessageView, ringId: RingId): boolean {
   return message.u32(RING_ID_AT) === ringId.representative && message.u64(RING_ID_AT + 4) === BigInt(ringId.seq);
 }
 
-/** The ids of a service build, each once; undefined if the list is one that no node may send. */
+/** The distinct ids of a service build, or undefined if the list is invalid. */
 export function decodeServiceIds(message: MessageView): Set<number> | undefined {
   if (message.length < SERVICE_BUILD_BYTES) return undefined;
   const count = message.u32(COUNT_AT);

@@ -8,12 +8,12 @@ export interface SyncParticipant {
   /** The service id, 0 to 63: the order of the phases, and what nodes agree on in the service list exchange. */
   readonly id: number;
   readonly name: string;
-  /** A new ring was formed. `transitional` are those of `members` who came with this node from the ring before. */
+  /** A new ring was formed. `transitional` lists the members that come from the same previous ring as this node. */
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void;
-  /** Multicasts this node's state. False if it could not send everything now: it is called again after the next token. */
+  /** Multicasts this node's state. Return false if there is more to send, to be called again after the next token. */
   syncProcess(): boolean;
-  /** Every member has sent its state and all of it is delivered: use it. */
+  /** The state of every member has been delivered and can be used. */
   syncActivate(): void;
-  /** The membership changed before activate: forget what was collected. syncInit follows. */
+  /** The membership changed before activation: discard what was collected. syncInit follows. */
   syncAbort(): void;
 }

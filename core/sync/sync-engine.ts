@@ -21,25 +21,25 @@ export interface SyncOptions {
   readonly participants: readonly SyncParticipant[];
   /** The SYNC subsystem's log. */
   readonly logger: Logger;
-  /** With it, a phase that lasts is reported in the log. */
+  /** If given, slow phases are logged. */
   readonly clock?: Clock;
-  /** How long a phase may last before it is reported, and between reports; 10 s if not given. */
+  /** The time after which a phase is logged as slow, and the interval between such lines. The default is 10 s. */
   readonly slowPhaseMs?: number;
-  /** This node's byte order, in which it writes; true if not given. */
+  /** The byte order in which this node writes. The default is true. */
   readonly littleEndian?: boolean;
   /** A new ring's synchronization begins. */
   readonly onStart?: (members: readonly number[], ringId: RingId) => void;
-  /** Every service is synchronized. Called before the ring goes back to ordinary messages. */
+  /** Every service is synchronized. Called before the ring returns to ordinary messages. */
   readonly onComplete: (members: readonly number[], ringId: RingId) => void;
 }
 
-/** Messages of the group `sync` that were not followed; numbers only grow. */
+/** Counters of ignored messages of the group `sync`. */
 export interface SyncCounters {
-  /** Of another ring than the one being synchronized: left over from an interrupted one. Normal. */
+  /** Messages left over from the interrupted synchronization of another ring. These are normal. */
   otherRing: number;
-  /** Too short, or with service ids that cannot be. */
+  /** Messages that are too short or have invalid service ids. */
   malformed: number;
-  /** From no member, repeated, or sent in a phase it does not belong to. A correct node does none of it. */
+  /** Messages from a non-member, duplicates, and messages in the wrong phase. A correct node sends none. */
   violations: number;
 }
 
@@ -49,21 +49,20 @@ interface Phase {
   participant: SyncParticipant | undefined;
 }
 
-/** What this node is doing: `build` service lists are awaited, `process` sending a service's state, `barrier` it is sent. */
+/** `build`: waiting for service lists. `process`: sending a service's state. `barrier`: waiting for the barriers. */
 type State = 'idle' | 'build' | 'process' | 'barrier';
 
 /**
- * The synchronization engine: after each membership change it lets every service of the ring, in order of the ids, make
- * its state the same on all members. Members first exchange which services they have; the union of the
- * lists is what all of them go through. Each service then sends its state, a barrier follows it, and when the barriers of
- * all members are delivered, everything before them is, so that the service can be activated.
+ * The synchronization engine: after each membership change it lets every service of the ring, in order of the ids, make its state the
+ * same on all members. Members first exchange their service lists, and all go through the union of those lists. Each service then
+ * sends its state, followed by a barrier. Once the barriers of all members are delivered, so is everything before them, and the
+ * service can be activated.
  *
- * Barriers do not say which service they are for. They need not: a member sends the barrier of the next phase only after
- * it delivered mine for this one, and messages have one order everywhere, so a barrier always belongs to the phase that
- * its receiver is in.
+ * Barriers do not name their service. A member sends the barrier of the next phase only after it has delivered all barriers of this
+ * one, and messages are totally ordered, so a barrier always belongs to the receiver's current phase.
  *
- * It sees configurations through `totem.onConfiguration`, in the order of registration: what services do at a
- * configuration comes before synchronization if their listener was registered before this engine was made.
+ * Listeners of `totem.onConfiguration` run in the order of registration. Services handle a configuration before synchronization if
+ * they registered before this engine was created.
  */
 export class SyncEngine {
   readonly counters: SyncCounters = { otherRing: 0, malformed: 0, violations: 0 };
@@ -79,14 +78,14 @@ export class SyncEngine {
   private transitional: readonly number[] = [];
   private phases: Phase[] = [];
   private current = 0;
-  /** Members whose service list or barrier has not come yet in this phase. */
+  /** Members whose service list or barrier has not arrived yet in this phase. */
   private awaited = new Set<number>();
-  /** What the members of this ring have said to have. */
+  /** The service list of each member of this ring. */
   private readonly services = new Map<number, ReadonlySet<number>>();
-  /** Counts what `afterToken` was asked for, so that a listener of an interrupted phase knows it is one. */
+  /** Incremented at each phase change, so that an `afterToken` listener of an interrupted phase can detect that it is stale. */
   private step = 0;
   private completed = false;
-  /** How long this phase lasts, in steps of the reports about it. */
+  /** Duration of the current phase, in multiples of `slowPhaseMs`. */
   private waitedMs = 0;
 
   constructor(private readonly options: SyncOptions) {
@@ -98,17 +97,17 @@ export class SyncEngine {
     options.totem.onConfiguration((configuration) => this.configurationChanged(configuration));
   }
 
-  /** Whether services may not rely on each other's state now: from start, and from each change, until it is complete. */
+  /** True from startup and from each membership change until synchronization is complete. */
   get running(): boolean {
     return !this.completed;
   }
 
-  /** Ids of the services that a member of the ring synchronizes; undefined: it is none, or has not said so yet. */
+  /** Ids of the services that a member synchronizes. Undefined for a non-member, or before its list has arrived. */
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {
     return this.services.get(nodeId);
   }
 
-  /** A service that was loaded: it takes part from the next synchronization on. */
+  /** Adds a loaded service, which takes part from the next synchronization on. */
   add(participant: SyncParticipant): void {
     const { id, name } = participant;
     if (!Number.isInteger(id) || id < 0 || id >= SERVICE_IDS) {
@@ -121,13 +120,12 @@ export class SyncEngine {
     this.participants.set(id, participant);
   }
 
-  /** A service that is unloaded: it is not called again. A running synchronization keeps its phase, as the others do. */
+  /** Removes an unloaded service, which is not called again. A running synchronization keeps its phase, as the other members do. */
   remove(id: number): void {
     this.participants.delete(id);
     for (const phase of this.phases) if (phase.id === id) phase.participant = undefined;
   }
 
-  /** What is going on, as plain data. */
   dump(): unknown {
     return {
       state: this.state,
@@ -159,7 +157,7 @@ export class SyncEngine {
     this.state = 'idle';
     this.phases = [];
     this.current = 0;
-    // What was added from other nodes' lists has no participant, so all of these were initialized.
+    // Phases added from other nodes' lists have no participant, so all of these participants were initialized.
     for (const phase of unfinished) phase.participant?.syncAbort();
   }
 
@@ -180,7 +178,7 @@ export class SyncEngine {
     for (const phase of [...this.phases]) phase.participant?.syncInit(stayed, members, ringId);
   }
 
-  /** A new wait for all members. */
+  /** Starts waiting for all members. */
   private enter(state: 'build' | 'process'): void {
     this.state = state;
     this.step++;
@@ -199,7 +197,7 @@ export class SyncEngine {
     if (!attempt()) this.eachToken(() => !attempt());
   }
 
-  /** Calls `listener` after each token while it returns true, and no longer than this phase lasts. */
+  /** Calls `listener` after each token until it returns false or the phase ends. */
   private eachToken(listener: () => boolean): void {
     const { step } = this;
     this.options.totem.afterToken(() => step === this.step && listener());

@@ -1,4 +1,4 @@
-/** Bytes of a stream that have come and were not read yet. */
+/** Received bytes of a stream that have not been read yet. */
 export class ByteQueue {
   private readonly chunks: Uint8Array[] = [];
   length = 0;
@@ -9,7 +9,7 @@ export class ByteQueue {
     this.length += bytes.length;
   }
 
-  /** The first bytes, which stay; undefined if there are not so many. */
+  /** Returns the first bytes without removing them, or undefined if there are too few. */
   peek(length: number): Uint8Array | undefined {
     if (this.length < length) return undefined;
     const [first] = this.chunks;
@@ -25,7 +25,7 @@ export class ByteQueue {
     return whole;
   }
 
-  /** The first bytes, which are gone from the queue; undefined if there are not so many. */
+  /** Removes and returns the first bytes, or returns undefined if there are too few. */
   take(length: number): Uint8Array | undefined {
     const taken = this.peek(length);
     if (taken === undefined) return undefined;

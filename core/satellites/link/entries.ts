@@ -3,17 +3,16 @@ import type { MessageView } from '../../base/message-view.js';
 import type { Place } from '../../relay/place.js';
 import { Writer } from './writer.js';
 
-/** Bytes of a place in a message. */
 export const PLACE_BYTES = 16;
 
 /*
- * What a frame holds, opened. To a satellite: flags, a zero byte, and the place up to which it has everything when it has applied the
- * unit; then entries. To a parent: entries alone. An entry is u8 type, u8 function, u16 group, u32 length, and its body.
+ * Layout of a decrypted frame. To a satellite: flags, a zero byte, the position that the satellite reaches by applying the unit, then
+ * entries. To a parent: entries only. An entry is u8 type, u8 function, u16 group, u32 length, body.
  */
 
-/** Types of entries, to a satellite and, from 32 on, to its parent. */
+/** Types below 32 go to the satellite, the others to its parent. */
 export const EntryType = {
-  /** These come in the ring's order: see group-entries.ts. */
+  /** Group entries arrive in the ring's total order: see group-entries.ts. */
   MESSAGE: 1,
   CHANGE: 2,
   GROUP: 3,
@@ -22,8 +21,8 @@ export const EntryType = {
   KEYS: 6,
   FEED: 7,
   /**
-   * u32 number, u32 opening: the parent speaks for the satellite, which has to send again what is behind the number. Only what it sends with this
-   * opening counts.
+   * u32 number, u32 opening. The parent is now the satellite's proxy, and the satellite must retransmit its messages after that
+   * number. The parent accepts only messages that carry this opening.
    */
   TAKEN: 8,
   ANSWER: 9,
@@ -33,49 +32,49 @@ export const EntryType = {
   LEFT: 12,
   CONFIRM: 13,
   COMPLETED: 14,
-  /** The cluster has given the satellite up: its programs have to begin anew. */
+  /** The cluster has removed the satellite, so its programs must reconnect. */
   GIVEN_UP: 15,
-  /** What the satellite sent with a number does not go to the ring, and why. */
+  /** The number of a message that the parent refuses to multicast, and the reason. */
   REFUSED: 16,
-  /** A message for a group: the function in the head is CPG's on the ring. */
+  /** A message for a group. The function in the header is CPG's ring function. */
   SEND: 32,
   BEAT: 33,
   ASK: 34,
   TUNNEL_UP: 35,
   BYE: 36,
-  /** The groups that the satellite is in at a place, behind which it wants to go on. */
+  /** The position after which the satellite wants to resume, and its groups at that position. */
   FOLLOW: 37,
 } as const;
 export type EntryType = (typeof EntryType)[keyof typeof EntryType];
 
-/** The unit goes on in the next frame. */
+/** The unit continues in the next frame. */
 const GOES_ON = 1;
-/** The place in the head is how far the satellite has the ring's order, when it has applied the unit. */
+/** The position in the header is the satellite's position in the total order once it has applied the unit. */
 const ORDERED = 2;
 export const UNIT_HEAD = 2 + PLACE_BYTES;
 export const ENTRY_HEAD = 8;
-/** Bytes of a frame, after which the next begins. */
+/** A new frame starts when the current one exceeds this size. */
 export const FRAME_BYTES = 64 << 10;
 
-/** One entry of a frame, in place. */
+/** One entry of a frame. The body is a view, not a copy. */
 export interface Entry {
   readonly type: number;
   readonly fn: number;
   readonly body: MessageView;
 }
 
-/** Writes what a frame holds. */
+/** Writes the plaintext of a frame. */
 export class EntryWriter {
   private readonly writer = new Writer();
 
-  /** With a place: for a satellite. */
+  /** Frames to a satellite need `place`. */
   constructor(place?: Place, isOrdered = false) {
     if (place === undefined) return;
     this.writer.u8(isOrdered ? ORDERED : 0).u8(0);
     writePlace(this.writer, place);
   }
 
-  /** Another place than was known at the begin. */
+  /** Overwrites the position in the header. */
   endAt(place: Place): this {
     const head = new Writer();
     writePlace(head, place);
@@ -83,7 +82,7 @@ export class EntryWriter {
     return this;
   }
 
-  /** Entries that are written already. */
+  /** Appends entries that are already encoded. */
   put(entries: Uint8Array): this {
     this.writer.put(entries);
     return this;
@@ -106,14 +105,14 @@ export class EntryWriter {
     return this;
   }
 
-  /** The unit goes on in the next frame. */
+  /** Marks the unit as continued in the next frame. */
   goesOn(): this {
     this.writer.bytes[0]! |= GOES_ON;
     return this;
   }
 }
 
-/** What a frame to a satellite begins with. */
+/** The header of a frame to a satellite. */
 export interface UnitHead {
   readonly goesOn: boolean;
   readonly isOrdered: boolean;
@@ -125,7 +124,7 @@ export function readUnitHead(frame: MessageView): UnitHead {
   return { goesOn: (flags & GOES_ON) !== 0, isOrdered: (flags & ORDERED) !== 0, place: readPlace(frame, 2) };
 }
 
-/** The entries of a frame from `at` on. Throws MalformedMessage at one that is not whole. */
+/** The entries of a frame from offset `at`. Throws MalformedMessage at a truncated entry. */
 export function* entriesOf(frame: MessageView, at: number): Generator<Entry> {
   while (at < frame.length) {
     const length = frame.u32(at + 4);
@@ -134,14 +133,14 @@ export function* entriesOf(frame: MessageView, at: number): Generator<Entry> {
   }
 }
 
-/** What the cluster decided about quorum, as its ring nodes know it. */
+/** The quorum state of the ring. */
 export interface QuorumWord {
   readonly quorate: boolean;
   readonly expected: number;
   readonly total: number;
-  /** Votes needed. */
+  /** Votes needed for quorum. */
   readonly needed: number;
-  /** As votequorum tells its clients. */
+  /** The flags that votequorum reports to its clients. */
   readonly flags: number;
   readonly members: readonly number[];
 }
@@ -167,7 +166,7 @@ export function numbersFrom(body: MessageView, at: number): number[] {
   return Array.from({ length: (body.length - at) / 4 }, (_, i) => body.u32(at + 4 * i));
 }
 
-/** A key of the cluster's map that has a new value, or, without one, is gone. */
+/** A change of a cmap key. Without a value, the key was deleted. */
 export interface KeyNews {
   readonly key: string;
   readonly type: number;
@@ -200,20 +199,20 @@ export function readKeys(body: MessageView): KeyNews[] {
   return news;
 }
 
-/** Why a satellite is told to go to another parent. */
+/** Why a satellite is asked to move to another parent. */
 export const MoveReason = { QUORUM_LOST: 1, ASKED: 2, LEAVING: 3, BALANCE: 4 } as const;
 export type MoveReason = (typeof MoveReason)[keyof typeof MoveReason];
 
 /**
- * How long satellites of a parent that has lost quorum, or leaves, may look for another one before it tells them what they would better not
- * know, or ends their links.
+ * Time that satellites get to find another parent when theirs loses quorum or leaves. After it, the parent reports the loss of quorum
+ * or closes their links.
  */
 export const MOVING_MS = 3000;
 
-/** Function of KEYS: all keys follow, in this entry and those behind it; what was told before counts for nothing. */
+/** Function of KEYS: this entry and the following ones hold all keys, and replace those sent before. */
 export const KEYS_ANEW = 1;
 
-/** What a satellite may ask its parent. */
+/** Queries from a satellite to its parent. */
 export const Question = { SATELLITES: 7, PROCESSES: 8 } as const;
 
 export function writePlace(writer: Writer, { ringId, frame }: Place): void {

@@ -5,19 +5,18 @@ import type { ByteQueue } from './byte-queue.js';
 import { Writer } from './writer.js';
 
 /*
- * A frame: u32 with the length of what follows in bits 0 to 23, and bit 31 if it is of a feed; then the sealed body. Each frame of a
- * key is sealed with its number, so that none can be left out, repeated or put elsewhere. A feed's frame with bit 30, a batch of
- * groups' messages, takes a number of the link's own key too: else whoever is on the path could leave it out between two of those.
+ * A frame is a u32 followed by the encrypted body. Bits 0 to 23 hold the body's length, and bit 31 marks a frame of the feed. The
+ * nonce is the frame's number under its key, so no frame can be dropped, replayed or reordered. A feed frame with bit 30 is a batch of
+ * group messages and also consumes a number of the link's own key. Otherwise an attacker on the path could drop it between two of the
+ * link's own frames.
  */
 
-/** Bytes of a frame at most. */
 export const FRAME_MOST = 1_114_112;
 const WORD_BYTES = 4;
 const OF_FEED = 0x8000_0000;
 const BATCH = 0x4000_0000;
 const LENGTH = 0x00ff_ffff;
 
-/** Seals frames with one key. */
 export class FrameSealer {
   /** Number of the next frame. */
   count = 0;
@@ -36,13 +35,13 @@ export class FrameSealer {
   }
 }
 
-/** A key and the number of the frame that is expected under it. */
+/** A key and the number of the next frame expected under it. */
 interface Opener {
   readonly key: Uint8Array;
   count: number;
 }
 
-/** Opens the frames of a link. */
+/** Decrypts the frames of a link. */
 export class FrameReader {
   private readonly own: Opener;
   private feed: Opener | undefined;
@@ -56,12 +55,12 @@ export class FrameReader {
     this.own = { key, count: 0 };
   }
 
-  /** Frames of a feed may follow, from the one with this number on. */
+  /** Accepts feed frames under this key, starting with frame number `count`. */
   follow(key: Uint8Array, count: number): void {
     this.feed = { key, count };
   }
 
-  /** The next frame's body; undefined if it has not all come. A text: why the link cannot go on. */
+  /** Returns the next frame's body, undefined if the frame is incomplete, or the reason why the link must be closed. */
   next(): MessageView | string | undefined {
     const head = this.queue.peek(WORD_BYTES);
     if (head === undefined) return undefined;

@@ -8,30 +8,29 @@ import { frameKey, helloKey, welcomeKey } from './keys.js';
 import { Writer } from './writer.js';
 
 /*
- * The greeting has the shape of Noise's NNpsk0: each side proves that it has the satellite's key, and a fresh exchange gives the
- * keys of the link.
+ * The handshake follows Noise's NNpsk0 pattern: each side proves that it has the satellite's key, and an ephemeral key exchange yields
+ * the keys of the link.
  *
- * HELLO:   "CHS1", u32 node id, 32 bytes open key, u16 n, n sealed bytes
- * WELCOME: 32 bytes open key, u16 n, n sealed bytes
+ * HELLO:   "CHS1", u32 node id, 32 bytes public key, u16 n, n encrypted bytes
+ * WELCOME: 32 bytes public key, u16 n, n encrypted bytes
  */
 
 const MAGIC = 'CHS1';
 const HELLO_HEAD = 42;
 const WELCOME_HEAD = 34;
-/** Sealed bytes of a HELLO at most: 255 groups with names of 64 bytes. */
+/** Limit of a HELLO's encrypted body: 255 groups with names of 64 bytes. */
 const HELLO_MOST = 16_384;
 const decoder = new TextDecoder();
 
-/** Which parents a satellite wants. */
+/** The kind of parent that a satellite accepts. */
 export const Wish = {
-  /** Any that is quorate. */
   QUORATE: 1,
-  /** Any: there is no quorate one to be had. */
+  /** Used when no quorate parent is available. */
   ANY: 2,
 } as const;
 export type Wish = (typeof Wish)[keyof typeof Wish];
 
-/** What a parent says to a satellite that knows its key. */
+/** A parent's reply to an authenticated satellite. */
 export const Answer = {
   RESUMED: 0,
   FRESH: 1,
@@ -44,27 +43,26 @@ export const Answer = {
 } as const;
 export type Answer = (typeof Answer)[keyof typeof Answer];
 
-/** Whether a parent that answers this takes the satellite. */
 export function isTaken(answer: Answer): boolean {
   return answer === Answer.RESUMED || answer === Answer.FRESH;
 }
 
-/** How a satellite names itself. Its run is the second in which its daemon began; its links are numbered in each run. */
+/** Identifies a satellite. `run` is the start time of its daemon in seconds, and `link` counts the links of that run. */
 export interface Hello {
   readonly run: number;
   readonly link: number;
   readonly wish: Wish;
   readonly name: string;
-  /** Where it was last. */
+  /** The satellite's last position in the total order. */
   readonly place: Place;
-  /** Its programs are in groups: it has to go on behind its place. */
+  /** The satellite's programs are in groups, so it must resume after `place`. */
   readonly resumes: boolean;
 }
 
-/** A ring node that takes satellites. */
+/** A ring node that accepts satellites. */
 export interface ParentInfo {
   readonly nodeId: number;
-  /** How many it has. */
+  /** The number of its satellites. */
   readonly satellites: number;
   /** `address:port`. */
   readonly address: string;
@@ -73,17 +71,15 @@ export interface ParentInfo {
 export interface Welcome {
   readonly answer: Answer;
   readonly parent: number;
-  /** All of the cluster, this one too. */
+  /** All parents of the cluster, including this one. */
   readonly parents: readonly ParentInfo[];
 }
 
-/** The keys of the frames of a link. */
 export interface LinkKeys {
   readonly up: Uint8Array;
   readonly down: Uint8Array;
 }
 
-/** The satellite's first bytes. */
 export function sealHello(cipher: Cipher, key: Uint8Array, own: KeyPair, nodeId: number, hello: Hello): Uint8Array {
   const body = new Writer().u32(hello.run).u32(hello.link).u8(hello.wish).text(hello.name);
   writePlace(body, hello.place);
@@ -93,14 +89,14 @@ export function sealHello(cipher: Cipher, key: Uint8Array, own: KeyPair, nodeId:
   return cipher.encrypt(helloKey(cipher, key, own.publicKey), 0, head.bytes, body.bytes);
 }
 
-/** A HELLO whose sender is not proven yet. */
+/** A HELLO whose sender is not authenticated yet. */
 export interface SealedHello {
   readonly nodeId: number;
   readonly open: Uint8Array;
   readonly bytes: Uint8Array;
 }
 
-/** The HELLO at the head of the queue, or why there is none; undefined: it has not all come. */
+/** Takes the HELLO from the head of the queue. Returns undefined if it is incomplete, or the reason why it is invalid. */
 export function takeHello(queue: ByteQueue): SealedHello | string | undefined {
   const magic = queue.peek(Math.min(queue.length, MAGIC.length))!;
   if (!MAGIC.startsWith(decoder.decode(magic))) return 'it speaks another protocol';
@@ -113,7 +109,7 @@ export function takeHello(queue: ByteQueue): SealedHello | string | undefined {
   return bytes && { nodeId: view.u32(4), open: bytes.subarray(8, 8 + KEY_BYTES), bytes };
 }
 
-/** What a HELLO says, if its sender has the satellite's key. Throws MalformedMessage if it has and talks nonsense. */
+/** Returns undefined if the sender lacks the satellite's key. Throws MalformedMessage if an authentic HELLO is malformed. */
 export function openHello(cipher: Cipher, key: Uint8Array, { open, bytes }: SealedHello): Hello | undefined {
   const body = cipher.decrypt(helloKey(cipher, key, open), 0, bytes, HELLO_HEAD);
   if (body === undefined) return undefined;
@@ -130,7 +126,7 @@ export function openHello(cipher: Cipher, key: Uint8Array, { open, bytes }: Seal
   };
 }
 
-/** The parent's first bytes, and the keys of the link; undefined if the satellite's open key is none. */
+/** Returns the WELCOME and the keys of the link, or undefined if the satellite's public key is invalid. */
 export function sealWelcome(
   cipher: Cipher,
   key: Uint8Array,
@@ -148,7 +144,7 @@ export function sealWelcome(
   return { bytes: cipher.encrypt(welcome, 0, head.bytes, body.bytes), keys: keysOf(cipher, welcome) };
 }
 
-/** The WELCOME at the head of the queue; undefined: it has not all come. Throws MalformedMessage if it is none for this satellite. */
+/** Takes the WELCOME from the head of the queue. Returns undefined if it is incomplete. Throws MalformedMessage if it is malformed. */
 export function takeWelcome(
   cipher: Cipher,
   key: Uint8Array,

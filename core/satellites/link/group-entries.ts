@@ -4,14 +4,14 @@ import { numbersFrom } from './entries.js';
 import type { Writer } from './writer.js';
 
 /*
- * Entries about process groups. To a satellite those of its groups come in the ring's order, and each begins with the group's name: u8
- * length, bytes.
+ * Entries about process groups. A satellite receives those of its groups in the ring's total order. Each starts with the group's name:
+ * u8 length, bytes.
  */
 
 const decoder = new TextDecoder('latin1');
 const NO_GROUP = '';
 
-/** A group's name as text: a character for each byte. */
+/** A group's name as a string with one character per byte. */
 export function nameText(name: Uint8Array): string {
   return decoder.decode(name);
 }
@@ -20,12 +20,11 @@ export function writeName(body: Writer, name: Uint8Array): Writer {
   return body.u8(name.length).put(name);
 }
 
-/** The name that a body begins with. */
+/** Reads the group name at the start of a body. */
 export function readName(body: MessageView): Uint8Array {
   return body.copy(1, body.u8(0));
 }
 
-/** A process in a group, or one that came or went, with the reason. */
 export interface GroupProcess {
   readonly nodeId: number;
   readonly pid: number;
@@ -35,9 +34,9 @@ export interface ChangedProcess extends GroupProcess {
   readonly reason: number;
 }
 
-/** MESSAGE: node, process, the sender's mark (run and number), and for a part of a message all its length and which part it is; then the data. */
+/** MESSAGE: node, pid, the sender's mark (run and number), for a fragment the total length and the fragment type, then the data. */
 export interface GroupMessage extends GroupProcess {
-  /** These name it among those of the satellite that sent it. */
+  /** `run` and `number` identify the message among those of the sending satellite. */
   readonly run: number;
   readonly number: number;
   readonly part?: { readonly messageLength: number; readonly type: number } | undefined;
@@ -54,7 +53,7 @@ export function writeMessage(body: Writer, name: Uint8Array, message: GroupMessa
   body.put(data);
 }
 
-/** The function in the head of a MESSAGE: CPG's on the ring. */
+/** The CPG ring function for the header of a MESSAGE. */
 export function functionOf({ part }: GroupMessage): number {
   return part === undefined ? WHOLE : PART;
 }
@@ -72,7 +71,7 @@ export function readMessage(body: MessageView, fn: number): GroupMessage & { rea
   };
 }
 
-/** CHANGE: who came and who went. */
+/** CHANGE: the processes that joined and left. */
 export interface GroupChange {
   readonly joined: readonly ChangedProcess[];
   readonly left: readonly ChangedProcess[];
@@ -94,7 +93,7 @@ export function readChange(body: MessageView): GroupChange {
   return { joined: all.slice(0, joined), left: all.slice(joined) };
 }
 
-/** GROUP: the satellite is about to be in this group, whose processes are these. LEFT: it is in it no more. */
+/** GROUP: the satellite is about to join this group, which has these processes. LEFT: the satellite has left the group. */
 export function writeGroup(
   body: Writer,
   name: Uint8Array,
@@ -113,7 +112,7 @@ export function readGroup(body: MessageView): readonly GroupProcess[] {
   }));
 }
 
-/** Answer to PROCESSES, of which the body is a group's name, or an empty one: all groups, each with the processes that are in it. */
+/** One group of the answer to PROCESSES. The query holds a group's name, or is empty to ask for all groups. */
 export function writeProcesses(body: Writer, name: Uint8Array, processes: readonly GroupProcess[]): void {
   writeName(body, name).u32(processes.length);
   for (const { nodeId, pid } of processes) body.u32(nodeId).u32(pid);
@@ -128,12 +127,12 @@ export function* readProcesses(answer: MessageView): Generator<GroupProcess & { 
   }
 }
 
-/** CONFIRM: what this run of the satellite has sent up to this number is in the order. */
+/** CONFIRM: the ring has ordered all messages of this run of the satellite up to this number. */
 export function writeConfirm(body: Writer, satellite: number, run: number, number: number): void {
   body.u8(0).u32(satellite).u32(run).u32(number);
 }
 
-/** COMPLETED: the groups agree on the members of a new ring. */
+/** COMPLETED: CPG has finished synchronizing a new ring. */
 export function writeCompleted(body: Writer, { representative, seq }: RingId, members: readonly number[]): void {
   body.u8(0).u32(representative).u64(seq).u32s(members);
 }
@@ -143,7 +142,7 @@ export function readCompleted(body: MessageView): { readonly ringId: RingId; rea
   return { ringId, members: numbersFrom(body, 13) };
 }
 
-/** The group that an entry is about, as text; empty: it is about none. `satellite`: whom alone it is for. */
+/** The recipients of an entry: its group (empty for all groups) and its satellite (0 for all satellites). */
 export function audienceOf(
   body: MessageView,
   isForOne: boolean,

@@ -3,22 +3,21 @@ import type { Cipher } from '../../base/cipher.js';
 
 const encoder = new TextEncoder();
 
-/** The key that all satellites' keys come from, out of the bytes of its file. */
+/** Derives the master key from the contents of the key file. All satellite keys are derived from it. */
 export function masterKey(cipher: Cipher, file: Uint8Array): Uint8Array {
   return cipher.hash(undefined, file);
 }
 
-/** The key of one satellite: who has it can pose as no other, and not as a parent of another. */
+/** The key of one satellite. Its holder cannot impersonate another satellite, or the parent of another satellite. */
 export function satelliteKey(cipher: Cipher, master: Uint8Array, nodeId: number): Uint8Array {
   return cipher.hash(master, encoder.encode('chorale satellite 1'), u32Bytes(nodeId));
 }
 
-/** Seals the body of a HELLO. */
 export function helloKey(cipher: Cipher, key: Uint8Array, satellite: Uint8Array): Uint8Array {
   return cipher.hash(key, encoder.encode('hello'), satellite);
 }
 
-/** Seals the body of a WELCOME; `shared` is what the exchange came to. */
+/** `shared` is the secret from the key exchange. */
 export function welcomeKey(
   cipher: Cipher,
   key: Uint8Array,
@@ -31,7 +30,7 @@ export function welcomeKey(
   return cipher.hash(key, encoder.encode('welcome'), satellite, parent, shared);
 }
 
-/** Seals the frames to the parent (`up`), or to the satellite. */
+/** The key for frames to the parent (`up`) or to the satellite (`down`). */
 export function frameKey(cipher: Cipher, welcome: Uint8Array, direction: 'up' | 'down'): Uint8Array {
   return cipher.hash(welcome, encoder.encode(direction));
 }

@@ -2,22 +2,21 @@ import type { MessageView } from '../../base/message-view.js';
 import type { EntryType, EntryWriter } from './entries.js';
 
 /*
- * Programs on a satellite use services of its parent as if they were there: what they ask and are told goes over the link, in TUNNEL
- * entries of u32 stream, u8 word, bytes.
+ * Programs on a satellite use the parent's services as if they were local. Their requests, responses and events cross the link in
+ * TUNNEL entries: u32 stream, u8 operation, bytes.
  */
 
-/** What an entry says about its stream. */
 export const TunnelWord = {
-  /** To the parent: u32 process, user, group, then the service's name. */
+  /** To the parent: u32 pid, uid and gid, then the service's name. */
   OPEN: 1,
   /** To the parent: a request. */
   REQUEST: 2,
-  /** Both ways: it is over. To the satellite: i32 cs_error, and why, for a person. */
+  /** In both directions: the stream is closed. To the satellite it carries an i32 cs_error and a readable reason. */
   END: 3,
-  /** To the satellite: a response, or an event. */
+  /** To the satellite: a response or an event. */
   RESPONSE: 4,
   EVENT: 5,
-  /** To the satellite: u32 bytes of requests that are handled. */
+  /** To the satellite: u32 number of request bytes that the parent has handled. */
   HANDLED: 6,
 } as const;
 export type TunnelWord = (typeof TunnelWord)[keyof typeof TunnelWord];

@@ -1,13 +1,13 @@
 const FIRST_BYTES = 256;
 const encoder = new TextEncoder();
 
-/** Writes little-endian numbers and bytes one behind the other, as far as they go. */
+/** Appends little-endian numbers and bytes to a growing buffer. */
 export class Writer {
   private whole = new Uint8Array(FIRST_BYTES);
   private data = new DataView(this.whole.buffer);
   length = 0;
 
-  /** What was written. It is good until more is written. */
+  /** A view that is valid until the next write. */
   get bytes(): Uint8Array {
     return this.whole.subarray(0, this.length);
   }
@@ -53,13 +53,13 @@ export class Writer {
     return this;
   }
 
-  /** A text of up to 255 bytes behind its length. */
+  /** Writes a u8 length and up to 255 bytes of text. */
   text(value: string): this {
     const bytes = encoder.encode(value).subarray(0, 255);
     return this.u8(bytes.length).put(bytes);
   }
 
-  /** Writes a u32 that was left out: see `length`. */
+  /** Overwrites a u32 placeholder, such as a length that was not known yet. */
   patchU32(at: number, value: number): void {
     this.data.setUint32(at, value, true);
   }

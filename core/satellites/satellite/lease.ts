@@ -1,8 +1,8 @@
 import type { Clock, Timer } from '../../base/clock.js';
 
 /**
- * How long a satellite may count on what it was told of quorum: from when it sent the last beat that a parent on a working, quorate
- * ring has answered. It is over before the cluster says that the satellite is gone.
+ * Limits how long a satellite may rely on the quorum state that it received. The lease runs from the send time of the last heartbeat
+ * that a parent on an operational, quorate ring answered. It expires before the cluster removes the satellite.
  */
 export class Lease {
   private until = -Infinity;

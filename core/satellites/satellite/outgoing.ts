@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
 import { isAfter } from '../../relay/place.js';
 
-/** What may be under way: then programs wait. One message may be longer. */
+/** Limits of unconfirmed messages, beyond which programs wait. A single message may be larger. */
 const MESSAGES_MOST = 64;
 const BYTES_MOST = 256 << 10;
 
@@ -15,30 +15,30 @@ export interface OutgoingMessage {
 }
 
 /**
- * What a satellite sends to groups, until it has come back in the ring's order: whatever becomes of parents, each message is in the order
- * once. They are numbered, and the numbers wrap around.
+ * Keeps a satellite's group messages until they come back in the ring's total order, so that each is ordered exactly once even if
+ * parents fail. Message numbers wrap around.
  */
 export class Outgoing {
   private readonly messages: OutgoingMessage[] = [];
   private bytes = 0;
   private last = 0;
-  /** How many of them the present parent has been given. */
+  /** The number of `messages` that were sent to the current parent. */
   private given = 0;
-  /** Names what the parent was told last of being heard. */
+  /** The opening from the last TAKEN entry. The parent ignores messages that carry another one. */
   private opening = 0;
   private write: ((entries: EntryWriter) => void) | undefined;
   private readonly turn: Timer;
   private waiting: (() => void)[] = [];
-  /** A parent may have been given any of those that are here. */
+  /** A parent may have received some of `messages`. */
   private wasGiven = false;
-  /** The satellite's present one. */
+  /** The satellite's current run. */
   private run = 0;
 
   constructor(clock: Clock) {
     this.turn = clock.timer(() => this.give());
   }
 
-  /** Nothing that was sent may still be on its way into the order. */
+  /** No message can still be on its way into the total order. */
   get isSettled(): boolean {
     return this.messages.length === 0 || !this.wasGiven;
   }
@@ -48,7 +48,7 @@ export class Outgoing {
     return messages.length === 0 || (messages.length < MESSAGES_MOST && bytes + length <= BYTES_MOST);
   }
 
-  /** Takes a message, as what follows its header on the ring; the parts are copied. False: too much is under way. */
+  /** Queues a copy of a message, without its ring header. Returns false if too many messages are unconfirmed. */
   send(fn: number, parts: readonly Uint8Array[], isSafe: boolean): boolean {
     const body = concat(parts);
     if (!this.hasRoom(body.length)) return false;
@@ -59,12 +59,12 @@ export class Outgoing {
     return true;
   }
 
-  /** Calls once, when something has come back. */
+  /** Calls the listener once, when a message has left the queue. */
   whenRoom(listener: () => void): void {
     this.waiting.push(listener);
   }
 
-  /** A parent speaks for this satellite from now on. Everything up to the number is in the order, and nothing behind it. */
+  /** A parent has become this satellite's proxy. Messages up to number `taken` are ordered, and no later one is. */
   open(taken: number, opening: number, write: (entries: EntryWriter) => void): void {
     this.write = write;
     this.opening = opening;
@@ -73,18 +73,18 @@ export class Outgoing {
     this.give();
   }
 
-  /** The parent is lost. */
+  /** Called when the parent is lost. */
   close(): void {
     this.write = undefined;
     this.turn.stop();
   }
 
-  /** A message is in the order. What an earlier run has sent says nothing of this one. */
+  /** Confirms a message that the ring has ordered. Messages of an earlier run are ignored. */
   cameBack(run: number, number: number): void {
     if (run === this.run) this.confirmed(number);
   }
 
-  /** Everything up to this number is in the order. */
+  /** Drops all messages up to this number. */
   private confirmed(number: number): void {
     const { messages } = this;
     let count = 0;
@@ -97,7 +97,7 @@ export class Outgoing {
     this.roomMade();
   }
 
-  /** The parent does not say this message on the ring: nobody waits for it. Gives what it was. */
+  /** Removes and returns a message that the parent refused to multicast. */
   refused(number: number): OutgoingMessage | undefined {
     const { messages } = this;
     const at = messages.findIndex((message) => message.number === number);
@@ -109,12 +109,12 @@ export class Outgoing {
     return message;
   }
 
-  /** A run begins. Programs may have sent something already. */
+  /** Starts a run. Programs may already have queued messages. */
   begin(run: number): void {
     this.run = run;
   }
 
-  /** Nobody waits for any of it any more. */
+  /** Discards all messages and listeners. */
   restart(): void {
     this.close();
     this.messages.length = 0;

@@ -15,15 +15,13 @@ import type { Place } from '../../relay/place.js';
 
 const CONNECT_MS = 1000;
 const GREETING_MS = 2000;
-/** Beats that a parent may miss. */
 const BEATS = 3;
-/** Beats that follow an answer without a promise soon, and how soon. */
+/** After an answer that does not renew the lease, the next heartbeat is sent early: this many times, after this delay. */
 const EARLY_BEATS = 10;
 const EARLY_MS = 50;
-/** A clock's reading goes over the link in microseconds. */
+/** Timestamps cross the link in microseconds. */
 const MICROSECONDS = 1000;
 
-/** What links to parents are made of. */
 export interface LinkSurroundings {
   readonly clock: Clock;
   readonly cipher: Cipher;
@@ -32,26 +30,25 @@ export interface LinkSurroundings {
   readonly key: Uint8Array;
 }
 
-/** What a parent says in one piece. */
+/** Entries from the parent that are applied atomically. */
 export interface ReceivedUnit {
   readonly place: Place;
-  /** With it the satellite has everything in the ring's order up to the place. */
+  /** The unit completes the total order up to `place`. */
   readonly isOrdered: boolean;
   readonly entries: readonly Entry[];
 }
 
-/** Who has a link. */
 export interface LinkOwner {
-  /** The parent has answered. If it takes the satellite the link waits for `begin`. */
+  /** The parent has answered the handshake. If it accepted the satellite, the link waits for `begin`. */
   welcomed(link: ParentLink, welcome: Welcome): void;
   unit(link: ParentLink, unit: ReceivedUnit): void;
-  /** The parent has answered a beat of this time. It may have promised more time. */
+  /** The parent has answered the heartbeat that was sent at `sentAt`, and may have renewed the lease. */
   answered(link: ParentLink, sentAt: number, renewed: boolean): void;
-  /** It is over, and not by `close`. */
+  /** The link has ended for a reason other than `close`. */
   ended(link: ParentLink, why: string): void;
 }
 
-/** One link of a satellite to a parent, from the connection to its end. */
+/** One connection from a satellite to a parent. */
 export class ParentLink {
   welcome: Welcome | undefined;
   private readonly own: KeyPair;
@@ -97,7 +94,7 @@ export class ParentLink {
     });
   }
 
-  /** The satellite is this parent's from now on. `first`: what it says before anything else. */
+  /** Starts using the link. `first` is sent before anything else. */
   begin(first?: EntryWriter): void {
     const { clock, cipher } = this.surroundings;
     this.reader = new FrameReader(cipher, this.queue, this.keys!.down);
@@ -107,11 +104,11 @@ export class ParentLink {
     this.beat();
   }
 
-  /** How often both sides say something. */
+  /** Sets the heartbeat interval. */
   setBeat(beatMs: number): void {
     const isSooner = beatMs < this.beatMs;
     this.beatMs = beatMs;
-    // The parent's patience is counted in beats of this length already.
+    // The parent already measures its timeout with the new interval.
     if (isSooner && this.sealer !== undefined) this.limit.start(beatMs);
   }
 
@@ -145,7 +142,7 @@ export class ParentLink {
     this.send(
       new EntryWriter().add(EntryType.BEAT, (body) => {
         writePlace(body.u16(0), this.place);
-        // Down, so that no promise is longer than it was.
+        // Rounded down, so that the lease is never extended.
         body.u64(Math.floor(now * MICROSECONDS));
       }),
     );
@@ -200,7 +197,7 @@ export class ParentLink {
 
   private beatAnswered(body: MessageView): void {
     const renewed = body.u32(4) === CsErrorCode.OK;
-    // The first answers come before all ring nodes know of this satellite.
+    // The first answers arrive before all ring nodes know of this satellite.
     if (!renewed && this.early++ < EARLY_BEATS) this.limit.start(EARLY_MS);
     this.owner.answered(this, Number(body.u64(8)) / MICROSECONDS, renewed);
   }

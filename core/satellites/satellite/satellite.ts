@@ -31,48 +31,47 @@ import type { Outgoing } from './outgoing.js';
 import { Search } from './search.js';
 import type { Refusal } from './search.js';
 
-/** Between two rounds of greetings, each in vain: the first pause and the longest. */
+/** Initial and maximum backoff between failed search rounds. */
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 5000;
-/** How often a satellite of a parent without quorum looks for a better one. */
+/** Interval at which a satellite of an inquorate parent searches for a quorate one. */
 const BETTER_MS = 10_000;
-/** The same while a parent waits for its satellites to go. */
+/** The same interval while the parent waits for its satellites to move. */
 const HURRY_MS = 250;
-/** After so many rounds in which no parent knew the place none does. */
+/** After this many rounds in which no parent could resume from the satellite's position, the satellite restarts its groups. */
 const UNKNOWN_ROUNDS = 3;
-/** Longest wait for the last word to leave. */
+/** Maximum time to wait for BYE to be sent. */
 const FAREWELL_MS = 500;
 
 export type SatelliteState = 'seeking' | 'live' | 'moving' | 'leaving';
 
-/** Where a satellite is. */
 export interface Whereabouts {
   readonly state: SatelliteState;
-  /** Its parent's node id, or that of its last one; 0: none yet. */
+  /** Node id of the current or last parent, or 0 if there has been none. */
   readonly parent: number;
   readonly address: string;
 }
 
-/** What a satellite learns of the cluster. */
+/** Receives the cluster's state and events from the link. */
 export interface SatelliteListener {
-  /** The ring's members and quorum. `quorate` is what programs may count on. */
+  /** The ring's members and quorum state. `quorate` also accounts for the lease, so programs may rely on it. */
   cluster(ringId: RingId, members: readonly number[], word: QuorumWord, quorate: boolean): void;
-  /** Keys that have changed; `anew`: all there are. */
+  /** Changed keys. With `anew`, the complete set of keys. */
   keys(news: readonly KeyNews[], anew: boolean): void;
   moved(whereabouts: Whereabouts): void;
-  /** Entries about groups, in the ring's order: all of a unit, or none. Missing: its programs can be in no group. */
+  /** All group entries of one unit, in total order. Omitted if the satellite's programs cannot join groups. */
   ordered?(entries: readonly Entry[]): void;
-  /** The groups that it is in. */
+  /** The names of the groups that the satellite is in. */
   groups?(): readonly Uint8Array[];
-  /** What a service of the parent says to a program. */
+  /** A service of the parent has sent something to a program. */
   tunnelled?(entry: TunnelEntry): void;
-  /** The parent is another one now, or there is none. */
+  /** The parent has changed or is lost. */
   parentLost?(): void;
-  /** Whether programs would notice if the satellite went to another parent. */
+  /** Whether programs would notice a move to another parent. */
   isBound?(): boolean;
-  /** The parent does not say this on the ring. */
+  /** The parent refused to multicast this message. */
   refused?(number: number, why: string): void;
-  /** What groups went through is lost, or the cluster has given this satellite up: its programs' connections end. */
+  /** Group history is lost, or the cluster has removed this satellite. Its programs must be disconnected. */
   restarted?(why: string): void;
 }
 
@@ -80,20 +79,20 @@ export interface SatelliteOptions extends LinkSurroundings {
   readonly entropy: Entropy;
   readonly log: Logger;
   readonly name: string;
-  /** Names this life of the satellite: higher than that of any before. Asked for at the start. */
+  /** Returns a new incarnation number, higher than all earlier ones. */
   readonly run: () => number;
-  /** Ring nodes to begin with; one that answers tells of the others. */
+  /** Seed addresses of ring nodes. A node that answers reports the other parents. */
   readonly parents: () => readonly StreamAddress[];
-  /** Their order counts, and not how many satellites they have. */
+  /** Try `parents` in the configured order instead of by load. */
   readonly prefers?: () => boolean;
   readonly listener: SatelliteListener;
-  /** What it sends to groups; missing if its programs can be in none. */
+  /** The queue of group messages. Omitted if the satellite's programs cannot join groups. */
   readonly outgoing?: Outgoing;
 }
 
 type Answered = (error: number, data: Uint8Array) => void;
 
-/** A node outside the ring: always linked to one parent, or looking for the next. */
+/** A node outside the ring. It is always either linked to one parent or searching for the next. */
 export class Satellite implements LinkOwner {
   private readonly lease: Lease;
   private readonly pause: Timer;
@@ -104,15 +103,15 @@ export class Satellite implements LinkOwner {
   private run = 0;
   private links = 0;
   private rounds = 0;
-  /** Rounds in a row in which no parent knew the place. */
+  /** Consecutive rounds in which no parent could resume from the satellite's position. */
   private unknown = 0;
-  /** Until then a better parent may be there at any moment. */
+  /** Until this time a better parent may appear at any moment, so searches are repeated quickly. */
   private hurriesUntil = -Infinity;
   private wish: Wish = Wish.QUORATE;
   private others: readonly ParentInfo[] = [];
   private wanted = 0;
   private place: Place = NOWHERE;
-  /** How far it has the ring's order. */
+  /** The satellite's position in the total order. */
   private orderedTo: Place = NOWHERE;
   private members: readonly number[] = [];
   private word: QuorumWord | undefined;
@@ -133,7 +132,7 @@ export class Satellite implements LinkOwner {
     return this.where;
   }
 
-  /** Whether programs may count on quorum. */
+  /** Whether programs may rely on quorum. */
   get quorate(): boolean {
     return this.word?.quorate === true && this.lease.holds;
   }
@@ -144,7 +143,7 @@ export class Satellite implements LinkOwner {
     this.seek();
   }
 
-  /** Asks the parent. Without one the answer is ERR_TRY_AGAIN, at once. */
+  /** Queries the parent. Without a parent, the answer is ERR_TRY_AGAIN at once. */
   ask(question: number, what: Uint8Array, answered: Answered): void {
     if (this.link === undefined) return answered(CsErrorCode.ERR_TRY_AGAIN, NOTHING);
     const call = ++this.calls;
@@ -152,14 +151,14 @@ export class Satellite implements LinkOwner {
     this.link.send(new EntryWriter().add(EntryType.ASK, (body) => body.u32(call).u8(question).put(what)));
   }
 
-  /** Says something to a service of the parent; false: there is none. */
+  /** Sends an entry to a service of the parent. Returns false if there is no parent. */
   tunnel(entry: TunnelEntry): boolean {
     if (this.link === undefined) return false;
     this.link.send(writeTunnel(new EntryWriter(), EntryType.TUNNEL_UP, entry));
     return true;
   }
 
-  /** Leaves the cluster: it need not wait to know that this satellite is gone. */
+  /** Leaves gracefully, so that the cluster need not wait for a timeout. */
   leave(gone: () => void): void {
     this.gone = gone;
     this.search?.stop();
@@ -171,7 +170,7 @@ export class Satellite implements LinkOwner {
     this.farewell.start(FAREWELL_MS);
   }
 
-  /** Ends without a word. */
+  /** Stops without notifying the parent. */
   stop(): void {
     for (const timer of [this.pause, this.better, this.farewell]) timer.stop();
     this.lease.stop();
@@ -184,10 +183,10 @@ export class Satellite implements LinkOwner {
     gone?.();
   }
 
-  // The link's owner
+  // LinkOwner
 
   welcomed(): void {
-    // The search has seen to that.
+    // The search has already handled the WELCOME.
   }
 
   unit(link: ParentLink, { place, isOrdered, entries }: ReceivedUnit): void {
@@ -224,11 +223,11 @@ export class Satellite implements LinkOwner {
     if (this.gone !== undefined) return this.stop();
     this.options.log.log('notice', `the link to node ${this.where.parent} is lost: ${why}; looking for another parent`);
     this.move('seeking');
-    // A search for a better one goes on as the search for any.
+    // A running search for a better parent continues as the search for any parent.
     if (this.search === undefined) this.seek();
   }
 
-  // Its own
+  // Internals
 
   private parentLost(): void {
     this.link = undefined;
@@ -263,7 +262,7 @@ export class Satellite implements LinkOwner {
     } else if (type === EntryType.REFUSED) {
       this.options.listener.refused?.(body.u32(0), decoder.decode(body.subarray(4, body.length - 4)));
     } else if (type === EntryType.GIVEN_UP) this.restart('the cluster had given it up');
-    // What a newer parent says besides, this version does without.
+    // Unknown entry types come from a newer parent and are ignored.
   }
 
   private keysCame(keys: readonly KeyNews[], anew: boolean): void {
@@ -288,7 +287,7 @@ export class Satellite implements LinkOwner {
     this.begin((refusals) => this.roundFailed(refusals));
   }
 
-  /** Another parent is wanted while there is one. */
+  /** Searches for another parent while keeping the current one. */
   private seekBetter(): void {
     if (this.search !== undefined) return;
     this.wish = Wish.QUORATE;
@@ -303,7 +302,7 @@ export class Satellite implements LinkOwner {
           `the parent that this satellite was asked to go to is none for it: ${why}`,
         );
       }
-      // Its own parent serves nobody, and the part of the cluster that serves has another history.
+      // The current parent is inquorate, and the quorate partition has a different history.
       if (this.word?.quorate === false && this.isForgotten(refusals)) {
         return this.restart('the quorate part of the cluster has gone on without this satellite');
       }
@@ -355,13 +354,13 @@ export class Satellite implements LinkOwner {
     this.options.listener.moved(this.where);
   }
 
-  /** Its programs are in groups, or may be soon: it has to have everything behind its place. */
+  /** Programs are in groups, or may be soon, so the satellite needs everything after its position. */
   private get resumes(): boolean {
     const { listener, outgoing } = this.options;
     return (listener.groups?.().length ?? 0) > 0 || outgoing?.isSettled === false;
   }
 
-  /** Says in which groups the satellite is, and where it goes on. */
+  /** The FOLLOW entry: the satellite's groups and the position to resume from. */
   private follow(): EntryWriter | undefined {
     const groups = this.options.listener.groups?.();
     if (groups === undefined) return undefined;
@@ -372,7 +371,7 @@ export class Satellite implements LinkOwner {
     });
   }
 
-  /** What this satellite has seen is worth nothing any more. */
+  /** Discards the group history and starts a new run. */
   private restart(why: string): void {
     const { listener, outgoing, log, run } = this.options;
     log.log('warning', `programs that are in groups are disconnected, as ${why}; they may connect again`);
@@ -385,19 +384,19 @@ export class Satellite implements LinkOwner {
     this.link.close();
     this.parentLost();
     this.move('seeking');
-    // A search that goes on has greeted in the name of the run before.
+    // A running search has used the previous run in its handshakes.
     this.seek();
   }
 
   /**
-   * The parents that serve do not know the place, and others had time to answer. Without a parent one that is not quorate yet is waited
-   * for; who has such a one knows what that side is worth.
+   * Whether no serving parent can resume from the satellite's position, after the others had time to answer. A satellite without a
+   * parent waits for nodes that are not quorate yet. A satellite with an inquorate parent does not wait for that partition.
    */
   private isForgotten(refusals: readonly Refusal[]): boolean {
     const answers = refusals.map(({ answer }) => answer);
     const mayWait = this.link === undefined && answers.includes(Answer.NOT_QUORATE);
     const isUnknown = answers.includes(Answer.UNKNOWN_PLACE) && !mayWait;
-    // The next round asks those too: it counts.
+    // The next round asks the inquorate nodes too, so only that round is counted.
     if (!mayWait) this.unknown = isUnknown ? this.unknown + 1 : 0;
     return isUnknown && (this.unknown >= UNKNOWN_ROUNDS || answers.every((answer) => answer === Answer.UNKNOWN_PLACE));
   }
@@ -413,14 +412,14 @@ export class Satellite implements LinkOwner {
         this.options.log.log('warning', `${address.host} port ${address.port} is no parent for this satellite: ${why}`);
       }
     }
-    // Better one without quorum than none.
+    // An inquorate parent is better than none.
     const hasOther = refusals.some(({ answer }) => answer === Answer.NOT_QUORATE || answer === Answer.FULL);
     this.wish = wasQuorate && hasOther ? Wish.ANY : Wish.QUORATE;
     const longest = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(this.rounds - 1, 10));
     this.pause.start(this.wish === Wish.ANY ? 0 : longest / 2 + this.options.entropy.below(Math.ceil(longest / 2)));
   }
 
-  /** The parent that was named, or those known by their load and those of the configuration in any order. */
+  /** The requested parent, if any. Otherwise known parents by load and configured ones in random order, unless `prefers` is set. */
   private candidates(): StreamAddress[] {
     const { entropy, parents } = this.options;
     const mixed = <T>(list: readonly T[]): T[] =>
@@ -458,7 +457,7 @@ export class Satellite implements LinkOwner {
 const NOTHING = new Uint8Array(0);
 const decoder = new TextDecoder();
 
-/** `address:port`, an IPv6 address in brackets or not; undefined if it is none. */
+/** Parses `address:port`. Brackets around an IPv6 address are optional. Returns undefined for invalid text. */
 export function addressOf(text: string): StreamAddress | undefined {
   const [, host, port] = /^\[?(.+?)\]?:(\d{1,5})$/.exec(text) ?? [];
   return host === undefined || Number(port) > 65_535 ? undefined : { host, port: Number(port) };

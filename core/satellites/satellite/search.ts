@@ -4,10 +4,10 @@ import { Answer, isTaken } from '../link/greeting.js';
 import type { Welcome } from '../link/greeting.js';
 import type { LinkOwner, ParentLink } from './parent-link.js';
 
-/** The next parent is tried beside one that has not answered for as long. */
+/** If a parent has not answered after this time, the next one is tried in parallel. */
 const BESIDE_MS = 300;
 
-/** Why a parent did not take the satellite: its answer, or what became of the connection. */
+/** Why a parent did not accept the satellite: its answer, or a connection error. */
 export interface Refusal {
   readonly address: StreamAddress;
   readonly answer?: Answer;
@@ -29,14 +29,14 @@ export interface SearchOptions {
   readonly clock: Clock;
   readonly addresses: readonly StreamAddress[];
   readonly open: (address: StreamAddress, owner: LinkOwner) => ParentLink;
-  /** This parent takes the satellite: its link waits for an owner, and to begin. */
+  /** A parent has accepted the satellite. The link waits for a new owner and for `begin`. */
   readonly found: (link: ParentLink) => void;
   readonly failed: (refusals: readonly Refusal[]) => void;
-  /** A parent has told of the others. */
+  /** A parent has reported the list of parents. */
   readonly told: (welcome: Welcome) => void;
 }
 
-/** One round of greetings, until a parent takes the satellite or none does. */
+/** One round of handshakes, which ends when a parent accepts the satellite or all have refused. */
 export class Search implements LinkOwner {
   private readonly waiting: StreamAddress[];
   private readonly links = new Set<ParentLink>();
@@ -47,7 +47,7 @@ export class Search implements LinkOwner {
   constructor(private readonly options: SearchOptions) {
     this.waiting = [...options.addresses];
     this.beside = options.clock.timer(() => this.next());
-    // On a turn of its own, so that whoever searches has the search before it is over.
+    // Deferred, so that the caller holds the search before it can end.
     this.beside.start(0);
   }
 
@@ -72,11 +72,11 @@ export class Search implements LinkOwner {
   }
 
   unit(): void {
-    // Nothing comes before the link begins.
+    // No unit arrives before the link begins.
   }
 
   answered(): void {
-    // The same.
+    // No heartbeat is sent before the link begins.
   }
 
   private refused(link: ParentLink, refusal: Omit<Refusal, 'address'>): void {

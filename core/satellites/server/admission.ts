@@ -1,21 +1,21 @@
 import type { Clock } from '../../base/clock.js';
 
-/** Greetings at a time. */
+/** Concurrent handshakes. */
 const GREETINGS_MOST = 64;
-/** Greetings a second from one address, and as many at once. */
+/** Handshakes per second from one address. This is also the burst size. */
 const PER_SECOND = 10;
-/** Addresses that are remembered before those that were quiet are forgotten. */
+/** When this many addresses are tracked, idle ones are dropped. */
 const ADDRESSES_MOST = 10_000;
 
-/** Keeps strangers from taking the time that satellites need: whoever connects is one until his key is proven. */
+/** Rate-limits handshakes, so that unauthenticated peers cannot starve satellites. */
 export class Admission {
-  /** By address: when it has used up its allowance, in milliseconds. */
+  /** By address: the time in milliseconds until which its allowance is used up. */
   private readonly busyUntil = new Map<string, number>();
   private greeting = 0;
 
   constructor(private readonly clock: Clock) {}
 
-  /** Whether somebody may greet now; `done` follows. */
+  /** Whether a handshake may start now. If so, the caller must call `done` later. */
   begin(address: string): boolean {
     const now = this.clock.now();
     const busyUntil = Math.max(now, this.busyUntil.get(address) ?? now) + 1000 / PER_SECOND;
@@ -32,7 +32,7 @@ export class Admission {
 
   private forgetQuiet(now: number): void {
     for (const [address, until] of this.busyUntil) if (until <= now) this.busyUntil.delete(address);
-    // An attack from everywhere: the oldest go.
+    // Under a distributed attack no address is idle, so the oldest are dropped.
     for (const address of this.busyUntil.keys()) {
       if (this.busyUntil.size < ADDRESSES_MOST) break;
       this.busyUntil.delete(address);

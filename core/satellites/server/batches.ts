@@ -2,18 +2,18 @@ import type { Feed, Sealed } from './feed.js';
 import type { OrderReader, Reading } from './order-reader.js';
 import type { Session } from './session.js';
 
-/** Less is sealed for each satellite sooner than it could be told how to read the feed. */
+/** Smaller units are cheaper to encrypt per satellite than to announce on the feed. */
 const SEALED_ONCE_BYTES = 2048;
-/** Satellites that catch up are each at a place of its own: not all that they read is kept. */
+/** Satellites that catch up are each at a different position, so the cache is bounded. */
 const KEPT_MOST = 256;
 
-/** Of one round of writes: satellites at the same place and in the same groups get the same bytes, which are made and sealed once. */
+/** Cache for one round of writes. Satellites with the same position and groups get the same bytes, built and encrypted once. */
 export class Batches {
   private readonly byStart = new Map<string, { readonly reading: Reading; sealed?: Sealed }>();
 
   constructor(private readonly feed: Feed) {}
 
-  /** Sends a satellite its next unit. False: there is nothing for it. */
+  /** Sends a satellite its next unit. Returns false if there is none. */
   sendNext(session: Session, order: OrderReader): boolean {
     if (order.isAtEnd) return false;
     const { start } = order;

@@ -4,21 +4,21 @@ import { FrameSealer } from '../link/frames.js';
 import type { Session } from './session.js';
 import type { Unit } from './news.js';
 
-/** Frames under the feed's present key, and the number of the first. */
+/** Frames encrypted with the feed's current key, and the number of the first. */
 export interface Sealed {
   readonly frames: readonly Uint8Array[];
   readonly first: number;
 }
 
 /**
- * What many satellites are told alike, sealed once. News are written to everybody who keeps up. Who does not is left out, so that nothing is
- * queued for him but what his socket has, and gets a whole picture when he has read that.
+ * Data that many satellites receive alike, encrypted once. Updates go to every satellite that keeps up. A slow satellite is skipped,
+ * so that nothing is queued for it beyond its socket buffer, and gets a full snapshot once that buffer has drained.
  */
 export class Feed {
   readonly readers = new Set<Session>();
   private number = 0;
   private sealer: FrameSealer;
-  /** The frame that each satellite expects next under the present key. */
+  /** The number of the frame that each satellite expects next under the current key. */
   private expected = new WeakMap<Session, number>();
 
   constructor(
@@ -28,16 +28,16 @@ export class Feed {
     this.sealer = this.newSealer();
   }
 
-  /** Another key from now on: whoever reads on is told of it under his own. */
+  /** Rotates the key. Each reader receives the new key encrypted with its own link key. */
   rekey(): void {
     this.number++;
     this.sealer = this.newSealer();
     this.expected = new WeakMap();
-    // At once: until then they take what is sealed with the old one.
+    // Announced at once, because readers accept frames under the old key until then.
     for (const reader of this.readers) this.announce(reader, this.emptyUnit(), this.sealer.count);
   }
 
-  /** Sends the whole picture; news follow. */
+  /** Sends a full snapshot and subscribes the satellite to updates. */
   admit(session: Session, picture: Unit): void {
     this.announce(session, picture, this.sealer.count);
     this.readers.add(session);
@@ -52,7 +52,7 @@ export class Feed {
     }
   }
 
-  /** Seals what the satellites of some groups go through, for `tellBatch`. */
+  /** Encrypts group entries for `sendBatch`. */
   sealBatch(bodies: readonly Uint8Array[]): Sealed {
     return this.seal(bodies, true);
   }
@@ -68,13 +68,13 @@ export class Feed {
   }
 
   private write(session: Session, { frames, first }: Sealed): void {
-    // What was sealed in between was for others.
+    // The frames in between went to other satellites.
     if (this.expected.get(session) !== first) this.announce(session, this.emptyUnit(), first);
     for (const frame of frames) session.stream.write(frame);
     this.expected.set(session, first + frames.length);
   }
 
-  /** The unit tells its reader how to read what follows of the feed. */
+  /** Sends a unit with the key and the next frame number of the feed. */
   private announce(session: Session, unit: Unit, next: number): void {
     session.send(unit.feed(this.number, this.sealer.key, next));
     this.expected.set(session, next);

@@ -13,21 +13,21 @@ import { isAmong } from './messages.js';
 import type { ServerRules } from './messages.js';
 import { Session } from './session.js';
 
-/** A greeting, from the connection to the first frame of a satellite that reads, takes no longer. */
+/** Timeout from the connection to the satellite's first frame. */
 const GREETING_MS = 2000;
 
 export interface GreeterOptions {
   readonly clock: Clock;
   readonly cipher: Cipher;
   rules(): ServerRules;
-  /** What a satellite that has proven its key is answered. */
+  /** Decides the reply to an authenticated satellite. */
   answer(nodeId: number, hello: Hello): Welcome;
-  /** It reads: its link begins, with this frame. What came behind it is in the session's queue. */
+  /** The link starts with this frame. Later bytes are in the session's queue. */
   begun(session: Session, frame: MessageView): StreamListener;
   warn(text: string): void;
 }
 
-/** Lets satellites in, and keeps strangers out at the least cost. */
+/** Accepts satellites, and rejects unauthenticated peers as cheaply as possible. */
 export class Greeter {
   private readonly admission: Admission;
   private strangers = 0;
@@ -36,7 +36,7 @@ export class Greeter {
     this.admission = new Admission(options.clock);
   }
 
-  /** Somebody has connected. */
+  /** Handles a new connection. */
   taken(stream: Stream): StreamListener | undefined {
     const { address } = stream;
     if (!this.admission.begin(address)) {
@@ -54,7 +54,7 @@ export class Greeter {
   }
 }
 
-/** One greeting; when it is over the link's own listener takes its place. */
+/** One handshake. Afterwards it forwards the stream's events to the link's listener. */
 class Greeting implements StreamListener {
   private readonly queue = new ByteQueue();
   private readonly limit: Timer;
@@ -111,7 +111,7 @@ class Greeting implements StreamListener {
     this.session = new Session(cipher, link, resumes, printable(hello.name), this.stream, this.queue, welcome.keys);
   }
 
-  /** Only who has read the WELCOME can write one. */
+  /** Only a peer that has decrypted the WELCOME can produce a valid frame. */
   private firstFrame(session: Session): void {
     const frame = session.reader.next();
     if (frame === undefined) return;

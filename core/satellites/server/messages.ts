@@ -6,64 +6,60 @@ import type { TunnelEntry } from '../link/tunnel-entries.js';
 import type { Place } from '../../relay/place.js';
 import type { OrderChunk } from '../../relay/order-log.js';
 
-/*
- * What the ring's side of a parent and the server of its satellites say to each other. Plain data: the server may run on a thread of
- * its own.
- */
+/* Messages between a parent's engine and its satellite server. They are plain data, because the server may run on its own thread. */
 
-/** A link of a satellite: its run and its number name it in the whole cluster, and the higher one counts. */
+/** Identifies a satellite's link across the cluster. The link with the higher run and number supersedes the others. */
 export interface LinkName {
   readonly nodeId: number;
   readonly run: number;
   readonly link: number;
 }
 
-/** Whether a link of a satellite came after another of the same. */
+/** Compares two links of the same satellite. */
 export function isNewer(a: Omit<LinkName, 'nodeId'>, b: Omit<LinkName, 'nodeId'>): boolean {
   return a.run > b.run || (a.run === b.run && a.link > b.link);
 }
 
-/** What the ring's last synchronization and its quorum provider came to. */
+/** The membership of the last synchronization, and the quorum state. */
 export interface ClusterPicture {
   readonly ringId: RingId;
   readonly members: readonly number[];
   readonly quorum: QuorumWord;
 }
 
-/** Times in milliseconds. */
 export interface LinkTimes {
-  /** The ring's token time-out. */
+  /** The ring's token timeout. */
   readonly tokenMs: number;
   readonly beatMs: number;
-  /** From when a satellite sent what was answered: as long its programs may count on quorum. */
+  /** Programs may rely on quorum for this long after the satellite sent a heartbeat that was answered. */
   readonly leaseMs: number;
-  /** From when a satellite was lost until the cluster says that it is gone. */
+  /** Time from the loss of a satellite until the cluster removes it. */
   readonly goneMs: number;
 }
 
 export type ServerOrder =
-  /** The ring works and is quorate at this moment, or is not. Told again and again: an old word counts for nothing. */
+  /** Whether the ring is operational and quorate right now. It is repeated, because each pulse expires. */
   | { readonly kind: 'pulse'; readonly serves: boolean }
   | { readonly kind: 'picture'; readonly picture: ClusterPicture }
-  /** Keys of the map that have changed; `anew`: all there are. */
+  /** Changed cmap keys. With `anew`, the complete set of keys. */
   | { readonly kind: 'keys'; readonly news: readonly KeyNews[]; readonly anew: boolean }
   | { readonly kind: 'times'; readonly times: LinkTimes }
   | { readonly kind: 'parents'; readonly parents: readonly ParentInfo[] }
-  /** What the ring has ordered, as far as all its members have it. */
+  /** Ordered entries that all ring members have received. */
   | { readonly kind: 'ordered'; readonly chunk: OrderChunk }
-  /** Nothing that satellites would be told has come since, up to this place. */
+  /** The order has advanced to this position with no entries for satellites. */
   | { readonly kind: 'passed'; readonly place: Place }
-  /** This node speaks for the satellite, of which everything up to a number is in the order. */
+  /** This node is now the satellite's proxy. The satellite's messages up to `number` are ordered. */
   | { readonly kind: 'taken'; readonly link: LinkName; readonly number: number; readonly opening: number }
-  /** What the satellite sent with this number is not said on the ring. */
+  /** The satellite's message with this number will not be multicast. */
   | { readonly kind: 'refused'; readonly link: LinkName; readonly number: number; readonly why: string }
-  /** The cluster has given the satellite up before it came back. */
+  /** The cluster removed the satellite before it reconnected. */
   | { readonly kind: 'givenUp'; readonly link: LinkName }
-  /** All ring nodes know that the satellite is here. */
+  /** All ring nodes know that the satellite is attached here. */
   | { readonly kind: 'attached'; readonly link: LinkName }
-  /** These satellites are to go to other ring nodes. */
+  /** These satellites must move to other ring nodes. */
   | { readonly kind: 'move'; readonly moves: readonly { readonly satellite: number; readonly to: number }[] }
-  /** The satellite has a newer link elsewhere. */
+  /** The satellite has a newer link to another parent. */
   | { readonly kind: 'superseded'; readonly nodeId: number; readonly by: Omit<LinkName, 'nodeId'> }
   | { readonly kind: 'forgotten'; readonly nodeId: number }
   | {
@@ -74,37 +70,37 @@ export type ServerOrder =
       readonly data: Uint8Array;
     }
   | { readonly kind: 'tunnel'; readonly link: LinkName; readonly entry: TunnelEntry }
-  /** The node leaves the ring. */
+  /** The node is leaving the ring. */
   | { readonly kind: 'leave' };
 
-/** A message for a group, as a satellite has sent it. */
+/** A group message from a satellite. */
 export interface SentMessage {
   readonly link: LinkName;
-  /** Counts the satellite's messages. */
+  /** The satellite's sequence number for the message. */
   readonly number: number;
-  /** With which `taken` it was sent. */
+  /** The opening of the `taken` order under which the message was sent. */
   readonly opening: number;
   readonly fn: number;
   readonly isSafe: boolean;
-  /** What follows the header on the ring. */
+  /** The ring message without its header. */
   readonly body: Uint8Array;
 }
 
 export type ServerReport =
-  /** The server has begun, and knows nothing yet. */
+  /** The server has started and has no state yet. */
   | { readonly kind: 'ready' }
   | {
       readonly kind: 'attach';
       readonly link: LinkName;
       readonly name: string;
       readonly address: string;
-      /** It goes on where another link of the same run ended: its programs are in groups. */
+      /** The satellite has programs in groups, and resumes where an earlier link of the same run ended. */
       readonly resumes: boolean;
     }
-  /** Satellites know of this ring now, or are about to: those that could had gone elsewhere if it is not quorate. */
+  /** Satellites know of this ring, or are about to. If it is inquorate, those that could move have moved. */
   | { readonly kind: 'settled'; readonly ringId: RingId }
   | ({ readonly kind: 'send' } & SentMessage)
-  /** `silentMs` ago it was heard last; `polite`: it has said that it leaves the cluster. */
+  /** `silentMs`: time since the satellite's last frame. `polite`: the satellite left the cluster gracefully. */
   | { readonly kind: 'detach'; readonly link: LinkName; readonly silentMs: number; readonly polite: boolean }
   | {
       readonly kind: 'ask';
@@ -119,7 +115,7 @@ export type ServerReport =
 /** A range of node ids. */
 export type NodeIds = readonly [first: number, last: number];
 
-/** `1001`, or the first and last of several: `1001-1100`. Undefined if it is neither. */
+/** Parses one id (`1001`) or a range (`1001-1100`). Returns undefined for invalid text. */
 export function parseNodeIds(text: string): NodeIds | undefined {
   const [, from, to = from] = /^(\d{1,10})(?:-(\d{1,10}))?$/.exec(text) ?? [];
   const range: NodeIds = [Number(from), Number(to)];
@@ -130,25 +126,25 @@ export function isAmong(ranges: readonly NodeIds[], nodeId: number): boolean {
   return ranges.some(([first, last]) => nodeId >= first && nodeId <= last);
 }
 
-/** Who may be a satellite of this parent, and how many. */
+/** Admission rules and limits of a parent. */
 export interface ServerRules {
-  /** The key that satellites' keys come from. */
+  /** The key from which satellite keys are derived. */
   readonly master: Uint8Array;
   readonly nodeIds: readonly NodeIds[];
   readonly refused: readonly NodeIds[];
   readonly limit: number;
-  /** Bytes of the ring's order that are kept for satellites; 64 MiB if missing. */
+  /** Bytes of the total order that are retained for satellites. The default is 64 MiB. */
   readonly tail?: number;
 }
 
-/** What a ring node provides to its engine: the server of its satellites, beside the ring. */
+/** The satellite server, as a ring node provides it to the engine. */
 export interface SatelliteLinks {
-  /** Begins to serve. Returns at once; the first report is `ready`. */
+  /** Starts the server and returns at once. The first report is `ready`. */
   open(listener: (report: ServerReport) => void): SatelliteLinksPort;
 }
 
 export interface SatelliteLinksPort {
   order(order: ServerOrder): void;
-  /** The node has left: satellites may take a moment to go elsewhere. */
+  /** The node has left the ring. Satellites may need a moment to move to other parents. */
   close(): void;
 }

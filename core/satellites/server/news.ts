@@ -4,10 +4,10 @@ import type { KeyNews, MoveReason } from '../link/entries.js';
 import { beginOf } from '../../relay/place.js';
 import type { ClusterPicture, LinkTimes } from './messages.js';
 
-/** cmap's type of a u32. */
+/** The cmap value type of a u32. */
 const U32 = 6;
 
-/** Entries to satellites, over as many frames as they need: one unit, which is applied whole or not at all. */
+/** Entries for satellites that are applied atomically. A unit may span several frames. */
 export class Unit {
   private readonly frames: EntryWriter[] = [];
   private keysOpen: KeyNews[] = [];
@@ -20,12 +20,11 @@ export class Unit {
     return this.frames.length === 1 && this.frames[0]!.length === UNIT_HEAD;
   }
 
-  /** The bodies of its frames. */
   get bodies(): Uint8Array[] {
     return this.frames.map((frame, i) => (i < this.frames.length - 1 ? frame.goesOn() : frame).bytes);
   }
 
-  /** The ring's members, and quorum. */
+  /** Adds the ring's members and quorum state. */
   cluster(): this {
     const { members, quorum } = this.picture;
     this.last.add(EntryType.RING, (body) => body.u32s(members));
@@ -33,7 +32,7 @@ export class Unit {
     return this;
   }
 
-  /** `anew`: what was told of keys before counts for nothing. */
+  /** With `anew`, these keys replace all that were sent before. */
   keys(news: Iterable<KeyNews>, anew = false): this {
     let bytes = 0;
     let first = anew;
@@ -55,13 +54,13 @@ export class Unit {
     return this;
   }
 
-  /** Frames of a feed follow, sealed with this key from this number on. */
+  /** Announces that feed frames follow, encrypted with this key and starting at number `count`. */
   feed(number: number, key: Uint8Array, count: number): this {
     this.last.add(EntryType.FEED, (body) => body.u32(number).put(key).u64(count));
     return this;
   }
 
-  /** Its readers should look for another parent. */
+  /** Asks the readers to search for another parent. */
   move(reason: MoveReason): this {
     writeMove(this.last, reason);
     return this;
@@ -76,12 +75,12 @@ export class Unit {
   }
 }
 
-/** `to`: a ring node and where satellites connect to it; 0: any. */
+/** `to` and `address` name the new parent. 0 means any parent. */
 export function writeMove(unit: EntryWriter, reason: MoveReason, to = 0, address = ''): void {
   unit.add(EntryType.MOVE, (body) => body.u8(reason).u32(to).text(address));
 }
 
-/** The times of links as keys, for satellites. */
+/** The link timeouts as cmap keys for satellites. */
 export function timeKeys({ beatMs, leaseMs, goneMs }: LinkTimes): KeyNews[] {
   const times = { beat: beatMs, lease: leaseMs, gone: goneMs };
   return Object.entries(times).map(([name, ms]) => ({

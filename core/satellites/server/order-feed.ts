@@ -11,13 +11,13 @@ import { OrderReader, indexed } from './order-reader.js';
 import type { LoggedChunk } from './order-reader.js';
 import type { Session } from './session.js';
 
-/** Gives satellites what their groups go through, each at its own pace: nothing is queued for one but what its socket has. */
+/** Sends each satellite the entries of its groups at its own pace. Nothing is queued for a satellite beyond its socket buffer. */
 export class OrderFeed {
   private readonly log: OrderLog<LoggedChunk>;
-  /** Satellites get nothing: they are to find a better parent first. */
+  /** Delivery is paused while satellites search for a quorate parent. */
   isHeld = false;
 
-  /** @param tail bytes of the order that are kept for satellites that come or are slow */
+  /** @param tail bytes of the total order that are retained for slow or reconnecting satellites */
   constructor(
     tail: number,
     private readonly feed: Feed,
@@ -25,12 +25,11 @@ export class OrderFeed {
     this.log = new OrderLog(tail);
   }
 
-  /** Whether the order is known here at all. */
   get hasBegun(): boolean {
     return this.log.place !== undefined;
   }
 
-  /** Whether a satellite can go on here that has everything up to a place. */
+  /** Whether a satellite that has everything up to `place` can resume here. */
   knows(place: Place, satellite: number): boolean {
     return this.log.find(place, satellite) !== undefined;
   }
@@ -43,7 +42,7 @@ export class OrderFeed {
     this.log.passed(place);
   }
 
-  /** The satellite says in which groups it is, and where. False: it cannot go on from there. */
+  /** Handles a FOLLOW entry. Returns false if the satellite cannot resume from its position. */
   follow(session: Session, body: MessageView): boolean {
     const { log } = this;
     const asked = readPlace(body, 0);
@@ -56,12 +55,12 @@ export class OrderFeed {
     if (next === undefined) return false;
     session.order = new OrderReader(log, session.link.nodeId, next, place, groups);
     this.tell(session);
-    // At once: without a place it could go on nowhere if this link were lost.
+    // Sent at once: without a position, the satellite could not resume anywhere if this link were lost.
     this.sendPlace(session);
     return true;
   }
 
-  /** Gives a satellite what it can take. False: what it lacks is not known here. */
+  /** Sends as much as the satellite can take. Returns false if the log lacks entries that it needs. */
   tell(session: Session, batches = new Batches(this.feed)): boolean {
     const { order } = session;
     if (order === undefined || this.isHeld) return true;
@@ -72,7 +71,7 @@ export class OrderFeed {
     return true;
   }
 
-  /** A satellite that hears nothing of its groups for long has a fresh place nevertheless. */
+  /** Keeps a satellite's position current while its groups are idle. */
   tellPlace(session: Session): void {
     if (session.stream.unsent === 0) this.sendPlace(session);
   }

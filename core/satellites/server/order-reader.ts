@@ -7,19 +7,19 @@ import { firstBehind } from '../../relay/order-log.js';
 import type { OrderChunk, OrderLog } from '../../relay/order-log.js';
 import { audienceOf } from '../link/group-entries.js';
 
-/** A chunk with what readers choose by. */
+/** A chunk with the index by which readers filter its entries. */
 export interface LoggedChunk extends OrderChunk {
-  /** The group that each entry is about; empty: it is for all. */
+  /** The group of each entry. Empty means all groups. */
   readonly groups: readonly string[];
-  /** The satellite that each entry is for; 0: for all that are in the group. */
+  /** The recipient of each entry. 0 means all satellites in the group. */
   readonly satellites: Uint32Array;
 }
 
 const FOR_ONE: ReadonlySet<number> = new Set([EntryType.GROUP, EntryType.LEFT, EntryType.CONFIRM]);
 
-/** A unit that was read, and where its reader is behind it. */
+/** A unit that was read, and the reader's position after it. */
 export interface Reading {
-  /** Frames to send; none if there was nothing for the satellite. */
+  /** Frames to send. Empty if there was nothing for the satellite. */
   readonly bodies: readonly Uint8Array[];
   readonly next: number;
   readonly place: Place;
@@ -27,17 +27,17 @@ export interface Reading {
   readonly named: ReadonlySet<number>;
 }
 
-/** What one satellite reads of the order: the changes and messages of the groups that it is in, from its place on. */
+/** Reads the changes and messages of one satellite's groups from the log. */
 export class OrderReader {
-  /** What the satellite was told last. */
+  /** The last position sent to the satellite. */
   private told: Place | undefined;
-  /** Missing when the groups have changed. */
+  /** Cached for `start`, and cleared when the groups change. */
   private groupsText: string | undefined;
 
   /**
-   * @param next number of the chunk to read
-   * @param place it has everything up to here
-   * @param groups that it is in there
+   * @param next number of the next chunk to read
+   * @param place the satellite has everything up to this position
+   * @param groups the satellite's groups at that position
    */
   constructor(
     private readonly log: OrderLog<LoggedChunk>,
@@ -47,7 +47,7 @@ export class OrderReader {
     private readonly groups: Set<string>,
   ) {}
 
-  /** What the satellite lacks is not in the log, which has not waited for it, or has gone on without what it said elsewhere. */
+  /** The log has discarded entries that the satellite needs, or lacks messages that the satellite sent in another partition. */
   get isLost(): boolean {
     return !this.log.has(this.satellite, this.next);
   }
@@ -56,20 +56,19 @@ export class OrderReader {
     return this.next === this.log.end;
   }
 
-  /** Readers with the same start read the same, but for those that are named in it. */
+  /** A cache key: readers with the same key read the same unit, unless the unit has entries addressed to one of them. */
   get start(): string {
     this.groupsText ??= JSON.stringify([...this.groups].sort());
     return `${this.next} ${formatRingId(this.place.ringId)} ${this.place.frame} ${this.groupsText}`;
   }
 
-  /** Goes on behind what another one with the same start has read. */
+  /** Advances past a unit that another reader with the same `start` has read. */
   skip({ bodies, next, place }: Reading): void {
     this.next = next;
     this.place = place;
     if (bodies.length > 0) this.told = place;
   }
 
-  /** The next unit. */
   read(): Reading {
     const { log } = this;
     const named = new Set<number>();
@@ -79,7 +78,7 @@ export class OrderReader {
     while (this.next < log.end) {
       const chunk = log.at(this.next);
       const isFirst = frames.length === 0 && frame.length === empty;
-      // What has to be taken as a whole begins a unit.
+      // An atomic chunk starts a new unit.
       if (chunk.isStep && !isFirst) break;
       let i = firstBehind(chunk, this.place);
       for (; i < chunk.frames.length; i++) {
@@ -104,7 +103,7 @@ export class OrderReader {
     return { bodies: [...frames, frame].map((one) => one.endAt(place).bytes), next, place, named };
   }
 
-  /** A unit without entries that says how far the satellite has everything; undefined: it knows. */
+  /** An empty unit that carries the satellite's position, or undefined if the satellite already has that position. */
   tellPlace(): Uint8Array | undefined {
     const { log } = this;
     if (this.isAtEnd && log.place !== undefined) this.moveTo(log.place);
@@ -115,7 +114,7 @@ export class OrderReader {
     return new EntryWriter(place, true).bytes;
   }
 
-  /** Another parent may have told the satellite more than this one knows yet. */
+  /** Never moves backwards: another parent may have sent the satellite more than this one has yet. */
   private moveTo(place: Place): void {
     const isBehind = sameRing(place.ringId, this.place.ringId) && !isAfter(place.frame, this.place.frame);
     if (!isBehind) this.place = place;

@@ -20,63 +20,61 @@ import type { ClusterPicture, LinkName, LinkTimes, ServerOrder, ServerReport, Se
 import { Unit, timeKeys, writeMove } from './news.js';
 import type { Session } from './session.js';
 
-/** Before an address that cannot be had is tried again. */
+/** Retry interval when the address cannot be bound. */
 const LISTEN_AGAIN_MS = 5000;
-/** Between two rounds of news: what changes meanwhile goes out together. */
+/** Minimum time between two rounds of updates. Changes in between are sent together. */
 const ROUND_MS = 2;
-/** Beats that a satellite may miss. */
 const BEATS = 3;
-/** Bytes of the order that are kept for satellites that come or are slow. */
+/** Bytes of the total order that are retained for slow or reconnecting satellites. */
 const USUAL_TAIL = 64 << 20;
-/** A feed's key is used as long. */
+/** Rotation interval of the feed key. */
 const REKEY_MS = 3_600_000;
-/** Satellites that have been here are taken beyond the limit, up to so many times it. */
+/** Satellites that fail over are accepted up to this multiple of the limit. */
 const RETURNING = 1.2;
-/** How many times the mean a parent may have before it sends new satellites elsewhere, and how many more at least. */
+/** A parent refuses new satellites when it exceeds the mean load both by this factor and by this count. */
 const UNEVEN = 1.2;
 const UNEVEN_LEAST = 10;
-/** Bytes that services may have told programs of a satellite that does not read. */
+/** Limit of unsent bytes for a satellite whose programs use tunnelled services. */
 const TUNNEL_MOST = 16 << 20;
-/** Questions of a satellite that are not answered yet. */
+/** Unanswered queries per satellite. */
 const QUESTIONS_MOST = 4;
 
 export interface ServerOptions {
   readonly clock: Clock;
   readonly cipher: Cipher;
   readonly streams: Streams;
-  /** Of the parent. */
+  /** The parent's node id. */
   readonly nodeId: number;
   readonly listen: StreamAddress;
   readonly rules: ServerRules;
   readonly report: (report: ServerReport) => void;
-  /** It has left, and its satellites with it. */
+  /** Called when the server has closed, along with all its links. */
   readonly closed?: () => void;
 }
 
 /**
- * The satellites of a parent: who may come, what they are told, and which of them are still there. It knows of the ring what it is
- * ordered, so that it can run beside it.
+ * The parent's end of the links: admits satellites, sends them updates and detects their failure. It learns about the ring only
+ * through `order`, so it can run on its own thread.
  */
 export class SatelliteServer {
   private readonly sessions = new Map<number, Session>();
   private readonly questions = new Map<Session, number>();
   private readonly greeter: Greeter;
   private readonly feed: Feed;
-  /** What groups go through. */
   private readonly groups: OrderFeed;
   private readonly keys = new Map<string, KeyNews>();
-  /** The newest run known of satellites that have gone to other parents. */
+  /** The newest known run of each satellite that has moved to another parent. */
   private readonly newest = new Map<number, number>();
   private rules: ServerRules;
   private picture: ClusterPicture | undefined;
-  /** One without quorum, which satellites are told when they had time to find a better parent. */
+  /** An inquorate state that is withheld until satellites have had time to find a quorate parent. */
   private held: ClusterPicture | undefined;
   private parents: readonly ParentInfo[] = [];
   private times: LinkTimes = { tokenMs: 1000, beatMs: 1000, leaseMs: 3000, goneMs: 4500 };
   private servesUntil = -Infinity;
   private changed = new Map<string, KeyNews>();
   private pictureChanged = false;
-  /** The next round does not begin earlier. */
+  /** Earliest start of the next round. */
   private roundFrom = -Infinity;
   private server: StreamServer | undefined;
   private leaving = false;
@@ -107,7 +105,7 @@ export class SatelliteServer {
     this.again = clock.timer(() => this.listen());
   }
 
-  /** Begins. Everything that it has to know follows its report that it is ready. */
+  /** Starts the server. The engine answers the `ready` report with the current state. */
   open(): void {
     this.options.report({ kind: 'ready' });
     this.look.start(this.times.beatMs);
@@ -123,17 +121,17 @@ export class SatelliteServer {
     this.options.closed?.();
   }
 
-  /** Satellites that are linked to this parent. */
+  /** The number of satellites linked to this parent. */
   get count(): number {
     return this.sessions.size;
   }
 
-  /** Other rules hold from now on, also for those who are here. */
+  /** The new rules also apply to satellites that are already linked. */
   setRules(rules: ServerRules): void {
     this.rules = rules;
     const refused = [...this.sessions.values()].filter(({ link }) => !this.isAllowed(link.nodeId));
     for (const session of refused) this.end(session, 'it is refused now');
-    // Also who has been here before knows it.
+    // Satellites that are refused now, connected or not, may know the old key.
     this.changeKey();
   }
 
@@ -234,21 +232,21 @@ export class SatelliteServer {
     return resumes ? Answer.RESUMED : Answer.FRESH;
   }
 
-  /** Others have so many fewer satellites that who is new had better go there. */
+  /** Other parents have so many fewer satellites that a new one should go there. */
   private get isOverloaded(): boolean {
     const { parents } = this;
     const mean = parents.reduce((sum, { satellites }) => sum + satellites, 0) / Math.max(1, parents.length);
     return this.sessions.size > Math.max(UNEVEN * mean, mean + UNEVEN_LEAST);
   }
 
-  /** The ring has said lately that it works and is quorate. */
+  /** A recent pulse reported the ring as operational and quorate. */
   private get serves(): boolean {
     return this.options.clock.now() < this.servesUntil;
   }
 
   private begun(session: Session, frame: MessageView): StreamListener {
     const { link, name, stream, queue } = session;
-    // The older of two links is of no use any more, and nobody needs to hear of its end.
+    // The older of two links is obsolete, and its end need not be reported.
     const before = this.sessions.get(link.nodeId);
     if (before !== undefined && isNewer(before.link, link)) {
       stream.close();
@@ -285,9 +283,9 @@ export class SatelliteServer {
     };
   }
 
-  /** The whole picture; what changes from now on comes with the feed. */
+  /** Sends a full snapshot. Later changes arrive through the feed. */
   private tellAll(session: Session): void {
-    // What is about to be told to all is in it.
+    // Pending updates go out first, because the snapshot already contains them.
     this.tellNews();
     const unit = new Unit(this.picture!).cluster().keys(this.keys.values(), true);
     this.feed.admit(session, unit);
@@ -335,14 +333,14 @@ export class SatelliteServer {
     } else if (type === EntryType.BYE) {
       this.end(session, 'it leaves the cluster', true);
     }
-    // What a newer satellite says besides, it can do without.
+    // Unknown entry types come from a newer satellite and are ignored.
   }
 
   private reply(session: Session, call: number, error: number, data: Uint8Array): void {
     this.tell(session, (unit) => unit.add(EntryType.ANSWER, (body) => body.u32(call).u32(error).put(data)));
   }
 
-  /** To a program that uses a service of this node. One that does not read for long is cut off, as it would be here. */
+  /** Sends to a program that uses a service of this node. A satellite that stops reading is disconnected, as a local client would be. */
   private tellProgram(link: LinkName, entry: TunnelEntry): void {
     const session = this.find(link);
     if (session !== undefined && session.stream.unsent > TUNNEL_MOST) {
@@ -358,7 +356,7 @@ export class SatelliteServer {
     this.reply(session, call, error, data);
   }
 
-  /** Tells one satellite something, if it is still here. */
+  /** Sends a unit to one satellite, if it is still linked. */
   private tell(session: Session | undefined, write: (unit: EntryWriter) => void): void {
     if (session === undefined || this.picture === undefined) return;
     const unit = new EntryWriter(beginOf(this.picture.ringId));
@@ -433,13 +431,13 @@ export class SatelliteServer {
     this.startRound();
   }
 
-  /** What comes soon after a round goes out together. */
+  /** Changes that follow soon after a round are sent together. */
   private startRound(): void {
     if (this.round.running) return;
     this.round.start(Math.max(0, this.roundFrom - this.options.clock.now()));
   }
 
-  /** Takes half a processor at most, however many satellites there are: what comes meanwhile goes out with the next one. */
+  /** Uses at most half a CPU, however many satellites there are: the pause after a round is at least as long as the round. */
   private tellRound(): void {
     const { clock } = this.options;
     const began = clock.now();
@@ -480,7 +478,7 @@ export class SatelliteServer {
     }
   }
 
-  /** The link is over, and the cluster has to know. */
+  /** Closes a link and reports that to the cluster. */
   private end(session: Session, why: string, polite = false): void {
     const { link, heardAt, name } = session;
     if (this.sessions.get(link.nodeId) !== session) return;

@@ -6,24 +6,24 @@ import type { LinkKeys } from '../link/greeting.js';
 import type { LinkName } from './messages.js';
 import type { OrderReader } from './order-reader.js';
 
-/** Bytes that may wait in a satellite's socket before it gets no more. */
+/** A satellite gets no more updates while its socket has more unsent bytes than this. */
 const UNSENT_MOST = 256 << 10;
 
-/** A satellite that has greeted, and its link. */
+/** The link of a satellite that has completed the handshake. */
 export class Session {
   readonly reader: FrameReader;
-  /** All ring nodes know that it is here. */
+  /** All ring nodes know that the satellite is attached here. */
   attached = false;
-  /** When it was heard last. */
+  /** Time of the last frame from the satellite. */
   heardAt = 0;
-  /** What it reads of the order; missing until it says in which groups it is. */
+  /** Undefined until the satellite has sent FOLLOW. */
   order: OrderReader | undefined;
   private readonly sealer: FrameSealer;
 
   constructor(
     cipher: Cipher,
     readonly link: LinkName,
-    /** It goes on where another link ended. */
+    /** The satellite resumes where an earlier link ended. */
     readonly resumes: boolean,
     readonly name: string,
     readonly stream: Stream,
@@ -34,17 +34,16 @@ export class Session {
     this.sealer = new FrameSealer(cipher, keys.down);
   }
 
-  /** It reads what it is told. */
   get keepsUp(): boolean {
     return this.stream.unsent <= UNSENT_MOST;
   }
 
-  /** Tells this satellite alone. */
+  /** Sends a unit under the link's own key. */
   send(unit: { readonly bodies: readonly Uint8Array[] }): void {
     for (const body of unit.bodies) this.sendBody(body);
   }
 
-  /** Frames of a batch were written: see frames.ts. */
+  /** Frames of a batch also consume numbers of the link's own key: see frames.ts. */
   countAsOwn(frames: number): void {
     this.sealer.count += frames;
   }

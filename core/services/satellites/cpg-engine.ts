@@ -24,13 +24,13 @@ import type { FindProcesses } from '../cpg/requests.js';
 import type { Session } from '../cpg/sessions.js';
 import { subjectOf } from './group-limit.js';
 
-/** Asks the parent. The answer is a cs_error, and what it knows. */
+/** Queries the parent. The answer is a cs_error and data. */
 export type AskParent = (question: number, body: Uint8Array, done: (error: number, data: Uint8Array) => void) => void;
 
-/** What a message has more than the request that it comes from, at most. */
+/** Upper bound of the bytes that a ring message adds to the client's request. */
 const HEAD_BYTES = 256;
 
-/** What the groups of a satellite multicast with: its parent carries it to the ring. */
+/** The ring as a satellite's CPG engine sees it: multicasts go through the parent. */
 class LinkRing implements ServiceRing {
   readonly synchronizing = false;
 
@@ -62,19 +62,16 @@ export interface SatelliteCpgDependencies {
   readonly logger: Logger;
 }
 
-/**
- * The process groups on a satellite: what its programs ask for goes to its parent, and what the groups go through comes from there, in
- * the ring's order.
- */
+/** CPG on a satellite. Requests of local programs go to the parent, and group events come back from it in the ring's total order. */
 export class SatelliteCpgEngine extends CpgEngine {
   readonly outgoing: Outgoing;
-  /** Missing without a link. */
+  /** Undefined without a link. */
   ask: AskParent | undefined;
-  /** Those whose events come. */
+  /** Groups whose events the parent sends. */
   private readonly followed = new Set<Group>();
-  /** Processes of this satellite that have ended, and whose leave has not come back. */
+  /** Local processes that have ended and whose leave has not been delivered yet. */
   private readonly ended = new Set<string>();
-  /** Connections whose process has left: they stay with the group until they end. */
+  /** Connections whose process has left its group. They stay in the group's session list until they close. */
   private readonly left = new WeakSet<Session>();
   private readonly nodeId: number;
   private readonly log: Logger;
@@ -121,7 +118,7 @@ export class SatelliteCpgEngine extends CpgEngine {
     }
   }
 
-  /** The parent does not say a message of this satellite on the ring. If it was a join, its program cannot go on. */
+  /** The parent refused to multicast a message. If it was a join, the program is disconnected. */
   messageRefused(number: number, why: string): void {
     const message = this.outgoing.refused(number);
     if (message?.fn !== RingFn.PROCJOIN) return;
@@ -134,7 +131,7 @@ export class SatelliteCpgEngine extends CpgEngine {
     session.client.end?.(new CsError('ERR_LIBRARY', text));
   }
 
-  /** Nothing is known of the groups any more: programs that are in any have to begin anew. */
+  /** Forgets all groups and disconnects the programs that are in any. */
   restart(why: string): void {
     const { membership } = this;
     for (const { group } of [...membership.table.all]) {
@@ -146,7 +143,7 @@ export class SatelliteCpgEngine extends CpgEngine {
     this.forgetUnsent();
     for (const session of membership.sessions) {
       if (session.group === undefined) continue;
-      // The others have seen its process leave, or will.
+      // The other members have seen the process leave, or will.
       membership.disconnect(session);
       session.client.end?.(new CsError('ERR_LIBRARY', why));
     }
@@ -158,7 +155,7 @@ export class SatelliteCpgEngine extends CpgEngine {
     super.clientDisconnected(client);
   }
 
-  /** Of groups that this satellite is not in only others know. */
+  /** Only the parent knows the members of groups that this satellite is not in. */
   protected override findProcesses(...[name, found]: Parameters<FindProcesses>): void {
     const { table } = this.membership;
     const group = name && table.named(name);
@@ -188,7 +185,7 @@ export class SatelliteCpgEngine extends CpgEngine {
     }
   }
 
-  /** The ring has removed a process that did not ask for it. Libraries take their own leave as final, and would wait for ever. */
+  /** The ring has removed a process that did not ask to leave. Libraries treat their own leave as final and would wait forever. */
   private expel(session: Session, group: Group): void {
     const text = `process ${session.pid} was removed from group ${group.text}, as the cluster had given it up; connect and join again`;
     this.log.log('warning', text);
@@ -196,7 +193,7 @@ export class SatelliteCpgEngine extends CpgEngine {
     session.client.end?.(new CsError('ERR_LIBRARY', text));
   }
 
-  /** Processes of this satellite that it does not have, by word of somebody who had not heard of it for a while. */
+  /** Sends leaves for processes of this satellite that no longer exist, but that a node with stale state still lists. */
   private leaveGhosts(group: Group, processes: readonly GroupProcess[]): void {
     for (const { nodeId, pid } of processes) {
       const isHere = group.sessions.some((session) => session.pid === pid && !this.left.has(session));

@@ -52,12 +52,12 @@ const Orders = {
   move: ordered(3, MoveOrder, Nothing),
 } as const;
 
-/** Satellites in a record of the state. */
+/** Satellites per snapshot record. */
 const RECORD = 100;
 const NS_IN_MS = 1_000_000n;
-/** Between two words to the server about how many satellites each parent has. */
+/** Minimum interval between updates of the parents' load to the server. */
 const PARENTS_MS = 1000;
-/** Satellites that are shown in one turn of the event loop. */
+/** Satellites published per turn of the event loop. */
 const SHOWN_AT_ONCE = 50;
 
 export interface SatellitesOptions {
@@ -65,14 +65,14 @@ export interface SatellitesOptions {
   readonly map: Icmap;
   readonly quorum: QuorumEngine;
   readonly cpg: CpgEngine;
-  /** Votes as the provider counts them; missing where none does. */
+  /** The vote counts of the quorum provider, or undefined if it counts no votes. */
   readonly votes: () => Omit<QuorumWord, 'quorate' | 'members'> | undefined;
   readonly times: () => LinkTimes;
-  /** Whether a member of the ring runs Chorale, of whatever version. */
+  /** Whether a ring member runs any version of Chorale. */
   readonly isChorale: (member: number) => boolean;
-  /** Where programs on satellites use the services of this node. */
+  /** The gate through which programs on satellites use this node's services. */
   readonly clients: () => ClientGate;
-  /** Where satellites connect to this node, address:port. */
+  /** The address:port on which this node accepts satellites. */
   readonly address: string;
 }
 
@@ -84,8 +84,8 @@ interface OwnLink {
 }
 
 /**
- * The satellites of the cluster: which there are, and which ring node each is linked to. All ring nodes that take satellites know the
- * same. Each has a server for its own, beside the ring, and tells it what happens there.
+ * Replicates the table of satellites and their parents among all ring nodes that accept satellites. Each of these nodes runs a server
+ * for its own satellites, which this engine keeps informed about the ring.
  */
 export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private readonly programs: SatelliteRequests;
@@ -95,29 +95,29 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private readonly tunnels: TunnelEnds;
   private readonly parentsTimer: Timer;
   private port: SatelliteLinksPort | undefined;
-  /** Links that this node's server has. */
+  /** The links of this node's server. */
   private readonly own = new Map<number, OwnLink>();
-  /** What the map, programs and the server were told. */
+  /** The records last published to cmap, programs and the server. */
   private readonly shown = new Map<number, SatelliteRecord>();
-  /** What they are still to be told. */
+  /** Satellites whose changes are not published yet. */
   private readonly unseen = new Set<number>();
   private readonly showTimer: Timer;
   private members: readonly number[] = [];
   private ringId: RingId = { representative: 0, seq: 0 };
-  /** Those of them that have been on one ring with this node since the services agreed last. */
+  /** Members that have shared every ring with this node since the last completed synchronization. */
   private companions: readonly number[] = [];
-  /** Partitions met in the last synchronization. */
+  /** The last synchronization merged partitions. */
   private hasMerged = false;
 
   constructor(
     context: PluginContext,
     private readonly options: SatellitesOptions,
   ) {
-    // The step to the next ring, which satellites wait for, ends with synchronization.
+    // No catch-up: satellites wait for the ring change, which must end with synchronization.
     super(context, { ...SATELLITES_SERVICE, catchUp: false }, new SatelliteTable());
     this.serve(Orders.attach, ({ name, address, resumes, ...link }, { node, time }) => {
       const { nodeId, run } = link;
-      // Others have seen its processes leave.
+      // The cluster has already seen this satellite's processes leave.
       if (resumes && this.state.satellites.get(nodeId)?.run !== run) {
         if (node === this.nodeId) this.order({ kind: 'givenUp', link });
         return {};
@@ -140,7 +140,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       return {};
     });
     this.serve(Orders.silence, (speaker) => {
-      // Who ordered that may have been on another side of the ring.
+      // The sender of this operation may have been in another partition.
       if (this.participants.get(speaker.speaker)?.run !== speaker.speakerLife) this.speakers.silenced(speaker);
       return {};
     });
@@ -149,7 +149,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       if (moves.length > 0) this.order({ kind: 'move', moves });
       return {};
     });
-    // These are the nodes' own; what programs may ask takes their places.
+    // The operations above are for nodes only. Requests of programs replace them.
     this.programs = new SatelliteRequests(
       (after, done) => done(CsErrorCode.OK, this.page(after)),
       undefined,
@@ -239,7 +239,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     this.groups.compared(unheard, this.hasMerged);
   }
 
-  /** How many there are, for `chorale status`. */
+  /** For `chorale status`. */
   get counts(): { readonly own: number; readonly attached: number; readonly orphaned: number } {
     const all = [...this.state.satellites.values()];
     const attached = all.filter((one) => one.attached).length;
@@ -261,7 +261,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   protected override *snapshot({ stamp, satellites, speeches }: SatelliteTable): Iterable<Uint8Array> {
     const all = [...satellites.values()];
     const heard = [...speeches.all.values()];
-    // One record at least: the stamp counts also where there are no satellites.
+    // At least one record, because the stamp is needed even without satellites.
     for (let at = 0; at === 0 || at < Math.max(all.length, heard.length); at += RECORD) {
       const to = at + RECORD;
       yield SatelliteRecords.encode({ stamp, satellites: all.slice(at, to), speeches: heard.slice(at, to) });
@@ -292,7 +292,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     state.keepParents(new Set(participants.keys()), now);
     for (const { nodeId, attached } of state.satellites.values()) {
       if (attached) this.expiries.stop(`${nodeId}`);
-      // Who comes may have been on a quorate ring with it, and have forgotten, or may have left others there.
+      // The full timeout restarts: a joining node may have shared a quorate ring with the satellite, or left nodes that still do.
       else this.awaitReturn(nodeId, 0);
     }
     for (const nodeId of state.satellites.keys()) if (this.isNews(nodeId)) this.unseen.add(nodeId);
@@ -321,7 +321,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     this.show(nodeId);
   }
 
-  /** The satellite is gone, and its processes with it, as this ring node tells the others. */
+  /** Removes a satellite. Node `by` multicasts the leaves of its processes. */
   private giveUp(satellite: number, by: number): void {
     this.state.satellites.delete(satellite);
     this.state.speeches.end(satellite);
@@ -329,7 +329,10 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     if (by === this.nodeId) this.groups.bury(satellite);
   }
 
-  /** A parent names the processes of its satellites to the ring; those of one that did not come along the first who did. */
+  /**
+   * The satellites whose processes this node lists in CPG's synchronization: its own and, on the lowest surviving member, those whose
+   * parent did not survive.
+   */
   private spokenFor(): number[] {
     const here = [...this.participants.keys()].filter((node) => this.companions.includes(node));
     return [...this.state.satellites.values()]
@@ -337,13 +340,13 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       .map(({ nodeId }) => nodeId);
   }
 
-  /** The satellite is waited for. When that is over its programs know already that they may not count on quorum. */
+  /** Starts the removal timeout. By the time it expires, the satellite's lease has expired too. */
   private awaitReturn(nodeId: number, silentMs: number): void {
     const { goneMs } = this.options.times();
     this.expiries.start(`${nodeId}`, Math.max(0, goneMs - silentMs), ++this.state.stamp);
   }
 
-  /** What the table says of this node's own links has to be so. */
+  /** Reconciles the table with this node's actual links. */
   private correct(): void {
     for (const { nodeId, run, link, parent, attached } of this.state.satellites.values()) {
       if (parent !== this.nodeId || !attached || this.own.has(nodeId)) continue;
@@ -358,7 +361,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private reported(report: ServerReport): void {
     switch (report.kind) {
       case 'ready':
-        // It may have taken the place of one that has failed, with all its links.
+        // The server may replace one that failed and lost all its links.
         this.own.clear();
         this.tunnels.stop();
         this.news.tellAll();
@@ -391,12 +394,11 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     }
   }
 
-  /** Tells all that this node has a link. */
   private attach({ link, name, address, resumes }: OwnLink): void {
     this.command(Orders.attach, { ...link, name, address, resumes });
   }
 
-  /** Tells all that this node has lost a link, behind everything that it has said for it. */
+  /** Announces the loss of a link, after all messages that this node has multicast for it. */
   private detach(link: LinkName, silentMs = 0, polite = false): void {
     this.groups.finish(link);
     this.command(Orders.detach, { ...link, silentMs, polite });
@@ -437,7 +439,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     this.port?.order(order);
   }
 
-  /** Thousands may have changed with the ring: its token comes first. */
+  /** A ring change may affect thousands of satellites, so they are published in batches that do not delay the token. */
   private showSome(): void {
     for (const nodeId of first(this.unseen, SHOWN_AT_ONCE)) this.show(nodeId);
     if (this.unseen.size > 0) this.showTimer.start(1);
@@ -448,7 +450,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     return record !== before && !(record && before && isSame(record, before));
   }
 
-  /** Tells whoever follows what has become of a satellite, if it is news. */
+  /** Publishes a satellite's record, if it has changed. */
   private show(nodeId: number): void {
     const record = this.state.satellites.get(nodeId);
     const before = this.shown.get(nodeId);

@@ -4,7 +4,7 @@ import type { Address } from '../../protocol/cpg.js';
 import { keyOf } from '../cpg/processes.js';
 import type { Group, ProcessTable } from '../cpg/processes.js';
 
-/** Where the process id stands in what follows a message's header. */
+/** Offset of the pid in a message body. */
 const PID_AT: Readonly<Record<number, number>> = {
   [RingFn.PROCJOIN]: 136,
   [RingFn.PROCLEAVE]: 136,
@@ -12,7 +12,7 @@ const PID_AT: Readonly<Record<number, number>> = {
   [RingFn.PARTIAL_MCAST]: 152,
 };
 
-/** The process and the group's name in what follows the header of a process's message on the ring. */
+/** The pid and the group name in the body of a CPG ring message. */
 export function subjectOf(fn: number, body: Uint8Array): { readonly pid: number; readonly name: Uint8Array } {
   const view = MessageView.over(body);
   return { pid: view.u32(PID_AT[fn]!), name: body.subarray(8, 8 + view.u32(0)) };
@@ -20,23 +20,22 @@ export function subjectOf(fn: number, body: Uint8Array): { readonly pid: number;
 
 export interface GroupLimitOptions {
   readonly table: ProcessTable;
-  /** The members of the ring that run Corosync. */
   readonly corosyncNodes: () => readonly number[];
 }
 
 /**
- * Keeps processes of satellites out of groups that are full for Corosync: its daemon and its library copy longer lists of members past the
- * end of theirs.
+ * Keeps satellite processes out of groups that have reached Corosync's member limit. Longer member lists overflow buffers in
+ * Corosync's daemon and library.
  */
 export class GroupLimit {
-  /** Processes that were said to join, and have not yet, by their groups' keys. */
+  /** By group key: processes whose join was accepted for multicast but is not delivered yet. */
   private readonly joining = new Map<string, Set<string>>();
-  /** Processes that may not join, until they leave. */
+  /** Processes whose join was refused, until they leave. */
   private readonly refused = new Set<string>();
 
   constructor(private readonly options: GroupLimitOptions) {}
 
-  /** Why a message of a satellite may not be said; undefined: it may, and will be. */
+  /** Returns the reason to refuse a satellite's message. If there is none, the message is assumed to be multicast. */
   refusalOf(nodeId: number, fn: number, body: Uint8Array): string | undefined {
     const { pid, name } = subjectOf(fn, body);
     const key = keyOf(name);
@@ -59,7 +58,6 @@ export class GroupLimit {
     return undefined;
   }
 
-  /** Processes have joined a group or left it. */
   changed({ key }: Group, joined: readonly Address[], left: readonly Address[]): void {
     const joining = this.joining.get(key);
     if (joining === undefined) return;
@@ -67,7 +65,7 @@ export class GroupLimit {
     if (joining.size === 0) this.joining.delete(key);
   }
 
-  /** The satellite is gone, and its processes with it. */
+  /** Called when a satellite is removed. */
   forget(nodeId: number): void {
     for (const process of this.refused) if (process.startsWith(`${nodeId} `)) this.refused.delete(process);
   }

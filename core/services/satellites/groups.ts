@@ -29,7 +29,7 @@ import { OrderTap } from './order-tap.js';
 import type { Speeches } from './speeches.js';
 import { Voice, faultOf } from './voice.js';
 
-/** Bytes of an answer: it has to fit a frame of the link. */
+/** An answer must fit in one frame of the link. */
 const ANSWER_MOST = 1 << 20;
 
 export interface SatelliteGroupsOptions {
@@ -37,36 +37,36 @@ export interface SatelliteGroupsOptions {
   readonly cpg: CpgEngine;
   readonly log: Logger;
   readonly speeches: () => Speeches;
-  /** Whether a member of the ring runs Chorale, of whatever version. */
+  /** Whether a ring member runs any version of Chorale. */
   readonly isChorale: (member: number) => boolean;
-  /** Satellites whose processes this node names in the synchronization that has begun. */
+  /** Satellites whose processes this node lists in the current synchronization. */
   readonly spokenFor: () => readonly number[];
-  /** What satellites may be told. */
+  /** Receives the entries that are safe to relay to satellites. */
   readonly tell: (chunk: OrderChunk) => void;
-  /** A satellite's message is not said, and why. */
+  /** Reports that a satellite's message will not be multicast. */
   readonly refuse: (link: LinkName, number: number, why: string) => void;
 }
 
-/** The process groups of a ring node, as far as satellites are in them: what satellites say to them, and what satellites hear of them. */
+/** Connects a ring node's CPG to satellites: multicasts their messages, and records the events of their groups. */
 export class SatelliteGroups implements OutsideNodes {
   readonly tap: OrderTap;
   private readonly outside: OutsideVoice;
   private readonly voice: Voice;
   private readonly limit: GroupLimit;
-  /** The satellites in each group; groups without any are not here. */
+  /** The satellites in each group that has any. */
   private readonly followed = new Map<Group, Set<number>>();
   private ringMembers: ReadonlySet<number> = new Set();
-  /** Of each satellite that may be heard: what it was told last of that. Whatever it sent before counts for nothing. */
+  /** The current opening of each satellite that may send. Messages with an older opening are dropped. */
   private readonly openings = new Map<number, number>();
   private lastOpening = 0;
-  /** Processes that this node says are gone; those that are still there have not been heard to be. */
+  /** Processes for which this node has queued a leave. For those still in their group, it has not been delivered yet. */
   private buried: readonly Process[] = [];
-  /** The last links for which this node has said all that it will say. */
+  /** By satellite: the last link for which this node will multicast nothing more. */
   private readonly finished = new Map<number, LinkName>();
-  /** What the groups were before the present ring has not been seen. */
+  /** This engine has not seen the groups before the current ring. */
   private isNew = true;
   private faults = 0;
-  /** Processes of satellites that have come with a new ring, before any message of it. */
+  /** Satellite processes that joined with a new ring, before any of its messages. */
   private readonly arrived = new Set<Process>();
 
   constructor(private readonly options: SatelliteGroupsOptions) {
@@ -89,7 +89,7 @@ export class SatelliteGroups implements OutsideNodes {
     return [...this.ringMembers];
   }
 
-  /** Chorale nodes that do not hear what is said for satellites: Corosync's do. */
+  /** Chorale nodes that ignore proxied messages. Corosync nodes always deliver them. */
   get deafMembers(): readonly number[] {
     const { ring } = this.outside;
     const { isChorale } = this.options;
@@ -113,8 +113,9 @@ export class SatelliteGroups implements OutsideNodes {
   }
 
   /**
-   * The nodes know what each has received from satellites. `unheard`: those of which others have more than this node. Where that
-   * is due to a partition, members on this side see their processes leave and join, as they do those of the other side's ring nodes.
+   * Called when the nodes have compared what they received from satellites. `unheard` lists the satellites from which other nodes
+   * received more. After a partition, members on this side see those satellites' processes leave and rejoin, like the processes of the
+   * other side's ring nodes.
    */
   compared(unheard: readonly number[], merged: boolean): void {
     const missed = new Set(merged ? unheard : []);
@@ -124,19 +125,19 @@ export class SatelliteGroups implements OutsideNodes {
     this.tap.compared(unheard);
   }
 
-  /** Nothing more is said for this link: the others are told so. */
+  /** Stops multicasting for this link, before its release is announced. */
   finish(link: LinkName): void {
     this.finished.set(link.nodeId, link);
   }
 
-  /** The cluster has given a satellite up. */
+  /** Called when a satellite is removed. */
   forget(nodeId: number): void {
     this.finished.delete(nodeId);
     this.openings.delete(nodeId);
     this.limit.forget(nodeId);
   }
 
-  /** From now on this node says what the satellite sends, if that names this opening. */
+  /** Starts multicasting the satellite's messages that carry the returned opening. */
   open(nodeId: number): number {
     const opening = (this.lastOpening = (this.lastOpening + 1) >>> 0);
     this.openings.set(nodeId, opening);
@@ -144,9 +145,11 @@ export class SatelliteGroups implements OutsideNodes {
   }
 
   /**
-   * Nothing more is said for any satellite, also not what is queued, until each is opened again: then it sends again what is not in the
-   * order. Who has been given up was named by nobody in the synchronization; with a satellite that began anew its old processes were, so
-   * they are buried again.
+   * Stops multicasting for all satellites and drops queued messages. When a satellite is opened again, it retransmits what was not
+   * ordered.
+   *
+   * No node listed the processes of a removed satellite in synchronization. The old processes of a restarted satellite were listed, so
+   * their leaves are queued again.
    */
   close(): void {
     this.openings.clear();
@@ -158,7 +161,7 @@ export class SatelliteGroups implements OutsideNodes {
     for (const process of this.buried) this.sayGone(process);
   }
 
-  /** Says on the ring what a satellite of this node has sent, which speaks for it. */
+  /** Multicasts a message of a satellite for which this node is the proxy. */
   say({ link, number, opening, fn, isSafe, body }: SentMessage): void {
     const fault = faultOf(fn, body);
     if (fault !== undefined) {
@@ -177,7 +180,7 @@ export class SatelliteGroups implements OutsideNodes {
     if (isWanted()) this.voice.say({ nodeId: link.nodeId, fn, body, isSafe, isWanted });
   }
 
-  /** The answer to a satellite that asks who is in a group, or in all; undefined: it is too long. */
+  /** Answers a query for the members of one group, or of all. Returns undefined if the answer is too long. */
   processes(wanted: Uint8Array): Uint8Array | undefined {
     const { table } = this.outside;
     const groups = wanted.length > 0 ? [table.named(wanted)] : new Set(table.all.map(({ group }) => group));
@@ -186,7 +189,7 @@ export class SatelliteGroups implements OutsideNodes {
     return answer.length > ANSWER_MOST ? undefined : answer.bytes;
   }
 
-  /** Says that a satellite's processes are gone. */
+  /** Multicasts a leave for each process of a satellite. */
   bury(nodeId: number): void {
     const gone = this.outside.table.all.filter((process) => process.nodeId === nodeId);
     this.buried = [...this.buried.filter(isThere), ...gone];
@@ -206,12 +209,12 @@ export class SatelliteGroups implements OutsideNodes {
     return speech?.speaker === this.outside.ring.nodeId && speech.run === run && speech.link === link;
   }
 
-  // What the groups tell
+  // OutsideNodes
 
   accepts(nodeId: number, { run, number }: OutsideMark, fn: number): boolean {
     if (run === 0) return true;
     if (!this.options.speeches().accept(nodeId, run, number)) return false;
-    // Messages come back themselves.
+    // A data message confirms itself when it comes back to the satellite.
     const isMessage = fn === RingFn.MCAST || fn === RingFn.PARTIAL_MCAST;
     if (!isMessage) this.tap.add(EntryType.CONFIRM, (body) => writeConfirm(body, nodeId, run, number));
     return true;
@@ -249,7 +252,7 @@ export class SatelliteGroups implements OutsideNodes {
     if (satellites.size === 0) this.followed.delete(group);
   }
 
-  /** Satellites may have been in groups before this node, or this service, was there. */
+  /** Satellites may have joined groups before this node or this service started. */
   private lookAround(): void {
     for (const { nodeId, group } of this.outside.table.all) {
       if (this.ringMembers.has(nodeId)) continue;
@@ -275,7 +278,7 @@ export class SatelliteGroups implements OutsideNodes {
   }
 }
 
-/** Whether it is still in its group, and not another with the same number. */
+/** Whether this very process is still in its group, rather than another one with the same pid. */
 function isThere(process: Process): boolean {
   return process.group.find(process.nodeId, process.pid) === process;
 }

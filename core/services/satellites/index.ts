@@ -19,22 +19,22 @@ export { SatelliteEngine } from './satellite-engine.js';
 export { Tunnel } from './tunnel.js';
 export type { SatelliteOutside, SatellitePicture } from './satellite-engine.js';
 
-/** The node provides the server of its satellites under this name. */
+/** The capability under which the node provides the satellite server. */
 export const SATELLITE_LINKS = 'satellite links';
 
 export interface SatellitesPluginOptions {
-  /** Votequorum counts. */
+  /** Votequorum is the quorum provider. */
   readonly counted: boolean;
   readonly times: () => LinkTimes;
-  /** Whether a member of the ring runs Chorale, of whatever version. */
+  /** Whether a ring member runs any version of Chorale. */
   readonly isChorale: (member: number) => boolean;
-  /** Where programs connect to services of this node. */
+  /** The gate through which programs connect to this node's services. */
   readonly clients: () => ClientGate;
-  /** Where satellites connect to this node, address:port. */
+  /** The address:port on which this node accepts satellites. */
   readonly address: string;
 }
 
-/** The plugin of ring nodes that take satellites. */
+/** The plugin for ring nodes that accept satellites. */
 export function satellitesPlugin({ counted, times, isChorale, clients, address }: SatellitesPluginOptions): Plugin {
   return definePlugin({
     name: 'satellites',
@@ -60,7 +60,7 @@ export function satellitesPlugin({ counted, times, isChorale, clients, address }
   });
 }
 
-/** The process groups of a satellite, in place of a ring node's. */
+/** Replaces the CPG plugin on a satellite. */
 export function satelliteCpgPlugin(): Plugin {
   return definePlugin({
     name: 'cpg',
@@ -71,7 +71,7 @@ export function satelliteCpgPlugin(): Plugin {
   });
 }
 
-/** The plugin of a satellite: in place of what ring nodes have. */
+/** Replaces `satellitesPlugin` on a satellite. */
 export function satellitePlugin(outside: SatelliteOutside, tunnel: Tunnel): Plugin {
   return definePlugin({
     name: 'satellites',

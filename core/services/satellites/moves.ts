@@ -1,6 +1,6 @@
 import type { MoveOrder, SatelliteRecord } from '../../protocol/satellites.proto.js';
 
-/** A satellite, and the ring node that it is to go to. */
+/** A satellite and its new parent. */
 export interface Move {
   readonly satellite: number;
   readonly to: number;
@@ -9,8 +9,8 @@ export interface Move {
 type Attached = Pick<SatelliteRecord, 'nodeId' | 'parent' | 'attached'>;
 
 /**
- * Who goes where, the same on all ring nodes: with a target those who are asked; without one each of them to the node that has the fewest
- * then. If nobody is named, and no node, only as many go as it takes to have the same number everywhere.
+ * Computes the moves, identically on all ring nodes. The selected satellites go to the target node or, without one, each to the least
+ * loaded node. If the order names neither satellites nor nodes, only as many move as are needed to balance the load.
  */
 export function movesOf(
   satellites: Iterable<Attached>,

@@ -6,47 +6,47 @@ import { isAfter } from '../../relay/place.js';
 import type { Place } from '../../relay/place.js';
 import type { OrderChunk, Section } from '../../relay/order-log.js';
 
-/** Of an entry that stands before the first message of its ring. */
+/** The frame number of an entry that precedes the first message of its ring. */
 const AT_BEGIN = -1;
-/** Who serves satellites hears of the order this often, or when there are so many bytes: the token comes much more often. */
+/** Entries go to the server at this interval or at this size, because the token passes much more often. */
 const TELL_MS = 1;
 const TELL_BYTES = 64 << 10;
 
 export interface OrderTapOptions {
   readonly clock: Clock;
   readonly position: () => Position;
-  /** Calls once, after the next token has passed. */
+  /** Calls the listener once, after the next token. */
   readonly afterToken: (listener: () => void) => void;
   readonly tell: (chunk: OrderChunk) => void;
 }
 
 /**
- * Writes down what satellites may be told of the order, and gives it on when every member of the ring has it: whoever of them goes on
- * then has the same up to there.
+ * Records the ordered entries for satellites, and passes them on once every ring member has received them. Any surviving member then
+ * has the same entries up to that point.
  *
- * What came last on a ring, and is not known to be everywhere, goes on with the step to the next ring, as one piece.
+ * The last entries of a ring may not be known to be on all members. They go out atomically with the ring change (the "step").
  */
 export class OrderTap {
   private writer = new Writer();
   private frames: number[] = [];
   private ends: number[] = [];
   private sections: Section[] = [];
-  /** The groups do not agree on the present ring yet, or not everybody is known to know it. */
+  /** CPG has not synchronized the current ring yet, or not all members are known to have done so. */
   private isStep = false;
   /** The frame that completed the step. */
   private completedAt: number | undefined;
-  /** Who has heard how much of satellites is known on the present ring. */
+  /** The members of the current ring have compared what they received from satellites. */
   private isCompared = false;
-  /** Satellites of which others had heard more than this node when they met. */
+  /** Satellites from which other nodes had received more than this node when they merged. */
   private unheard = new Set<number>();
   private waits = false;
   private toldAt = -Infinity;
-  /** How far the last chunk went. */
+  /** The end of the last chunk. */
   private told: Place | undefined;
 
   constructor(private readonly options: OrderTapOptions) {}
 
-  /** A new ring's order begins. */
+  /** Called when a new ring is installed. */
   begin(ringId: RingId): void {
     this.sections.push({ ringId, first: this.frames.length });
     this.isStep = true;
@@ -54,7 +54,7 @@ export class OrderTap {
     this.isCompared = false;
   }
 
-  /** The groups agree on the ring: what is written in the present message ends the step. */
+  /** CPG has synchronized the ring. The entries of the current message end the step. */
   completed(): void {
     const at = this.options.position().highDelivered;
     this.completedAt = at;
@@ -64,7 +64,7 @@ export class OrderTap {
     });
   }
 
-  /** The nodes have told each other what they have heard of satellites. Of these others have heard more: it is missing here. */
+  /** The nodes have compared what they received from satellites. This node lacks messages of those in `unheard`. */
   compared(unheard: readonly number[]): void {
     this.isCompared = true;
     for (const satellite of unheard) this.unheard.add(satellite);
@@ -76,14 +76,14 @@ export class OrderTap {
     const begin = writer.length;
     write(writer);
     writer.patchU32(begin - 4, writer.length - begin);
-    // Up to the comparison each side of a merge has entries of its own, which belong to its step.
+    // Until the comparison, each side of a merge has entries of its own, which belong to its step.
     const isOfStep = this.isStep && (this.completedAt === undefined || !this.isCompared);
     this.frames.push(isOfStep ? (this.completedAt ?? AT_BEGIN) : this.options.position().highDelivered);
     this.ends.push(writer.length);
     this.await();
   }
 
-  /** Up to where satellites have been told everything there is; undefined: not now. */
+  /** The position up to which all entries have been passed on, or undefined before the first chunk. */
   get place(): Place | undefined {
     this.flush();
     if (this.isStep || this.frames.length > 0 || this.told === undefined) return this.told;
@@ -117,7 +117,7 @@ export class OrderTap {
     if (count > 0) this.give(count, through);
   }
 
-  /** The frame that a step ends with, which is the same on all nodes; undefined: satellites cannot be told of it yet. */
+  /** The last frame of the step, which is the same on all nodes. Undefined while the step cannot be relayed. */
   private get stepEnd(): number | undefined {
     const { completedAt, isCompared } = this;
     return isCompared && completedAt !== undefined && !isAfter(completedAt, this.settled) ? completedAt : undefined;
@@ -132,7 +132,7 @@ export class OrderTap {
       isStep,
       unheard: [...this.unheard],
       through,
-      // What was not completed nobody has a place in.
+      // No reader has a position in a ring whose synchronization did not complete.
       frames: Uint32Array.from(frames.slice(0, count), (frame) => Math.max(0, frame)),
       ends: Uint32Array.from(ends.slice(0, count)),
       bytes,

@@ -13,20 +13,20 @@ import {
 } from '../../protocol/satellites.proto.js';
 import type { SatelliteRecord } from '../../protocol/satellites.proto.js';
 
-/** Satellites in one answer. */
+/** Satellites per reply. */
 const PAGE = 1000;
 
-/** Gives a page of the list, at once or later; an error is a cs_error_t. */
+/** Reads a page of the list, possibly asynchronously. `error` is a cs_error_t. */
 export type ReadPage = (after: number, done: (error: number, reply: Uint8Array) => void) => void;
 
-/** What programs may ask about satellites, on ring nodes and on satellites. */
+/** Client requests about satellites, served on ring nodes and on satellites. */
 export class SatelliteRequests {
   readonly handlers: readonly (RequestHandler | undefined)[];
   private readonly followers = new Set<Client>();
 
   /**
-   * @param followed called when there is a first follower, or none any more
-   * @param move has satellites go elsewhere, and says how many; an error is a cs_error_t. Missing: it is for ring nodes to say
+   * @param followed called when the first follower arrives and when the last one leaves
+   * @param move moves satellites and returns their number and a cs_error_t; only ring nodes provide it
    */
   constructor(
     read: ReadPage,
@@ -67,7 +67,7 @@ export class SatelliteRequests {
   }
 }
 
-/** The satellites behind node id `after`, as many as an answer holds. */
+/** One page of the satellites whose node id is above `after`. */
 export function pageOf(satellites: Iterable<SatelliteRecord>, after: number): Uint8Array {
   const rest = [...satellites].filter(({ nodeId }) => nodeId > after).sort((a, b) => a.nodeId - b.nodeId);
   return ListReply.encode({ satellites: rest.slice(0, PAGE), more: rest.length > PAGE });

@@ -3,7 +3,7 @@ import { CONFIGURED_VALUE_LIMIT } from '../cmap/configuration.js';
 import type { KeyNews } from '../../satellites/link/entries.js';
 import type { ValueType } from '../../protocol/cmap.js';
 
-/** Prefixes of keys that a satellite's programs may not change, besides those that nobody's may. */
+/** Key prefixes that are read-only on a satellite, in addition to the default ones. */
 const READ_ONLY = ['totem.', 'quorum.', 'runtime.', 'satellite.', 'satellites.'];
 
 export interface RingNode {
@@ -13,7 +13,7 @@ export interface RingNode {
   readonly votes: number;
 }
 
-/** The keys that a satellite has from its parent, in its own map. They stay while there is none. */
+/** The satellite's copy of its parent's cmap keys. The keys remain while there is no parent. */
 export class RingCopy {
   private readonly copied = new Set<string>();
 
@@ -21,7 +21,7 @@ export class RingCopy {
     for (const prefix of READ_ONLY) map.markReadOnly(prefix, true);
   }
 
-  /** `anew`: keys that are not among these are gone. */
+  /** With `anew`, copied keys that are not in the list are deleted. */
   update(news: readonly KeyNews[], anew: boolean): void {
     const gone = new Set(anew ? this.copied : []);
     for (const { key, type, value } of news) {
@@ -38,7 +38,7 @@ export class RingCopy {
     }
   }
 
-  /** The nodes of the ring, by the copied nodelist. */
+  /** The ring's nodes, according to the copied nodelist. */
   get nodes(): RingNode[] {
     const { map } = this;
     return [...map.keys('nodelist.node.')].flatMap((key) => {

@@ -7,32 +7,31 @@ import { TrackEvent } from '../../protocol/cmap.js';
 import type { Icmap } from '../cmap/icmap.js';
 import type { Tracker } from '../cmap/key-trackers.js';
 
-/** Keys that satellites have a copy of. */
+/** Prefixes of the keys that are copied to satellites. */
 const COPIED = ['totem.', 'nodelist.', 'quorum.', 'runtime.members.', 'runtime.votequorum.'];
-/** The first is the ring's secret, the others are about one node alone. */
+/** Never copied: the first is the ring's secret, and the others are specific to one node. */
 const KEPT = new Set(['totem.key', 'nodelist.local_node_pos', 'runtime.votequorum.this_node_id']);
-/** Longest time between two words that the ring works. */
+/** Maximum interval between two pulses. */
 const PULSE_MS = 500;
 
 export interface RingNewsOptions {
   readonly clock: Clock;
   readonly map: Icmap;
   readonly times: () => LinkTimes;
-  /** What the quorum provider says now. */
   readonly quorum: () => QuorumWord;
   readonly order: (order: ServerOrder) => void;
-  /** Up to where satellites were told of their groups; undefined: nothing yet. */
+  /** The position up to which group entries were passed to the server, if any. */
   readonly place: () => Place | undefined;
 }
 
-/** Tells the server of satellites what they want to know of the ring. */
+/** Sends the ring's membership, quorum state and cmap keys to the satellite server. */
 export class RingNews {
   private readonly pulse: Timer;
   private readonly tellKeys: Timer;
   private readonly changed = new Map<string, KeyNews>();
   private trackers: Tracker[] = [];
   private ring: { readonly ringId: RingId; readonly members: readonly number[] } | undefined;
-  /** The ring runs, its services agree, and all its members are heard. */
+  /** The ring is operational and synchronized, and no member is suspected. */
   private works = false;
   private dueAt = 0;
   private told = '';
@@ -64,7 +63,7 @@ export class RingNews {
     this.tellKeys.stop();
   }
 
-  /** The server has begun and knows nothing. */
+  /** Sends the full state to a server that has just started. */
   tellAll(): void {
     const { map, order, times } = this.options;
     const keys = COPIED.flatMap((prefix) => [...map.keys(prefix)]).filter((key) => !KEPT.has(key));
@@ -80,13 +79,13 @@ export class RingNews {
     this.options.order({ kind: 'times', times: this.options.times() });
   }
 
-  /** The ring is left, or its services synchronize: nothing is promised until they agree again. */
+  /** The ring has failed or is synchronizing. No lease is renewed until synchronization completes. */
   interrupted(): void {
     this.works = false;
     this.beat();
   }
 
-  /** The services agree on this ring. */
+  /** Called when synchronization completes. */
   settled(ringId: RingId, members: readonly number[]): void {
     this.ring = { ringId, members };
     this.works = true;
@@ -94,7 +93,7 @@ export class RingNews {
     this.beat();
   }
 
-  /** The provider has said something. Winning waits until the services agree; losing does not. */
+  /** A loss of quorum is reported at once. A gain waits until synchronization completes. */
   quorumChanged(): void {
     this.beat();
     if (this.works || !this.options.quorum().quorate) this.tellPicture();
@@ -113,7 +112,7 @@ export class RingNews {
     const { clock, order, times, quorum } = this.options;
     const now = clock.now();
     const everyMs = Math.min(PULSE_MS, times().tokenMs / 8);
-    // This process stood still, and the ring may have gone on without it: its own timers have to see to that first.
+    // After a stall the ring may have moved on without this node. Its own timers must detect that before leases are renewed.
     const wasLate = this.dueAt > 0 && now > this.dueAt + everyMs;
     this.dueAt = now + everyMs;
     this.pulse.start(everyMs);

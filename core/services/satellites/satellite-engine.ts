@@ -23,7 +23,7 @@ import { RingCopy } from './ring-copy.js';
 import type { RingNode } from './ring-copy.js';
 import type { Tunnel } from './tunnel.js';
 
-/** What the node has for its link. */
+/** The link's dependencies that the node provides. */
 export type SatelliteOutside = Pick<SatelliteOptions, 'streams' | 'cipher' | 'key' | 'name' | 'parents' | 'prefers'>;
 
 export interface SatelliteDependencies {
@@ -39,18 +39,18 @@ export interface SatelliteDependencies {
 export interface SatellitePicture extends Whereabouts {
   readonly ringId: RingId;
   readonly members: readonly number[];
-  /** Missing before the first parent. */
+  /** Undefined before the first parent. */
   readonly word: QuorumWord | undefined;
   readonly quorate: boolean;
   readonly nodes: readonly RingNode[];
 }
 
 const RUN = 'run';
-/** How often the list is looked at for programs that follow it. */
+/** Polling interval of the satellite list while programs follow it. */
 const LOOK_MS = 5000;
 const NS_IN_S = 1_000_000_000n;
 
-/** The service of satellites on a satellite itself: its link to a parent, and what that tells, for all services of the node. */
+/** The satellites service on a satellite. It owns the link to the parent and feeds the node's other services from it. */
 export class SatelliteEngine implements ServiceEngine, SatelliteListener {
   readonly name = SATELLITES_SERVICE.name;
   readonly id = SATELLITES_SERVICE.id;
@@ -62,7 +62,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
   private readonly satellite: Satellite;
   private readonly copy: RingCopy;
   private readonly look;
-  /** Of the list, as programs that follow it know it. */
+  /** The satellite list as last reported to followers. */
   private known: Map<number, SatelliteRecord> | undefined;
   private ringId: RingId = { representative: 0, seq: 0 };
   private members: readonly number[] = [];
@@ -95,7 +95,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
 
   start(): void {
     const { map, context } = this.dependencies;
-    // corosync-quorumtool knows by it which node it is on.
+    // corosync-quorumtool identifies the local node by this key.
     map.setNumber('runtime.votequorum.this_node_id', ValueType.U32, context.nodeId);
     this.moved(this.satellite.whereabouts);
     this.satellite.start();
@@ -110,7 +110,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     this.programs.remove(client);
   }
 
-  /** What the satellite knows of its ring, for `chorale status`. */
+  /** For `chorale status`. */
   get picture(): SatellitePicture {
     const { satellite, ringId, members, word, copy } = this;
     return { ...satellite.whereabouts, ringId, members, word, quorate: satellite.quorate, nodes: copy.nodes };
@@ -120,7 +120,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     return this.picture;
   }
 
-  // What the link tells
+  // SatelliteListener
 
   cluster(ringId: RingId, members: readonly number[], word: QuorumWord, quorate: boolean): void {
     const text = JSON.stringify([ringId, members, word, quorate]);
@@ -179,7 +179,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     map.setNumber('runtime.satellite.since', ValueType.U64, context.machine.epochNs() / NS_IN_S);
   }
 
-  /** The second in which this life began, and more than that of any before, whatever became of the clock. */
+  /** The start time in seconds, but always higher than the previous run, even if the wall clock went back. */
   private newRun(): number {
     const { store, machine } = this.dependencies.context;
     const stored = store.load(RUN);
@@ -195,12 +195,12 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     else this.look.stop();
   }
 
-  /** The parent tells of the list only if it is asked. */
+  /** The parent does not push the list, so it is polled. */
   private lookAtList(records: readonly SatelliteRecord[] = []): void {
     this.look.start(LOOK_MS);
     const after = records.at(-1)?.nodeId ?? 0;
     this.satellite.ask(Question.SATELLITES, u32Bytes(after), (error, data) => {
-      // Nobody may follow it any more.
+      // The last follower may have left meanwhile.
       if (error !== CsErrorCode.OK || !this.look.running) return;
       const { satellites, more } = ListReply.decode(data);
       const all = [...records, ...satellites];

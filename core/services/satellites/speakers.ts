@@ -11,23 +11,26 @@ export interface SpeakersOptions {
   readonly groups: SatelliteGroups;
   readonly table: () => SatelliteTable;
   readonly participants: () => ReadonlyMap<number, Participant>;
-  /** Orders that this node has said all for a link. */
+  /** Multicasts that this node has released a link. */
   readonly finish: (link: LinkName) => void;
-  /** Orders that a node that spoke is gone. */
+  /** Multicasts that a proxy is gone. */
   readonly silence: (speaker: Speaker) => void;
   readonly tell: (order: ServerOrder) => void;
 }
 
-/** Passes the word for each satellite from one ring node to the next. All but `opened` is the same on all of them. */
+/** Hands the proxy role for each satellite from one ring node to the next. Everything except `opened` is the same on all nodes. */
 export class Speakers {
-  /** Satellites that this node speaks for, and that cannot be heard by all members yet. */
+  /** Satellites that this node is the proxy for, but whose messages some members would not deliver yet. */
   private readonly unheard = new Set<number>();
-  /** The ring has lost quorum, and satellites may be about to go on where there is some: they would never hear what is said for them here. */
+  /**
+   * The ring has lost quorum, and satellites may be about to move to a quorate partition. They would never receive messages that are
+   * multicast for them here.
+   */
   private isHeld = false;
 
   constructor(private readonly options: SpeakersOptions) {}
 
-  /** A node has a newer link to a satellite than any before. */
+  /** A node has attached the newest link of a satellite. */
   attached(link: LinkName, node: number): void {
     const { nodeId, finish } = this.options;
     if (this.take(link, node)) return this.opened(link.nodeId);
@@ -35,29 +38,29 @@ export class Speakers {
     if (present?.speaker === nodeId) finish({ nodeId: link.nodeId, run: present.run, link: present.link });
   }
 
-  /** A node has said all that it will say for a link. */
+  /** A node has multicast its last message for a link. */
   finished(link: LinkName, node: number): void {
     if (this.speeches.release(link, node)) this.pass(link.nodeId);
   }
 
-  /** A speaker is gone, and what it had begun is taken back. */
+  /** A proxy is gone, and its partial messages have been withdrawn. */
   silenced(speaker: Speaker): void {
     for (const nodeId of this.speeches.silence(speaker)) this.pass(nodeId);
   }
 
-  /** The engine of a node has ended, which had said what it had to say. */
+  /** A node's engine has stopped after multicasting its last messages. */
   stopped(node: number): void {
     const speech = this.speeches.of(({ speaker }) => speaker === node)[0];
     if (speech !== undefined) this.silenced(speech);
   }
 
-  /** The services agree on a new ring, to which some may have come from elsewhere. */
+  /** A new ring is synchronized. `haveJoined`: some members come from another ring. */
   activated(isQuorate: boolean, haveJoined: boolean): void {
     const { groups, participants, silence, table, nodeId } = this.options;
     const wasHeld = this.isHeld;
     this.isHeld = !isQuorate;
-    // Who has joined may have heard what is queued here from others, or the half of another message in the same name. Corosync's nodes
-    // would take the one for new, and lose the other.
+    // A node that joined may already have received the queued messages from another proxy, or half of another message from the same
+    // satellite. Corosync nodes would deliver the former twice and lose the latter.
     if (haveJoined || !isQuorate) groups.close();
     const lost = this.speeches.of(
       ({ speaker, speakerLife }) => speaker !== 0 && participants().get(speaker)?.run !== speakerLife,
@@ -70,7 +73,7 @@ export class Speakers {
     if (haveJoined || wasHeld) this.openAll();
   }
 
-  /** The satellites that are here stay. */
+  /** Called when the satellites that are still linked here will stay. */
   settled(): void {
     if (!this.isHeld) return;
     this.isHeld = false;
@@ -97,7 +100,7 @@ export class Speakers {
     return this.options.table().speeches;
   }
 
-  /** The parent of a satellite speaks for it, if nobody does. */
+  /** Makes the satellite's parent its proxy, if it has none. */
   private pass(satellite: number): void {
     const record = this.options.table().satellites.get(satellite);
     if (record?.attached === true && this.take(record, record.parent)) this.opened(satellite);
@@ -107,12 +110,13 @@ export class Speakers {
     const { participants, groups, nodeId } = this.options;
     const life = participants().get(node)?.run;
     if (life === undefined || !this.speeches.take(link, { speaker: node, speakerLife: life })) return false;
-    // Nothing of this run is in the order: what is known to be on the satellite was there before it, and some may hear of that only now.
+    // No message of this run is ordered yet, so the satellite's listed processes belong to an earlier run. Some nodes may learn that
+    // only now.
     if (node === nodeId && this.speeches.get(link.nodeId)!.taken === 0) groups.bury(link.nodeId);
     return true;
   }
 
-  /** If this node speaks for the satellite from now on, it is told to go on. */
+  /** If this node is the satellite's proxy, lets the satellite resume sending. */
   private opened(satellite: number): void {
     const { nodeId, tell, log } = this.options;
     const speech = this.speeches.get(satellite);

@@ -2,16 +2,15 @@ import type { SpeechRecord } from '../../protocol/satellites.proto.js';
 import type { LinkName } from '../../satellites/server/messages.js';
 import { isAfter } from '../../relay/place.js';
 
-/** A ring node that speaks for satellites: its id, and the life of its engine. */
+/** A ring node that multicasts for satellites: its node id and the run of its engine. The field names are those on the wire. */
 export interface Speaker {
   readonly speaker: number;
   readonly speakerLife: number;
 }
 
 /**
- * Who says on the ring what satellites say to groups, and how much of it has been said: the same on all ring nodes. One node at a time
- * speaks for a satellite, so that nothing is said twice. The next one begins when the one before has said that it is done, or when it is
- * gone.
+ * The replicated record of each satellite's proxy and of its last ordered message. A satellite has one proxy at a time, so that no
+ * message is multicast twice. The next proxy starts when the previous one has released the link or is gone.
  */
 export class Speeches {
   readonly all = new Map<number, SpeechRecord>();
@@ -20,17 +19,17 @@ export class Speeches {
     return this.all.get(nodeId);
   }
 
-  /** The satellite has this link to a node, which speaks for it if nobody else does. True: it does from now on. */
+  /** Makes a node the satellite's proxy for this link. Returns false if the satellite already has a proxy. */
   take({ nodeId, run, link }: LinkName, { speaker, speakerLife }: Speaker): boolean {
     const known = this.all.get(nodeId);
     if (known !== undefined && known.speaker !== 0) return false;
-    // What another run has said is not this one's.
+    // Each run numbers its messages from the start.
     const taken = known?.run === run ? known.taken : 0;
     this.all.set(nodeId, { nodeId, run, taken, speaker, speakerLife, link });
     return true;
   }
 
-  /** A node has said all that it will say for this link. False: it was not the one that spoke. */
+  /** A node has multicast its last message for this link. Returns false if it was not the proxy. */
   release({ nodeId, run, link }: LinkName, speaker: number): boolean {
     const known = this.all.get(nodeId);
     if (known?.speaker !== speaker || known.run !== run || known.link !== link) return false;
@@ -38,7 +37,7 @@ export class Speeches {
     return true;
   }
 
-  /** The satellites that this node spoke for have nobody now. */
+  /** Releases all satellites of a proxy and returns their node ids. */
   silence({ speaker, speakerLife }: Speaker): number[] {
     const left = this.of((speech) => speech.speaker === speaker && speech.speakerLife === speakerLife);
     for (const speech of left) speech.speaker = speech.speakerLife = 0;
@@ -46,8 +45,8 @@ export class Speeches {
   }
 
   /**
-   * The satellite is given up, and nothing that it says counts any more. What was heard of it stays known: another side of the ring may wait
-   * for it still, and have heard less.
+   * The satellite is removed, and its messages are no longer accepted. Its last message number is kept, because another partition may
+   * still wait for the satellite and have received less.
    */
   end(nodeId: number): void {
     const known = this.all.get(nodeId);
@@ -58,7 +57,7 @@ export class Speeches {
     return [...this.all.values()].filter(wanted);
   }
 
-  /** Whether a message of a satellite is new. It counts as said from now on. */
+  /** Returns whether a satellite's message is new, and records its number if so. */
   accept(nodeId: number, run: number, number: number): boolean {
     const known = this.all.get(nodeId);
     if (known?.run !== run || known.speaker === 0 || !isAfter(number, known.taken)) return false;

@@ -4,25 +4,25 @@ import type { SatelliteRecord, SpeechRecord } from '../../protocol/satellites.pr
 import { isAfter } from '../../relay/place.js';
 import { Speeches } from './speeches.js';
 
-/** Of a satellite that has to begin anew: none of its own can go on as this one. */
+/** Marks a satellite that must restart: it matches no real run, so none can resume. */
 const NO_RUN = 0;
 
 type Attached = Omit<SatelliteRecord, 'attached'>;
 
-/** One side of a partition, or of those who met. */
+/** One side of a merge. */
 export interface TableSide {
   readonly nodes: readonly number[];
   readonly state: SatelliteTable;
 }
 
-/** The satellites of a cluster, the same on all ring nodes. Of several links of a satellite the newest counts. */
+/** The replicated table of satellites. Of several links of one satellite, the newest wins. */
 export class SatelliteTable {
   readonly satellites = new Map<number, SatelliteRecord>();
   readonly speeches = new Speeches();
-  /** Names the next time that something is waited for. */
+  /** The stamp of the latest removal timeout: see `Expiries`. */
   stamp = 0;
 
-  /** A parent has a new link. False: a newer one is known. */
+  /** Records a new link. Returns false if a newer one is known. */
   attach(record: Attached): boolean {
     const known = this.satellites.get(record.nodeId);
     if (known !== undefined && !isNewer(record, known)) return false;
@@ -30,7 +30,7 @@ export class SatelliteTable {
     return true;
   }
 
-  /** The link is lost. False: it is not the one that counts. */
+  /** Records the loss of a link. Returns false if it is not the satellite's current link. */
   detach(link: LinkName, sinceMs: number): boolean {
     const known = this.satellites.get(link.nodeId);
     if (known?.attached !== true || known.run !== link.run || known.link !== link.link) return false;
@@ -38,14 +38,14 @@ export class SatelliteTable {
     return true;
   }
 
-  /** These ring nodes are all there are: links to others are lost. Gives the satellites that had them. */
+  /** Detaches the satellites whose parent is not in `nodes`, and returns their node ids. */
   keepParents(nodes: ReadonlySet<number>, sinceMs: number): number[] {
     const lost = [...this.satellites.values()].filter(({ attached, parent }) => attached && !nodes.has(parent));
     for (const record of lost) this.detach(record, sinceMs);
     return lost.map(({ nodeId }) => nodeId);
   }
 
-  /** The satellites that can go on, and of which more has been heard than another table knows. */
+  /** The satellites that can resume and from which this table has recorded more messages than the other table. */
   unheardBy({ speeches }: SatelliteTable): number[] {
     const more = this.speeches.of(({ nodeId, run, taken }) => {
       const known = speeches.get(nodeId);
@@ -55,8 +55,9 @@ export class SatelliteTable {
   }
 
   /**
-   * One table from those of several sides: of each satellite the newest link, which is lost if no side with its parent says otherwise. One
-   * that a side has given up already is waited for again if another has not: that side may have heard it later.
+   * Merges the tables of several partitions. Each satellite keeps its newest link, which is attached only if the side with its parent
+   * has it attached. A satellite that only some sides have removed is awaited again, because another side may have had contact with it
+   * later.
    */
   static merged(sides: readonly TableSide[]): SatelliteTable {
     const table = new SatelliteTable();
@@ -78,9 +79,9 @@ export class SatelliteTable {
   }
 
   /**
-   * What a side has heard of a satellite, which the side that its link was taken from may not have. The satellite would say that again, and
-   * has not got what that side went through: so no run that there was goes on. Nor does that of one without a parent that a side has given
-   * up: at a parent of that side it would find that its processes have left.
+   * Forces a restart of a satellite that cannot resume. If one side received more from it than the side that supplied its link, the
+   * satellite would send those messages again, and lacks that side's history. If it has no parent and one side removed it, it would
+   * find at a parent of that side that its processes have left.
    */
   private compare(heard: SpeechRecord, isGivenUp: boolean): void {
     const { nodeId, run, taken } = heard;

@@ -7,7 +7,7 @@ import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
 import type { LinkName } from '../../satellites/server/messages.js';
 import { TUNNELLED, endOf } from './tunnel.js';
 
-/** After so many bytes of requests the satellite is told that they are handled. */
+/** Handled requests are acknowledged to the satellite after this many bytes. */
 const TELL_BYTES = 32 << 10;
 const allowed: ReadonlySet<string> = new Set(TUNNELLED);
 
@@ -15,11 +15,11 @@ const allowed: ReadonlySet<string> = new Set(TUNNELLED);
 interface Tunnelled {
   readonly link: LinkName;
   readonly ends: Map<number, TunnelEnd>;
-  /** Bytes of requests that it has not been told to be handled. */
+  /** Bytes of handled requests that are not acknowledged yet. */
   handled: number;
 }
 
-/** Programs on satellites that are connected to services of this ring node, as if they were here. */
+/** The parent's end of the tunnel: connects programs on satellites to this node's services like local clients. */
 export class TunnelEnds {
   private readonly links = new Map<number, Tunnelled>();
 
@@ -28,14 +28,13 @@ export class TunnelEnds {
     private readonly tell: (link: LinkName, entry: TunnelEntry) => void,
   ) {}
 
-  /** A satellite's program says something. */
   came(link: LinkName, { stream, word, bytes }: TunnelEntry): void {
     const tunnelled = this.of(link);
     const { ends } = tunnelled;
     if (word === TunnelWord.OPEN) this.open(tunnelled, stream, bytes);
     else if (word === TunnelWord.REQUEST) {
       const end = ends.get(stream);
-      // The service may have ended the connection, which the program does not know yet.
+      // The service may have closed the connection without the program knowing yet.
       if (end === undefined) this.handled(tunnelled, bytes.length);
       else end.request(bytes);
     } else if (word === TunnelWord.END) {
@@ -44,7 +43,7 @@ export class TunnelEnds {
     }
   }
 
-  /** The satellite is gone, and what its programs held with it. */
+  /** Closes a satellite's connections, which releases what its programs held. */
   linkLost(nodeId: number): void {
     for (const end of this.links.get(nodeId)?.ends.values() ?? []) end.close();
     this.links.delete(nodeId);
@@ -126,7 +125,7 @@ class TunnelEnd implements ClientChannel {
       const bytes = requests[0]!;
       const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
       if (port?.request(bytes, data, 0, bytes.length) === false) return;
-      // If it has ended the connection nothing is left.
+      // The queue is empty if the service has closed the connection.
       if (requests.shift() !== undefined) this.handled(bytes.length);
     }
   }
@@ -137,7 +136,7 @@ class TunnelEnd implements ClientChannel {
     this.tell(TunnelWord.END, endOf(reason));
   }
 
-  /** Nobody waits for them any more: others may ask. */
+  /** Acknowledges dropped requests, so that the satellite's other programs may send again. */
   private forgetRequests(): void {
     for (const { length } of this.requests.splice(0)) this.handled(length);
   }

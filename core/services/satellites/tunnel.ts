@@ -7,16 +7,13 @@ import { Writer } from '../../satellites/link/writer.js';
 import { TunnelWord } from '../../satellites/link/tunnel-entries.js';
 import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
 
-/**
- * Services of ring nodes that programs on satellites may use there. Not those that act on the machine of their clients, as the
- * Availability Management Framework does.
- */
+/** The parent's services that programs on satellites may use. Services that act on the client's machine, such as AMF, are excluded. */
 export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr'] as const;
 
-/** Bytes of requests that the parent may not have handled yet; then programs wait. */
+/** Programs wait while the parent has not acknowledged this many bytes of requests. */
 const UNHANDLED_MOST = 256 << 10;
 
-/** The services of the parent, as the programs of a satellite see them. Their connections end with the link. */
+/** The satellite's end of the tunnel: offers the parent's services to local programs. Their connections end with the link. */
 export class Tunnel {
   readonly services: readonly ClientService[] = TUNNELLED.map((name) => new TunnelledService(name, this));
   readonly room: RequestRoom = {
@@ -29,10 +26,10 @@ export class Tunnel {
   private last = 0;
   private unhandled = 0;
   private waiting: (() => void)[] = [];
-  /** Gives an entry to the parent; false: there is none. */
+  /** Sends an entry to the parent. Returns false if there is no parent. */
   send: (entry: TunnelEntry) => boolean = () => false;
 
-  /** Programs would lose their connections with the parent. */
+  /** Whether a change of parent would disconnect programs. */
   get isUsed(): boolean {
     return this.clients.size > 0;
   }
@@ -62,7 +59,6 @@ export class Tunnel {
     this.send({ stream, word: TunnelWord.END, bytes: new Uint8Array(0) });
   }
 
-  /** The parent says something. */
   came({ stream, word, bytes }: TunnelEntry): void {
     if (word === TunnelWord.HANDLED) return this.handled(MessageView.over(bytes).u32(0));
     const client = this.clients.get(stream);
@@ -75,7 +71,7 @@ export class Tunnel {
     }
   }
 
-  /** The parent is another one now, or there is none. */
+  /** Called when the parent has changed or is lost. */
   parentLost(): void {
     const clients = [...this.clients];
     this.handled(this.unhandled);
@@ -136,7 +132,7 @@ class TunnelledService implements ClientService {
   }
 }
 
-/** The end of a connection, as the satellite reads it. */
+/** Encodes the body of an END entry to the satellite. */
 export function endOf({ code, message }: CsError): Uint8Array {
   const why = message.replace(/^CS_\w+: /, '');
   return new Writer().put(u32Bytes(code)).put(new TextEncoder().encode(why)).bytes;

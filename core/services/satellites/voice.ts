@@ -5,20 +5,20 @@ import type { ServiceRing } from '../../host/service-engine.js';
 import { FRAGMENT_LIMIT, NAME_LIMIT, RingFn, Size } from '../../protocol/cpg.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';
 
-/** Bytes that are said for satellites behind one token: this node's own programs want to speak too. */
+/** Bytes multicast for satellites per token, so that this node's own programs are not starved. */
 const BYTES_AT_ONCE = 256 << 10;
 
-/** A message in the name of a satellite. */
+/** A message that is multicast on behalf of a satellite. */
 export interface Saying {
   readonly nodeId: number;
   readonly fn: number;
   readonly body: Uint8Array;
   readonly isSafe: boolean;
-  /** Whether it is still this node's to say. */
+  /** Whether this node should still multicast the message. */
   readonly isWanted: () => boolean;
 }
 
-/** Says on the ring what satellites of this node say to groups, in order, as fast as the ring takes it. */
+/** Multicasts the group messages of this node's satellites in order, as fast as the ring accepts them. */
 export class Voice {
   private queue: Saying[] = [];
   private waits = false;
@@ -57,7 +57,7 @@ export class Voice {
   }
 }
 
-/** Least bytes of a message that a satellite may send, by its function, and where the length of its data stands: both count the header. */
+/** By function: the minimum size of a message and the offset of its data length. Both include the header. */
 const FORMS: Readonly<Record<number, { readonly least: number; readonly length?: number }>> = {
   [RingFn.PROCJOIN]: { least: Size.PROCESS },
   [RingFn.PROCLEAVE]: { least: Size.PROCESS },
@@ -65,7 +65,7 @@ const FORMS: Readonly<Record<number, { readonly least: number; readonly length?:
   [RingFn.PARTIAL_MCAST]: { least: Size.PARTIAL_MCAST, length: 160 },
 };
 
-/** What is wrong with a message from a satellite, which Corosync's nodes would read without a look; undefined: nothing. */
+/** Validates a satellite's message, because Corosync nodes would read it unchecked. Returns the error, if any. */
 export function faultOf(fn: number, body: Uint8Array): string | undefined {
   const form = FORMS[fn];
   if (form === undefined) return `function ${fn} is none of a process`;
