@@ -80,8 +80,8 @@ async function measure(): Promise<void> {
   print('all in one group', await taking(joinAll));
   for (const load of LOADS) await measureLoad(load);
   for (const load of LOADS) await measureFlood(load);
-  const beside = await ping();
-  print('ping between ring nodes', `${alone.toFixed(0)} us without satellites, ${beside.toFixed(0)} us with them`);
+  const nextAttempt = await ping();
+  print('ping between ring nodes', `${alone.toFixed(0)} us without satellites, ${nextAttempt.toFixed(0)} us with them`);
   await measureDeath();
 }
 
@@ -169,10 +169,10 @@ async function programOn(nodeId: number, group = 'bench'): Promise<CpgClient> {
 
 /** All send just before a parent is killed, and again when its satellites are elsewhere. Throws if they do not get the same. */
 async function measureDeath(): Promise<void> {
-  const victim = satellites[0]!.satellite.whereabouts.parent;
-  const orphans = satellites.filter(({ satellite }) => satellite.whereabouts.parent === victim);
+  const victim = satellites[0]!.satellite.linkStatus.parent;
+  const orphans = satellites.filter(({ satellite }) => satellite.linkStatus.parent === victim);
   const elsewhere = (): boolean =>
-    orphans.every(({ satellite: { whereabouts } }) => whereabouts.state === 'live' && whereabouts.parent !== victim);
+    orphans.every(({ satellite: { linkStatus } }) => linkStatus.state === 'live' && linkStatus.parent !== victim);
   let lost = 0;
   const watch = setInterval(
     () => (lost += orphans.filter(({ satellite }) => !satellite.quorate).length),

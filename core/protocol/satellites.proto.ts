@@ -79,7 +79,7 @@ function readSatelliteRecord(reader: protobuf.Reader, length: number): Satellite
 }
 
 /** The replicated state of a satellite's messages to groups. */
-export interface SpeechRecord {
+export interface ProxyRecord {
   nodeId: number;
   /** The incarnation of its daemon. */
   run: number;
@@ -92,9 +92,9 @@ export interface SpeechRecord {
   link: number;
 }
 
-export const SpeechRecord = codec('SpeechRecord', writeSpeechRecord, readSpeechRecord, false);
+export const ProxyRecord = codec('ProxyRecord', writeProxyRecord, readProxyRecord, false);
 
-function writeSpeechRecord(writer: protobuf.Writer, message: SpeechRecord): void {
+function writeProxyRecord(writer: protobuf.Writer, message: ProxyRecord): void {
   if (message.nodeId !== 0) writer.uint32(8).uint32(message.nodeId);
   if (message.run !== 0) writer.uint32(16).uint32(message.run);
   if (message.taken !== 0) writer.uint32(24).uint32(message.taken);
@@ -103,9 +103,9 @@ function writeSpeechRecord(writer: protobuf.Writer, message: SpeechRecord): void
   if (message.link !== 0) writer.uint32(48).uint32(message.link);
 }
 
-function readSpeechRecord(reader: protobuf.Reader, length: number): SpeechRecord {
+function readProxyRecord(reader: protobuf.Reader, length: number): ProxyRecord {
   const end = reader.pos + length;
-  const message: SpeechRecord = {
+  const message: ProxyRecord = {
     nodeId: 0,
     run: 0,
     taken: 0,
@@ -147,7 +147,7 @@ export interface SatelliteRecords {
   /** The stamp of the last expiry timer that was started. */
   stamp: number;
   satellites: SatelliteRecord[];
-  speeches: SpeechRecord[];
+  speeches: ProxyRecord[];
 }
 
 export const SatelliteRecords = codec('SatelliteRecords', writeSatelliteRecords, readSatelliteRecords, false);
@@ -155,7 +155,7 @@ export const SatelliteRecords = codec('SatelliteRecords', writeSatelliteRecords,
 function writeSatelliteRecords(writer: protobuf.Writer, message: SatelliteRecords): void {
   if (message.stamp !== 0) writer.uint32(8).uint32(message.stamp);
   for (const one of message.satellites) nested(writer.uint32(18), one, writeSatelliteRecord);
-  for (const one of message.speeches) nested(writer.uint32(26), one, writeSpeechRecord);
+  for (const one of message.speeches) nested(writer.uint32(26), one, writeProxyRecord);
 }
 
 function readSatelliteRecords(reader: protobuf.Reader, length: number): SatelliteRecords {
@@ -175,7 +175,7 @@ function readSatelliteRecords(reader: protobuf.Reader, length: number): Satellit
         message.satellites.push(readSatelliteRecord(reader, reader.uint32()));
         break;
       case 26:
-        message.speeches.push(readSpeechRecord(reader, reader.uint32()));
+        message.speeches.push(readProxyRecord(reader, reader.uint32()));
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -334,21 +334,21 @@ function readDetachOrder(reader: protobuf.Reader, length: number): DetachOrder {
 }
 
 /** A proxy has left the ring, and its unfinished messages are aborted. */
-export interface SilenceOrder {
+export interface ProxyLostOrder {
   speaker: number;
   speakerLife: number;
 }
 
-export const SilenceOrder = codec('SilenceOrder', writeSilenceOrder, readSilenceOrder, false);
+export const ProxyLostOrder = codec('ProxyLostOrder', writeProxyLostOrder, readProxyLostOrder, false);
 
-function writeSilenceOrder(writer: protobuf.Writer, message: SilenceOrder): void {
+function writeProxyLostOrder(writer: protobuf.Writer, message: ProxyLostOrder): void {
   if (message.speaker !== 0) writer.uint32(8).uint32(message.speaker);
   if (message.speakerLife !== 0) writer.uint32(16).uint32(message.speakerLife);
 }
 
-function readSilenceOrder(reader: protobuf.Reader, length: number): SilenceOrder {
+function readProxyLostOrder(reader: protobuf.Reader, length: number): ProxyLostOrder {
   const end = reader.pos + length;
-  const message: SilenceOrder = {
+  const message: ProxyLostOrder = {
     speaker: 0,
     speakerLife: 0,
   };

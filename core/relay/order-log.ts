@@ -43,7 +43,7 @@ export class OrderLog<Chunk extends OrderChunk> {
   /** Everything after this position is retained. */
   private begin: Place | undefined;
 
-  constructor(private readonly most: number) {}
+  constructor(private readonly maxBytes: number) {}
 
   /** Number of the next chunk. */
   get end(): number {
@@ -65,7 +65,7 @@ export class OrderLog<Chunk extends OrderChunk> {
     this.chunks.push(chunk);
     this.bytes += costOf(chunk);
     this.head = { ringId, frame: chunk.through };
-    while (this.bytes > this.most && this.chunks.length > 1) this.forgetFirst();
+    while (this.bytes > this.maxBytes && this.chunks.length > 1) this.forgetFirst();
   }
 
   /** Advances the log to a position when there was nothing to relay. */
@@ -120,7 +120,7 @@ export class OrderLog<Chunk extends OrderChunk> {
 }
 
 /** Index of the first entry of a chunk that comes after `place`. */
-export function firstBehind({ sections, frames }: OrderChunk, place: Place): number {
+export function firstAfter({ sections, frames }: OrderChunk, place: Place): number {
   const section = sections.findLastIndex(({ ringId }) => sameRing(ringId, place.ringId));
   if (section < 0) return 0;
   const end = sections[section + 1]?.first ?? frames.length;

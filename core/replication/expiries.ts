@@ -20,11 +20,11 @@ export interface ExpiriesOptions {
 }
 
 /** Extra delay per rank before a node announces an expiry that a lower rank should have announced. */
-const PATIENCE_MS = 2000;
+const RANK_DELAY_MS = 2000;
 /** Two nodes' copies of a deadline differ only by message latency and clock drift, which stay below this. */
 const SAME_MS = 1000;
 /** Maximum timer delay. Later deadlines are checked again after it. */
-const LONGEST_WAIT_MS = 2 ** 30;
+const MAX_WAIT_MS = 2 ** 30;
 
 /**
  * Deadlines in the replicated state, such as expirations and retention times. Every node tracks the same deadlines on its own clock.
@@ -40,7 +40,7 @@ export class Expiries {
   private readonly timer: Timer;
 
   constructor(private readonly options: ExpiriesOptions) {
-    this.timer = options.clock.timer(() => this.look());
+    this.timer = options.clock.timer(() => this.check());
   }
 
   get size(): number {
@@ -119,9 +119,9 @@ export class Expiries {
     this.push(deadline);
   }
 
-  private look(): void {
+  private check(): void {
     const now = this.options.clock.now();
-    const waitMs = Math.max(0, this.options.rank()) * PATIENCE_MS;
+    const waitMs = Math.max(0, this.options.rank()) * RANK_DELAY_MS;
     const passed: Deadline[] = [];
     for (let first = this.first(); first !== undefined && first.at <= now; first = this.first()) {
       this.pop();
@@ -130,7 +130,7 @@ export class Expiries {
     for (const deadline of passed) {
       const isMine = deadline.due + waitMs <= now;
       // The deadline stays until its announcement is delivered. This node's rank may change meanwhile.
-      const at = isMine ? now + PATIENCE_MS : Math.min(deadline.due + waitMs, now + PATIENCE_MS);
+      const at = isMine ? now + RANK_DELAY_MS : Math.min(deadline.due + waitMs, now + RANK_DELAY_MS);
       this.add({ ...deadline, at });
       if (isMine) this.options.announce(deadline.key, deadline.stamp);
     }
@@ -140,7 +140,7 @@ export class Expiries {
   private arm(): void {
     const first = this.first();
     if (first === undefined) this.timer.stop();
-    else this.timer.start(Math.min(LONGEST_WAIT_MS, Math.max(0, first.at - this.options.clock.now())));
+    else this.timer.start(Math.min(MAX_WAIT_MS, Math.max(0, first.at - this.options.clock.now())));
   }
 
   /** The earliest deadline that is still current. */

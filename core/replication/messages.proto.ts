@@ -1,7 +1,7 @@
 // Made from messages.proto by "chorale proto". Change that file and run it again, not this one.
 import protobuf from 'protobufjs/minimal.js';
 
-/** Function 1: a client has gone, or, without a connection, a node's engine stops. */
+/** Function 1: a client has disconnected or, without `connection`, a node's engine is stopping. */
 export interface Gone {
   run: number;
   connection?: number;
@@ -36,10 +36,10 @@ function readGone(reader: protobuf.Reader, length: number): Gone {
   return message;
 }
 
-/** Function 2: the time of something has come. */
+/** Function 2: a deadline has expired. */
 export interface Expired {
   key: string;
-  /** Which of the times that the thing had. */
+  /** Identifies one deadline of the key. */
   stamp: number;
 }
 
@@ -73,33 +73,33 @@ function readExpired(reader: protobuf.Reader, length: number): Expired {
   return message;
 }
 
-/** Function 3, in synchronization only: who takes part, and what it has. */
+/** Function 3, in synchronization only: announces a participant and its state. */
 export interface Hello {
-  /** The ring that is synchronized; what is left over from another one is ignored. */
+  /** The ring being synchronized. Messages left over from another ring are ignored. */
   representative: number;
   seq: number;
-  /** This life of the engine. */
+  /** The incarnation of the sender's engine. */
   run: number;
-  /** Engines with the same lineage have the same state; empty: none yet. */
+  /** Engines with the same lineage have the same state. Empty if the engine has no state yet. */
   lineage: string;
-  /** Ordered messages handled so far, agreed among those of one lineage. */
+  /** Ordered messages handled so far, the same within a lineage. */
   sequence: number;
-  /** What the service tells of this member. */
+  /** Service-specific data about this member. */
   announcement: Uint8Array;
-  /** The ring that the sender comes from, as it was at its end, was quorate. */
+  /** The sender's previous ring was quorate at its end. */
   quorate: boolean;
   /** The newest generation of the service's rules that the sender knows. */
   generation: number;
-  /** Since when the sender's state has been that of a quorate ring, in milliseconds since 1970; missing: it never was. */
+  /** When the sender's state first belonged to a quorate ring, in milliseconds since 1970. Missing if it never did. */
   since?: number;
-  /** The sender's clock, likewise; 0: it is of the first release, and does not know the rules that need the fields from 8 on. */
+  /** The sender's wall clock, in the same unit. 0 if the sender runs the first release, which does not know the fields from 8 on. */
   now: number;
   /** The sender knows the fields from here on, and can finish a transfer after synchronization. */
   catchesUp: boolean;
   /** The last ring on which the sender's state was quorate; 0: none. */
   quorateSeq: number;
   quorateMembers: number[];
-  /** The sender has messages to send again, and later ones may still be queued: the members have to wait for `ready`. */
+  /** The sender has messages to retransmit, and later ones may still be queued: the members have to wait for `ready`. */
   resends: boolean;
 }
 
@@ -199,22 +199,22 @@ function readHello(reader: protobuf.Reader, length: number): Hello {
   return message;
 }
 
-/** Function 4, in synchronization or in the catch-up after it: some of the state of the sender's lineage. */
+/** Function 4, in synchronization or in the catch-up after it: part of the state of the sender's lineage. */
 export interface Chunk {
   representative: number;
   seq: number;
   records: Uint8Array[];
-  /** The last record goes on with the first one of the next chunk. */
+  /** The last record continues in the first record of the next chunk. */
   cut: boolean;
-  /** That was all. */
+  /** This is the final chunk. */
   last: boolean;
-  /** The records are deadlines, not the service's. */
+  /** The records are deadlines, not service records. */
   deadlines: boolean;
-  /** No state, but every member's last message of a catch-up: it has loaded all states, and what it had queued before the ring changed is delivered. */
+  /** Carries no state. Every member's last message of a catch-up: it has loaded all states, and the messages that it queued before the ring changed are delivered. */
   ready: boolean;
-  /** No state, but blocks of the sender's snapshot. An empty list in synchronization announces that the rest will follow. */
+  /** Carries no state, but lists blocks of the sender's snapshot. An empty list in synchronization announces that the rest will follow. */
   blocks?: BlockList;
-  /** No state, but the answer to a complete list of blocks. */
+  /** Carries no state, but answers a complete list of blocks. */
   request?: BlockRequest;
 }
 
@@ -381,11 +381,11 @@ function readBlockRequest(reader: protobuf.Reader, length: number): BlockRequest
   return message;
 }
 
-/** In a chunk: a time at which something happens. */
+/** A deadline, as a record of a chunk. */
 export interface DeadlineRecord {
   key: string;
   stamp: number;
-  /** Milliseconds until then. */
+  /** Milliseconds until it expires. */
   remaining: number;
 }
 

@@ -62,9 +62,9 @@ describe('satellites: many', function () {
     const links = satellites.map(({ satellite }) => satellite['link']);
     const long = 'x'.repeat(10_000);
     const { encrypt } = sodiumCipher;
-    let sealed = 0;
+    let encrypted = 0;
     sodiumCipher.encrypt = (key, count, head, message) => {
-      if (message.length > long.length) sealed++;
+      if (message.length > long.length) encrypted++;
       return encrypt(key, count, head, message);
     };
     try {
@@ -78,6 +78,6 @@ describe('satellites: many', function () {
     for (const { heard } of near) expect(heard).to.have.length(ROUNDS);
     for (const [i, { heard, name }] of all.entries()) expect(heard, name).to.deep.equal(near[i % 2]!.heard);
     expect(satellites.every(({ satellite }, i) => satellite['link'] === links[i])).to.equal(true);
-    expect(sealed / ROUNDS).to.be.within(2, satellites.length / 3);
+    expect(encrypted / ROUNDS).to.be.within(2, satellites.length / 3);
   });
 });

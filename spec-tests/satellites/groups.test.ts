@@ -9,7 +9,7 @@ import type { StreamAddress } from '../../core/base/streams.js';
 import type { SatelliteCpgEngine } from '../../core/services/satellites/cpg-engine.js';
 import { satelliteCpgPlugin } from '../../core/services/satellites/index.js';
 import type { SatellitesEngine } from '../../core/services/satellites/index.js';
-import type { SpeakersOptions } from '../../core/services/satellites/speakers.js';
+import type { ProxyHandoverOptions } from '../../core/services/satellites/proxy-handover.js';
 import type { SatelliteTable } from '../../core/services/satellites/table.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { MessageView } from '../../core/base/message-view.js';
@@ -73,7 +73,7 @@ describe('satellites: process groups', () => {
     for (const member of all) await run(around, member.client.join('news'));
     const before = all.map(({ changes }) => changes.length);
     const counts = (): number[] =>
-      [1, 2, 3].map((node) => satellites.filter(({ satellite }) => satellite.whereabouts.parent === node).length);
+      [1, 2, 3].map((node) => satellites.filter(({ satellite }) => satellite.linkStatus.parent === node).length);
     const move = async (order: MoveSatellites): Promise<number> => {
       const { connect, clock } = cluster.program(1);
       const client = new SatellitesClient(await connect('satellites'), { clock });
@@ -202,7 +202,7 @@ describe('satellites: process groups', () => {
     await cluster.run(1000);
     const far = new Member('1001.1', satellite.program());
     await run(around, far.client.join('news'));
-    const { parent } = satellite.satellite.whereabouts;
+    const { parent } = satellite.satellite.linkStatus;
     const others = [1, 2, 3].filter((nodeId) => nodeId !== parent);
     const near = await Member.on(cluster, others[0]!, 1);
     await run(around, near.client.join('news'));
@@ -234,7 +234,7 @@ describe('satellites: process groups', () => {
         host,
         wires.find((other) => other !== host)!,
       );
-    expect(satellite.satellite.whereabouts.parent).not.to.equal(parent);
+    expect(satellite.satellite.linkStatus.parent).not.to.equal(parent);
     node.resume(false);
     await cluster.formed(1, 2, 3);
     await cluster.run(2000);
@@ -255,7 +255,7 @@ describe('satellites: process groups', () => {
     await run(around, before.client.join('news'));
     for (let i = 0; i < 20; i++) before.say(`${i} ${'.'.repeat(50_000)}`);
     await cluster.run(3);
-    const elsewhere = around.nodes.find((nodeId) => nodeId !== first.satellite.whereabouts.parent)!;
+    const elsewhere = around.nodes.find((nodeId) => nodeId !== first.satellite.linkStatus.parent)!;
     const second = around.satellite(1001, { parents: () => [{ host: hostOf(elsewhere), port: PORT }] });
     const after = new Member('1001.2', second.program(2));
     await run(around, after.client.join('news'));
@@ -304,8 +304,8 @@ describe('satellites: process groups', () => {
     for (let i = 0; i < 60; i++) far.say(`${i} ${'.'.repeat(4000)}`);
     await cluster.run(1);
     // Said alone, and out only when all are one ring again.
-    const { speakers, state } = cluster.node(3).host.service('satellites')!.engine as unknown as Silencing;
-    speakers.options.silence(state.speeches.get(1001)!);
+    const { handover, state } = cluster.node(3).host.service('satellites')!.engine as unknown as ProxyInternals;
+    handover.options.reportLost(state.proxies.get(1001)!);
     await cluster.run(3000);
     expect(far.heard).to.have.length(60);
     expect(wrong).to.deep.equal([]);
@@ -354,7 +354,7 @@ describe('satellites: process groups', () => {
     cluster.partition([2], [1, 3, 4, 5]);
     cluster.streams.mend(far, hostOf(1));
     await cluster.run(10_000);
-    expect(second.satellite.whereabouts.parent).to.equal(1);
+    expect(second.satellite.linkStatus.parent).to.equal(1);
     await run(around, new Member('1001.2', second.program(2)).client.join('news'));
     await cluster.run(1000);
     expect(near.changes.at(-1)).to.match(/: 3\.3 1001\.2$/);
@@ -386,7 +386,7 @@ describe('satellites: process groups', () => {
     await cluster.formed(1, 2, 3, 4, 5);
     streams.mend(far, hostOf(5));
     await cluster.run(5000);
-    expect(satellite.satellite.whereabouts.parent).to.equal(5);
+    expect(satellite.satellite.linkStatus.parent).to.equal(5);
     expect(near.heard).to.deep.equal(['"heard by most" of 1001.1']);
     expect(member.ended).to.match(/the cluster had given it up/);
     expect(near.changes.at(-1)).to.match(/: 3\.1$/);
@@ -416,7 +416,7 @@ describe('satellites: process groups', () => {
     await cluster.formed(1, 2, 3, 4, 5);
     for (const nodeId of [3, 5]) streams.mend(far, hostOf(nodeId));
     await cluster.run(5000);
-    expect(satellite.satellite.whereabouts.parent).to.equal(3);
+    expect(satellite.satellite.linkStatus.parent).to.equal(3);
     expect(member.heard).to.deep.equal(['"heard by most" of 1001.1']);
     expect(member.ended).to.equal(undefined);
   });
@@ -443,7 +443,7 @@ describe('satellites: process groups', () => {
     await cluster.formed(1, 2, 3);
     streams.mend(far, hostOf(1));
     await cluster.run(5000);
-    expect(satellite.satellite.whereabouts.parent).to.equal(1);
+    expect(satellite.satellite.linkStatus.parent).to.equal(1);
     expect(member.ended).to.match(/the cluster had given it up/);
     expect(near.changes.at(-1)).to.match(/: 1\.1$/);
   });
@@ -498,7 +498,7 @@ describe('satellites: process groups', () => {
       await cluster.run(500);
       const all = [near, ...far];
       const before = all.map(({ changes }) => changes.length);
-      const parent = satellites.map(({ satellite }) => satellite.whereabouts.parent).find((nodeId) => nodeId !== 1)!;
+      const parent = satellites.map(({ satellite }) => satellite.linkStatus.parent).find((nodeId) => nodeId !== 1)!;
       const filling = '.'.repeat(size);
       for (let i = 0; i < 30; i++) {
         for (const member of all) member.say(`${member.name} ${i} ${filling}`);
@@ -516,7 +516,7 @@ describe('satellites: process groups', () => {
         expect(member.changes.slice(before[i]), member.name).to.deep.equal([]);
         expect(member.ended).to.equal(undefined);
       }
-      expect(satellites.map(({ satellite }) => satellite.whereabouts.parent)).not.to.include(parent);
+      expect(satellites.map(({ satellite }) => satellite.linkStatus.parent)).not.to.include(parent);
     });
   }
 
@@ -529,7 +529,7 @@ describe('satellites: process groups', () => {
     await cluster.run(1000);
     const member = new Member('1001.1', satellite.program());
     await run(around, member.client.join('news'));
-    expect(satellite.satellite.whereabouts.parent).to.equal(2);
+    expect(satellite.satellite.linkStatus.parent).to.equal(2);
     cluster.crash(2);
     cluster.start(2);
     await cluster.until(() => cluster.node(1).state === 'synchronizing', 'a ring with the new node 2');
@@ -544,12 +544,12 @@ describe('satellites: process groups', () => {
     await around.formed();
     await cluster.run(1000);
     const satellite = around.satellite(1001);
-    await cluster.until(() => satellite.satellite.whereabouts.state === 'live', 'a parent');
+    await cluster.until(() => satellite.satellite.linkStatus.state === 'live', 'a parent');
     await cluster.run(10);
     const member = new Member('1001.1', satellite.program());
     const joined = member.client.join('news');
     await cluster.run(1);
-    cluster.crash(satellite.satellite.whereabouts.parent);
+    cluster.crash(satellite.satellite.linkStatus.parent);
     await run(around, joined);
     member.say('still here');
     await cluster.run(1000);
@@ -644,7 +644,7 @@ describe('satellites: process groups', () => {
   it('disconnects a program that the ring has removed from its group', async () => {
     const { cluster, near, far } = await fiveWithASatellite();
     const engine = cluster.node(2).host.service('satellites')!.engine as SatellitesEngine;
-    engine['groups'].bury(1001);
+    engine['groups'].removeProcesses(1001);
     await cluster.run(500);
     expect(near.changes.at(-1)).to.equal('-1001.1 (node down): 3.1');
     expect(far.ended).to.match(/removed from group news/);
@@ -672,9 +672,9 @@ describe('satellites: process groups', () => {
 });
 
 /** Of a ring node's engine: how it says that another is gone, which spoke for satellites. */
-interface Silencing {
-  readonly speakers: { readonly options: Pick<SpeakersOptions, 'silence'> };
-  readonly state: Pick<SatelliteTable, 'speeches'>;
+interface ProxyInternals {
+  readonly handover: { readonly options: Pick<ProxyHandoverOptions, 'reportLost'> };
+  readonly state: Pick<SatelliteTable, 'proxies'>;
 }
 
 /** What is wrong with what ring nodes receive. */

@@ -2,17 +2,17 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { sodiumCipher as cipher } from '../../core/platform/sodium-cipher.js';
 import { ByteQueue } from '../../core/satellites/link/byte-queue.js';
-import { FrameReader, FrameSealer } from '../../core/satellites/link/frames.js';
+import { FrameReader, FrameEncryptor } from '../../core/satellites/link/frames.js';
 import {
   Answer,
   Wish,
-  openHello,
-  sealHello,
-  sealWelcome,
+  decryptHello,
+  encryptHello,
+  encryptWelcome,
   takeHello,
   takeWelcome,
-} from '../../core/satellites/link/greeting.js';
-import type { SealedHello } from '../../core/satellites/link/greeting.js';
+} from '../../core/satellites/link/handshake.js';
+import type { EncryptedHello } from '../../core/satellites/link/handshake.js';
 import { frameKey, helloKey, masterKey, satelliteKey, welcomeKey } from '../../core/satellites/link/keys.js';
 
 const begin = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex', 0, 8);
@@ -45,41 +45,41 @@ describe('the link of a satellite: keys and greeting', () => {
   });
 
   it('gives both sides the same keys, in whatever pieces the bytes come', () => {
-    const greeting = sealHello(cipher, key, own, 1001, hello);
+    const greeting = encryptHello(cipher, key, own, 1001, hello);
     const queue = new ByteQueue();
-    let sealed: SealedHello | string | undefined;
+    let encrypted: EncryptedHello | string | undefined;
     for (const byte of greeting) {
-      expect(sealed).to.equal(undefined);
+      expect(encrypted).to.equal(undefined);
       queue.push(Uint8Array.of(byte));
-      sealed = takeHello(queue);
+      encrypted = takeHello(queue);
     }
-    expect(openHello(cipher, key, sealed as SealedHello)).to.deep.equal(hello);
+    expect(decryptHello(cipher, key, encrypted as EncryptedHello)).to.deep.equal(hello);
     const parents = [{ nodeId: 2, satellites: 9, address: '10.0.0.2:5420' }];
     const answer = { answer: Answer.FRESH, parent: 1, parents };
-    const { bytes, keys } = sealWelcome(cipher, key, sealed as SealedHello, answer)!;
+    const { bytes, keys } = encryptWelcome(cipher, key, encrypted as EncryptedHello, answer)!;
     const taken = takeWelcome(cipher, key, own, queueOf(bytes.subarray(0, 40), bytes.subarray(40)));
     expect(taken).to.deep.equal({ welcome: answer, keys });
   });
 
   it('proves nothing to who has the key of another satellite', () => {
     const other = satelliteKey(cipher, masterKey(cipher, new Uint8Array(256).fill(0x41)), 1002);
-    const sealed = takeHello(queueOf(sealHello(cipher, other, own, 1001, hello))) as SealedHello;
-    expect(openHello(cipher, key, sealed)).to.equal(undefined);
-    const good = takeHello(queueOf(sealHello(cipher, key, own, 1001, hello))) as SealedHello;
-    const { bytes } = sealWelcome(cipher, other, good, { answer: Answer.FRESH, parent: 1, parents: [] })!;
+    const encrypted = takeHello(queueOf(encryptHello(cipher, other, own, 1001, hello))) as EncryptedHello;
+    expect(decryptHello(cipher, key, encrypted)).to.equal(undefined);
+    const good = takeHello(queueOf(encryptHello(cipher, key, own, 1001, hello))) as EncryptedHello;
+    const { bytes } = encryptWelcome(cipher, other, good, { answer: Answer.FRESH, parent: 1, parents: [] })!;
     expect(takeWelcome(cipher, key, own, queueOf(bytes))).to.equal('forged');
   });
 
   it('takes no greeting of which a bit has changed', () => {
-    const greeting = sealHello(cipher, key, own, 1001, hello);
+    const greeting = encryptHello(cipher, key, own, 1001, hello);
     fc.assert(
       fc.property(fc.nat(greeting.length - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
         const changed = Uint8Array.from(greeting);
         changed[at]! ^= mask;
-        const sealed = takeHello(queueOf(changed));
+        const encrypted = takeHello(queueOf(changed));
         // A length that is too large is waited for; the time of a greeting is over soon.
-        if (typeof sealed !== 'object') return;
-        expect(openHello(cipher, key, sealed)).to.equal(undefined);
+        if (typeof encrypted !== 'object') return;
+        expect(decryptHello(cipher, key, encrypted)).to.equal(undefined);
       }),
     );
   });
@@ -87,8 +87,8 @@ describe('the link of a satellite: keys and greeting', () => {
 
 describe('the link of a satellite: frames', () => {
   const frames = (isFeed = false): Uint8Array[] => {
-    const sealer = new FrameSealer(cipher, key, isFeed);
-    return ['one', 'two', 'three'].map((text) => sealer.seal(Buffer.from(text)));
+    const encryptor = new FrameEncryptor(cipher, key, isFeed);
+    return ['one', 'two', 'three'].map((text) => encryptor.encrypt(Buffer.from(text)));
   };
   const textOf = (reader: FrameReader): string | undefined => {
     const frame = reader.next();
@@ -121,8 +121,8 @@ describe('the link of a satellite: frames', () => {
 
   it('of a batch cannot be left out between those of the link', () => {
     const [before, , behind] = frames() as [Uint8Array, Uint8Array, Uint8Array];
-    const feed = new FrameSealer(cipher, cipher.random(32), true);
-    const batch = feed.seal(Buffer.from('batch'), true);
+    const feed = new FrameEncryptor(cipher, cipher.random(32), true);
+    const batch = feed.encrypt(Buffer.from('batch'), true);
     const textsOf = (...sent: Uint8Array[]): (string | undefined)[] => {
       const reader = new FrameReader(cipher, queueOf(...sent), key);
       reader.follow(feed.key, 0);

@@ -3,7 +3,7 @@ import type { Stream } from '../../core/base/streams.js';
 import { CsErrorCode } from '../../core/base/errors.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { EntryWriter } from '../../core/satellites/link/entries.js';
-import { Wish, sealHello } from '../../core/satellites/link/greeting.js';
+import { Wish, encryptHello } from '../../core/satellites/link/handshake.js';
 import { satelliteKey } from '../../core/satellites/link/keys.js';
 import { NOWHERE } from '../../core/relay/place.js';
 import { MASTER, PORT, World, hostOf, word } from './world.js';
@@ -41,16 +41,16 @@ describe('the server of satellites', () => {
   it('tells a satellite all there is, then what changes, and again all after another parent', () => {
     const world = new World();
     const parent = world.parent(1);
-    parent.order({ kind: 'keys', anew: true, news: [key('totem.a', '1'), key('totem.b', '2')] });
+    parent.order({ kind: 'keys', isFull: true, news: [key('totem.a', '1'), key('totem.b', '2')] });
     const { keys, quorate } = world.satellite(1001, [1, 2]);
     world.run(500);
     expect([...keys.keys()].filter((name) => name.startsWith('totem.'))).to.deep.equal(['totem.a', 'totem.b']);
     expect(quorate.map((one) => one.quorate)).to.deep.equal([false, true]);
-    parent.order({ kind: 'keys', anew: false, news: [key('totem.a'), key('totem.c', '3')] });
+    parent.order({ kind: 'keys', isFull: false, news: [key('totem.a'), key('totem.c', '3')] });
     world.run(50);
     expect([...keys.keys()].filter((name) => name.startsWith('totem.'))).to.deep.equal(['totem.b', 'totem.c']);
     const other = world.parent(2);
-    other.order({ kind: 'keys', anew: true, news: [key('totem.d', '4')] });
+    other.order({ kind: 'keys', isFull: true, news: [key('totem.d', '4')] });
     world.streams.crash(hostOf(1));
     parent.server.close();
     world.run(1000);
@@ -60,14 +60,14 @@ describe('the server of satellites', () => {
   it('changes the key of its feed for a new link, so that a restored snapshot does not go on with used nonces', () => {
     const world = new World();
     const parent = world.parent(1);
-    const feedKey = (): Uint8Array => parent.server['feed']['sealer'].key;
+    const feedKey = (): Uint8Array => parent.server['feed']['encryptor'].key;
     const first = world.satellite(1001, [1]);
     world.run(1500);
     const before = feedKey();
     const second = world.satellite(1002, [1]);
     world.run(500);
     expect(feedKey()).to.not.deep.equal(before);
-    parent.order({ kind: 'keys', anew: false, news: [key('totem.a', '1')] });
+    parent.order({ kind: 'keys', isFull: false, news: [key('totem.a', '1')] });
     world.run(50);
     expect([first, second].map(({ keys }) => keys.has('totem.a'))).to.deep.equal([true, true]);
   });
@@ -76,7 +76,7 @@ describe('the server of satellites', () => {
     const world = new World();
     const parent = world.parent(1);
     const news = Array.from({ length: 5000 }, (_, i) => key(`nodelist.${i}`, 'x'.repeat(i % 500)));
-    parent.order({ kind: 'keys', anew: true, news: [...news, key('totem.long', 'y'.repeat(500_000))] });
+    parent.order({ kind: 'keys', isFull: true, news: [...news, key('totem.long', 'y'.repeat(500_000))] });
     const { keys } = world.satellite(1001, [1]);
     world.run(500);
     expect(keys.size).to.equal(5001 + 3);
@@ -88,8 +88,8 @@ describe('the server of satellites', () => {
     const parent = world.parent(1);
     const own = sodiumCipher.keyPair();
     const hello = { run: 1, link: 1, wish: Wish.ANY, name: 'x', place: NOWHERE, resumes: false };
-    const wrongKey = sealHello(sodiumCipher, sodiumCipher.random(32), own, 1001, hello);
-    const noSatellite = sealHello(sodiumCipher, satelliteKey(sodiumCipher, MASTER, 5), own, 5, hello);
+    const wrongKey = encryptHello(sodiumCipher, sodiumCipher.random(32), own, 1001, hello);
+    const noSatellite = encryptHello(sodiumCipher, satelliteKey(sodiumCipher, MASTER, 5), own, 5, hello);
     const greetings = [bytes('GET / HTTP/1.1\r\n\r\n'), wrongKey, noSatellite, new Uint8Array(100_000)];
     const seen = greetings.map((greeting, i) => stranger(world, 1, greeting, `10.9.9.${i}`));
     const silent = stranger(world, 1, new Uint8Array(0));
@@ -106,7 +106,7 @@ describe('the server of satellites', () => {
     const world = new World();
     const parent = world.parent(1);
     const hello = { run: 9, link: 9, wish: Wish.ANY, name: 'x', place: NOWHERE, resumes: false };
-    const greeting = sealHello(
+    const greeting = encryptHello(
       sodiumCipher,
       satelliteKey(sodiumCipher, MASTER, 1001),
       sodiumCipher.keyPair(),
@@ -119,7 +119,7 @@ describe('the server of satellites', () => {
     world.run(2500);
     expect(seen.got).to.be.above(0);
     expect(parent.reports.filter(({ kind }) => kind === 'attach' || kind === 'detach')).to.have.length(1);
-    expect(satellite.whereabouts.state).to.equal('live');
+    expect(satellite.linkStatus.state).to.equal('live');
   });
 
   it('lets ten a second greet from one address, 64 at a time, and satellites come all the same', () => {
@@ -130,7 +130,7 @@ describe('the server of satellites', () => {
     expect(from.filter(({ ended }) => ended === '')).to.have.length(64);
     const { satellite } = world.satellite(1001, [1]);
     world.run(5000);
-    expect(satellite.whereabouts.state).to.equal('live');
+    expect(satellite.linkStatus.state).to.equal('live');
     expect(logOf(parent).split('\n').length).to.be.below(20);
   });
 
@@ -145,9 +145,9 @@ describe('the server of satellites', () => {
     expect(third.log.join()).to.contain('it has as many satellites as it may have');
     parent.server.setRules({ ...rules, refused: [[1001, 1001]] });
     world.run(7000);
-    expect(satellites.map(({ satellite }) => satellite.whereabouts.state)).to.deep.equal(['seeking', 'live']);
+    expect(satellites.map(({ satellite }) => satellite.linkStatus.state)).to.deep.equal(['seeking', 'live']);
     expect(satellites[0]!.log.join()).to.contain("this nodeid is in the parent's satellites.refuse");
-    expect(third.satellite.whereabouts.state).to.equal('live');
+    expect(third.satellite.linkStatus.state).to.equal('live');
   });
 
   it("has the others give up the feed's key at once when one is refused, also without news", () => {
@@ -170,7 +170,7 @@ describe('the server of satellites', () => {
     world.run(100);
     const second = world.satellite(1001, [1], { run: () => 11 });
     world.run(3000);
-    expect([first, second].map(({ satellite }) => satellite.whereabouts.state)).to.deep.equal(['seeking', 'live']);
+    expect([first, second].map(({ satellite }) => satellite.linkStatus.state)).to.deep.equal(['seeking', 'live']);
     expect(first.log.join()).to.contain('another machine has this nodeid');
   });
 
@@ -181,13 +181,13 @@ describe('the server of satellites', () => {
     world.run(100);
     world.streams.cut(hostOf(1), hostOf(1001));
     for (let i = 0; i < 40; i++) {
-      parent.order({ kind: 'keys', anew: false, news: [key('totem.much', `${i}`.repeat(50_000))] });
+      parent.order({ kind: 'keys', isFull: false, news: [key('totem.much', `${i}`.repeat(50_000))] });
       world.run(20);
     }
     world.streams.mend(hostOf(1), hostOf(1001));
     world.run(1500);
     expect(world.streams.mostUnsent).to.be.below(500_000);
-    expect(satellite.whereabouts.state).to.equal('live');
+    expect(satellite.linkStatus.state).to.equal('live');
     expect(keys.get('totem.much')).to.deep.equal(bytes('39'.repeat(50_000)));
   });
 
@@ -233,10 +233,10 @@ describe('a satellite', () => {
       for (const nodeId of [1, 2]) world.parent(nodeId);
       const it = world.satellite(1001, [1, 2]);
       world.run(500);
-      const { parent } = it.satellite.whereabouts;
+      const { parent } = it.satellite.linkStatus;
       world.streams.crash(hostOf(parent), silently);
       world.run(most);
-      expect(it.satellite.whereabouts).to.include({ state: 'live', parent: 3 - parent });
+      expect(it.satellite.linkStatus).to.include({ state: 'live', parent: 3 - parent });
     }
   });
 
@@ -258,13 +258,13 @@ describe('a satellite', () => {
     const parents = [1, 2].map((nodeId) => world.parent(nodeId));
     const it = world.satellite(1001, [1, 2]);
     world.run(2000);
-    const { parent } = it.satellite.whereabouts;
+    const { parent } = it.satellite.linkStatus;
     const left = parents[parent - 1]!;
     left.serves = false;
-    const picture = { ringId: { representative: parent, seq: 8 }, members: [parent], quorum: word(false, [parent]) };
-    left.order({ kind: 'picture', picture });
+    const status = { ringId: { representative: parent, seq: 8 }, members: [parent], quorum: word(false, [parent]) };
+    left.order({ kind: 'status', status });
     world.run(6000);
-    expect(it.satellite.whereabouts.parent).to.equal(3 - parent);
+    expect(it.satellite.linkStatus.parent).to.equal(3 - parent);
     expect(quorateOf(it)).to.deep.equal([false, true]);
   });
 
@@ -274,11 +274,11 @@ describe('a satellite', () => {
     const it = world.satellite(1001, [1]);
     world.run(2000);
     parent.serves = false;
-    const picture = { ringId: { representative: 1, seq: 8 }, members: [1], quorum: word(false, [1]) };
-    parent.order({ kind: 'picture', picture });
+    const status = { ringId: { representative: 1, seq: 8 }, members: [1], quorum: word(false, [1]) };
+    parent.order({ kind: 'status', status });
     world.run(3100);
     expect(quorateOf(it)).to.deep.equal([false, true, false]);
-    expect(it.satellite.whereabouts.state).to.equal('live');
+    expect(it.satellite.linkStatus.state).to.equal('live');
   });
 
   it('knows all parents from one that answers', () => {
@@ -291,7 +291,7 @@ describe('a satellite', () => {
     world.streams.crash(hostOf(1));
     first!.server.close();
     world.run(100);
-    expect(it.satellite.whereabouts.parent).to.equal(2);
+    expect(it.satellite.linkStatus.parent).to.equal(2);
   });
 
   it('begins anew in a new run when the cluster had given it up, also if it was about to go to another parent', () => {

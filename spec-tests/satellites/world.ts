@@ -1,6 +1,6 @@
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { masterKey, satelliteKey } from '../../core/satellites/link/keys.js';
-import type { QuorumWord } from '../../core/satellites/link/entries.js';
+import type { QuorumState } from '../../core/satellites/link/entries.js';
 import { Satellite } from '../../core/satellites/satellite/satellite.js';
 import type { SatelliteOptions } from '../../core/satellites/satellite/satellite.js';
 import type { LinkName, ServerOrder, ServerReport, ServerRules } from '../../core/satellites/server/messages.js';
@@ -17,7 +17,7 @@ const PULSE_MS = 250;
 
 export const hostOf = (nodeId: number): string => `10.0.${nodeId >> 8}.${nodeId & 255}`;
 
-export function word(quorate: boolean, members: readonly number[]): QuorumWord {
+export function word(quorate: boolean, members: readonly number[]): QuorumState {
   return { quorate, expected: 3, total: members.length, needed: 2, flags: quorate ? 2 : 0, members };
 }
 
@@ -68,8 +68,8 @@ export class World {
     server.open();
     server.order({ kind: 'times', times: TIMES });
     server.order({
-      kind: 'picture',
-      picture: { ringId: { representative: 1, seq: 4 }, members, quorum: word(true, members) },
+      kind: 'status',
+      status: { ringId: { representative: 1, seq: 4 }, members, quorum: word(true, members) },
     });
     return parent;
   }
@@ -94,8 +94,8 @@ export class World {
         cluster: (_ringId, _members, _word, now) => {
           if (quorate.at(-1)?.quorate !== now) quorate.push({ at: this.scheduler.now, quorate: now });
         },
-        keys: (news, anew) => {
-          if (anew) keys.clear();
+        keys: (news, isFull) => {
+          if (isFull) keys.clear();
           for (const { key, value } of news) {
             if (value === undefined) keys.delete(key);
             else keys.set(key, value);

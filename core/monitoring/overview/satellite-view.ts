@@ -2,17 +2,17 @@ import { formatRingId } from '../../base/ring.js';
 import type { ChoraleNode } from '../../node/node.js';
 import type { Overview } from '../../protocol/overview.js';
 import { SatelliteEngine, SatellitesEngine } from '../../services/satellites/index.js';
-import type { SatellitePicture } from '../../services/satellites/index.js';
+import type { SatelliteStatus } from '../../services/satellites/index.js';
 import { flagNames } from '../../services/votequorum/index.js';
 
 /** Adds satellite information to the overview. A satellite shows its parent's ring instead of its own single-node ring. */
 export function withSatellites(node: ChoraleNode, overview: Overview): Overview {
   const engine = node.host.service('satellites')?.engine;
   if (engine instanceof SatellitesEngine) return { ...overview, satellites: engine.counts };
-  return engine instanceof SatelliteEngine ? satelliteOverview(overview, engine.picture) : overview;
+  return engine instanceof SatelliteEngine ? satelliteOverview(overview, engine.status) : overview;
 }
 
-function satelliteOverview(overview: Overview, picture: SatellitePicture): Overview {
+function satelliteOverview(overview: Overview, picture: SatelliteStatus): Overview {
   const { parent: nodeId, address, state, ringId, members, quorate, nodes, word } = picture;
   // Fields about the satellite's own ring would mislead.
   const about: Partial<Overview> = { ...overview };

@@ -48,7 +48,7 @@ export const EntryType = {
 export type EntryType = (typeof EntryType)[keyof typeof EntryType];
 
 /** The unit continues in the next frame. */
-const GOES_ON = 1;
+const CONTINUES = 1;
 /** The position in the header is the satellite's position in the total order once it has applied the unit. */
 const ORDERED = 2;
 export const UNIT_HEAD = 2 + PLACE_BYTES;
@@ -106,22 +106,22 @@ export class EntryWriter {
   }
 
   /** Marks the unit as continued in the next frame. */
-  goesOn(): this {
-    this.writer.bytes[0]! |= GOES_ON;
+  continues(): this {
+    this.writer.bytes[0]! |= CONTINUES;
     return this;
   }
 }
 
 /** The header of a frame to a satellite. */
 export interface UnitHead {
-  readonly goesOn: boolean;
+  readonly continues: boolean;
   readonly isOrdered: boolean;
   readonly place: Place;
 }
 
 export function readUnitHead(frame: MessageView): UnitHead {
   const flags = frame.u8(0);
-  return { goesOn: (flags & GOES_ON) !== 0, isOrdered: (flags & ORDERED) !== 0, place: readPlace(frame, 2) };
+  return { continues: (flags & CONTINUES) !== 0, isOrdered: (flags & ORDERED) !== 0, place: readPlace(frame, 2) };
 }
 
 /** The entries of a frame from offset `at`. Throws MalformedMessage at a truncated entry. */
@@ -134,7 +134,7 @@ export function* entriesOf(frame: MessageView, at: number): Generator<Entry> {
 }
 
 /** The quorum state of the ring. */
-export interface QuorumWord {
+export interface QuorumState {
   readonly quorate: boolean;
   readonly expected: number;
   readonly total: number;
@@ -145,11 +145,11 @@ export interface QuorumWord {
   readonly members: readonly number[];
 }
 
-export function writeQuorum(body: Writer, word: QuorumWord): void {
+export function writeQuorum(body: Writer, word: QuorumState): void {
   body.u32(Number(word.quorate)).u32s([word.expected, word.total, word.needed, word.flags]).u32s(word.members);
 }
 
-export function readQuorum(body: MessageView): QuorumWord {
+export function readQuorum(body: MessageView): QuorumState {
   return {
     quorate: body.u32(0) !== 0,
     expected: body.u32(4),
@@ -167,7 +167,7 @@ export function numbersFrom(body: MessageView, at: number): number[] {
 }
 
 /** A change of a cmap key. Without a value, the key was deleted. */
-export interface KeyNews {
+export interface KeyChange {
   readonly key: string;
   readonly type: number;
   readonly value?: Uint8Array;
@@ -176,7 +176,7 @@ export interface KeyNews {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-export function writeKey(body: Writer, { key, type, value }: KeyNews): void {
+export function writeKey(body: Writer, { key, type, value }: KeyChange): void {
   const name = encoder.encode(key);
   body
     .u8(Number(value !== undefined))
@@ -186,8 +186,8 @@ export function writeKey(body: Writer, { key, type, value }: KeyNews): void {
   if (value !== undefined) body.put(value);
 }
 
-export function readKeys(body: MessageView): KeyNews[] {
-  const news: KeyNews[] = [];
+export function readKeys(body: MessageView): KeyChange[] {
+  const news: KeyChange[] = [];
   for (let at = 0; at < body.length;) {
     const length = body.u16(at + 2);
     const valueLength = body.u32(at + 4);
@@ -210,7 +210,7 @@ export type MoveReason = (typeof MoveReason)[keyof typeof MoveReason];
 export const MOVING_MS = 3000;
 
 /** Function of KEYS: this entry and the following ones hold all keys, and replace those sent before. */
-export const KEYS_ANEW = 1;
+export const KEYS_FULL = 1;
 
 /** Queries from a satellite to its parent. */
 export const Question = { SATELLITES: 7, PROCESSES: 8 } as const;

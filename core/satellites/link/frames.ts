@@ -11,13 +11,13 @@ import { Writer } from './writer.js';
  * link's own frames.
  */
 
-export const FRAME_MOST = 1_114_112;
+export const MAX_FRAME_BYTES = 1_114_112;
 const WORD_BYTES = 4;
 const OF_FEED = 0x8000_0000;
 const BATCH = 0x4000_0000;
 const LENGTH = 0x00ff_ffff;
 
-export class FrameSealer {
+export class FrameEncryptor {
   /** Number of the next frame. */
   count = 0;
 
@@ -27,30 +27,30 @@ export class FrameSealer {
     private readonly isFeed = false,
   ) {}
 
-  seal(body: Uint8Array, isBatch = false): Uint8Array {
+  encrypt(body: Uint8Array, isBatch = false): Uint8Array {
     const length = body.length + TAG_BYTES;
-    if (length > FRAME_MOST) throw new RangeError(`a frame of ${length} bytes is too long`);
+    if (length > MAX_FRAME_BYTES) throw new RangeError(`a frame of ${length} bytes is too long`);
     const word = new Writer().u32(length + (this.isFeed ? OF_FEED : 0) + (isBatch ? BATCH : 0));
     return this.cipher.encrypt(this.key, this.count++, word.bytes, body);
   }
 }
 
 /** A key and the number of the next frame expected under it. */
-interface Opener {
+interface KeyState {
   readonly key: Uint8Array;
   count: number;
 }
 
 /** Decrypts the frames of a link. */
 export class FrameReader {
-  private readonly own: Opener;
-  private feed: Opener | undefined;
+  private readonly own: KeyState;
+  private feed: KeyState | undefined;
 
   constructor(
     private readonly cipher: Cipher,
     private readonly queue: ByteQueue,
     key: Uint8Array,
-    private readonly most = FRAME_MOST,
+    private readonly maxBytes = MAX_FRAME_BYTES,
   ) {
     this.own = { key, count: 0 };
   }
@@ -66,12 +66,12 @@ export class FrameReader {
     if (head === undefined) return undefined;
     const word = MessageView.over(head).u32(0);
     const length = (word & LENGTH) >>> 0;
-    if (length > this.most || length < TAG_BYTES) return `a frame would have ${length} bytes`;
-    const opener = word >= OF_FEED ? this.feed : this.own;
-    if (opener === undefined) return 'a frame came of a feed that was not told of';
+    if (length > this.maxBytes || length < TAG_BYTES) return `a frame would have ${length} bytes`;
+    const keyState = word >= OF_FEED ? this.feed : this.own;
+    if (keyState === undefined) return 'a frame came of a feed that was not told of';
     const frame = this.queue.take(WORD_BYTES + length);
     if (frame === undefined) return undefined;
-    const body = this.cipher.decrypt(opener.key, opener.count++, frame, WORD_BYTES);
+    const body = this.cipher.decrypt(keyState.key, keyState.count++, frame, WORD_BYTES);
     if ((word & BATCH) !== 0) this.own.count++;
     return body === undefined ? 'a frame was not sealed with the key of the link' : MessageView.over(body);
   }

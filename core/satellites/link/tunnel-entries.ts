@@ -6,7 +6,7 @@ import type { EntryType, EntryWriter } from './entries.js';
  * TUNNEL entries: u32 stream, u8 operation, bytes.
  */
 
-export const TunnelWord = {
+export const TunnelOp = {
   /** To the parent: u32 pid, uid and gid, then the service's name. */
   OPEN: 1,
   /** To the parent: a request. */
@@ -19,22 +19,22 @@ export const TunnelWord = {
   /** To the satellite: u32 number of request bytes that the parent has handled. */
   HANDLED: 6,
 } as const;
-export type TunnelWord = (typeof TunnelWord)[keyof typeof TunnelWord];
+export type TunnelOp = (typeof TunnelOp)[keyof typeof TunnelOp];
 
 export interface TunnelEntry {
   readonly stream: number;
-  readonly word: TunnelWord;
+  readonly op: TunnelOp;
   readonly bytes: Uint8Array;
 }
 
 export function writeTunnel(
   unit: EntryWriter,
   type: typeof EntryType.TUNNEL_UP | typeof EntryType.TUNNEL_DOWN,
-  { stream, word, bytes }: TunnelEntry,
+  { stream, op, bytes }: TunnelEntry,
 ): EntryWriter {
-  return unit.add(type, (body) => body.u32(stream).u8(word).put(bytes));
+  return unit.add(type, (body) => body.u32(stream).u8(op).put(bytes));
 }
 
 export function readTunnel(body: MessageView): TunnelEntry {
-  return { stream: body.u32(0), word: body.u8(4) as TunnelWord, bytes: body.copy(5, body.length - 5) };
+  return { stream: body.u32(0), op: body.u8(4) as TunnelOp, bytes: body.copy(5, body.length - 5) };
 }

@@ -13,7 +13,7 @@ export class Lease {
     private readonly clock: Clock,
     private readonly changed: () => void,
   ) {
-    this.timer = clock.timer(() => this.look());
+    this.timer = clock.timer(() => this.check());
   }
 
   get holds(): boolean {
@@ -37,7 +37,7 @@ export class Lease {
     this.until = -Infinity;
   }
 
-  private look(): void {
+  private check(): void {
     if (this.holds) this.timer.start(this.until - this.clock.now());
     else this.changed();
   }

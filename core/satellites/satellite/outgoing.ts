@@ -4,8 +4,8 @@ import { EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
 import { isAfter } from '../../relay/place.js';
 
 /** Limits of unconfirmed messages, beyond which programs wait. A single message may be larger. */
-const MESSAGES_MOST = 64;
-const BYTES_MOST = 256 << 10;
+const MAX_MESSAGES = 64;
+const MAX_BYTES = 256 << 10;
 
 export interface OutgoingMessage {
   readonly number: number;
@@ -45,7 +45,7 @@ export class Outgoing {
 
   hasRoom(length: number): boolean {
     const { messages, bytes } = this;
-    return messages.length === 0 || (messages.length < MESSAGES_MOST && bytes + length <= BYTES_MOST);
+    return messages.length === 0 || (messages.length < MAX_MESSAGES && bytes + length <= MAX_BYTES);
   }
 
   /** Queues a copy of a message, without its ring header. Returns false if too many messages are unconfirmed. */

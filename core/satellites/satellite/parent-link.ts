@@ -7,22 +7,22 @@ import type { Stream, StreamAddress, Streams } from '../../base/streams.js';
 import { ByteQueue } from '../link/byte-queue.js';
 import { EntryType, EntryWriter, UNIT_HEAD, entriesOf, readUnitHead, writePlace } from '../link/entries.js';
 import type { Entry } from '../link/entries.js';
-import { FrameReader, FrameSealer } from '../link/frames.js';
-import { isTaken, sealHello, takeWelcome } from '../link/greeting.js';
-import type { Hello, LinkKeys, Welcome } from '../link/greeting.js';
+import { FrameReader, FrameEncryptor } from '../link/frames.js';
+import { isTaken, encryptHello, takeWelcome } from '../link/handshake.js';
+import type { Hello, LinkKeys, Welcome } from '../link/handshake.js';
 import { NOWHERE } from '../../relay/place.js';
 import type { Place } from '../../relay/place.js';
 
 const CONNECT_MS = 1000;
-const GREETING_MS = 2000;
-const BEATS = 3;
+const HANDSHAKE_MS = 2000;
+const MAX_MISSED_BEATS = 3;
 /** After an answer that does not renew the lease, the next heartbeat is sent early: this many times, after this delay. */
 const EARLY_BEATS = 10;
 const EARLY_MS = 50;
 /** Timestamps cross the link in microseconds. */
 const MICROSECONDS = 1000;
 
-export interface LinkSurroundings {
+export interface LinkDependencies {
   readonly clock: Clock;
   readonly cipher: Cipher;
   readonly streams: Streams;
@@ -57,34 +57,34 @@ export class ParentLink {
   private readonly limit: Timer;
   private keys: LinkKeys | undefined;
   private reader: FrameReader | undefined;
-  private sealer: FrameSealer | undefined;
+  private encryptor: FrameEncryptor | undefined;
   private entries: Entry[] = [];
-  private heardAt = 0;
+  private receivedAt = 0;
   private beatMs = 1000;
   private place = NOWHERE;
-  private greeted = false;
+  private helloSent = false;
   private early = 0;
   private over = false;
 
   constructor(
-    private readonly surroundings: LinkSurroundings,
+    private readonly dependencies: LinkDependencies,
     readonly address: StreamAddress,
     hello: Hello,
     public owner: LinkOwner,
   ) {
-    const { clock, cipher, streams, nodeId, key } = surroundings;
+    const { clock, cipher, streams, nodeId, key } = dependencies;
     this.own = cipher.keyPair();
     this.limit = clock.timer(() => this.timePassed());
     this.limit.start(CONNECT_MS);
     this.stream = streams.connect(address, {
       opened: () => {
-        this.limit.start(GREETING_MS);
-        this.greeted = true;
-        this.stream.write(sealHello(cipher, key, this.own, nodeId, hello));
+        this.limit.start(HANDSHAKE_MS);
+        this.helloSent = true;
+        this.stream.write(encryptHello(cipher, key, this.own, nodeId, hello));
       },
       received: (bytes) => this.received(bytes),
       ended: (why) => {
-        const isUnknown = this.greeted && this.keys === undefined;
+        const isUnknown = this.helloSent && this.keys === undefined;
         this.end(
           isUnknown
             ? `${why}: it may not know this satellite's nodeid, have another key for it, or be busy with others`
@@ -96,10 +96,10 @@ export class ParentLink {
 
   /** Starts using the link. `first` is sent before anything else. */
   begin(first?: EntryWriter): void {
-    const { clock, cipher } = this.surroundings;
+    const { clock, cipher } = this.dependencies;
     this.reader = new FrameReader(cipher, this.queue, this.keys!.down);
-    this.sealer = new FrameSealer(cipher, this.keys!.up);
-    this.heardAt = clock.now();
+    this.encryptor = new FrameEncryptor(cipher, this.keys!.up);
+    this.receivedAt = clock.now();
     if (first !== undefined) this.send(first);
     this.beat();
   }
@@ -109,11 +109,11 @@ export class ParentLink {
     const isSooner = beatMs < this.beatMs;
     this.beatMs = beatMs;
     // The parent already measures its timeout with the new interval.
-    if (isSooner && this.sealer !== undefined) this.limit.start(beatMs);
+    if (isSooner && this.encryptor !== undefined) this.limit.start(beatMs);
   }
 
   send(entries: EntryWriter): void {
-    if (!this.over && this.sealer !== undefined) this.stream.write(this.sealer.seal(entries.bytes));
+    if (!this.over && this.encryptor !== undefined) this.stream.write(this.encryptor.encrypt(entries.bytes));
   }
 
   close(): void {
@@ -130,14 +130,14 @@ export class ParentLink {
   }
 
   private timePassed(): void {
-    if (this.sealer !== undefined) this.beat();
+    if (this.encryptor !== undefined) this.beat();
     else this.end(this.welcome === undefined ? 'it does not answer in time' : 'the greeting took too long');
   }
 
   private beat(): void {
-    const now = this.surroundings.clock.now();
-    const silentMs = now - this.heardAt;
-    if (silentMs > BEATS * this.beatMs) return this.end(`it has been silent for ${Math.round(silentMs)} ms`);
+    const now = this.dependencies.clock.now();
+    const silentMs = now - this.receivedAt;
+    if (silentMs > MAX_MISSED_BEATS * this.beatMs) return this.end(`it has been silent for ${Math.round(silentMs)} ms`);
     this.limit.start(this.beatMs);
     this.send(
       new EntryWriter().add(EntryType.BEAT, (body) => {
@@ -161,7 +161,7 @@ export class ParentLink {
   }
 
   private readWelcome(): void {
-    const { cipher, key } = this.surroundings;
+    const { cipher, key } = this.dependencies;
     const taken = takeWelcome(cipher, key, this.own, this.queue);
     if (taken === undefined) return;
     if (taken === 'forged') return this.end("it does not have this satellite's key");
@@ -176,19 +176,19 @@ export class ParentLink {
       const frame = this.reader?.next();
       if (frame === undefined) return;
       if (typeof frame === 'string') return this.end(frame);
-      this.heardAt = this.surroundings.clock.now();
+      this.receivedAt = this.dependencies.clock.now();
       this.readUnit(frame);
     }
   }
 
   private readUnit(frame: MessageView): void {
-    const { goesOn, isOrdered, place } = readUnitHead(frame);
+    const { continues, isOrdered, place } = readUnitHead(frame);
     for (const entry of entriesOf(frame, UNIT_HEAD)) {
       if (entry.type === EntryType.FEED) this.reader!.follow(entry.body.copy(4, 32), Number(entry.body.u64(36)));
       else if (entry.type === EntryType.ANSWER && entry.body.u32(0) === 0) this.beatAnswered(entry.body);
       else this.entries.push(entry);
     }
-    if (goesOn) return;
+    if (continues) return;
     const { entries } = this;
     this.entries = [];
     this.place = place;

@@ -8,7 +8,7 @@ import type { StreamAddress } from '../../base/streams.js';
 import {
   EntryType,
   EntryWriter,
-  KEYS_ANEW,
+  KEYS_FULL,
   MOVING_MS,
   MoveReason,
   numbersFrom,
@@ -16,9 +16,9 @@ import {
   readQuorum,
   writePlace,
 } from '../link/entries.js';
-import type { Entry, KeyNews, QuorumWord } from '../link/entries.js';
-import { Answer, Wish } from '../link/greeting.js';
-import type { ParentInfo, Welcome } from '../link/greeting.js';
+import type { Entry, KeyChange, QuorumState } from '../link/entries.js';
+import { Answer, Wish } from '../link/handshake.js';
+import type { ParentInfo, Welcome } from '../link/handshake.js';
 import { writeName } from '../link/group-entries.js';
 import { readTunnel, writeTunnel } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
@@ -26,14 +26,14 @@ import { NOWHERE } from '../../relay/place.js';
 import type { Place } from '../../relay/place.js';
 import { Lease } from './lease.js';
 import { ParentLink } from './parent-link.js';
-import type { LinkOwner, LinkSurroundings, ReceivedUnit } from './parent-link.js';
+import type { LinkOwner, LinkDependencies, ReceivedUnit } from './parent-link.js';
 import type { Outgoing } from './outgoing.js';
 import { Search } from './search.js';
 import type { Refusal } from './search.js';
 
 /** Initial and maximum backoff between failed search rounds. */
-const FIRST_PAUSE_MS = 200;
-const LONGEST_PAUSE_MS = 5000;
+const INITIAL_BACKOFF_MS = 200;
+const MAX_BACKOFF_MS = 5000;
 /** Interval at which a satellite of an inquorate parent searches for a quorate one. */
 const BETTER_MS = 10_000;
 /** The same interval while the parent waits for its satellites to move. */
@@ -41,11 +41,11 @@ const HURRY_MS = 250;
 /** After this many rounds in which no parent could resume from the satellite's position, the satellite restarts its groups. */
 const UNKNOWN_ROUNDS = 3;
 /** Maximum time to wait for BYE to be sent. */
-const FAREWELL_MS = 500;
+const BYE_TIMEOUT_MS = 500;
 
 export type SatelliteState = 'seeking' | 'live' | 'moving' | 'leaving';
 
-export interface Whereabouts {
+export interface LinkStatus {
   readonly state: SatelliteState;
   /** Node id of the current or last parent, or 0 if there has been none. */
   readonly parent: number;
@@ -55,10 +55,10 @@ export interface Whereabouts {
 /** Receives the cluster's state and events from the link. */
 export interface SatelliteListener {
   /** The ring's members and quorum state. `quorate` also accounts for the lease, so programs may rely on it. */
-  cluster(ringId: RingId, members: readonly number[], word: QuorumWord, quorate: boolean): void;
-  /** Changed keys. With `anew`, the complete set of keys. */
-  keys(news: readonly KeyNews[], anew: boolean): void;
-  moved(whereabouts: Whereabouts): void;
+  cluster(ringId: RingId, members: readonly number[], word: QuorumState, quorate: boolean): void;
+  /** Changed keys. With `isFull`, the complete set of keys. */
+  keys(news: readonly KeyChange[], isFull: boolean): void;
+  moved(linkStatus: LinkStatus): void;
   /** All group entries of one unit, in total order. Omitted if the satellite's programs cannot join groups. */
   ordered?(entries: readonly Entry[]): void;
   /** The names of the groups that the satellite is in. */
@@ -75,7 +75,7 @@ export interface SatelliteListener {
   restarted?(why: string): void;
 }
 
-export interface SatelliteOptions extends LinkSurroundings {
+export interface SatelliteOptions extends LinkDependencies {
   readonly entropy: Entropy;
   readonly log: Logger;
   readonly name: string;
@@ -97,7 +97,7 @@ export class Satellite implements LinkOwner {
   private readonly lease: Lease;
   private readonly pause: Timer;
   private readonly better: Timer;
-  private readonly farewell: Timer;
+  private readonly byeTimer: Timer;
   private link: ParentLink | undefined;
   private search: Search | undefined;
   private run = 0;
@@ -114,21 +114,21 @@ export class Satellite implements LinkOwner {
   /** The satellite's position in the total order. */
   private orderedTo: Place = NOWHERE;
   private members: readonly number[] = [];
-  private word: QuorumWord | undefined;
-  private where: Whereabouts = { state: 'seeking', parent: 0, address: '' };
+  private word: QuorumState | undefined;
+  private where: LinkStatus = { state: 'seeking', parent: 0, address: '' };
   private calls = 0;
   private readonly questions = new Map<number, Answered>();
   private gone: (() => void) | undefined;
 
   constructor(private readonly options: SatelliteOptions) {
     const { clock } = options;
-    this.lease = new Lease(clock, () => this.tellCluster());
+    this.lease = new Lease(clock, () => this.reportCluster());
     this.pause = clock.timer(() => this.seek());
     this.better = clock.timer(() => this.seekBetter());
-    this.farewell = clock.timer(() => this.stop());
+    this.byeTimer = clock.timer(() => this.stop());
   }
 
-  get whereabouts(): Whereabouts {
+  get linkStatus(): LinkStatus {
     return this.where;
   }
 
@@ -167,12 +167,12 @@ export class Satellite implements LinkOwner {
     if (this.link === undefined) return this.stop();
     this.move('leaving');
     this.link.send(new EntryWriter().add(EntryType.BYE, () => undefined));
-    this.farewell.start(FAREWELL_MS);
+    this.byeTimer.start(BYE_TIMEOUT_MS);
   }
 
   /** Stops without notifying the parent. */
   stop(): void {
-    for (const timer of [this.pause, this.better, this.farewell]) timer.stop();
+    for (const timer of [this.pause, this.better, this.byeTimer]) timer.stop();
     this.lease.stop();
     this.search?.stop();
     this.link?.close();
@@ -197,20 +197,20 @@ export class Satellite implements LinkOwner {
       return;
     }
     this.place = place;
-    const keys: KeyNews[] = [];
-    let anew = false;
+    const keys: KeyChange[] = [];
+    let isFull = false;
     let hasNews = false;
     for (const entry of entries) {
       if (entry.type === EntryType.RING) this.members = numbersFrom(entry.body, 0);
       else if (entry.type === EntryType.QUORUM) this.word = readQuorum(entry.body);
       else if (entry.type === EntryType.KEYS) {
-        anew ||= entry.fn === KEYS_ANEW;
+        isFull ||= entry.fn === KEYS_FULL;
         keys.push(...readKeys(entry.body));
       } else this.take(entry);
       hasNews ||= entry.type === EntryType.QUORUM || entry.type === EntryType.RING;
     }
-    if (keys.length > 0 || anew) this.keysCame(keys, anew);
-    if (hasNews) this.tellCluster();
+    if (keys.length > 0 || isFull) this.keysCame(keys, isFull);
+    if (hasNews) this.reportCluster();
   }
 
   answered(link: ParentLink, sentAt: number, renewed: boolean): void {
@@ -265,17 +265,17 @@ export class Satellite implements LinkOwner {
     // Unknown entry types come from a newer parent and are ignored.
   }
 
-  private keysCame(keys: readonly KeyNews[], anew: boolean): void {
+  private keysCame(keys: readonly KeyChange[], isFull: boolean): void {
     for (const { key, value } of keys) {
       if (value?.length !== 4) continue;
       const number = new DataView(value.buffer, value.byteOffset).getUint32(0, true);
       if (key === 'satellites.lease') this.lease.setDuration(number);
       if (key === 'satellites.beat') this.link?.setBeat(number);
     }
-    this.options.listener.keys(keys, anew);
+    this.options.listener.keys(keys, isFull);
   }
 
-  private tellCluster(): void {
+  private reportCluster(): void {
     const { word, place, members } = this;
     if (word === undefined) return;
     if (word.quorate) this.better.stop();
@@ -415,7 +415,7 @@ export class Satellite implements LinkOwner {
     // An inquorate parent is better than none.
     const hasOther = refusals.some(({ answer }) => answer === Answer.NOT_QUORATE || answer === Answer.FULL);
     this.wish = wasQuorate && hasOther ? Wish.ANY : Wish.QUORATE;
-    const longest = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(this.rounds - 1, 10));
+    const longest = Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS * 2 ** Math.min(this.rounds - 1, 10));
     this.pause.start(this.wish === Wish.ANY ? 0 : longest / 2 + this.options.entropy.below(Math.ceil(longest / 2)));
   }
 

@@ -1,11 +1,11 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { StreamAddress } from '../../base/streams.js';
-import { Answer, isTaken } from '../link/greeting.js';
-import type { Welcome } from '../link/greeting.js';
+import { Answer, isTaken } from '../link/handshake.js';
+import type { Welcome } from '../link/handshake.js';
 import type { LinkOwner, ParentLink } from './parent-link.js';
 
 /** If a parent has not answered after this time, the next one is tried in parallel. */
-const BESIDE_MS = 300;
+const PARALLEL_ATTEMPT_MS = 300;
 
 /** Why a parent did not accept the satellite: its answer, or a connection error. */
 export interface Refusal {
@@ -41,19 +41,19 @@ export class Search implements LinkOwner {
   private readonly waiting: StreamAddress[];
   private readonly links = new Set<ParentLink>();
   private readonly refusals: Refusal[] = [];
-  private readonly beside: Timer;
+  private readonly nextAttempt: Timer;
   private over = false;
 
   constructor(private readonly options: SearchOptions) {
     this.waiting = [...options.addresses];
-    this.beside = options.clock.timer(() => this.next());
+    this.nextAttempt = options.clock.timer(() => this.next());
     // Deferred, so that the caller holds the search before it can end.
-    this.beside.start(0);
+    this.nextAttempt.start(0);
   }
 
   stop(): void {
     this.over = true;
-    this.beside.stop();
+    this.nextAttempt.stop();
     for (const link of this.links) link.close();
     this.links.clear();
   }
@@ -89,7 +89,7 @@ export class Search implements LinkOwner {
     if (this.over) return;
     const address = this.waiting.shift();
     if (address !== undefined) {
-      this.beside.start(BESIDE_MS);
+      this.nextAttempt.start(PARALLEL_ATTEMPT_MS);
       this.links.add(this.options.open(address, this));
     } else if (this.links.size === 0) {
       this.stop();

@@ -1,17 +1,17 @@
 import type { Clock } from '../../base/clock.js';
 
 /** Concurrent handshakes. */
-const GREETINGS_MOST = 64;
+const MAX_HANDSHAKES = 64;
 /** Handshakes per second from one address. This is also the burst size. */
 const PER_SECOND = 10;
 /** When this many addresses are tracked, idle ones are dropped. */
-const ADDRESSES_MOST = 10_000;
+const MAX_ADDRESSES = 10_000;
 
 /** Rate-limits handshakes, so that unauthenticated peers cannot starve satellites. */
 export class Admission {
   /** By address: the time in milliseconds until which its allowance is used up. */
   private readonly busyUntil = new Map<string, number>();
-  private greeting = 0;
+  private handshakes = 0;
 
   constructor(private readonly clock: Clock) {}
 
@@ -19,22 +19,22 @@ export class Admission {
   begin(address: string): boolean {
     const now = this.clock.now();
     const busyUntil = Math.max(now, this.busyUntil.get(address) ?? now) + 1000 / PER_SECOND;
-    if (this.greeting >= GREETINGS_MOST || busyUntil > now + 1000) return false;
-    if (this.busyUntil.size >= ADDRESSES_MOST) this.forgetQuiet(now);
+    if (this.handshakes >= MAX_HANDSHAKES || busyUntil > now + 1000) return false;
+    if (this.busyUntil.size >= MAX_ADDRESSES) this.forgetQuiet(now);
     this.busyUntil.set(address, busyUntil);
-    this.greeting++;
+    this.handshakes++;
     return true;
   }
 
   done(): void {
-    this.greeting--;
+    this.handshakes--;
   }
 
   private forgetQuiet(now: number): void {
     for (const [address, until] of this.busyUntil) if (until <= now) this.busyUntil.delete(address);
     // Under a distributed attack no address is idle, so the oldest are dropped.
     for (const address of this.busyUntil.keys()) {
-      if (this.busyUntil.size < ADDRESSES_MOST) break;
+      if (this.busyUntil.size < MAX_ADDRESSES) break;
       this.busyUntil.delete(address);
     }
   }

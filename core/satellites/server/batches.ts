@@ -1,15 +1,15 @@
-import type { Feed, Sealed } from './feed.js';
+import type { Feed, EncryptedFrames } from './feed.js';
 import type { OrderReader, Reading } from './order-reader.js';
 import type { Session } from './session.js';
 
 /** Smaller units are cheaper to encrypt per satellite than to announce on the feed. */
-const SEALED_ONCE_BYTES = 2048;
+const MIN_SHARED_BYTES = 2048;
 /** Satellites that catch up are each at a different position, so the cache is bounded. */
-const KEPT_MOST = 256;
+const MAX_CACHED = 256;
 
 /** Cache for one round of writes. Satellites with the same position and groups get the same bytes, built and encrypted once. */
 export class Batches {
-  private readonly byStart = new Map<string, { readonly reading: Reading; sealed?: Sealed }>();
+  private readonly byStart = new Map<string, { readonly reading: Reading; encrypted?: EncryptedFrames }>();
 
   constructor(private readonly feed: Feed) {}
 
@@ -21,7 +21,7 @@ export class Batches {
     const batch = this.byStart.get(start);
     if (batch === undefined || batch.reading.named.has(nodeId)) {
       const reading = order.read();
-      if (!reading.named.has(nodeId) && this.byStart.size < KEPT_MOST) this.byStart.set(start, { reading });
+      if (!reading.named.has(nodeId) && this.byStart.size < MAX_CACHED) this.byStart.set(start, { reading });
       session.send(reading);
       return reading.bodies.length > 0;
     }
@@ -29,8 +29,8 @@ export class Batches {
     const { bodies } = reading;
     order.skip(reading);
     if (bodies.length === 0) return false;
-    if (bodies[0]!.length < SEALED_ONCE_BYTES) session.send(reading);
-    else this.feed.tellBatch(session, (batch.sealed ??= this.feed.sealBatch(bodies)));
+    if (bodies[0]!.length < MIN_SHARED_BYTES) session.send(reading);
+    else this.feed.sendBatch(session, (batch.encrypted ??= this.feed.encryptBatch(bodies)));
     return true;
   }
 }

@@ -1,11 +1,11 @@
 import type { Cipher } from '../../base/cipher.js';
 import { KEY_BYTES } from '../../base/cipher.js';
-import { FrameSealer } from '../link/frames.js';
+import { FrameEncryptor } from '../link/frames.js';
 import type { Session } from './session.js';
 import type { Unit } from './news.js';
 
 /** Frames encrypted with the feed's current key, and the number of the first. */
-export interface Sealed {
+export interface EncryptedFrames {
   readonly frames: readonly Uint8Array[];
   readonly first: number;
 }
@@ -17,7 +17,7 @@ export interface Sealed {
 export class Feed {
   readonly readers = new Set<Session>();
   private number = 0;
-  private sealer: FrameSealer;
+  private encryptor: FrameEncryptor;
   /** The number of the frame that each satellite expects next under the current key. */
   private expected = new WeakMap<Session, number>();
 
@@ -25,49 +25,49 @@ export class Feed {
     private readonly cipher: Cipher,
     private readonly emptyUnit: () => Unit,
   ) {
-    this.sealer = this.newSealer();
+    this.encryptor = this.newEncryptor();
   }
 
   /** Rotates the key. Each reader receives the new key encrypted with its own link key. */
   rekey(): void {
     this.number++;
-    this.sealer = this.newSealer();
+    this.encryptor = this.newEncryptor();
     this.expected = new WeakMap();
     // Announced at once, because readers accept frames under the old key until then.
-    for (const reader of this.readers) this.announce(reader, this.emptyUnit(), this.sealer.count);
+    for (const reader of this.readers) this.announce(reader, this.emptyUnit(), this.encryptor.count);
   }
 
   /** Sends a full snapshot and subscribes the satellite to updates. */
-  admit(session: Session, picture: Unit): void {
-    this.announce(session, picture, this.sealer.count);
+  admit(session: Session, status: Unit): void {
+    this.announce(session, status, this.encryptor.count);
     this.readers.add(session);
   }
 
-  tell(news: Unit): void {
+  send(news: Unit): void {
     if (this.readers.size === 0) return;
-    const sealed = this.seal(news.bodies, false);
+    const encrypted = this.encrypt(news.bodies, false);
     for (const reader of this.readers) {
-      if (reader.keepsUp) this.write(reader, sealed);
+      if (reader.keepsUp) this.write(reader, encrypted);
       else this.readers.delete(reader);
     }
   }
 
   /** Encrypts group entries for `sendBatch`. */
-  sealBatch(bodies: readonly Uint8Array[]): Sealed {
-    return this.seal(bodies, true);
+  encryptBatch(bodies: readonly Uint8Array[]): EncryptedFrames {
+    return this.encrypt(bodies, true);
   }
 
-  tellBatch(session: Session, batch: Sealed): void {
+  sendBatch(session: Session, batch: EncryptedFrames): void {
     this.write(session, batch);
     session.countAsOwn(batch.frames.length);
   }
 
-  private seal(bodies: readonly Uint8Array[], isBatch: boolean): Sealed {
-    const first = this.sealer.count;
-    return { first, frames: bodies.map((body) => this.sealer.seal(body, isBatch)) };
+  private encrypt(bodies: readonly Uint8Array[], isBatch: boolean): EncryptedFrames {
+    const first = this.encryptor.count;
+    return { first, frames: bodies.map((body) => this.encryptor.encrypt(body, isBatch)) };
   }
 
-  private write(session: Session, { frames, first }: Sealed): void {
+  private write(session: Session, { frames, first }: EncryptedFrames): void {
     // The frames in between went to other satellites.
     if (this.expected.get(session) !== first) this.announce(session, this.emptyUnit(), first);
     for (const frame of frames) session.stream.write(frame);
@@ -76,11 +76,11 @@ export class Feed {
 
   /** Sends a unit with the key and the next frame number of the feed. */
   private announce(session: Session, unit: Unit, next: number): void {
-    session.send(unit.feed(this.number, this.sealer.key, next));
+    session.send(unit.feed(this.number, this.encryptor.key, next));
     this.expected.set(session, next);
   }
 
-  private newSealer(): FrameSealer {
-    return new FrameSealer(this.cipher, this.cipher.random(KEY_BYTES), true);
+  private newEncryptor(): FrameEncryptor {
+    return new FrameEncryptor(this.cipher, this.cipher.random(KEY_BYTES), true);
   }
 }

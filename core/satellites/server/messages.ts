@@ -1,7 +1,7 @@
 import type { Severity } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
-import type { KeyNews, QuorumWord } from '../link/entries.js';
-import type { ParentInfo } from '../link/greeting.js';
+import type { KeyChange, QuorumState } from '../link/entries.js';
+import type { ParentInfo } from '../link/handshake.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
 import type { Place } from '../../relay/place.js';
 import type { OrderChunk } from '../../relay/order-log.js';
@@ -21,10 +21,10 @@ export function isNewer(a: Omit<LinkName, 'nodeId'>, b: Omit<LinkName, 'nodeId'>
 }
 
 /** The membership of the last synchronization, and the quorum state. */
-export interface ClusterPicture {
+export interface ClusterStatus {
   readonly ringId: RingId;
   readonly members: readonly number[];
-  readonly quorum: QuorumWord;
+  readonly quorum: QuorumState;
 }
 
 export interface LinkTimes {
@@ -40,9 +40,9 @@ export interface LinkTimes {
 export type ServerOrder =
   /** Whether the ring is operational and quorate right now. It is repeated, because each pulse expires. */
   | { readonly kind: 'pulse'; readonly serves: boolean }
-  | { readonly kind: 'picture'; readonly picture: ClusterPicture }
-  /** Changed cmap keys. With `anew`, the complete set of keys. */
-  | { readonly kind: 'keys'; readonly news: readonly KeyNews[]; readonly anew: boolean }
+  | { readonly kind: 'status'; readonly status: ClusterStatus }
+  /** Changed cmap keys. With `isFull`, the complete set of keys. */
+  | { readonly kind: 'keys'; readonly news: readonly KeyChange[]; readonly isFull: boolean }
   | { readonly kind: 'times'; readonly times: LinkTimes }
   | { readonly kind: 'parents'; readonly parents: readonly ParentInfo[] }
   /** Ordered entries that all ring members have received. */

@@ -1,8 +1,8 @@
 import { u32Bytes } from '../../base/bytes.js';
-import { EntryType, EntryWriter, FRAME_BYTES, KEYS_ANEW, UNIT_HEAD, writeKey, writeQuorum } from '../link/entries.js';
-import type { KeyNews, MoveReason } from '../link/entries.js';
+import { EntryType, EntryWriter, FRAME_BYTES, KEYS_FULL, UNIT_HEAD, writeKey, writeQuorum } from '../link/entries.js';
+import type { KeyChange, MoveReason } from '../link/entries.js';
 import { beginOf } from '../../relay/place.js';
-import type { ClusterPicture, LinkTimes } from './messages.js';
+import type { ClusterStatus, LinkTimes } from './messages.js';
 
 /** The cmap value type of a u32. */
 const U32 = 6;
@@ -10,9 +10,9 @@ const U32 = 6;
 /** Entries for satellites that are applied atomically. A unit may span several frames. */
 export class Unit {
   private readonly frames: EntryWriter[] = [];
-  private keysOpen: KeyNews[] = [];
+  private keysOpen: KeyChange[] = [];
 
-  constructor(private readonly picture: ClusterPicture) {
+  constructor(private readonly status: ClusterStatus) {
     this.next();
   }
 
@@ -21,25 +21,25 @@ export class Unit {
   }
 
   get bodies(): Uint8Array[] {
-    return this.frames.map((frame, i) => (i < this.frames.length - 1 ? frame.goesOn() : frame).bytes);
+    return this.frames.map((frame, i) => (i < this.frames.length - 1 ? frame.continues() : frame).bytes);
   }
 
   /** Adds the ring's members and quorum state. */
   cluster(): this {
-    const { members, quorum } = this.picture;
+    const { members, quorum } = this.status;
     this.last.add(EntryType.RING, (body) => body.u32s(members));
     this.last.add(EntryType.QUORUM, (body) => writeQuorum(body, quorum));
     return this;
   }
 
-  /** With `anew`, these keys replace all that were sent before. */
-  keys(news: Iterable<KeyNews>, anew = false): this {
+  /** With `isFull`, these keys replace all that were sent before. */
+  keys(news: Iterable<KeyChange>, isFull = false): this {
     let bytes = 0;
-    let first = anew;
+    let first = isFull;
     const write = (): void => {
       if (this.keysOpen.length === 0 && !first) return;
       const written = this.keysOpen;
-      this.last.add(EntryType.KEYS, (body) => written.forEach((one) => writeKey(body, one)), first ? KEYS_ANEW : 0);
+      this.last.add(EntryType.KEYS, (body) => written.forEach((one) => writeKey(body, one)), first ? KEYS_FULL : 0);
       if (this.last.length > FRAME_BYTES) this.next();
       this.keysOpen = [];
       bytes = 0;
@@ -71,7 +71,7 @@ export class Unit {
   }
 
   private next(): void {
-    this.frames.push(new EntryWriter(beginOf(this.picture.ringId)));
+    this.frames.push(new EntryWriter(beginOf(this.status.ringId)));
   }
 }
 
@@ -81,7 +81,7 @@ export function writeMove(unit: EntryWriter, reason: MoveReason, to = 0, address
 }
 
 /** The link timeouts as cmap keys for satellites. */
-export function timeKeys({ beatMs, leaseMs, goneMs }: LinkTimes): KeyNews[] {
+export function timeKeys({ beatMs, leaseMs, goneMs }: LinkTimes): KeyChange[] {
   const times = { beat: beatMs, lease: leaseMs, gone: goneMs };
   return Object.entries(times).map(([name, ms]) => ({
     key: `satellites.${name}`,

@@ -54,14 +54,14 @@ export class OrderFeed {
     const next = isNowhere(asked) ? log.end : log.find(asked, session.link.nodeId);
     if (next === undefined) return false;
     session.order = new OrderReader(log, session.link.nodeId, next, place, groups);
-    this.tell(session);
+    this.send(session);
     // Sent at once: without a position, the satellite could not resume anywhere if this link were lost.
     this.sendPlace(session);
     return true;
   }
 
   /** Sends as much as the satellite can take. Returns false if the log lacks entries that it needs. */
-  tell(session: Session, batches = new Batches(this.feed)): boolean {
+  send(session: Session, batches = new Batches(this.feed)): boolean {
     const { order } = session;
     if (order === undefined || this.isHeld) return true;
     while (session.keepsUp) {
@@ -72,12 +72,12 @@ export class OrderFeed {
   }
 
   /** Keeps a satellite's position current while its groups are idle. */
-  tellPlace(session: Session): void {
+  sendPosition(session: Session): void {
     if (session.stream.unsent === 0) this.sendPlace(session);
   }
 
   private sendPlace(session: Session): void {
-    const place = this.isHeld ? undefined : session.order?.tellPlace();
+    const place = this.isHeld ? undefined : session.order?.positionUnit();
     if (place !== undefined) session.sendBody(place);
   }
 }

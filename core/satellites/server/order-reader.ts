@@ -3,7 +3,7 @@ import { formatRingId, sameRing } from '../../base/ring.js';
 import { ENTRY_HEAD, EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
 import { isAfter, isNowhere } from '../../relay/place.js';
 import type { Place } from '../../relay/place.js';
-import { firstBehind } from '../../relay/order-log.js';
+import { firstAfter } from '../../relay/order-log.js';
 import type { OrderChunk, OrderLog } from '../../relay/order-log.js';
 import { audienceOf } from '../link/group-entries.js';
 
@@ -80,11 +80,11 @@ export class OrderReader {
       const isFirst = frames.length === 0 && frame.length === empty;
       // An atomic chunk starts a new unit.
       if (chunk.isStep && !isFirst) break;
-      let i = firstBehind(chunk, this.place);
+      let i = firstAfter(chunk, this.place);
       for (; i < chunk.frames.length; i++) {
         if (frame.length > FRAME_BYTES) {
           if (!chunk.isStep && isBorder(chunk, i)) break;
-          frames.push(frame.goesOn());
+          frames.push(frame.continues());
           frame = new EntryWriter(this.place, true);
         }
         if (chunk.satellites[i] !== 0) named.add(chunk.satellites[i]!);
@@ -104,7 +104,7 @@ export class OrderReader {
   }
 
   /** An empty unit that carries the satellite's position, or undefined if the satellite already has that position. */
-  tellPlace(): Uint8Array | undefined {
+  positionUnit(): Uint8Array | undefined {
     const { log } = this;
     if (this.isAtEnd && log.place !== undefined) this.moveTo(log.place);
     const { place, told } = this;

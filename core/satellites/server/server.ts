@@ -5,39 +5,39 @@ import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { StreamAddress, StreamListener, Streams, StreamServer } from '../../base/streams.js';
 import { EntryType, EntryWriter, MOVING_MS, MoveReason, UNIT_HEAD, entriesOf } from '../link/entries.js';
-import type { Entry, KeyNews } from '../link/entries.js';
-import { Answer, Wish } from '../link/greeting.js';
-import type { Hello, ParentInfo, Welcome } from '../link/greeting.js';
+import type { Entry, KeyChange } from '../link/entries.js';
+import { Answer, Wish } from '../link/handshake.js';
+import type { Hello, ParentInfo, Welcome } from '../link/handshake.js';
 import { readTunnel, writeTunnel } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
 import { beginOf, isNowhere } from '../../relay/place.js';
 import { Batches } from './batches.js';
 import { Feed } from './feed.js';
-import { Greeter } from './greeter.js';
+import { Acceptor } from './acceptor.js';
 import { OrderFeed } from './order-feed.js';
 import { isAmong, isNewer } from './messages.js';
-import type { ClusterPicture, LinkName, LinkTimes, ServerOrder, ServerReport, ServerRules } from './messages.js';
+import type { ClusterStatus, LinkName, LinkTimes, ServerOrder, ServerReport, ServerRules } from './messages.js';
 import { Unit, timeKeys, writeMove } from './news.js';
 import type { Session } from './session.js';
 
 /** Retry interval when the address cannot be bound. */
-const LISTEN_AGAIN_MS = 5000;
+const LISTEN_RETRY_MS = 5000;
 /** Minimum time between two rounds of updates. Changes in between are sent together. */
 const ROUND_MS = 2;
-const BEATS = 3;
+const MAX_MISSED_BEATS = 3;
 /** Bytes of the total order that are retained for slow or reconnecting satellites. */
-const USUAL_TAIL = 64 << 20;
+const DEFAULT_TAIL = 64 << 20;
 /** Rotation interval of the feed key. */
 const REKEY_MS = 3_600_000;
 /** Satellites that fail over are accepted up to this multiple of the limit. */
-const RETURNING = 1.2;
+const FAILOVER_FACTOR = 1.2;
 /** A parent refuses new satellites when it exceeds the mean load both by this factor and by this count. */
-const UNEVEN = 1.2;
-const UNEVEN_LEAST = 10;
+const OVERLOAD_FACTOR = 1.2;
+const MIN_OVERLOAD_COUNT = 10;
 /** Limit of unsent bytes for a satellite whose programs use tunnelled services. */
-const TUNNEL_MOST = 16 << 20;
+const MAX_TUNNEL_BYTES = 16 << 20;
 /** Unanswered queries per satellite. */
-const QUESTIONS_MOST = 4;
+const MAX_QUESTIONS = 4;
 
 export interface ServerOptions {
   readonly clock: Clock;
@@ -59,38 +59,38 @@ export interface ServerOptions {
 export class SatelliteServer {
   private readonly sessions = new Map<number, Session>();
   private readonly questions = new Map<Session, number>();
-  private readonly greeter: Greeter;
+  private readonly acceptor: Acceptor;
   private readonly feed: Feed;
   private readonly groups: OrderFeed;
-  private readonly keys = new Map<string, KeyNews>();
+  private readonly keys = new Map<string, KeyChange>();
   /** The newest known run of each satellite that has moved to another parent. */
   private readonly newest = new Map<number, number>();
   private rules: ServerRules;
-  private picture: ClusterPicture | undefined;
+  private status: ClusterStatus | undefined;
   /** An inquorate state that is withheld until satellites have had time to find a quorate parent. */
-  private held: ClusterPicture | undefined;
+  private held: ClusterStatus | undefined;
   private parents: readonly ParentInfo[] = [];
   private times: LinkTimes = { tokenMs: 1000, beatMs: 1000, leaseMs: 3000, goneMs: 4500 };
   private servesUntil = -Infinity;
-  private changed = new Map<string, KeyNews>();
-  private pictureChanged = false;
+  private changed = new Map<string, KeyChange>();
+  private isStatusPending = false;
   /** Earliest start of the next round. */
   private roundFrom = -Infinity;
   private server: StreamServer | undefined;
   private leaving = false;
   private readonly round: Timer;
-  private readonly look: Timer;
+  private readonly heartbeatTimer: Timer;
   private readonly moving: Timer;
   private readonly rekey: Timer;
   private keyChangedAt = -Infinity;
-  private readonly again: Timer;
+  private readonly listenTimer: Timer;
 
   constructor(private readonly options: ServerOptions) {
     const { clock, cipher } = options;
     this.rules = options.rules;
-    this.feed = new Feed(cipher, () => new Unit(this.picture!));
-    this.groups = new OrderFeed(options.rules.tail ?? USUAL_TAIL, this.feed);
-    this.greeter = new Greeter({
+    this.feed = new Feed(cipher, () => new Unit(this.status!));
+    this.groups = new OrderFeed(options.rules.tail ?? DEFAULT_TAIL, this.feed);
+    this.acceptor = new Acceptor({
       clock,
       cipher,
       rules: () => this.rules,
@@ -98,23 +98,23 @@ export class SatelliteServer {
       begun: (session, frame) => this.begun(session, frame),
       warn: (text) => this.log('warning', text),
     });
-    this.round = clock.timer(() => this.tellRound());
-    this.look = clock.timer(() => this.lookForSilent());
+    this.round = clock.timer(() => this.sendRound());
+    this.heartbeatTimer = clock.timer(() => this.checkHeartbeats());
     this.moving = clock.timer(() => this.movingOver());
     this.rekey = clock.timer(() => this.changeKey());
-    this.again = clock.timer(() => this.listen());
+    this.listenTimer = clock.timer(() => this.listen());
   }
 
   /** Starts the server. The engine answers the `ready` report with the current state. */
   open(): void {
     this.options.report({ kind: 'ready' });
-    this.look.start(this.times.beatMs);
+    this.heartbeatTimer.start(this.times.beatMs);
     this.rekey.start(REKEY_MS);
     this.listen();
   }
 
   close(): void {
-    for (const timer of [this.round, this.look, this.moving, this.rekey, this.again]) timer.stop();
+    for (const timer of [this.round, this.heartbeatTimer, this.moving, this.rekey, this.listenTimer]) timer.stop();
     this.server?.close();
     for (const { stream } of this.sessions.values()) stream.close();
     this.sessions.clear();
@@ -140,10 +140,10 @@ export class SatelliteServer {
       case 'pulse':
         this.servesUntil = order.serves ? this.options.clock.now() + this.times.tokenMs / 2 : -Infinity;
         return;
-      case 'picture':
-        return this.pictured(order.picture);
+      case 'status':
+        return this.statusChanged(order.status);
       case 'keys':
-        return this.keysChanged(order.news, order.anew);
+        return this.keysChanged(order.news, order.isFull);
       case 'times':
         this.times = order.times;
         return this.keysChanged(timeKeys(order.times), false);
@@ -157,15 +157,15 @@ export class SatelliteServer {
       case 'passed':
         return this.groups.passed(order.place);
       case 'taken':
-        return this.tell(this.find(order.link), (unit) =>
+        return this.send(this.find(order.link), (unit) =>
           unit.add(EntryType.TAKEN, (body) => body.u32(order.number).u32(order.opening)),
         );
       case 'refused':
-        return this.tell(this.find(order.link), (unit) =>
+        return this.send(this.find(order.link), (unit) =>
           unit.add(EntryType.REFUSED, (body) => body.u32(order.number).put(encoder.encode(order.why))),
         );
       case 'givenUp':
-        return this.tell(this.find(order.link), (unit) => unit.add(EntryType.GIVEN_UP, () => undefined));
+        return this.send(this.find(order.link), (unit) => unit.add(EntryType.GIVEN_UP, () => undefined));
       case 'attached': {
         const session = this.find(order.link);
         if (session !== undefined) session.attached = true;
@@ -174,7 +174,7 @@ export class SatelliteServer {
       case 'move':
         for (const { satellite, to } of order.moves) {
           const address = this.parents.find(({ nodeId }) => nodeId === to)?.address;
-          this.tell(this.sessions.get(satellite), (unit) => writeMove(unit, MoveReason.ASKED, to, address));
+          this.send(this.sessions.get(satellite), (unit) => writeMove(unit, MoveReason.ASKED, to, address));
         }
         return;
       case 'superseded':
@@ -185,7 +185,7 @@ export class SatelliteServer {
       case 'answer':
         return this.answerQuestion(order);
       case 'tunnel':
-        return this.tellProgram(order.link, order.entry);
+        return this.sendToProgram(order.link, order.entry);
       case 'leave':
         if (this.leaving) return;
         this.leaving = true;
@@ -199,11 +199,11 @@ export class SatelliteServer {
     const { streams, listen } = this.options;
     this.server = streams.listen(
       listen,
-      (stream) => this.greeter.taken(stream),
+      (stream) => this.acceptor.taken(stream),
       (why) => {
         this.log('error', `satellites cannot connect to ${listen.host} port ${listen.port}: ${why}; it is tried again`);
         this.server?.close();
-        this.again.start(LISTEN_AGAIN_MS);
+        this.listenTimer.start(LISTEN_RETRY_MS);
       },
     );
   }
@@ -214,19 +214,19 @@ export class SatelliteServer {
   }
 
   private answer(nodeId: number, hello: Hello): Welcome {
-    return { answer: this.judge(nodeId, hello), parent: this.options.nodeId, parents: this.parents };
+    return { answer: this.decide(nodeId, hello), parent: this.options.nodeId, parents: this.parents };
   }
 
-  private judge(nodeId: number, { run, link, wish, place, resumes }: Hello): Answer {
+  private decide(nodeId: number, { run, link, wish, place, resumes }: Hello): Answer {
     const here = this.sessions.get(nodeId);
     const newestRun = Math.max(here?.link.run ?? 0, this.newest.get(nodeId) ?? 0);
     if (!this.isAllowed(nodeId)) return Answer.REFUSED;
     if (run < newestRun || (here !== undefined && !isNewer({ run, link }, here.link))) return Answer.IN_USE;
-    if (this.picture === undefined || this.leaving) return Answer.NOT_QUORATE;
+    if (this.status === undefined || this.leaving) return Answer.NOT_QUORATE;
     if (wish !== Wish.ANY && !this.serves) return Answer.NOT_QUORATE;
     if (resumes && !this.groups.hasBegun) return Answer.NOT_QUORATE;
     if (resumes && !this.groups.knows(place, nodeId)) return Answer.UNKNOWN_PLACE;
-    const room = this.rules.limit * (isNowhere(place) ? 1 : RETURNING);
+    const room = this.rules.limit * (isNowhere(place) ? 1 : FAILOVER_FACTOR);
     if (here === undefined && this.sessions.size >= room) return Answer.FULL;
     if (wish !== Wish.ANY && isNowhere(place) && this.isOverloaded) return Answer.FULL;
     return resumes ? Answer.RESUMED : Answer.FRESH;
@@ -236,7 +236,7 @@ export class SatelliteServer {
   private get isOverloaded(): boolean {
     const { parents } = this;
     const mean = parents.reduce((sum, { satellites }) => sum + satellites, 0) / Math.max(1, parents.length);
-    return this.sessions.size > Math.max(UNEVEN * mean, mean + UNEVEN_LEAST);
+    return this.sessions.size > Math.max(OVERLOAD_FACTOR * mean, mean + MIN_OVERLOAD_COUNT);
   }
 
   /** A recent pulse reported the ring as operational and quorate. */
@@ -254,11 +254,11 @@ export class SatelliteServer {
     }
     if (before !== undefined) this.forget(before);
     this.sessions.set(link.nodeId, session);
-    session.heardAt = this.options.clock.now();
+    session.receivedAt = this.options.clock.now();
     // A restored snapshot breaks all links but keeps the feed's key, whose next nonces have been used already.
-    if (session.heardAt - this.keyChangedAt >= this.times.beatMs) this.changeKey();
+    if (session.receivedAt - this.keyChangedAt >= this.times.beatMs) this.changeKey();
     this.options.report({ kind: 'attach', link, name, address: stream.address, resumes: session.resumes });
-    this.tellAll(session);
+    this.sendSnapshot(session);
     this.read(session, frame);
     const read = (): void => {
       while (this.sessions.get(link.nodeId) === session) {
@@ -276,23 +276,23 @@ export class SatelliteServer {
       },
       drained: () => {
         if (this.sessions.get(link.nodeId) !== session) return;
-        if (!this.feed.readers.has(session)) this.tellAll(session);
-        this.tellOrder(session);
+        if (!this.feed.readers.has(session)) this.sendSnapshot(session);
+        this.sendOrdered(session);
       },
       ended: (why) => this.end(session, why),
     };
   }
 
   /** Sends a full snapshot. Later changes arrive through the feed. */
-  private tellAll(session: Session): void {
+  private sendSnapshot(session: Session): void {
     // Pending updates go out first, because the snapshot already contains them.
-    this.tellNews();
-    const unit = new Unit(this.picture!).cluster().keys(this.keys.values(), true);
+    this.sendUpdates();
+    const unit = new Unit(this.status!).cluster().keys(this.keys.values(), true);
     this.feed.admit(session, unit);
   }
 
-  private tellOrder(session: Session, batches?: Batches): void {
-    if (this.groups.tell(session, batches)) return;
+  private sendOrdered(session: Session, batches?: Batches): void {
+    if (this.groups.send(session, batches)) return;
     this.end(
       session,
       'what it lacks of its groups is not known here: it reads too slowly, or was heard elsewhere meanwhile',
@@ -300,7 +300,7 @@ export class SatelliteServer {
   }
 
   private read(session: Session, frame: MessageView): void {
-    session.heardAt = this.options.clock.now();
+    session.receivedAt = this.options.clock.now();
     try {
       for (const entry of entriesOf(frame, 0)) this.take(session, entry);
     } catch (error) {
@@ -314,7 +314,7 @@ export class SatelliteServer {
       const renews = session.attached && this.serves;
       const clock = body.subarray(UNIT_HEAD, 8);
       this.reply(session, 0, renews ? CsErrorCode.OK : CsErrorCode.ERR_TRY_AGAIN, clock);
-      this.groups.tellPlace(session);
+      this.groups.sendPosition(session);
     } else if (type === EntryType.SEND) {
       const [number, opening, isSafe] = [body.u32(0), body.u32(4), body.u32(8) !== 0];
       const message = body.copy(12, body.length - 12);
@@ -326,7 +326,7 @@ export class SatelliteServer {
     } else if (type === EntryType.ASK) {
       const call = body.u32(0);
       const open = this.questions.get(session) ?? 0;
-      if (open >= QUESTIONS_MOST) return this.reply(session, call, CsErrorCode.ERR_TRY_AGAIN, NOTHING);
+      if (open >= MAX_QUESTIONS) return this.reply(session, call, CsErrorCode.ERR_TRY_AGAIN, NOTHING);
       this.questions.set(session, open + 1);
       const rest = body.copy(5, body.length - 5);
       this.options.report({ kind: 'ask', link: session.link, call, question: body.u8(4), body: rest });
@@ -337,16 +337,16 @@ export class SatelliteServer {
   }
 
   private reply(session: Session, call: number, error: number, data: Uint8Array): void {
-    this.tell(session, (unit) => unit.add(EntryType.ANSWER, (body) => body.u32(call).u32(error).put(data)));
+    this.send(session, (unit) => unit.add(EntryType.ANSWER, (body) => body.u32(call).u32(error).put(data)));
   }
 
   /** Sends to a program that uses a service of this node. A satellite that stops reading is disconnected, as a local client would be. */
-  private tellProgram(link: LinkName, entry: TunnelEntry): void {
+  private sendToProgram(link: LinkName, entry: TunnelEntry): void {
     const session = this.find(link);
-    if (session !== undefined && session.stream.unsent > TUNNEL_MOST) {
-      return this.end(session, `its programs have not read ${TUNNEL_MOST >> 20} MiB that services told them`);
+    if (session !== undefined && session.stream.unsent > MAX_TUNNEL_BYTES) {
+      return this.end(session, `its programs have not read ${MAX_TUNNEL_BYTES >> 20} MiB that services told them`);
     }
-    this.tell(session, (unit) => writeTunnel(unit, EntryType.TUNNEL_DOWN, entry));
+    this.send(session, (unit) => writeTunnel(unit, EntryType.TUNNEL_DOWN, entry));
   }
 
   private answerQuestion({ link, call, error, data }: ServerOrder & { readonly kind: 'answer' }): void {
@@ -357,9 +357,9 @@ export class SatelliteServer {
   }
 
   /** Sends a unit to one satellite, if it is still linked. */
-  private tell(session: Session | undefined, write: (unit: EntryWriter) => void): void {
-    if (session === undefined || this.picture === undefined) return;
-    const unit = new EntryWriter(beginOf(this.picture.ringId));
+  private send(session: Session | undefined, write: (unit: EntryWriter) => void): void {
+    if (session === undefined || this.status === undefined) return;
+    const unit = new EntryWriter(beginOf(this.status.ringId));
     write(unit);
     session.sendBody(unit.bytes);
   }
@@ -375,24 +375,24 @@ export class SatelliteServer {
     if (session !== undefined && isNewer(by, session.link)) this.forget(session);
   }
 
-  private pictured(picture: ClusterPicture): void {
-    if (!picture.quorum.quorate) this.servesUntil = -Infinity;
-    const loses = this.picture?.quorum.quorate === true && !picture.quorum.quorate;
+  private statusChanged(status: ClusterStatus): void {
+    if (!status.quorum.quorate) this.servesUntil = -Infinity;
+    const loses = this.status?.quorum.quorate === true && !status.quorum.quorate;
     if (loses && this.sessions.size > 0) {
       this.groups.isHeld = true;
       if (this.held === undefined) {
         this.move(MoveReason.QUORUM_LOST);
         this.moving.start(MOVING_MS);
       }
-      this.held = picture;
+      this.held = status;
       return;
     }
     this.held = undefined;
     this.groups.isHeld = false;
-    this.picture = picture;
-    this.pictureChanged = true;
+    this.status = status;
+    this.isStatusPending = true;
     this.startRound();
-    this.options.report({ kind: 'settled', ringId: picture.ringId });
+    this.options.report({ kind: 'settled', ringId: status.ringId });
   }
 
   private movingOver(): void {
@@ -401,21 +401,21 @@ export class SatelliteServer {
     if (held === undefined) return;
     this.held = undefined;
     this.groups.isHeld = false;
-    this.picture = held;
-    this.pictureChanged = true;
-    this.tellNews();
-    this.tellGroups();
+    this.status = held;
+    this.isStatusPending = true;
+    this.sendUpdates();
+    this.sendGroups();
     this.options.report({ kind: 'settled', ringId: held.ringId });
   }
 
   private move(reason: MoveReason): void {
-    if (this.picture === undefined) return;
-    const unit = new Unit(this.picture);
-    this.feed.tell(unit.move(reason));
+    if (this.status === undefined) return;
+    const unit = new Unit(this.status);
+    this.feed.send(unit.move(reason));
   }
 
-  private keysChanged(news: readonly KeyNews[], anew: boolean): void {
-    if (anew) {
+  private keysChanged(news: readonly KeyChange[], isFull: boolean): void {
+    if (isFull) {
       const now = new Set(news.map(({ key }) => key));
       const gone = [...this.keys.values()].filter(({ key }) => !now.has(key) && !key.startsWith('satellites.'));
       this.keysChanged(
@@ -438,28 +438,28 @@ export class SatelliteServer {
   }
 
   /** Uses at most half a CPU, however many satellites there are: the pause after a round is at least as long as the round. */
-  private tellRound(): void {
+  private sendRound(): void {
     const { clock } = this.options;
     const began = clock.now();
-    this.tellNews();
-    this.tellGroups();
+    this.sendUpdates();
+    this.sendGroups();
     const ended = clock.now();
     this.roundFrom = ended + Math.max(ROUND_MS, ended - began);
   }
 
-  private tellGroups(): void {
+  private sendGroups(): void {
     const batches = new Batches(this.feed);
-    for (const session of [...this.sessions.values()]) this.tellOrder(session, batches);
+    for (const session of [...this.sessions.values()]) this.sendOrdered(session, batches);
   }
 
-  private tellNews(): void {
-    if (this.picture === undefined) return;
-    const unit = new Unit(this.picture);
-    if (this.pictureChanged) unit.cluster();
+  private sendUpdates(): void {
+    if (this.status === undefined) return;
+    const unit = new Unit(this.status);
+    if (this.isStatusPending) unit.cluster();
     unit.keys(this.changed.values());
-    this.pictureChanged = false;
+    this.isStatusPending = false;
     this.changed = new Map();
-    if (!unit.isEmpty) this.feed.tell(unit);
+    if (!unit.isEmpty) this.feed.send(unit);
   }
 
   private changeKey(): void {
@@ -468,22 +468,22 @@ export class SatelliteServer {
     this.feed.rekey();
   }
 
-  private lookForSilent(): void {
+  private checkHeartbeats(): void {
     const { beatMs } = this.times;
-    this.look.start(beatMs);
+    this.heartbeatTimer.start(beatMs);
     const now = this.options.clock.now();
     for (const session of [...this.sessions.values()]) {
-      const silentMs = now - session.heardAt;
-      if (silentMs > BEATS * beatMs) this.end(session, `it has been silent for ${Math.round(silentMs)} ms`);
+      const silentMs = now - session.receivedAt;
+      if (silentMs > MAX_MISSED_BEATS * beatMs) this.end(session, `it has been silent for ${Math.round(silentMs)} ms`);
     }
   }
 
   /** Closes a link and reports that to the cluster. */
   private end(session: Session, why: string, polite = false): void {
-    const { link, heardAt, name } = session;
+    const { link, receivedAt, name } = session;
     if (this.sessions.get(link.nodeId) !== session) return;
     this.forget(session);
-    const silentMs = Math.max(0, this.options.clock.now() - heardAt);
+    const silentMs = Math.max(0, this.options.clock.now() - receivedAt);
     this.options.report({ kind: 'detach', link, silentMs, polite });
     this.log('info', `satellite ${link.nodeId} (${name}) is not linked to this node any more: ${why}`);
     if (this.leaving && this.sessions.size === 0) this.close();

@@ -1,13 +1,13 @@
 import type { Cipher } from '../../base/cipher.js';
 import type { Stream } from '../../base/streams.js';
 import type { ByteQueue } from '../link/byte-queue.js';
-import { FrameReader, FrameSealer } from '../link/frames.js';
-import type { LinkKeys } from '../link/greeting.js';
+import { FrameReader, FrameEncryptor } from '../link/frames.js';
+import type { LinkKeys } from '../link/handshake.js';
 import type { LinkName } from './messages.js';
 import type { OrderReader } from './order-reader.js';
 
 /** A satellite gets no more updates while its socket has more unsent bytes than this. */
-const UNSENT_MOST = 256 << 10;
+const MAX_UNSENT_BYTES = 256 << 10;
 
 /** The link of a satellite that has completed the handshake. */
 export class Session {
@@ -15,10 +15,10 @@ export class Session {
   /** All ring nodes know that the satellite is attached here. */
   attached = false;
   /** Time of the last frame from the satellite. */
-  heardAt = 0;
+  receivedAt = 0;
   /** Undefined until the satellite has sent FOLLOW. */
   order: OrderReader | undefined;
-  private readonly sealer: FrameSealer;
+  private readonly encryptor: FrameEncryptor;
 
   constructor(
     cipher: Cipher,
@@ -31,11 +31,11 @@ export class Session {
     keys: LinkKeys,
   ) {
     this.reader = new FrameReader(cipher, queue, keys.up);
-    this.sealer = new FrameSealer(cipher, keys.down);
+    this.encryptor = new FrameEncryptor(cipher, keys.down);
   }
 
   get keepsUp(): boolean {
-    return this.stream.unsent <= UNSENT_MOST;
+    return this.stream.unsent <= MAX_UNSENT_BYTES;
   }
 
   /** Sends a unit under the link's own key. */
@@ -45,10 +45,10 @@ export class Session {
 
   /** Frames of a batch also consume numbers of the link's own key: see frames.ts. */
   countAsOwn(frames: number): void {
-    this.sealer.count += frames;
+    this.encryptor.count += frames;
   }
 
   sendBody(body: Uint8Array): void {
-    this.stream.write(this.sealer.seal(body));
+    this.stream.write(this.encryptor.encrypt(body));
   }
 }

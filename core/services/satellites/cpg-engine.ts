@@ -103,13 +103,13 @@ export class SatelliteCpgEngine extends CpgEngine {
         const { joined, left } = readChange(body);
         for (const { nodeId, pid } of left) if (nodeId === this.nodeId) this.leaveCame(group, pid);
         membership.change(group, joined, left);
-        return this.leaveGhosts(group, joined);
+        return this.leaveStaleProcesses(group, joined);
       }
       case EntryType.GROUP: {
         const processes = readGroup(body);
         this.followed.add(group);
         membership.replace(group, processes);
-        return this.leaveGhosts(group, processes);
+        return this.leaveStaleProcesses(group, processes);
       }
       case EntryType.LEFT:
         this.followed.delete(group);
@@ -194,7 +194,7 @@ export class SatelliteCpgEngine extends CpgEngine {
   }
 
   /** Sends leaves for processes of this satellite that no longer exist, but that a node with stale state still lists. */
-  private leaveGhosts(group: Group, processes: readonly GroupProcess[]): void {
+  private leaveStaleProcesses(group: Group, processes: readonly GroupProcess[]): void {
     for (const { nodeId, pid } of processes) {
       const isHere = group.sessions.some((session) => session.pid === pid && !this.left.has(session));
       const isKnown = isHere || this.ended.has(nameOf(group, pid));

@@ -6,7 +6,7 @@ import {
   MoveOrder,
   ParentAnnouncement,
   SatelliteRecords,
-  SilenceOrder,
+  ProxyLostOrder,
 } from '../../protocol/satellites.proto.js';
 import type { SatelliteRecord } from '../../protocol/satellites.proto.js';
 import { CsErrorCode } from '../../base/errors.js';
@@ -19,7 +19,7 @@ import type { Client } from '../../host/service-engine.js';
 import { sameRing } from '../../base/ring.js';
 import type { Configuration, RingId } from '../../base/ring.js';
 import { Question } from '../../satellites/link/entries.js';
-import type { QuorumWord } from '../../satellites/link/entries.js';
+import type { QuorumState } from '../../satellites/link/entries.js';
 import { isNewer } from '../../satellites/server/messages.js';
 import type {
   LinkName,
@@ -41,14 +41,14 @@ import { movesOf } from './moves.js';
 import type { Move } from './moves.js';
 import { SatelliteRequests, pageOf } from './requests.js';
 import { RingNews } from './ring-news.js';
-import { Speakers } from './speakers.js';
+import { ProxyHandover } from './proxy-handover.js';
 import { SatelliteTable } from './table.js';
 import { TunnelEnds } from './tunnel-ends.js';
 
 const Orders = {
   attach: ordered(0, AttachOrder, Nothing),
   detach: ordered(1, DetachOrder, Nothing),
-  silence: ordered(2, SilenceOrder, Nothing),
+  proxyLost: ordered(2, ProxyLostOrder, Nothing),
   move: ordered(3, MoveOrder, Nothing),
 } as const;
 
@@ -58,7 +58,7 @@ const NS_IN_MS = 1_000_000n;
 /** Minimum interval between updates of the parents' load to the server. */
 const PARENTS_MS = 1000;
 /** Satellites published per turn of the event loop. */
-const SHOWN_AT_ONCE = 50;
+const PUBLISH_BATCH = 50;
 
 export interface SatellitesOptions {
   readonly links: SatelliteLinks;
@@ -66,7 +66,7 @@ export interface SatellitesOptions {
   readonly quorum: QuorumEngine;
   readonly cpg: CpgEngine;
   /** The vote counts of the quorum provider, or undefined if it counts no votes. */
-  readonly votes: () => Omit<QuorumWord, 'quorate' | 'members'> | undefined;
+  readonly votes: () => Omit<QuorumState, 'quorate' | 'members'> | undefined;
   readonly times: () => LinkTimes;
   /** Whether a ring member runs any version of Chorale. */
   readonly isChorale: (member: number) => boolean;
@@ -91,7 +91,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private readonly programs: SatelliteRequests;
   private readonly news: RingNews;
   private readonly groups: SatelliteGroups;
-  private readonly speakers: Speakers;
+  private readonly handover: ProxyHandover;
   private readonly tunnels: TunnelEnds;
   private readonly parentsTimer: Timer;
   private port: SatelliteLinksPort | undefined;
@@ -100,12 +100,12 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   /** The records last published to cmap, programs and the server. */
   private readonly shown = new Map<number, SatelliteRecord>();
   /** Satellites whose changes are not published yet. */
-  private readonly unseen = new Set<number>();
-  private readonly showTimer: Timer;
+  private readonly unpublished = new Set<number>();
+  private readonly publishTimer: Timer;
   private members: readonly number[] = [];
   private ringId: RingId = { representative: 0, seq: 0 };
   /** Members that have shared every ring with this node since the last completed synchronization. */
-  private companions: readonly number[] = [];
+  private survivors: readonly number[] = [];
   /** The last synchronization merged partitions. */
   private hasMerged = false;
 
@@ -125,23 +125,23 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       const sinceMs = Number(time / NS_IN_MS);
       if (this.state.attach({ ...link, name, address, parent: node, sinceMs })) {
         this.expiries.stop(`${nodeId}`);
-        this.speakers.attached(link, node);
+        this.handover.attached(link, node);
       }
-      this.show(nodeId);
+      this.publish(nodeId);
       return {};
     });
     this.serve(Orders.detach, ({ silentMs, polite, ...link }, { node, time }) => {
       const isLost = this.state.detach(link, Number(time / NS_IN_MS));
-      this.speakers.finished(link, node);
+      this.handover.finished(link, node);
       if (!isLost) return {};
       if (polite) this.giveUp(link.nodeId, node);
       else this.awaitReturn(link.nodeId, silentMs);
-      this.show(link.nodeId);
+      this.publish(link.nodeId);
       return {};
     });
-    this.serve(Orders.silence, (speaker) => {
+    this.serve(Orders.proxyLost, (speaker) => {
       // The sender of this operation may have been in another partition.
-      if (this.participants.get(speaker.speaker)?.run !== speaker.speakerLife) this.speakers.silenced(speaker);
+      if (this.participants.get(speaker.speaker)?.run !== speaker.speakerLife) this.handover.proxyLost(speaker);
       return {};
     });
     this.serve(Orders.move, (order) => {
@@ -162,7 +162,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       clock: this.clock,
       map: options.map,
       times: options.times,
-      quorum: () => this.quorumWord(),
+      quorum: () => this.quorumState(),
       order: (order) => this.order(order),
       place: () => this.groups.tap.place,
     });
@@ -170,25 +170,25 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       clock: this.clock,
       cpg: options.cpg,
       log: this.log,
-      speeches: () => this.state.speeches,
+      proxies: () => this.state.proxies,
       isChorale: options.isChorale,
       spokenFor: () => this.spokenFor(),
       tell: (chunk) => this.order({ kind: 'ordered', chunk }),
       refuse: (link, number, why) => this.order({ kind: 'refused', link, number, why }),
     });
     this.tunnels = new TunnelEnds(options.clients, (link, entry) => this.order({ kind: 'tunnel', link, entry }));
-    this.speakers = new Speakers({
+    this.handover = new ProxyHandover({
       nodeId: this.nodeId,
       log: this.log,
       groups: this.groups,
       table: () => this.state,
       participants: () => this.participants,
       finish: (link) => this.detach(link),
-      silence: (speaker) => this.command(Orders.silence, speaker),
+      reportLost: (speaker) => this.command(Orders.proxyLost, speaker),
       tell: (order) => this.order(order),
     });
-    this.parentsTimer = this.clock.timer(() => this.tellParents());
-    this.showTimer = this.clock.timer(() => this.showSome());
+    this.parentsTimer = this.clock.timer(() => this.sendParents());
+    this.publishTimer = this.clock.timer(() => this.publishSome());
   }
 
   start(): void {
@@ -226,7 +226,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
 
   override syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.members = members;
-    this.companions = this.companions.filter((node) => transitional.includes(node));
+    this.survivors = this.survivors.filter((node) => transitional.includes(node));
     this.ringId = ringId;
     this.news.interrupted();
     super.syncInit(transitional, members, ringId);
@@ -246,8 +246,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     return { own: this.own.size, attached, orphaned: all.length - attached };
   }
 
-  dump(most = Infinity): unknown {
-    return [...this.state.satellites.values()].slice(0, most);
+  dump(limit = Infinity): unknown {
+    return [...this.state.satellites.values()].slice(0, limit);
   }
 
   protected override announcement(): Uint8Array {
@@ -258,9 +258,9 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     return new SatelliteTable();
   }
 
-  protected override *snapshot({ stamp, satellites, speeches }: SatelliteTable): Iterable<Uint8Array> {
+  protected override *snapshot({ stamp, satellites, proxies }: SatelliteTable): Iterable<Uint8Array> {
     const all = [...satellites.values()];
-    const heard = [...speeches.all.values()];
+    const heard = [...proxies.all.values()];
     // At least one record, because the stamp is needed even without satellites.
     for (let at = 0; at === 0 || at < Math.max(all.length, heard.length); at += RECORD) {
       const to = at + RECORD;
@@ -272,7 +272,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     const { stamp, satellites, speeches } = SatelliteRecords.decode(record);
     stage.stamp = stamp;
     for (const one of satellites) stage.satellites.set(one.nodeId, one);
-    for (const one of speeches) stage.speeches.all.set(one.nodeId, one);
+    for (const one of speeches) stage.proxies.all.set(one.nodeId, one);
   }
 
   protected override merge(branches: readonly Branch<SatelliteTable>[]): SatelliteTable {
@@ -286,8 +286,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   protected override activated({ participants, ringId, merged }: Activation): void {
     this.hasMerged = merged;
     const { state } = this;
-    const haveJoined = this.members.some((node) => !this.companions.includes(node));
-    this.companions = this.members;
+    const haveJoined = this.members.some((node) => !this.survivors.includes(node));
+    this.survivors = this.members;
     const now = Number(this.machine.epochNs() / NS_IN_MS);
     state.keepParents(new Set(participants.keys()), now);
     for (const { nodeId, attached } of state.satellites.values()) {
@@ -295,10 +295,10 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       // The full timeout restarts: a joining node may have shared a quorate ring with the satellite, or left nodes that still do.
       else this.awaitReturn(nodeId, 0);
     }
-    for (const nodeId of state.satellites.keys()) if (this.isNews(nodeId)) this.unseen.add(nodeId);
-    for (const nodeId of this.shown.keys()) if (!state.satellites.has(nodeId)) this.unseen.add(nodeId);
-    this.showTimer.start(0);
-    this.speakers.activated(this.quorumWord().quorate, haveJoined);
+    for (const nodeId of state.satellites.keys()) if (this.hasChanged(nodeId)) this.unpublished.add(nodeId);
+    for (const nodeId of this.shown.keys()) if (!state.satellites.has(nodeId)) this.unpublished.add(nodeId);
+    this.publishTimer.start(0);
+    this.handover.activated(this.quorumState().quorate, haveJoined);
     this.correct();
     this.news.settled(ringId, this.members);
     this.parentsTimer.start(0);
@@ -309,24 +309,24 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     const others = [...this.participants.keys()].filter((other) => other !== node);
     for (const nodeId of this.state.keepParents(new Set(others), now)) {
       this.awaitReturn(nodeId, 0);
-      this.show(nodeId);
+      this.publish(nodeId);
     }
-    this.speakers.stopped(node);
+    this.handover.stopped(node);
   }
 
   protected override expired(key: string): void {
     const nodeId = Number(key);
     if (this.state.satellites.get(nodeId)?.attached !== false) return;
     this.giveUp(nodeId, [...this.participants.keys()][0]!);
-    this.show(nodeId);
+    this.publish(nodeId);
   }
 
   /** Removes a satellite. Node `by` multicasts the leaves of its processes. */
   private giveUp(satellite: number, by: number): void {
     this.state.satellites.delete(satellite);
-    this.state.speeches.end(satellite);
+    this.state.proxies.end(satellite);
     this.groups.forget(satellite);
-    if (by === this.nodeId) this.groups.bury(satellite);
+    if (by === this.nodeId) this.groups.removeProcesses(satellite);
   }
 
   /**
@@ -334,7 +334,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
    * parent did not survive.
    */
   private spokenFor(): number[] {
-    const here = [...this.participants.keys()].filter((node) => this.companions.includes(node));
+    const here = [...this.participants.keys()].filter((node) => this.survivors.includes(node));
     return [...this.state.satellites.values()]
       .filter(({ parent }) => (here.includes(parent) ? parent : here[0]) === this.nodeId)
       .map(({ nodeId }) => nodeId);
@@ -364,17 +364,17 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
         // The server may replace one that failed and lost all its links.
         this.own.clear();
         this.tunnels.stop();
-        this.news.tellAll();
-        this.tellParents();
+        this.news.sendSnapshot();
+        this.sendParents();
         this.correct();
         return;
       case 'attach':
         this.own.set(report.link.nodeId, report);
         return this.attach(report);
       case 'send':
-        return this.groups.say(report);
+        return this.groups.send(report);
       case 'settled':
-        if (sameRing(report.ringId, this.ringId)) this.speakers.settled();
+        if (sameRing(report.ringId, this.ringId)) this.handover.settled();
         return;
       case 'tunnel':
         return this.tunnels.came(report.link, report.entry);
@@ -440,22 +440,22 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   }
 
   /** A ring change may affect thousands of satellites, so they are published in batches that do not delay the token. */
-  private showSome(): void {
-    for (const nodeId of first(this.unseen, SHOWN_AT_ONCE)) this.show(nodeId);
-    if (this.unseen.size > 0) this.showTimer.start(1);
+  private publishSome(): void {
+    for (const nodeId of first(this.unpublished, PUBLISH_BATCH)) this.publish(nodeId);
+    if (this.unpublished.size > 0) this.publishTimer.start(1);
   }
 
-  private isNews(nodeId: number): boolean {
+  private hasChanged(nodeId: number): boolean {
     const [record, before] = [this.state.satellites.get(nodeId), this.shown.get(nodeId)];
     return record !== before && !(record && before && isSame(record, before));
   }
 
   /** Publishes a satellite's record, if it has changed. */
-  private show(nodeId: number): void {
+  private publish(nodeId: number): void {
     const record = this.state.satellites.get(nodeId);
     const before = this.shown.get(nodeId);
-    this.unseen.delete(nodeId);
-    if (!this.isNews(nodeId)) return;
+    this.unpublished.delete(nodeId);
+    if (!this.hasChanged(nodeId)) return;
     if (!this.parentsTimer.running) this.parentsTimer.start(PARENTS_MS);
     if (record === undefined) {
       this.shown.delete(nodeId);
@@ -466,12 +466,12 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       return;
     }
     this.shown.set(nodeId, record);
-    this.showKeys(record);
-    this.tellServer(record);
+    this.publishKeys(record);
+    this.updateServer(record);
     this.programs.tell(record, false);
   }
 
-  private showKeys({ nodeId, name, parent, attached }: SatelliteRecord): void {
+  private publishKeys({ nodeId, name, parent, attached }: SatelliteRecord): void {
     const { map } = this.options;
     const path = `runtime.satellites.${nodeId}`;
     map.setString(`${path}.name`, name);
@@ -479,7 +479,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     map.setString(`${path}.state`, attached ? 'attached' : 'orphaned');
   }
 
-  private tellServer({ nodeId, run, link, parent, attached }: SatelliteRecord): void {
+  private updateServer({ nodeId, run, link, parent, attached }: SatelliteRecord): void {
     const own = this.own.get(nodeId)?.link;
     if (parent !== this.nodeId) {
       if (own !== undefined && isNewer({ run, link }, own)) {
@@ -490,7 +490,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     } else if (attached && own?.run === run && own.link === link) this.order({ kind: 'attached', link: own });
   }
 
-  private tellParents(): void {
+  private sendParents(): void {
     const counts = new Map([...this.participants.keys()].map((node) => [node, 0]));
     for (const { parent, attached } of this.state.satellites.values()) {
       if (attached) counts.set(parent, (counts.get(parent) ?? 0) + 1);
@@ -503,7 +503,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     this.order({ kind: 'parents', parents });
   }
 
-  private quorumWord(): QuorumWord {
+  private quorumState(): QuorumState {
     const { quorate, members } = this.options.quorum.report;
     const shown = members.length > 0 ? members : this.members;
     const votes = this.options.votes() ?? { expected: 0, total: 0, needed: 0, flags: 0 };

@@ -26,17 +26,17 @@ import type { DeliveredMessage, OutsideMark, OutsideNodes, OutsideVoice } from '
 import type { Group, Process } from '../cpg/processes.js';
 import { GroupLimit } from './group-limit.js';
 import { OrderTap } from './order-tap.js';
-import type { Speeches } from './speeches.js';
-import { Voice, faultOf } from './voice.js';
+import type { ProxyRecords } from './proxy-records.js';
+import { ProxyQueue, validationErrorOf } from './proxy-queue.js';
 
 /** An answer must fit in one frame of the link. */
-const ANSWER_MOST = 1 << 20;
+const MAX_ANSWER_BYTES = 1 << 20;
 
 export interface SatelliteGroupsOptions {
   readonly clock: Clock;
   readonly cpg: CpgEngine;
   readonly log: Logger;
-  readonly speeches: () => Speeches;
+  readonly proxies: () => ProxyRecords;
   /** Whether a ring member runs any version of Chorale. */
   readonly isChorale: (member: number) => boolean;
   /** Satellites whose processes this node lists in the current synchronization. */
@@ -51,7 +51,7 @@ export interface SatelliteGroupsOptions {
 export class SatelliteGroups implements OutsideNodes {
   readonly tap: OrderTap;
   private readonly outside: OutsideVoice;
-  private readonly voice: Voice;
+  private readonly queue: ProxyQueue;
   private readonly limit: GroupLimit;
   /** The satellites in each group that has any. */
   private readonly followed = new Map<Group, Set<number>>();
@@ -60,7 +60,7 @@ export class SatelliteGroups implements OutsideNodes {
   private readonly openings = new Map<number, number>();
   private lastOpening = 0;
   /** Processes for which this node has queued a leave. For those still in their group, it has not been delivered yet. */
-  private buried: readonly Process[] = [];
+  private leaving: readonly Process[] = [];
   /** By satellite: the last link for which this node will multicast nothing more. */
   private readonly finished = new Map<number, LinkName>();
   /** This engine has not seen the groups before the current ring. */
@@ -72,7 +72,7 @@ export class SatelliteGroups implements OutsideNodes {
   constructor(private readonly options: SatelliteGroupsOptions) {
     this.outside = options.cpg.voice;
     const { ring } = this.outside;
-    this.voice = new Voice(ring);
+    this.queue = new ProxyQueue(ring);
     this.limit = new GroupLimit({
       table: this.outside.table,
       corosyncNodes: () => this.members.filter((member) => !options.isChorale(member)),
@@ -90,7 +90,7 @@ export class SatelliteGroups implements OutsideNodes {
   }
 
   /** Chorale nodes that ignore proxied messages. Corosync nodes always deliver them. */
-  get deafMembers(): readonly number[] {
+  get unsupportedMembers(): readonly number[] {
     const { ring } = this.outside;
     const { isChorale } = this.options;
     return this.members.filter(
@@ -109,7 +109,7 @@ export class SatelliteGroups implements OutsideNodes {
 
   stop(): void {
     this.options.cpg.serveOutside(undefined);
-    this.voice.stop();
+    this.queue.stop();
   }
 
   /**
@@ -153,17 +153,19 @@ export class SatelliteGroups implements OutsideNodes {
    */
   close(): void {
     this.openings.clear();
-    this.voice.stop();
+    this.queue.stop();
     ringExtension(this.outside.ring, 'proxySend').withdraw();
     const { nodeId } = this.outside.ring;
-    const speeches = this.options.speeches();
-    this.buried = this.buried.filter((process) => isThere(process) && speeches.get(process.nodeId)?.speaker === nodeId);
-    for (const process of this.buried) this.sayGone(process);
+    const proxies = this.options.proxies();
+    this.leaving = this.leaving.filter(
+      (process) => isThere(process) && proxies.get(process.nodeId)?.speaker === nodeId,
+    );
+    for (const process of this.leaving) this.sendLeave(process);
   }
 
   /** Multicasts a message of a satellite for which this node is the proxy. */
-  say({ link, number, opening, fn, isSafe, body }: SentMessage): void {
-    const fault = faultOf(fn, body);
+  send({ link, number, opening, fn, isSafe, body }: SentMessage): void {
+    const fault = validationErrorOf(fn, body);
     if (fault !== undefined) {
       const count = ++this.faults;
       const text = `satellite ${link.nodeId} sent a message that makes no sense, which is left out: ${fault} (${count} so far)`;
@@ -172,12 +174,12 @@ export class SatelliteGroups implements OutsideNodes {
     }
     setMark(body, fn, { run: link.run, number });
     const isWanted = (): boolean => {
-      if (this.openings.get(link.nodeId) !== opening || !this.speaksBy(link)) return false;
+      if (this.openings.get(link.nodeId) !== opening || !this.isProxyFor(link)) return false;
       const refusal = this.limit.refusalOf(link.nodeId, fn, body);
       if (refusal !== undefined) this.options.refuse(link, number, refusal);
       return refusal === undefined;
     };
-    if (isWanted()) this.voice.say({ nodeId: link.nodeId, fn, body, isSafe, isWanted });
+    if (isWanted()) this.queue.send({ nodeId: link.nodeId, fn, body, isSafe, isWanted });
   }
 
   /** Answers a query for the members of one group, or of all. Returns undefined if the answer is too long. */
@@ -186,34 +188,34 @@ export class SatelliteGroups implements OutsideNodes {
     const groups = wanted.length > 0 ? [table.named(wanted)] : new Set(table.all.map(({ group }) => group));
     const answer = new Writer();
     for (const group of groups) if (group !== undefined) writeProcesses(answer, group.name, group.processes);
-    return answer.length > ANSWER_MOST ? undefined : answer.bytes;
+    return answer.length > MAX_ANSWER_BYTES ? undefined : answer.bytes;
   }
 
   /** Multicasts a leave for each process of a satellite. */
-  bury(nodeId: number): void {
+  removeProcesses(nodeId: number): void {
     const gone = this.outside.table.all.filter((process) => process.nodeId === nodeId);
-    this.buried = [...this.buried.filter(isThere), ...gone];
-    for (const process of gone) this.sayGone(process);
+    this.leaving = [...this.leaving.filter(isThere), ...gone];
+    for (const process of gone) this.sendLeave(process);
   }
 
-  private sayGone(process: Process): void {
+  private sendLeave(process: Process): void {
     const { nodeId, pid, group } = process;
     const body = processBody(group.field, pid, Reason.NODE_DOWN);
-    this.voice.say({ nodeId, fn: RingFn.PROCLEAVE, body, isSafe: false, isWanted: () => isThere(process) });
+    this.queue.send({ nodeId, fn: RingFn.PROCLEAVE, body, isSafe: false, isWanted: () => isThere(process) });
   }
 
-  private speaksBy({ nodeId, run, link }: LinkName): boolean {
+  private isProxyFor({ nodeId, run, link }: LinkName): boolean {
     const finished = this.finished.get(nodeId);
     if (finished !== undefined && !isNewer({ run, link }, finished)) return false;
-    const speech = this.options.speeches().get(nodeId);
-    return speech?.speaker === this.outside.ring.nodeId && speech.run === run && speech.link === link;
+    const proxy = this.options.proxies().get(nodeId);
+    return proxy?.speaker === this.outside.ring.nodeId && proxy.run === run && proxy.link === link;
   }
 
   // OutsideNodes
 
   accepts(nodeId: number, { run, number }: OutsideMark, fn: number): boolean {
     if (run === 0) return true;
-    if (!this.options.speeches().accept(nodeId, run, number)) return false;
+    if (!this.options.proxies().accept(nodeId, run, number)) return false;
     // A data message confirms itself when it comes back to the satellite.
     const isMessage = fn === RingFn.MCAST || fn === RingFn.PARTIAL_MCAST;
     if (!isMessage) this.tap.add(EntryType.CONFIRM, (body) => writeConfirm(body, nodeId, run, number));
@@ -253,7 +255,7 @@ export class SatelliteGroups implements OutsideNodes {
   }
 
   /** Satellites may have joined groups before this node or this service started. */
-  private lookAround(): void {
+  private findFollowedGroups(): void {
     for (const { nodeId, group } of this.outside.table.all) {
       if (this.ringMembers.has(nodeId)) continue;
       this.followed.set(group, (this.followed.get(group) ?? new Set()).add(nodeId));
@@ -271,7 +273,7 @@ export class SatelliteGroups implements OutsideNodes {
   }
 
   completed(ringId: RingId, members: readonly number[]): void {
-    if (this.isNew) this.lookAround();
+    if (this.isNew) this.findFollowedGroups();
     this.isNew = false;
     this.tap.add(EntryType.COMPLETED, (body) => writeCompleted(body, ringId, members));
     this.tap.completed();

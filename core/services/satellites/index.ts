@@ -11,13 +11,13 @@ import type { VotequorumObserver } from '../votequorum/observer.js';
 import { SatelliteCpgEngine } from './cpg-engine.js';
 import { SatellitesEngine } from './engine.js';
 import { SatelliteEngine } from './satellite-engine.js';
-import type { SatelliteOutside } from './satellite-engine.js';
+import type { SatelliteBindings } from './satellite-engine.js';
 import type { Tunnel } from './tunnel.js';
 
 export { SatellitesEngine } from './engine.js';
 export { SatelliteEngine } from './satellite-engine.js';
 export { Tunnel } from './tunnel.js';
-export type { SatelliteOutside, SatellitePicture } from './satellite-engine.js';
+export type { SatelliteBindings, SatelliteStatus } from './satellite-engine.js';
 
 /** The capability under which the node provides the satellite server. */
 export const SATELLITE_LINKS = 'satellite links';
@@ -72,7 +72,7 @@ export function satelliteCpgPlugin(): Plugin {
 }
 
 /** Replaces `satellitesPlugin` on a satellite. */
-export function satellitePlugin(outside: SatelliteOutside, tunnel: Tunnel): Plugin {
+export function satellitePlugin(outside: SatelliteBindings, tunnel: Tunnel): Plugin {
   return definePlugin({
     name: 'satellites',
     version: '1.0.0',

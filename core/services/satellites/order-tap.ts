@@ -9,8 +9,8 @@ import type { OrderChunk, Section } from '../../relay/order-log.js';
 /** The frame number of an entry that precedes the first message of its ring. */
 const AT_BEGIN = -1;
 /** Entries go to the server at this interval or at this size, because the token passes much more often. */
-const TELL_MS = 1;
-const TELL_BYTES = 64 << 10;
+const FLUSH_MS = 1;
+const FLUSH_BYTES = 64 << 10;
 
 export interface OrderTapOptions {
   readonly clock: Clock;
@@ -40,7 +40,7 @@ export class OrderTap {
   /** Satellites from which other nodes had received more than this node when they merged. */
   private unheard = new Set<number>();
   private waits = false;
-  private toldAt = -Infinity;
+  private flushedAt = -Infinity;
   /** The end of the last chunk. */
   private told: Place | undefined;
 
@@ -103,7 +103,7 @@ export class OrderTap {
     this.options.afterToken(() => {
       this.waits = false;
       const { clock } = this.options;
-      if (this.writer.length >= TELL_BYTES || clock.now() - this.toldAt >= TELL_MS) this.flush();
+      if (this.writer.length >= FLUSH_BYTES || clock.now() - this.flushedAt >= FLUSH_MS) this.flush();
       if (this.frames.length > 0) this.await();
     });
   }
@@ -145,7 +145,7 @@ export class OrderTap {
     this.isStep = false;
     this.unheard.clear();
     this.told = { ringId, frame: through };
-    this.toldAt = this.options.clock.now();
+    this.flushedAt = this.options.clock.now();
     this.options.tell(chunk);
   }
 }

@@ -1,6 +1,6 @@
 import type { Icmap } from '../cmap/icmap.js';
 import { CONFIGURED_VALUE_LIMIT } from '../cmap/configuration.js';
-import type { KeyNews } from '../../satellites/link/entries.js';
+import type { KeyChange } from '../../satellites/link/entries.js';
 import type { ValueType } from '../../protocol/cmap.js';
 
 /** Key prefixes that are read-only on a satellite, in addition to the default ones. */
@@ -21,9 +21,9 @@ export class RingCopy {
     for (const prefix of READ_ONLY) map.markReadOnly(prefix, true);
   }
 
-  /** With `anew`, copied keys that are not in the list are deleted. */
-  update(news: readonly KeyNews[], anew: boolean): void {
-    const gone = new Set(anew ? this.copied : []);
+  /** With `isFull`, copied keys that are not in the list are deleted. */
+  update(news: readonly KeyChange[], isFull: boolean): void {
+    const gone = new Set(isFull ? this.copied : []);
     for (const { key, type, value } of news) {
       gone.delete(key);
       if (value === undefined) gone.add(key);

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { RingId } from '../../base/ring.js';
-import type { KeyNews, QuorumWord } from '../../satellites/link/entries.js';
+import type { KeyChange, QuorumState } from '../../satellites/link/entries.js';
 import type { Place } from '../../relay/place.js';
 import type { LinkTimes, ServerOrder } from '../../satellites/server/messages.js';
 import { TrackEvent } from '../../protocol/cmap.js';
@@ -18,7 +18,7 @@ export interface RingNewsOptions {
   readonly clock: Clock;
   readonly map: Icmap;
   readonly times: () => LinkTimes;
-  readonly quorum: () => QuorumWord;
+  readonly quorum: () => QuorumState;
   readonly order: (order: ServerOrder) => void;
   /** The position up to which group entries were passed to the server, if any. */
   readonly place: () => Place | undefined;
@@ -27,8 +27,8 @@ export interface RingNewsOptions {
 /** Sends the ring's membership, quorum state and cmap keys to the satellite server. */
 export class RingNews {
   private readonly pulse: Timer;
-  private readonly tellKeys: Timer;
-  private readonly changed = new Map<string, KeyNews>();
+  private readonly keysTimer: Timer;
+  private readonly changed = new Map<string, KeyChange>();
   private trackers: Tracker[] = [];
   private ring: { readonly ringId: RingId; readonly members: readonly number[] } | undefined;
   /** The ring is operational and synchronized, and no member is suspected. */
@@ -39,8 +39,8 @@ export class RingNews {
   constructor(private readonly options: RingNewsOptions) {
     const { clock } = options;
     this.pulse = clock.timer(() => this.beat());
-    this.tellKeys = clock.timer(() => {
-      options.order({ kind: 'keys', news: [...this.changed.values()], anew: false });
+    this.keysTimer = clock.timer(() => {
+      options.order({ kind: 'keys', news: [...this.changed.values()], isFull: false });
       this.changed.clear();
     });
   }
@@ -52,7 +52,7 @@ export class RingNews {
       map.track(prefix, ADD | DELETE | MODIFY | PREFIX, ({ key, newValue, oldValue }) => {
         if (KEPT.has(key)) return;
         this.changed.set(key, newsOf(key, newValue ?? oldValue, newValue === undefined));
-        if (!this.tellKeys.running) this.tellKeys.start(0);
+        if (!this.keysTimer.running) this.keysTimer.start(0);
       }),
     );
   }
@@ -60,17 +60,17 @@ export class RingNews {
   stop(): void {
     for (const tracker of this.trackers) this.options.map.untrack(tracker);
     this.pulse.stop();
-    this.tellKeys.stop();
+    this.keysTimer.stop();
   }
 
   /** Sends the full state to a server that has just started. */
-  tellAll(): void {
+  sendSnapshot(): void {
     const { map, order, times } = this.options;
     const keys = COPIED.flatMap((prefix) => [...map.keys(prefix)]).filter((key) => !KEPT.has(key));
     order({ kind: 'times', times: times() });
-    order({ kind: 'keys', news: keys.map((key) => newsOf(key, map.get(key), false)), anew: true });
+    order({ kind: 'keys', news: keys.map((key) => newsOf(key, map.get(key), false)), isFull: true });
     this.told = '';
-    this.tellPicture();
+    this.sendStatus();
     this.beat();
   }
 
@@ -89,23 +89,23 @@ export class RingNews {
   settled(ringId: RingId, members: readonly number[]): void {
     this.ring = { ringId, members };
     this.works = true;
-    this.tellPicture();
+    this.sendStatus();
     this.beat();
   }
 
   /** A loss of quorum is reported at once. A gain waits until synchronization completes. */
   quorumChanged(): void {
     this.beat();
-    if (this.works || !this.options.quorum().quorate) this.tellPicture();
+    if (this.works || !this.options.quorum().quorate) this.sendStatus();
   }
 
-  private tellPicture(): void {
+  private sendStatus(): void {
     if (this.ring === undefined) return;
-    const picture = { ...this.ring, quorum: this.options.quorum() };
-    const text = JSON.stringify(picture);
+    const status = { ...this.ring, quorum: this.options.quorum() };
+    const text = JSON.stringify(status);
     if (text === this.told) return;
     this.told = text;
-    this.options.order({ kind: 'picture', picture });
+    this.options.order({ kind: 'status', status });
   }
 
   private beat(): void {
@@ -122,6 +122,6 @@ export class RingNews {
   }
 }
 
-function newsOf(key: string, value: { type: number; bytes: Uint8Array } | undefined, gone: boolean): KeyNews {
+function newsOf(key: string, value: { type: number; bytes: Uint8Array } | undefined, gone: boolean): KeyChange {
   return { key, type: value?.type ?? 0, ...(!gone && value !== undefined && { value: value.bytes }) };
 }

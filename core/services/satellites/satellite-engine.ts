@@ -10,10 +10,10 @@ import { SATELLITES_SERVICE } from '../../protocol/satellites.js';
 import { ListReply } from '../../protocol/satellites.proto.js';
 import type { SatelliteRecord } from '../../protocol/satellites.proto.js';
 import { Question } from '../../satellites/link/entries.js';
-import type { Entry, QuorumWord } from '../../satellites/link/entries.js';
+import type { Entry, QuorumState } from '../../satellites/link/entries.js';
 import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
 import { Satellite } from '../../satellites/satellite/satellite.js';
-import type { SatelliteListener, SatelliteOptions, Whereabouts } from '../../satellites/satellite/satellite.js';
+import type { SatelliteListener, SatelliteOptions, LinkStatus } from '../../satellites/satellite/satellite.js';
 import type { Icmap } from '../cmap/icmap.js';
 import type { QuorumEngine } from '../quorum/engine.js';
 import type { VotequorumObserver } from '../votequorum/observer.js';
@@ -24,7 +24,7 @@ import type { RingNode } from './ring-copy.js';
 import type { Tunnel } from './tunnel.js';
 
 /** The link's dependencies that the node provides. */
-export type SatelliteOutside = Pick<SatelliteOptions, 'streams' | 'cipher' | 'key' | 'name' | 'parents' | 'prefers'>;
+export type SatelliteBindings = Pick<SatelliteOptions, 'streams' | 'cipher' | 'key' | 'name' | 'parents' | 'prefers'>;
 
 export interface SatelliteDependencies {
   readonly context: PluginContext;
@@ -32,22 +32,22 @@ export interface SatelliteDependencies {
   readonly quorum: QuorumEngine;
   readonly votequorum: VotequorumObserver;
   readonly cpg: SatelliteCpgEngine;
-  readonly outside: SatelliteOutside;
+  readonly outside: SatelliteBindings;
   readonly tunnel: Tunnel;
 }
 
-export interface SatellitePicture extends Whereabouts {
+export interface SatelliteStatus extends LinkStatus {
   readonly ringId: RingId;
   readonly members: readonly number[];
   /** Undefined before the first parent. */
-  readonly word: QuorumWord | undefined;
+  readonly word: QuorumState | undefined;
   readonly quorate: boolean;
   readonly nodes: readonly RingNode[];
 }
 
 const RUN = 'run';
 /** Polling interval of the satellite list while programs follow it. */
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 const NS_IN_S = 1_000_000_000n;
 
 /** The satellites service on a satellite. It owns the link to the parent and feeds the node's other services from it. */
@@ -61,19 +61,19 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
   private readonly programs: SatelliteRequests;
   private readonly satellite: Satellite;
   private readonly copy: RingCopy;
-  private readonly look;
+  private readonly pollTimer;
   /** The satellite list as last reported to followers. */
   private known: Map<number, SatelliteRecord> | undefined;
   private ringId: RingId = { representative: 0, seq: 0 };
   private members: readonly number[] = [];
-  private word: QuorumWord | undefined;
+  private word: QuorumState | undefined;
   private told = '';
 
   constructor(private readonly dependencies: SatelliteDependencies) {
     const { context, map, outside } = dependencies;
     const { clock, entropy, log, nodeId } = context;
     this.copy = new RingCopy(map);
-    this.look = clock.timer(() => this.lookAtList());
+    this.pollTimer = clock.timer(() => this.pollList());
     this.programs = new SatelliteRequests(
       (after, done) => this.satellite.ask(Question.SATELLITES, u32Bytes(after), done),
       (isFollowed) => this.followed(isFollowed),
@@ -97,12 +97,12 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     const { map, context } = this.dependencies;
     // corosync-quorumtool identifies the local node by this key.
     map.setNumber('runtime.votequorum.this_node_id', ValueType.U32, context.nodeId);
-    this.moved(this.satellite.whereabouts);
+    this.moved(this.satellite.linkStatus);
     this.satellite.start();
   }
 
   stop(): void {
-    this.look.stop();
+    this.pollTimer.stop();
     this.satellite.leave(() => undefined);
   }
 
@@ -111,18 +111,18 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
   }
 
   /** For `chorale status`. */
-  get picture(): SatellitePicture {
+  get status(): SatelliteStatus {
     const { satellite, ringId, members, word, copy } = this;
-    return { ...satellite.whereabouts, ringId, members, word, quorate: satellite.quorate, nodes: copy.nodes };
+    return { ...satellite.linkStatus, ringId, members, word, quorate: satellite.quorate, nodes: copy.nodes };
   }
 
   dump(): unknown {
-    return this.picture;
+    return this.status;
   }
 
   // SatelliteListener
 
-  cluster(ringId: RingId, members: readonly number[], word: QuorumWord, quorate: boolean): void {
+  cluster(ringId: RingId, members: readonly number[], word: QuorumState, quorate: boolean): void {
     const text = JSON.stringify([ringId, members, word, quorate]);
     if (text === this.told) return;
     this.told = text;
@@ -172,7 +172,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     this.dependencies.cpg.restart(why);
   }
 
-  moved({ state, parent }: Whereabouts): void {
+  moved({ state, parent }: LinkStatus): void {
     const { map, context } = this.dependencies;
     map.setNumber('runtime.satellite.parent', ValueType.U32, parent);
     map.setString('runtime.satellite.state', state);
@@ -191,25 +191,25 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
 
   private followed(isFollowed: boolean): void {
     this.known = undefined;
-    if (isFollowed) this.look.start(0);
-    else this.look.stop();
+    if (isFollowed) this.pollTimer.start(0);
+    else this.pollTimer.stop();
   }
 
   /** The parent does not push the list, so it is polled. */
-  private lookAtList(records: readonly SatelliteRecord[] = []): void {
-    this.look.start(LOOK_MS);
+  private pollList(records: readonly SatelliteRecord[] = []): void {
+    this.pollTimer.start(POLL_MS);
     const after = records.at(-1)?.nodeId ?? 0;
     this.satellite.ask(Question.SATELLITES, u32Bytes(after), (error, data) => {
       // The last follower may have left meanwhile.
-      if (error !== CsErrorCode.OK || !this.look.running) return;
+      if (error !== CsErrorCode.OK || !this.pollTimer.running) return;
       const { satellites, more } = ListReply.decode(data);
       const all = [...records, ...satellites];
-      if (more) this.lookAtList(all);
-      else this.tellChanges(all);
+      if (more) this.pollList(all);
+      else this.reportChanges(all);
     });
   }
 
-  private tellChanges(records: readonly SatelliteRecord[]): void {
+  private reportChanges(records: readonly SatelliteRecord[]): void {
     const before = this.known;
     this.known = new Map(records.map((record) => [record.nodeId, record]));
     if (before === undefined) return;

@@ -1,8 +1,8 @@
 import { isNewer } from '../../satellites/server/messages.js';
 import type { LinkName } from '../../satellites/server/messages.js';
-import type { SatelliteRecord, SpeechRecord } from '../../protocol/satellites.proto.js';
+import type { SatelliteRecord, ProxyRecord } from '../../protocol/satellites.proto.js';
 import { isAfter } from '../../relay/place.js';
-import { Speeches } from './speeches.js';
+import { ProxyRecords } from './proxy-records.js';
 
 /** Marks a satellite that must restart: it matches no real run, so none can resume. */
 const NO_RUN = 0;
@@ -18,7 +18,7 @@ export interface TableSide {
 /** The replicated table of satellites. Of several links of one satellite, the newest wins. */
 export class SatelliteTable {
   readonly satellites = new Map<number, SatelliteRecord>();
-  readonly speeches = new Speeches();
+  readonly proxies = new ProxyRecords();
   /** The stamp of the latest removal timeout: see `Expiries`. */
   stamp = 0;
 
@@ -46,9 +46,9 @@ export class SatelliteTable {
   }
 
   /** The satellites that can resume and from which this table has recorded more messages than the other table. */
-  unheardBy({ speeches }: SatelliteTable): number[] {
-    const more = this.speeches.of(({ nodeId, run, taken }) => {
-      const known = speeches.get(nodeId);
+  unheardBy({ proxies }: SatelliteTable): number[] {
+    const more = this.proxies.of(({ nodeId, run, taken }) => {
+      const known = proxies.get(nodeId);
       return this.satellites.get(nodeId)?.run === run && isAfter(taken, known?.run === run ? known.taken : 0);
     });
     return more.map(({ nodeId }) => nodeId);
@@ -68,12 +68,12 @@ export class SatelliteTable {
         const known = table.satellites.get(record.nodeId);
         if (known !== undefined && !isNewer(record, known) && !(attached && !isNewer(known, record))) continue;
         table.satellites.set(record.nodeId, { ...record, attached });
-        const speech = state.speeches.get(record.nodeId);
-        if (speech !== undefined) table.speeches.all.set(record.nodeId, speech);
+        const proxy = state.proxies.get(record.nodeId);
+        if (proxy !== undefined) table.proxies.all.set(record.nodeId, proxy);
       }
     }
     for (const { state } of sides) {
-      for (const speech of state.speeches.all.values()) table.compare(speech, !state.satellites.has(speech.nodeId));
+      for (const proxy of state.proxies.all.values()) table.compare(proxy, !state.satellites.has(proxy.nodeId));
     }
     return table;
   }
@@ -83,14 +83,14 @@ export class SatelliteTable {
    * satellite would send those messages again, and lacks that side's history. If it has no parent and one side removed it, it would
    * find at a parent of that side that its processes have left.
    */
-  private compare(heard: SpeechRecord, isGivenUp: boolean): void {
+  private compare(heard: ProxyRecord, isGivenUp: boolean): void {
     const { nodeId, run, taken } = heard;
-    const known = this.speeches.get(nodeId);
+    const known = this.proxies.get(nodeId);
     const record = this.satellites.get(nodeId);
     const isMore = known === undefined || run > known.run || (run === known.run && isAfter(taken, known.taken));
     const isLost = isGivenUp && record?.run === run && !record.attached;
     if (!(isMore || isLost) || (record !== undefined && record.run !== run && record.run !== NO_RUN)) return;
-    this.speeches.all.set(nodeId, { ...(isMore ? heard : known), speaker: 0, speakerLife: 0 });
+    this.proxies.all.set(nodeId, { ...(isMore ? heard : known), speaker: 0, speakerLife: 0 });
     if (record !== undefined) this.satellites.set(nodeId, { ...record, run: NO_RUN, link: 0, attached: false });
   }
 }

@@ -2,13 +2,13 @@ import { concat, u32Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-hub.js';
-import { TunnelWord } from '../../satellites/link/tunnel-entries.js';
+import { TunnelOp } from '../../satellites/link/tunnel-entries.js';
 import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
 import type { LinkName } from '../../satellites/server/messages.js';
 import { TUNNELLED, endOf } from './tunnel.js';
 
 /** Handled requests are acknowledged to the satellite after this many bytes. */
-const TELL_BYTES = 32 << 10;
+const ACK_BYTES = 32 << 10;
 const allowed: ReadonlySet<string> = new Set(TUNNELLED);
 
 /** The connections of one satellite's programs. */
@@ -25,19 +25,19 @@ export class TunnelEnds {
 
   constructor(
     private readonly gate: () => ClientGate,
-    private readonly tell: (link: LinkName, entry: TunnelEntry) => void,
+    private readonly send: (link: LinkName, entry: TunnelEntry) => void,
   ) {}
 
-  came(link: LinkName, { stream, word, bytes }: TunnelEntry): void {
+  came(link: LinkName, { stream, op, bytes }: TunnelEntry): void {
     const tunnelled = this.of(link);
     const { ends } = tunnelled;
-    if (word === TunnelWord.OPEN) this.open(tunnelled, stream, bytes);
-    else if (word === TunnelWord.REQUEST) {
+    if (op === TunnelOp.OPEN) this.open(tunnelled, stream, bytes);
+    else if (op === TunnelOp.REQUEST) {
       const end = ends.get(stream);
       // The service may have closed the connection without the program knowing yet.
       if (end === undefined) this.handled(tunnelled, bytes.length);
       else end.request(bytes);
-    } else if (word === TunnelWord.END) {
+    } else if (op === TunnelOp.END) {
       ends.get(stream)?.close();
       ends.delete(stream);
     }
@@ -64,8 +64,8 @@ export class TunnelEnds {
 
   private handled(tunnelled: Tunnelled, bytes: number): void {
     tunnelled.handled += bytes;
-    if (tunnelled.handled < TELL_BYTES) return;
-    this.tell(tunnelled.link, { stream: 0, word: TunnelWord.HANDLED, bytes: u32Bytes(tunnelled.handled) });
+    if (tunnelled.handled < ACK_BYTES) return;
+    this.send(tunnelled.link, { stream: 0, op: TunnelOp.HANDLED, bytes: u32Bytes(tunnelled.handled) });
     tunnelled.handled = 0;
   }
 
@@ -75,7 +75,7 @@ export class TunnelEnds {
     const [pid, uid, gid] = [view.u32(0), view.u32(4), view.u32(8)];
     const service = new TextDecoder().decode(bytes.subarray(12));
     const end = new TunnelEnd(
-      (word, said) => this.tell(link, { stream, word, bytes: said }),
+      (op, sent) => this.send(link, { stream, op, bytes: sent }),
       (count) => this.handled(tunnelled, count),
       () => ends.delete(stream),
     );
@@ -85,7 +85,7 @@ export class TunnelEnds {
       ends.set(stream, end);
     } catch (error) {
       if (!(error instanceof CsError)) throw error;
-      this.tell(link, { stream, word: TunnelWord.END, bytes: endOf(error) });
+      this.send(link, { stream, op: TunnelOp.END, bytes: endOf(error) });
     }
   }
 }
@@ -96,7 +96,7 @@ class TunnelEnd implements ClientChannel {
   private readonly requests: Uint8Array[] = [];
 
   constructor(
-    private readonly tell: (word: TunnelEntry['word'], bytes: Uint8Array) => void,
+    private readonly send: (op: TunnelEntry['op'], bytes: Uint8Array) => void,
     private readonly handled: (bytes: number) => void,
     private readonly over: () => void,
   ) {}
@@ -112,11 +112,11 @@ class TunnelEnd implements ClientChannel {
   }
 
   respond(parts: readonly Uint8Array[]): void {
-    this.tell(TunnelWord.RESPONSE, concat(parts));
+    this.send(TunnelOp.RESPONSE, concat(parts));
   }
 
   event(parts: readonly Uint8Array[]): void {
-    this.tell(TunnelWord.EVENT, concat(parts));
+    this.send(TunnelOp.EVENT, concat(parts));
   }
 
   resume(): void {
@@ -133,7 +133,7 @@ class TunnelEnd implements ClientChannel {
   end(reason: CsError): void {
     this.over();
     this.forgetRequests();
-    this.tell(TunnelWord.END, endOf(reason));
+    this.send(TunnelOp.END, endOf(reason));
   }
 
   /** Acknowledges dropped requests, so that the satellite's other programs may send again. */

@@ -4,21 +4,21 @@ import { MessageView } from '../../base/message-view.js';
 import type { ClientService } from '../../host/client-hub.js';
 import type { Client, RequestRoom } from '../../host/service-engine.js';
 import { Writer } from '../../satellites/link/writer.js';
-import { TunnelWord } from '../../satellites/link/tunnel-entries.js';
+import { TunnelOp } from '../../satellites/link/tunnel-entries.js';
 import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
 
 /** The parent's services that programs on satellites may use. Services that act on the client's machine, such as AMF, are excluded. */
 export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr'] as const;
 
 /** Programs wait while the parent has not acknowledged this many bytes of requests. */
-const UNHANDLED_MOST = 256 << 10;
+const MAX_UNHANDLED_BYTES = 256 << 10;
 
 /** The satellite's end of the tunnel: offers the parent's services to local programs. Their connections end with the link. */
 export class Tunnel {
   readonly services: readonly ClientService[] = TUNNELLED.map((name) => new TunnelledService(name, this));
   readonly room: RequestRoom = {
     synchronizing: false,
-    canMulticast: () => this.unhandled < UNHANDLED_MOST,
+    canMulticast: () => this.unhandled < MAX_UNHANDLED_BYTES,
     whenRoom: (listener) => void this.waiting.push(listener),
   };
   private readonly streams = new Map<Client, number>();
@@ -38,7 +38,7 @@ export class Tunnel {
     const stream = ++this.last;
     const { pid, uid, gid } = client;
     const body = new Writer().u32(pid).u32(uid).u32(gid).put(new TextEncoder().encode(service));
-    if (!this.send({ stream, word: TunnelWord.OPEN, bytes: body.bytes })) {
+    if (!this.send({ stream, op: TunnelOp.OPEN, bytes: body.bytes })) {
       throw new CsError('ERR_TRY_AGAIN', 'this satellite has no parent at the moment; try again in a second');
     }
     this.streams.set(client, stream);
@@ -49,23 +49,23 @@ export class Tunnel {
     const stream = this.streams.get(client);
     if (stream === undefined) return;
     this.unhandled += bytes.length;
-    this.send({ stream, word: TunnelWord.REQUEST, bytes });
+    this.send({ stream, op: TunnelOp.REQUEST, bytes });
   }
 
   close(client: Client): void {
     const stream = this.streams.get(client);
     if (stream === undefined) return;
     this.forget(stream, client);
-    this.send({ stream, word: TunnelWord.END, bytes: new Uint8Array(0) });
+    this.send({ stream, op: TunnelOp.END, bytes: new Uint8Array(0) });
   }
 
-  came({ stream, word, bytes }: TunnelEntry): void {
-    if (word === TunnelWord.HANDLED) return this.handled(MessageView.over(bytes).u32(0));
+  came({ stream, op, bytes }: TunnelEntry): void {
+    if (op === TunnelOp.HANDLED) return this.handled(MessageView.over(bytes).u32(0));
     const client = this.clients.get(stream);
     if (client === undefined) return;
-    if (word === TunnelWord.RESPONSE) client.respond([bytes]);
-    else if (word === TunnelWord.EVENT) client.event([bytes]);
-    else if (word === TunnelWord.END) {
+    if (op === TunnelOp.RESPONSE) client.respond([bytes]);
+    else if (op === TunnelOp.EVENT) client.event([bytes]);
+    else if (op === TunnelOp.END) {
       this.forget(stream, client);
       client.end?.(new CsError(MessageView.over(bytes).i32(0), new TextDecoder().decode(bytes.subarray(4))));
     }

@@ -180,7 +180,7 @@ export class SatelliteRun extends ClusterRun {
     const quorate = this.nodeIds.filter((nodeId) => !this.side.includes(nodeId));
     for (const [id, { satellite, log }] of this.around.satellites) {
       const reached = quorate.filter((nodeId) => !this.cuts.has(`${id}:${nodeId}`));
-      const { state, parent } = satellite.whereabouts;
+      const { state, parent } = satellite.linkStatus;
       if (reached.length === 0 || (state === 'live' && reached.includes(parent) && satellite.quorate)) continue;
       const text = `satellite ${id} reaches ${reached.join(' ')} and is ${state} at ${parent}: ${log.at(-1)}`;
       this.violate('T10 each has a quorate parent', text);
@@ -189,7 +189,7 @@ export class SatelliteRun extends ClusterRun {
 
   protected checkTables(): void {
     const expected = this.ids.map((id) => {
-      const { parent } = this.around.satellites.get(id)!.satellite.whereabouts;
+      const { parent } = this.around.satellites.get(id)!.satellite.linkStatus;
       return `${id} at ${parent}`;
     });
     for (const nodeId of this.nodeIds) {

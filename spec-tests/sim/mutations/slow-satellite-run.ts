@@ -75,7 +75,7 @@ class Listening extends ClusterRun {
     });
     for (const id of SATELLITES) this.enter(id, around.satellites.get(id)!.program());
     await cluster.run(1000);
-    const parent = hostOf(around.satellites.get(sleeper)!.satellite.whereabouts.parent);
+    const parent = hostOf(around.satellites.get(sleeper)!.satellite.linkStatus.parent);
     const [from, to] = [random.between(0, 50), random.between(150, MESSAGES)];
     for (let i = 0; i < MESSAGES; i++) {
       if (this.sleeps && i === from) cluster.streams.cut(parent, hostOf(sleeper));

@@ -77,7 +77,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
   {
     id: 'what-is-said-is-not-counted',
     breaks: 'ring nodes count what a satellite has said, so that the next parent does not say it again',
-    file: 'core/services/satellites/speeches.ts',
+    file: 'core/services/satellites/proxy-records.ts',
     find: 'known.taken = number;',
     replace: '',
     properties: ['T2', 'T3'],
@@ -86,7 +86,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
   {
     id: 'two-speak-for-a-satellite',
     breaks: 'the next parent speaks for a satellite when the one before has said all that it will say',
-    file: 'core/services/satellites/speeches.ts',
+    file: 'core/services/satellites/proxy-records.ts',
     find: 'if (known !== undefined && known.speaker !== 0) return false;',
     replace: '',
     properties: ['T2'],
@@ -114,9 +114,9 @@ export const satelliteGroupMutations: readonly Mutation[] = [
     id: 'all-wait-for-a-slow-satellite',
     breaks: 'a satellite that does not read delays no other',
     file: 'core/satellites/server/server.ts',
-    find: 'for (const session of [...this.sessions.values()]) this.tellOrder(session, batches);',
+    find: 'for (const session of [...this.sessions.values()]) this.sendOrdered(session, batches);',
     replace:
-      'const all = [...this.sessions.values()];\n    if (all.every(({ stream }) => stream.unsent < 1000)) for (const session of all) this.tellOrder(session, batches);',
+      'const all = [...this.sessions.values()];\n    if (all.every(({ stream }) => stream.unsent < 1000)) for (const session of all) this.sendOrdered(session, batches);',
     properties: ['T9 nobody waits'],
     runs: 'slow',
   },

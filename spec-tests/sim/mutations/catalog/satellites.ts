@@ -10,7 +10,7 @@ export const satelliteMutations: readonly Mutation[] = [
     breaks: 'a lease begins when the satellite sent what was answered, not when the answer came',
     file: 'core/satellites/satellite/parent-link.ts',
     find: 'this.owner.answered(this, Number(body.u64(8)) / MICROSECONDS, renewed);',
-    replace: 'this.owner.answered(this, this.surroundings.clock.now(), renewed);',
+    replace: 'this.owner.answered(this, this.dependencies.clock.now(), renewed);',
     properties: KNOWS,
     runs: 'satellites',
   },

@@ -2,10 +2,10 @@ import type { Logger } from '../../base/logger.js';
 import type { LinkName, ServerOrder } from '../../satellites/server/messages.js';
 import type { Participant } from '../../replication/state-transfer.js';
 import type { SatelliteGroups } from './groups.js';
-import type { Speaker } from './speeches.js';
+import type { ProxyId } from './proxy-records.js';
 import type { SatelliteTable } from './table.js';
 
-export interface SpeakersOptions {
+export interface ProxyHandoverOptions {
   readonly nodeId: number;
   readonly log: Logger;
   readonly groups: SatelliteGroups;
@@ -14,12 +14,12 @@ export interface SpeakersOptions {
   /** Multicasts that this node has released a link. */
   readonly finish: (link: LinkName) => void;
   /** Multicasts that a proxy is gone. */
-  readonly silence: (speaker: Speaker) => void;
+  readonly reportLost: (speaker: ProxyId) => void;
   readonly tell: (order: ServerOrder) => void;
 }
 
 /** Hands the proxy role for each satellite from one ring node to the next. Everything except `opened` is the same on all nodes. */
-export class Speakers {
+export class ProxyHandover {
   /** Satellites that this node is the proxy for, but whose messages some members would not deliver yet. */
   private readonly unheard = new Set<number>();
   /**
@@ -28,45 +28,45 @@ export class Speakers {
    */
   private isHeld = false;
 
-  constructor(private readonly options: SpeakersOptions) {}
+  constructor(private readonly options: ProxyHandoverOptions) {}
 
   /** A node has attached the newest link of a satellite. */
   attached(link: LinkName, node: number): void {
     const { nodeId, finish } = this.options;
     if (this.take(link, node)) return this.opened(link.nodeId);
-    const present = this.speeches.get(link.nodeId);
+    const present = this.proxies.get(link.nodeId);
     if (present?.speaker === nodeId) finish({ nodeId: link.nodeId, run: present.run, link: present.link });
   }
 
   /** A node has multicast its last message for a link. */
   finished(link: LinkName, node: number): void {
-    if (this.speeches.release(link, node)) this.pass(link.nodeId);
+    if (this.proxies.release(link, node)) this.pass(link.nodeId);
   }
 
   /** A proxy is gone, and its partial messages have been withdrawn. */
-  silenced(speaker: Speaker): void {
-    for (const nodeId of this.speeches.silence(speaker)) this.pass(nodeId);
+  proxyLost(speaker: ProxyId): void {
+    for (const nodeId of this.proxies.releaseAll(speaker)) this.pass(nodeId);
   }
 
   /** A node's engine has stopped after multicasting its last messages. */
   stopped(node: number): void {
-    const speech = this.speeches.of(({ speaker }) => speaker === node)[0];
-    if (speech !== undefined) this.silenced(speech);
+    const proxy = this.proxies.of(({ speaker }) => speaker === node)[0];
+    if (proxy !== undefined) this.proxyLost(proxy);
   }
 
   /** A new ring is synchronized. `haveJoined`: some members come from another ring. */
   activated(isQuorate: boolean, haveJoined: boolean): void {
-    const { groups, participants, silence, table, nodeId } = this.options;
+    const { groups, participants, reportLost, table, nodeId } = this.options;
     const wasHeld = this.isHeld;
     this.isHeld = !isQuorate;
     // A node that joined may already have received the queued messages from another proxy, or half of another message from the same
     // satellite. Corosync nodes would deliver the former twice and lose the latter.
     if (haveJoined || !isQuorate) groups.close();
-    const lost = this.speeches.of(
+    const lost = this.proxies.of(
       ({ speaker, speakerLife }) => speaker !== 0 && participants().get(speaker)?.run !== speakerLife,
     );
-    const speakers = new Map(lost.map((speech) => [`${speech.speaker} ${speech.speakerLife}`, speech]));
-    if ([...participants().keys()][0] === nodeId) for (const speaker of speakers.values()) silence(speaker);
+    const handover = new Map(lost.map((proxy) => [`${proxy.speaker} ${proxy.speakerLife}`, proxy]));
+    if ([...participants().keys()][0] === nodeId) for (const speaker of handover.values()) reportLost(speaker);
     this.releaseOldLinks();
     for (const satellite of table().satellites.keys()) this.pass(satellite);
     for (const satellite of [...this.unheard]) this.opened(satellite);
@@ -86,18 +86,18 @@ export class Speakers {
    */
   private releaseOldLinks(): void {
     const { table, finish } = this.options;
-    for (const { nodeId, run, link } of this.speeches.of(({ speaker }) => speaker === this.options.nodeId)) {
+    for (const { nodeId, run, link } of this.proxies.of(({ speaker }) => speaker === this.options.nodeId)) {
       const current = table().satellites.get(nodeId);
       if (current !== undefined && (current.run !== run || current.link !== link)) finish({ nodeId, run, link });
     }
   }
 
   private openAll(): void {
-    for (const { nodeId } of this.speeches.of(({ speaker }) => speaker === this.options.nodeId)) this.opened(nodeId);
+    for (const { nodeId } of this.proxies.of(({ speaker }) => speaker === this.options.nodeId)) this.opened(nodeId);
   }
 
-  private get speeches(): SatelliteTable['speeches'] {
-    return this.options.table().speeches;
+  private get proxies(): SatelliteTable['proxies'] {
+    return this.options.table().proxies;
   }
 
   /** Makes the satellite's parent its proxy, if it has none. */
@@ -109,28 +109,31 @@ export class Speakers {
   private take(link: LinkName, node: number): boolean {
     const { participants, groups, nodeId } = this.options;
     const life = participants().get(node)?.run;
-    if (life === undefined || !this.speeches.take(link, { speaker: node, speakerLife: life })) return false;
+    if (life === undefined || !this.proxies.take(link, { speaker: node, speakerLife: life })) return false;
     // No message of this run is ordered yet, so the satellite's listed processes belong to an earlier run. Some nodes may learn that
     // only now.
-    if (node === nodeId && this.speeches.get(link.nodeId)!.taken === 0) groups.bury(link.nodeId);
+    if (node === nodeId && this.proxies.get(link.nodeId)!.taken === 0) groups.removeProcesses(link.nodeId);
     return true;
   }
 
   /** If this node is the satellite's proxy, lets the satellite resume sending. */
   private opened(satellite: number): void {
     const { nodeId, tell, log } = this.options;
-    const speech = this.speeches.get(satellite);
+    const proxy = this.proxies.get(satellite);
     this.unheard.delete(satellite);
-    if (speech?.speaker !== nodeId || this.isHeld) return;
-    const deaf = this.options.groups.deafMembers;
-    if (deaf.length === 0) {
-      const { run, link, taken } = speech;
+    if (proxy?.speaker !== nodeId || this.isHeld) return;
+    const unsupported = this.options.groups.unsupportedMembers;
+    if (unsupported.length === 0) {
+      const { run, link, taken } = proxy;
       const opening = this.options.groups.open(satellite);
       return tell({ kind: 'taken', link: { nodeId: satellite, run, link }, number: taken, opening });
     }
     if (this.unheard.size === 0) {
       const why = 'runs an older version, or has no section "satellites" in its corosync.conf';
-      log.log('warning', `node ${deaf.join(', ')} ${why}: until that is mended satellites can say nothing to groups`);
+      log.log(
+        'warning',
+        `node ${unsupported.join(', ')} ${why}: until that is mended satellites can say nothing to groups`,
+      );
     }
     this.unheard.add(satellite);
   }

@@ -9,7 +9,7 @@ import { REQUEST_HEADER } from '../../protocol/packet.js';
 const BYTES_AT_ONCE = 256 << 10;
 
 /** A message that is multicast on behalf of a satellite. */
-export interface Saying {
+export interface ProxyMessage {
   readonly nodeId: number;
   readonly fn: number;
   readonly body: Uint8Array;
@@ -19,14 +19,14 @@ export interface Saying {
 }
 
 /** Multicasts the group messages of this node's satellites in order, as fast as the ring accepts them. */
-export class Voice {
-  private queue: Saying[] = [];
+export class ProxyQueue {
+  private queue: ProxyMessage[] = [];
   private waits = false;
 
   constructor(private readonly ring: ServiceRing) {}
 
-  say(saying: Saying): void {
-    this.queue.push(saying);
+  send(message: ProxyMessage): void {
+    this.queue.push(message);
     if (!this.waits) this.flush();
   }
 
@@ -37,17 +37,17 @@ export class Voice {
   private flush(): void {
     const { ring, queue } = this;
     const proxy = ringExtension(ring, 'proxySend');
-    let said = 0;
+    let sent = 0;
     let bytes = 0;
-    while (said < queue.length && bytes < BYTES_AT_ONCE && !ring.synchronizing) {
-      const { nodeId, fn, body, isSafe, isWanted } = queue[said]!;
+    while (sent < queue.length && bytes < BYTES_AT_ONCE && !ring.synchronizing) {
+      const { nodeId, fn, body, isSafe, isWanted } = queue[sent]!;
       if (isWanted()) {
         if (!proxy.multicastAs(nodeId, fn, [body], isSafe ? Guarantee.SAFE : Guarantee.AGREED)) break;
         bytes += body.length;
       }
-      said++;
+      sent++;
     }
-    queue.splice(0, said);
+    queue.splice(0, sent);
     if (queue.length === 0) return;
     this.waits = true;
     ring.whenRoom(() => {
@@ -58,18 +58,18 @@ export class Voice {
 }
 
 /** By function: the minimum size of a message and the offset of its data length. Both include the header. */
-const FORMS: Readonly<Record<number, { readonly least: number; readonly length?: number }>> = {
-  [RingFn.PROCJOIN]: { least: Size.PROCESS },
-  [RingFn.PROCLEAVE]: { least: Size.PROCESS },
-  [RingFn.MCAST]: { least: Size.MCAST, length: 152 },
-  [RingFn.PARTIAL_MCAST]: { least: Size.PARTIAL_MCAST, length: 160 },
+const FORMS: Readonly<Record<number, { readonly minBytes: number; readonly length?: number }>> = {
+  [RingFn.PROCJOIN]: { minBytes: Size.PROCESS },
+  [RingFn.PROCLEAVE]: { minBytes: Size.PROCESS },
+  [RingFn.MCAST]: { minBytes: Size.MCAST, length: 152 },
+  [RingFn.PARTIAL_MCAST]: { minBytes: Size.PARTIAL_MCAST, length: 160 },
 };
 
 /** Validates a satellite's message, because Corosync nodes would read it unchecked. Returns the error, if any. */
-export function faultOf(fn: number, body: Uint8Array): string | undefined {
+export function validationErrorOf(fn: number, body: Uint8Array): string | undefined {
   const form = FORMS[fn];
   if (form === undefined) return `function ${fn} is none of a process`;
-  const data = body.length + REQUEST_HEADER - form.least;
+  const data = body.length + REQUEST_HEADER - form.minBytes;
   if (data < 0) return `it has ${body.length} bytes`;
   const view = MessageView.over(body);
   const name = view.u32(0);

@@ -1,9 +1,9 @@
-import type { SpeechRecord } from '../../protocol/satellites.proto.js';
+import type { ProxyRecord } from '../../protocol/satellites.proto.js';
 import type { LinkName } from '../../satellites/server/messages.js';
 import { isAfter } from '../../relay/place.js';
 
 /** A ring node that multicasts for satellites: its node id and the run of its engine. The field names are those on the wire. */
-export interface Speaker {
+export interface ProxyId {
   readonly speaker: number;
   readonly speakerLife: number;
 }
@@ -12,15 +12,15 @@ export interface Speaker {
  * The replicated record of each satellite's proxy and of its last ordered message. A satellite has one proxy at a time, so that no
  * message is multicast twice. The next proxy starts when the previous one has released the link or is gone.
  */
-export class Speeches {
-  readonly all = new Map<number, SpeechRecord>();
+export class ProxyRecords {
+  readonly all = new Map<number, ProxyRecord>();
 
-  get(nodeId: number): SpeechRecord | undefined {
+  get(nodeId: number): ProxyRecord | undefined {
     return this.all.get(nodeId);
   }
 
   /** Makes a node the satellite's proxy for this link. Returns false if the satellite already has a proxy. */
-  take({ nodeId, run, link }: LinkName, { speaker, speakerLife }: Speaker): boolean {
+  take({ nodeId, run, link }: LinkName, { speaker, speakerLife }: ProxyId): boolean {
     const known = this.all.get(nodeId);
     if (known !== undefined && known.speaker !== 0) return false;
     // Each run numbers its messages from the start.
@@ -38,9 +38,9 @@ export class Speeches {
   }
 
   /** Releases all satellites of a proxy and returns their node ids. */
-  silence({ speaker, speakerLife }: Speaker): number[] {
-    const left = this.of((speech) => speech.speaker === speaker && speech.speakerLife === speakerLife);
-    for (const speech of left) speech.speaker = speech.speakerLife = 0;
+  releaseAll({ speaker, speakerLife }: ProxyId): number[] {
+    const left = this.of((proxy) => proxy.speaker === speaker && proxy.speakerLife === speakerLife);
+    for (const proxy of left) proxy.speaker = proxy.speakerLife = 0;
     return left.map(({ nodeId }) => nodeId);
   }
 
@@ -53,7 +53,7 @@ export class Speeches {
     if (known !== undefined) known.speaker = known.speakerLife = 0;
   }
 
-  of(wanted: (speech: SpeechRecord) => boolean): SpeechRecord[] {
+  of(wanted: (proxy: ProxyRecord) => boolean): ProxyRecord[] {
     return [...this.all.values()].filter(wanted);
   }
 

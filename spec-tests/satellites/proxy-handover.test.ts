@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { LinkName } from '../../core/satellites/server/messages.js';
 import type { SatelliteGroups } from '../../core/services/satellites/groups.js';
-import { Speakers } from '../../core/services/satellites/speakers.js';
-import type { SpeakersOptions } from '../../core/services/satellites/speakers.js';
+import { ProxyHandover } from '../../core/services/satellites/proxy-handover.js';
+import type { ProxyHandoverOptions } from '../../core/services/satellites/proxy-handover.js';
 import { SatelliteTable } from '../../core/services/satellites/table.js';
 
 const OLD: LinkName = { nodeId: 1001, run: 7, link: 1 };
@@ -12,14 +12,14 @@ const NEW: LinkName = { ...OLD, link: 2 };
 function tableWith(link: LinkName, parent: number): SatelliteTable {
   const table = new SatelliteTable();
   table.attach({ ...link, parent, name: 'satellite', address: '', sinceMs: 0 });
-  table.speeches.take(OLD, { speaker: 3, speakerLife: 30 });
+  table.proxies.take(OLD, { speaker: 3, speakerLife: 30 });
   return table;
 }
 
 /** The links that node 3 releases when a ring with this table is activated. */
 function releasedWith(table: SatelliteTable): LinkName[] {
   const released: LinkName[] = [];
-  const groups: Partial<SatelliteGroups> = { close: () => undefined, open: () => 1, deafMembers: [] };
+  const groups: Partial<SatelliteGroups> = { close: () => undefined, open: () => 1, unsupportedMembers: [] };
   const participants = new Map([1, 2, 3].map((node) => [node, { run: 10 * node }]));
   const options = {
     nodeId: 3,
@@ -29,7 +29,7 @@ function releasedWith(table: SatelliteTable): LinkName[] {
     finish: (link: LinkName) => released.push(link),
     tell: () => undefined,
   };
-  new Speakers(options as unknown as SpeakersOptions).activated(true, true);
+  new ProxyHandover(options as unknown as ProxyHandoverOptions).activated(true, true);
   return released;
 }
 
@@ -40,7 +40,7 @@ describe('the ring node that sends for a satellite', () => {
 
   it('releases an old link again if a merge has undone the release', () => {
     const [majority, alone] = [tableWith(NEW, 1), tableWith(NEW, 1)];
-    alone.speeches.release(OLD, 3);
+    alone.proxies.release(OLD, 3);
     const merged = SatelliteTable.merged([
       { nodes: [1, 2], state: majority },
       { nodes: [3], state: alone },

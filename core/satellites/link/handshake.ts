@@ -19,7 +19,7 @@ const MAGIC = 'CHS1';
 const HELLO_HEAD = 42;
 const WELCOME_HEAD = 34;
 /** Limit of a HELLO's encrypted body: 255 groups with names of 64 bytes. */
-const HELLO_MOST = 16_384;
+const MAX_HELLO_BYTES = 16_384;
 const decoder = new TextDecoder();
 
 /** The kind of parent that a satellite accepts. */
@@ -80,7 +80,7 @@ export interface LinkKeys {
   readonly down: Uint8Array;
 }
 
-export function sealHello(cipher: Cipher, key: Uint8Array, own: KeyPair, nodeId: number, hello: Hello): Uint8Array {
+export function encryptHello(cipher: Cipher, key: Uint8Array, own: KeyPair, nodeId: number, hello: Hello): Uint8Array {
   const body = new Writer().u32(hello.run).u32(hello.link).u8(hello.wish).text(hello.name);
   writePlace(body, hello.place);
   body.u16(Number(hello.resumes));
@@ -90,28 +90,28 @@ export function sealHello(cipher: Cipher, key: Uint8Array, own: KeyPair, nodeId:
 }
 
 /** A HELLO whose sender is not authenticated yet. */
-export interface SealedHello {
+export interface EncryptedHello {
   readonly nodeId: number;
-  readonly open: Uint8Array;
+  readonly publicKey: Uint8Array;
   readonly bytes: Uint8Array;
 }
 
 /** Takes the HELLO from the head of the queue. Returns undefined if it is incomplete, or the reason why it is invalid. */
-export function takeHello(queue: ByteQueue): SealedHello | string | undefined {
+export function takeHello(queue: ByteQueue): EncryptedHello | string | undefined {
   const magic = queue.peek(Math.min(queue.length, MAGIC.length))!;
   if (!MAGIC.startsWith(decoder.decode(magic))) return 'it speaks another protocol';
   const head = queue.peek(HELLO_HEAD);
   if (head === undefined) return undefined;
   const view = MessageView.over(head);
   const length = view.u16(40);
-  if (length > HELLO_MOST) return `its greeting would have ${length} bytes`;
+  if (length > MAX_HELLO_BYTES) return `its greeting would have ${length} bytes`;
   const bytes = queue.take(HELLO_HEAD + length);
-  return bytes && { nodeId: view.u32(4), open: bytes.subarray(8, 8 + KEY_BYTES), bytes };
+  return bytes && { nodeId: view.u32(4), publicKey: bytes.subarray(8, 8 + KEY_BYTES), bytes };
 }
 
 /** Returns undefined if the sender lacks the satellite's key. Throws MalformedMessage if an authentic HELLO is malformed. */
-export function openHello(cipher: Cipher, key: Uint8Array, { open, bytes }: SealedHello): Hello | undefined {
-  const body = cipher.decrypt(helloKey(cipher, key, open), 0, bytes, HELLO_HEAD);
+export function decryptHello(cipher: Cipher, key: Uint8Array, { publicKey, bytes }: EncryptedHello): Hello | undefined {
+  const body = cipher.decrypt(helloKey(cipher, key, publicKey), 0, bytes, HELLO_HEAD);
   if (body === undefined) return undefined;
   const view = MessageView.over(body);
   const length = view.u8(9);
@@ -127,20 +127,20 @@ export function openHello(cipher: Cipher, key: Uint8Array, { open, bytes }: Seal
 }
 
 /** Returns the WELCOME and the keys of the link, or undefined if the satellite's public key is invalid. */
-export function sealWelcome(
+export function encryptWelcome(
   cipher: Cipher,
   key: Uint8Array,
-  { open }: SealedHello,
+  { publicKey }: EncryptedHello,
   { answer, parent, parents }: Welcome,
 ): { readonly bytes: Uint8Array; readonly keys: LinkKeys } | undefined {
   const own = cipher.keyPair();
-  const shared = cipher.agree(own.secret, open);
+  const shared = cipher.agree(own.secret, publicKey);
   if (shared === undefined) return undefined;
   const body = new Writer().u8(answer).u32(parent).u16(parents.length);
   for (const { nodeId, satellites, address } of parents)
     body.u32(nodeId).u16(Math.min(satellites, 0xffff)).text(address);
   const head = new Writer().put(own.publicKey).u16(body.length + TAG_BYTES);
-  const welcome = welcomeKey(cipher, key, { satellite: open, parent: own.publicKey, shared });
+  const welcome = welcomeKey(cipher, key, { satellite: publicKey, parent: own.publicKey, shared });
   return { bytes: cipher.encrypt(welcome, 0, head.bytes, body.bytes), keys: keysOf(cipher, welcome) };
 }
 
@@ -155,10 +155,10 @@ export function takeWelcome(
   if (head === undefined) return undefined;
   const bytes = queue.take(WELCOME_HEAD + MessageView.over(head).u16(32));
   if (bytes === undefined) return undefined;
-  const open = bytes.subarray(0, KEY_BYTES);
-  const shared = cipher.agree(own.secret, open);
+  const publicKey = bytes.subarray(0, KEY_BYTES);
+  const shared = cipher.agree(own.secret, publicKey);
   if (shared === undefined) return 'forged';
-  const secret = welcomeKey(cipher, key, { satellite: own.publicKey, parent: open, shared });
+  const secret = welcomeKey(cipher, key, { satellite: own.publicKey, parent: publicKey, shared });
   const body = cipher.decrypt(secret, 0, bytes, WELCOME_HEAD);
   if (body === undefined) return 'forged';
   return { welcome: readWelcome(MessageView.over(body)), keys: keysOf(cipher, secret) };

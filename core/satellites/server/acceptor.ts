@@ -5,8 +5,8 @@ import { printable } from '../../base/printable.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
 import type { Stream, StreamListener } from '../../base/streams.js';
 import { ByteQueue } from '../link/byte-queue.js';
-import { Answer, isTaken, openHello, sealWelcome, takeHello } from '../link/greeting.js';
-import type { Hello, SealedHello, Welcome } from '../link/greeting.js';
+import { Answer, isTaken, decryptHello, encryptWelcome, takeHello } from '../link/handshake.js';
+import type { Hello, EncryptedHello, Welcome } from '../link/handshake.js';
 import { satelliteKey } from '../link/keys.js';
 import { Admission } from './admission.js';
 import { isAmong } from './messages.js';
@@ -14,9 +14,9 @@ import type { ServerRules } from './messages.js';
 import { Session } from './session.js';
 
 /** Timeout from the connection to the satellite's first frame. */
-const GREETING_MS = 2000;
+const HANDSHAKE_MS = 2000;
 
-export interface GreeterOptions {
+export interface AcceptorOptions {
   readonly clock: Clock;
   readonly cipher: Cipher;
   rules(): ServerRules;
@@ -28,11 +28,11 @@ export interface GreeterOptions {
 }
 
 /** Accepts satellites, and rejects unauthenticated peers as cheaply as possible. */
-export class Greeter {
+export class Acceptor {
   private readonly admission: Admission;
-  private strangers = 0;
+  private rejected = 0;
 
-  constructor(private readonly options: GreeterOptions) {
+  constructor(private readonly options: AcceptorOptions) {
     this.admission = new Admission(options.clock);
   }
 
@@ -40,22 +40,22 @@ export class Greeter {
   taken(stream: Stream): StreamListener | undefined {
     const { address } = stream;
     if (!this.admission.begin(address)) {
-      this.stranger(`${address} connects too often, or too many greet at once: it is sent away`);
+      this.reject(`${address} connects too often, or too many greet at once: it is sent away`);
       return undefined;
     }
-    return new Greeting(stream, this.options, (why) => {
+    return new Handshake(stream, this.options, (why) => {
       this.admission.done();
-      if (why !== undefined) this.stranger(`${address} connected and is no satellite of this cluster: ${why}`);
+      if (why !== undefined) this.reject(`${address} connected and is no satellite of this cluster: ${why}`);
     });
   }
 
-  private stranger(text: string): void {
-    if (isPowerOfTwo(++this.strangers)) this.options.warn(`${text} (${this.strangers} such so far)`);
+  private reject(text: string): void {
+    if (isPowerOfTwo(++this.rejected)) this.options.warn(`${text} (${this.rejected} such so far)`);
   }
 }
 
 /** One handshake. Afterwards it forwards the stream's events to the link's listener. */
-class Greeting implements StreamListener {
+class Handshake implements StreamListener {
   private readonly queue = new ByteQueue();
   private readonly limit: Timer;
   private session: Session | undefined;
@@ -64,18 +64,18 @@ class Greeting implements StreamListener {
 
   constructor(
     private readonly stream: Stream,
-    private readonly options: GreeterOptions,
+    private readonly options: AcceptorOptions,
     private readonly done: (why?: string) => void,
   ) {
     this.limit = options.clock.timer(() => this.fail(this.session ? undefined : 'it does not greet'));
-    this.limit.start(GREETING_MS);
+    this.limit.start(HANDSHAKE_MS);
   }
 
   received(bytes: Uint8Array): void {
     if (this.next !== undefined) return this.next.received(bytes);
     if (this.over) return;
     this.queue.push(bytes);
-    if (this.session === undefined) this.greeted();
+    if (this.session === undefined) this.readHello();
     if (this.session !== undefined && !this.over) this.firstFrame(this.session);
   }
 
@@ -88,21 +88,21 @@ class Greeting implements StreamListener {
     this.finish();
   }
 
-  private greeted(): void {
-    const sealed = takeHello(this.queue);
-    if (sealed === undefined) return;
-    if (typeof sealed === 'string') return this.fail(sealed);
+  private readHello(): void {
+    const encrypted = takeHello(this.queue);
+    if (encrypted === undefined) return;
+    if (typeof encrypted === 'string') return this.fail(encrypted);
     const { cipher, rules } = this.options;
-    const { nodeId } = sealed;
+    const { nodeId } = encrypted;
     const { master, nodeIds } = rules();
     if (!isAmong(nodeIds, nodeId)) {
       return this.fail(`node id ${nodeId} is not among satellites.nodeids`);
     }
     const key = satelliteKey(cipher, master, nodeId);
-    const hello = openedHello(cipher, key, sealed);
+    const hello = checkedHello(cipher, key, encrypted);
     if (typeof hello === 'string') return this.fail(`it calls itself ${nodeId}, and ${hello}`);
     const answer = this.options.answer(nodeId, hello);
-    const welcome = sealWelcome(cipher, key, sealed, answer);
+    const welcome = encryptWelcome(cipher, key, encrypted, answer);
     if (welcome === undefined) return this.fail('its key is none');
     this.stream.write(welcome.bytes);
     if (!isTaken(answer.answer)) return this.fail(undefined);
@@ -134,9 +134,9 @@ class Greeting implements StreamListener {
   }
 }
 
-function openedHello(cipher: Cipher, key: Uint8Array, sealed: SealedHello): Hello | string {
+function checkedHello(cipher: Cipher, key: Uint8Array, encrypted: EncryptedHello): Hello | string {
   try {
-    return openHello(cipher, key, sealed) ?? 'its key is not the one of that satellite';
+    return decryptHello(cipher, key, encrypted) ?? 'its key is not the one of that satellite';
   } catch {
     return 'its greeting makes no sense';
   }
