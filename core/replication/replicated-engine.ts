@@ -411,7 +411,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     if (silent.length > 0) {
       this.log.log(
         'warning',
-        `node ${silent.join(', ')} is on the ring, but has service ${this.name} no more, and what its clients held is dropped: ` +
+        `node ${silent.join(', ')} is on the ring but no longer runs service ${this.name}, so the resources of its clients are released: ` +
           'see chorale status there',
       );
     }

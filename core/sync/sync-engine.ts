@@ -241,7 +241,7 @@ export class SyncEngine {
       this.counters.otherRing++;
       return;
     }
-    if (!this.members.includes(sender)) return this.violation(sender, 'the node is no member');
+    if (!this.members.includes(sender)) return this.violation(sender, 'the node is not a member');
     if (id === SyncMessage.BARRIER) this.receiveBarrier(sender);
     else this.receiveServiceBuild(message, sender);
   }
@@ -249,7 +249,7 @@ export class SyncEngine {
   private receiveServiceBuild(message: MessageView, sender: number): void {
     if (this.state !== 'build') return this.violation(sender, 'the service lists are complete');
     const ids = decodeServiceIds(message);
-    if (ids === undefined) return this.malformed(sender, 'its service list is impossible');
+    if (ids === undefined) return this.malformed(sender, 'its service list is invalid');
     if (!this.awaited.delete(sender)) return this.violation(sender, 'it sent its service list before');
     this.services.set(sender, ids);
     for (const id of ids) {
@@ -295,7 +295,7 @@ export class SyncEngine {
     this.options.logger.log(
       'warning',
       `Synchronization of ${this.describe()} has waited ${Math.round(this.waitedMs / 1000)} s for node ${nodes}; ` +
-        'its log should say why',
+        'check the log of that node',
     );
     this.watchdog?.start(this.slowPhaseMs);
   }

@@ -388,7 +388,7 @@ describe('satellites: process groups', () => {
     await cluster.run(5000);
     expect(satellite.satellite.linkStatus.parent).to.equal(5);
     expect(near.heard).to.deep.equal(['"heard by most" of 1001.1']);
-    expect(member.ended).to.match(/the cluster had given it up/);
+    expect(member.ended).to.match(/the cluster had declared this satellite gone/);
     expect(near.changes.at(-1)).to.match(/: 3\.1$/);
     expect(wrong).to.deep.equal([]);
   });
@@ -444,7 +444,7 @@ describe('satellites: process groups', () => {
     streams.mend(far, hostOf(1));
     await cluster.run(5000);
     expect(satellite.satellite.linkStatus.parent).to.equal(1);
-    expect(member.ended).to.match(/the cluster had given it up/);
+    expect(member.ended).to.match(/the cluster had declared this satellite gone/);
     expect(near.changes.at(-1)).to.match(/: 1\.1$/);
   });
 
@@ -479,7 +479,7 @@ describe('satellites: process groups', () => {
     cluster.node(3).reform();
     await cluster.formed(1, 2, 3, 4, 5);
     await cluster.run(5000);
-    expect(member.ended).to.match(/the cluster had given it up/);
+    expect(member.ended).to.match(/the cluster had declared this satellite gone/);
     expect(new Set(near.heard).size).to.equal(near.heard.length);
     expect(wrong).to.deep.equal([]);
   });
@@ -667,7 +667,7 @@ describe('satellites: process groups', () => {
     for (const host of others) cluster.streams.mend(far, host);
     await cluster.run(15_000);
     expect(satellite.satellite.quorate).to.equal(true);
-    expect(member.ended).to.match(/has gone on without this satellite/);
+    expect(member.ended).to.match(/has continued without this satellite/);
   });
 });
 

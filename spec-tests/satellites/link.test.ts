@@ -107,14 +107,14 @@ describe('the link of a satellite: frames', () => {
     ]);
     for (const wrong of [[two], [one, one], [one, three]]) {
       const reader = new FrameReader(cipher, queueOf(...wrong), key);
-      expect(wrong.map(() => textOf(reader)).at(-1)).to.contain('not sealed with the key');
+      expect(wrong.map(() => textOf(reader)).at(-1)).to.contain('failed authentication');
     }
   });
 
   it('of a feed are read from the number on that the reader was told', () => {
     const [, two, three] = frames(true) as [Uint8Array, Uint8Array, Uint8Array];
     const reader = new FrameReader(cipher, queueOf(two, three), cipher.random(32));
-    expect(textOf(reader)).to.contain('was not told of');
+    expect(textOf(reader)).to.contain('before the feed key');
     reader.follow(key, 1);
     expect([textOf(reader), textOf(reader)]).to.deep.equal(['two', 'three']);
   });
@@ -129,11 +129,11 @@ describe('the link of a satellite: frames', () => {
       return sent.map(() => textOf(reader));
     };
     expect(textsOf(before, batch, behind)).to.deep.equal(['one', 'batch', 'three']);
-    expect(textsOf(before, behind).at(-1)).to.contain('not sealed with the key');
+    expect(textsOf(before, behind).at(-1)).to.contain('failed authentication');
   });
 
   it('have a most length, which is known from their first four bytes', () => {
     const reader = new FrameReader(cipher, queueOf(Uint8Array.of(0, 0, 1, 0)), key, 65_535);
-    expect(textOf(reader)).to.equal('a frame would have 65536 bytes');
+    expect(textOf(reader)).to.equal('a frame has the invalid length 65536');
   });
 });

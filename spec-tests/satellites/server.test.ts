@@ -98,7 +98,7 @@ describe('the server of satellites', () => {
     expect(silent.ended).to.equal('');
     world.run(1100);
     expect(silent.ended).to.contain('closed');
-    expect(logOf(parent)).to.contain('is no satellite of this cluster: it speaks another protocol');
+    expect(logOf(parent)).to.contain('is not a satellite of this cluster: it uses another protocol');
     expect(parent.server.count).to.equal(0);
   });
 
@@ -142,7 +142,7 @@ describe('the server of satellites', () => {
     world.run(100);
     const third = world.satellite(1003, [1]);
     world.run(1000);
-    expect(third.log.join()).to.contain('it has as many satellites as it may have');
+    expect(third.log.join()).to.contain('it is at its satellite limit');
     parent.server.setRules({ ...rules, refused: [[1001, 1001]] });
     world.run(7000);
     expect(satellites.map(({ satellite }) => satellite.linkStatus.state)).to.deep.equal(['seeking', 'live']);
@@ -171,7 +171,7 @@ describe('the server of satellites', () => {
     const second = world.satellite(1001, [1], { run: () => 11 });
     world.run(3000);
     expect([first, second].map(({ satellite }) => satellite.linkStatus.state)).to.deep.equal(['seeking', 'live']);
-    expect(first.log.join()).to.contain('another machine has this nodeid');
+    expect(first.log.join()).to.contain('started later uses this nodeid');
   });
 
   it('queues nothing for a satellite that does not read, and gives it the present state when it does', () => {
@@ -215,7 +215,7 @@ describe('the server of satellites', () => {
     const odd = new EntryWriter().add(33, (body) => body.u8(1));
     (bad!.satellite as unknown as { link: { send(entries: EntryWriter): void } }).link.send(odd);
     world.run(10);
-    expect(logOf(parent)).to.contain('it sent what makes no sense');
+    expect(logOf(parent)).to.contain('it sent a malformed message');
     expect(good!.log).to.have.length(1);
   });
 });

@@ -64,7 +64,7 @@ describe('an engine that is isolated on one node', () => {
     });
     const lines = cluster.logs.join('\n');
     expect(lines).to.match(/service register is isolated on this node \(2\) for a bug in a handler: it is broken/);
-    expect(lines).to.match(/node 2 is on the ring, but has service register no more/);
+    expect(lines).to.match(/node 2 is on the ring but no longer runs service register/);
     const { ringId } = cluster.node(1).status;
     await cluster.clock.advance(10_000);
     expect(cluster.node(1).status.ringId, 'the ring forms again once').to.equal(ringId);

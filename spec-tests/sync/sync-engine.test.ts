@@ -371,13 +371,13 @@ describe('synchronization: services that come and go', () => {
     rings.rotate();
     clock.advance(5000);
     expect(lines.splice(0)[0]).to.equal(
-      'Synchronization of service lists has waited 5 s for node 2; its log should say why',
+      'Synchronization of service lists has waited 5 s for node 2; check the log of that node',
     );
     nodes[1]!.port.left = false;
     for (let i = 0; i < 5; i++) rings.rotate();
     clock.advance(12_000);
     const phase = (name: string, seconds: number): string =>
-      `Synchronization of service ${name} has waited ${seconds} s for node 2; its log should say why`;
+      `Synchronization of service ${name} has waited ${seconds} s for node 2; check the log of that node`;
     expect(lines.splice(0)).to.have.members([
       phase('service2 (2)', 5),
       phase('service2 (2)', 5),

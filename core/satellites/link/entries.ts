@@ -162,7 +162,8 @@ export function readQuorum(body: MessageView): QuorumState {
 
 /** All u32s from `at` on. */
 export function numbersFrom(body: MessageView, at: number): number[] {
-  if ((body.length - at) % 4 !== 0) throw new MalformedMessage(`${body.length - at} bytes are no list of numbers`);
+  if ((body.length - at) % 4 !== 0)
+    throw new MalformedMessage(`${body.length - at} bytes are not a list of 32-bit numbers`);
   return Array.from({ length: (body.length - at) / 4 }, (_, i) => body.u32(at + 4 * i));
 }
 

@@ -66,13 +66,13 @@ export class FrameReader {
     if (head === undefined) return undefined;
     const word = MessageView.over(head).u32(0);
     const length = (word & LENGTH) >>> 0;
-    if (length > this.maxBytes || length < TAG_BYTES) return `a frame would have ${length} bytes`;
+    if (length > this.maxBytes || length < TAG_BYTES) return `a frame has the invalid length ${length}`;
     const keyState = word >= OF_FEED ? this.feed : this.own;
-    if (keyState === undefined) return 'a frame came of a feed that was not told of';
+    if (keyState === undefined) return 'a feed frame arrived before the feed key';
     const frame = this.queue.take(WORD_BYTES + length);
     if (frame === undefined) return undefined;
     const body = this.cipher.decrypt(keyState.key, keyState.count++, frame, WORD_BYTES);
     if ((word & BATCH) !== 0) this.own.count++;
-    return body === undefined ? 'a frame was not sealed with the key of the link' : MessageView.over(body);
+    return body === undefined ? 'a frame failed authentication' : MessageView.over(body);
   }
 }

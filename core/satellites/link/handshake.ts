@@ -99,12 +99,12 @@ export interface EncryptedHello {
 /** Takes the HELLO from the head of the queue. Returns undefined if it is incomplete, or the reason why it is invalid. */
 export function takeHello(queue: ByteQueue): EncryptedHello | string | undefined {
   const magic = queue.peek(Math.min(queue.length, MAGIC.length))!;
-  if (!MAGIC.startsWith(decoder.decode(magic))) return 'it speaks another protocol';
+  if (!MAGIC.startsWith(decoder.decode(magic))) return 'it uses another protocol';
   const head = queue.peek(HELLO_HEAD);
   if (head === undefined) return undefined;
   const view = MessageView.over(head);
   const length = view.u16(40);
-  if (length > MAX_HELLO_BYTES) return `its greeting would have ${length} bytes`;
+  if (length > MAX_HELLO_BYTES) return `its handshake has the invalid length ${length}`;
   const bytes = queue.take(HELLO_HEAD + length);
   return bytes && { nodeId: view.u32(4), publicKey: bytes.subarray(8, 8 + KEY_BYTES), bytes };
 }

@@ -131,7 +131,7 @@ export class ParentLink {
 
   private timePassed(): void {
     if (this.encryptor !== undefined) this.beat();
-    else this.end(this.welcome === undefined ? 'it does not answer in time' : 'the greeting took too long');
+    else this.end(this.welcome === undefined ? 'it does not answer in time' : 'the handshake timed out');
   }
 
   private beat(): void {
@@ -156,7 +156,7 @@ export class ParentLink {
       else this.readFrames();
     } catch (error) {
       if (!(error instanceof MalformedMessage)) throw error;
-      this.end(`it sent what makes no sense: ${error.message}`);
+      this.end(`it sent a malformed message: ${error.message}`);
     }
   }
 

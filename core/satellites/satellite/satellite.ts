@@ -242,7 +242,7 @@ export class Satellite implements LinkOwner {
     if (type === EntryType.MOVE) {
       if (body.u8(0) === MoveReason.ASKED && this.options.listener.isBound?.() === true) {
         const why = 'programs here use its services, and would lose their connections';
-        return this.options.log.log('notice', `asked to go to another parent, and stays: ${why}`);
+        return this.options.log.log('notice', `ignored a request to move to another parent: ${why}`);
       }
       this.wanted = body.u32(1);
       const address = decoder.decode(body.subarray(6, body.u8(5)));
@@ -261,7 +261,7 @@ export class Satellite implements LinkOwner {
       this.options.outgoing?.open(body.u32(0), body.u32(4), (entries) => link!.send(entries));
     } else if (type === EntryType.REFUSED) {
       this.options.listener.refused?.(body.u32(0), decoder.decode(body.subarray(4, body.length - 4)));
-    } else if (type === EntryType.GIVEN_UP) this.restart('the cluster had given it up');
+    } else if (type === EntryType.GIVEN_UP) this.restart('the cluster had declared this satellite gone');
     // Unknown entry types come from a newer parent and are ignored.
   }
 
@@ -297,14 +297,11 @@ export class Satellite implements LinkOwner {
       this.wanted = 0;
       if (isAsked && this.word?.quorate === true) {
         const why = refusals.map((refusal) => refusal.why).join('; ') || 'it is not known here';
-        return this.options.log.log(
-          'warning',
-          `the parent that this satellite was asked to go to is none for it: ${why}`,
-        );
+        return this.options.log.log('warning', `cannot move to the requested parent: ${why}`);
       }
       // The current parent is inquorate, and the quorate partition has a different history.
       if (this.word?.quorate === false && this.isForgotten(refusals)) {
-        return this.restart('the quorate part of the cluster has gone on without this satellite');
+        return this.restart('the quorate partition has continued without this satellite');
       }
       const hurries = this.options.clock.now() < this.hurriesUntil || this.unknown > 0;
       this.better.start(hurries ? HURRY_MS : BETTER_MS);
@@ -404,12 +401,12 @@ export class Satellite implements LinkOwner {
   private roundFailed(refusals: readonly Refusal[]): void {
     this.rounds++;
     if (this.isForgotten(refusals)) {
-      this.restart('no parent knows what their groups have gone through since the last one was lost');
+      this.restart('no parent has the group messages that this satellite missed');
     }
     const wasQuorate = this.wish === Wish.QUORATE;
     if (isPowerOfTwo(this.rounds)) {
       for (const { address, why } of refusals) {
-        this.options.log.log('warning', `${address.host} port ${address.port} is no parent for this satellite: ${why}`);
+        this.options.log.log('warning', `${address.host} port ${address.port} did not accept this satellite: ${why}`);
       }
     }
     // An inquorate parent is better than none.

@@ -15,14 +15,14 @@ export interface Refusal {
 }
 
 const REASONS: Readonly<Record<Answer, string>> = {
-  [Answer.RESUMED]: 'it takes the satellite',
-  [Answer.FRESH]: 'it takes the satellite',
-  [Answer.UNKNOWN_PLACE]: "it does not know what this satellite's groups have gone through",
-  [Answer.FULL]: 'it has as many satellites as it may have',
+  [Answer.RESUMED]: 'it accepts the satellite',
+  [Answer.FRESH]: 'it accepts the satellite',
+  [Answer.UNKNOWN_PLACE]: 'it does not have the group messages that this satellite missed',
+  [Answer.FULL]: 'it is at its satellite limit, or has more than its share',
   [Answer.NOT_QUORATE]: 'it is not quorate',
-  [Answer.IN_USE]: 'another machine has this nodeid, and began later; give each satellite its own',
+  [Answer.IN_USE]: 'a machine that started later uses this nodeid; give each satellite its own',
   [Answer.REFUSED]: "this nodeid is in the parent's satellites.refuse",
-  [Answer.VERSION]: 'it speaks another version of the protocol',
+  [Answer.VERSION]: 'it uses another protocol version',
 };
 
 export interface SearchOptions {

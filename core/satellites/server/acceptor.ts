@@ -40,17 +40,17 @@ export class Acceptor {
   taken(stream: Stream): StreamListener | undefined {
     const { address } = stream;
     if (!this.admission.begin(address)) {
-      this.reject(`${address} connects too often, or too many greet at once: it is sent away`);
+      this.reject(`${address} was rejected: it connects too often, or too many handshakes are in progress`);
       return undefined;
     }
     return new Handshake(stream, this.options, (why) => {
       this.admission.done();
-      if (why !== undefined) this.reject(`${address} connected and is no satellite of this cluster: ${why}`);
+      if (why !== undefined) this.reject(`${address} connected but is not a satellite of this cluster: ${why}`);
     });
   }
 
   private reject(text: string): void {
-    if (isPowerOfTwo(++this.rejected)) this.options.warn(`${text} (${this.rejected} such so far)`);
+    if (isPowerOfTwo(++this.rejected)) this.options.warn(`${text} (${this.rejected} rejected so far)`);
   }
 }
 
@@ -67,7 +67,7 @@ class Handshake implements StreamListener {
     private readonly options: AcceptorOptions,
     private readonly done: (why?: string) => void,
   ) {
-    this.limit = options.clock.timer(() => this.fail(this.session ? undefined : 'it does not greet'));
+    this.limit = options.clock.timer(() => this.fail(this.session ? undefined : 'it sent no handshake'));
     this.limit.start(HANDSHAKE_MS);
   }
 
@@ -100,10 +100,10 @@ class Handshake implements StreamListener {
     }
     const key = satelliteKey(cipher, master, nodeId);
     const hello = checkedHello(cipher, key, encrypted);
-    if (typeof hello === 'string') return this.fail(`it calls itself ${nodeId}, and ${hello}`);
+    if (typeof hello === 'string') return this.fail(`it claims node id ${nodeId}, but ${hello}`);
     const answer = this.options.answer(nodeId, hello);
     const welcome = encryptWelcome(cipher, key, encrypted, answer);
-    if (welcome === undefined) return this.fail('its key is none');
+    if (welcome === undefined) return this.fail('its public key is invalid');
     this.stream.write(welcome.bytes);
     if (!isTaken(answer.answer)) return this.fail(undefined);
     const resumes = answer.answer === Answer.RESUMED;
@@ -136,8 +136,8 @@ class Handshake implements StreamListener {
 
 function checkedHello(cipher: Cipher, key: Uint8Array, encrypted: EncryptedHello): Hello | string {
   try {
-    return decryptHello(cipher, key, encrypted) ?? 'its key is not the one of that satellite';
+    return decryptHello(cipher, key, encrypted) ?? "it does not have that satellite's key";
   } catch {
-    return 'its greeting makes no sense';
+    return 'its handshake is malformed';
   }
 }

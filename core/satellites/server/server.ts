@@ -201,7 +201,7 @@ export class SatelliteServer {
       listen,
       (stream) => this.acceptor.taken(stream),
       (why) => {
-        this.log('error', `satellites cannot connect to ${listen.host} port ${listen.port}: ${why}; it is tried again`);
+        this.log('error', `satellites cannot connect to ${listen.host} port ${listen.port}: ${why}; retrying`);
         this.server?.close();
         this.listenTimer.start(LISTEN_RETRY_MS);
       },
@@ -295,7 +295,7 @@ export class SatelliteServer {
     if (this.groups.send(session, batches)) return;
     this.end(
       session,
-      'what it lacks of its groups is not known here: it reads too slowly, or was heard elsewhere meanwhile',
+      'the group messages that it needs are not available here: it reads too slowly, or sent messages in another partition',
     );
   }
 
@@ -305,7 +305,7 @@ export class SatelliteServer {
       for (const entry of entriesOf(frame, 0)) this.take(session, entry);
     } catch (error) {
       if (!(error instanceof MalformedMessage)) throw error;
-      this.end(session, `it sent what makes no sense: ${error.message}`);
+      this.end(session, `it sent a malformed message: ${error.message}`);
     }
   }
 
@@ -322,7 +322,8 @@ export class SatelliteServer {
     } else if (type === EntryType.TUNNEL_UP) {
       this.options.report({ kind: 'tunnel', link: session.link, entry: readTunnel(body) });
     } else if (type === EntryType.FOLLOW) {
-      if (!this.groups.follow(session, body)) this.end(session, 'what its groups have gone through is forgotten');
+      if (!this.groups.follow(session, body))
+        this.end(session, 'the group messages that it missed are no longer available');
     } else if (type === EntryType.ASK) {
       const call = body.u32(0);
       const open = this.questions.get(session) ?? 0;
@@ -344,7 +345,7 @@ export class SatelliteServer {
   private sendToProgram(link: LinkName, entry: TunnelEntry): void {
     const session = this.find(link);
     if (session !== undefined && session.stream.unsent > MAX_TUNNEL_BYTES) {
-      return this.end(session, `its programs have not read ${MAX_TUNNEL_BYTES >> 20} MiB that services told them`);
+      return this.end(session, `its programs have not read ${MAX_TUNNEL_BYTES >> 20} MiB of responses and events`);
     }
     this.send(session, (unit) => writeTunnel(unit, EntryType.TUNNEL_DOWN, entry));
   }
@@ -485,7 +486,7 @@ export class SatelliteServer {
     this.forget(session);
     const silentMs = Math.max(0, this.options.clock.now() - receivedAt);
     this.options.report({ kind: 'detach', link, silentMs, polite });
-    this.log('info', `satellite ${link.nodeId} (${name}) is not linked to this node any more: ${why}`);
+    this.log('info', `satellite ${link.nodeId} (${name}) disconnected from this node: ${why}`);
     if (this.leaving && this.sessions.size === 0) this.close();
   }
 

@@ -52,7 +52,7 @@ export class GroupLimit {
     const corosync = count < EVENT_MEMBERS_LIMIT ? [] : this.options.corosyncNodes();
     if (corosync.length > 0) {
       this.refused.add(`${process} ${key}`);
-      return `it has ${count} processes, the most that Corosync can take, which runs on node ${corosync.join(', ')}: use several groups, or replace Corosync there`;
+      return `it has ${count} processes, the maximum for Corosync, which runs on node ${corosync.join(', ')}: use several groups, or replace Corosync there`;
     }
     this.joining.set(key, joining.add(process));
     return undefined;

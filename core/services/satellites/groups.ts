@@ -168,7 +168,7 @@ export class SatelliteGroups implements OutsideNodes {
     const fault = validationErrorOf(fn, body);
     if (fault !== undefined) {
       const count = ++this.faults;
-      const text = `satellite ${link.nodeId} sent a message that makes no sense, which is left out: ${fault} (${count} so far)`;
+      const text = `satellite ${link.nodeId} sent a malformed message, which is dropped: ${fault} (${count} so far)`;
       if (isPowerOfTwo(count)) this.options.log.log('warning', text);
       return this.options.refuse(link, number, fault);
     }

@@ -130,10 +130,7 @@ export class ProxyHandover {
     }
     if (this.unheard.size === 0) {
       const why = 'runs an older version, or has no section "satellites" in its corosync.conf';
-      log.log(
-        'warning',
-        `node ${unsupported.join(', ')} ${why}: until that is mended satellites can say nothing to groups`,
-      );
+      log.log('warning', `node ${unsupported.join(', ')} ${why}: satellites cannot send to groups until that is fixed`);
     }
     this.unheard.add(satellite);
   }

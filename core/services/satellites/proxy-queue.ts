@@ -68,13 +68,13 @@ const FORMS: Readonly<Record<number, { readonly minBytes: number; readonly lengt
 /** Validates a satellite's message, because Corosync nodes would read it unchecked. Returns the error, if any. */
 export function validationErrorOf(fn: number, body: Uint8Array): string | undefined {
   const form = FORMS[fn];
-  if (form === undefined) return `function ${fn} is none of a process`;
+  if (form === undefined) return `function ${fn} is not a join, leave or multicast`;
   const data = body.length + REQUEST_HEADER - form.minBytes;
   if (data < 0) return `it has ${body.length} bytes`;
   const view = MessageView.over(body);
   const name = view.u32(0);
   if (name > NAME_LIMIT) return `the name of its group has ${name} bytes`;
   const length = form.length === undefined ? 0 : view.u32(form.length - REQUEST_HEADER);
-  if (length > FRAGMENT_LIMIT) return `it has ${length} bytes of data, the most is ${FRAGMENT_LIMIT}`;
-  return length === data ? undefined : `it announces ${length} bytes of data, ${data} are there`;
+  if (length > FRAGMENT_LIMIT) return `it has ${length} bytes of data, the maximum is ${FRAGMENT_LIMIT}`;
+  return length === data ? undefined : `it announces ${length} bytes of data, but has ${data}`;
 }
