@@ -1,6 +1,6 @@
 # Short messages between nodes, for programs in C: docs/programming/direct.md. Needs a C++17 compiler and Corosync's libcpg, libcfg and libcmap.
 #   make                  builds it
-#   make install          puts it where compiler and linker look; then run ldconfig
+#   make install          installs the library and its header; then run ldconfig
 PREFIX ?= /usr/local
 LIBDIR ?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include

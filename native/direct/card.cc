@@ -12,12 +12,12 @@ namespace {
 
 constexpr uint32_t kReceives = 1024;
 constexpr uint32_t kSends = 256;
-/** With its top bit a send would take the sender's own key. */
+/** A Q_Key with the top bit set would make a send use the sender's own Q_Key. */
 constexpr uint32_t kKeyBits = 0x7fffffff;
 
 }  // namespace
 
-std::shared_ptr<CardTarget> CardTarget::Find(const std::shared_ptr<VerbsDevice>& device, const CardPlace& place) {
+std::shared_ptr<CardTarget> CardTarget::Find(const std::shared_ptr<VerbsDevice>& device, const CardAddress& place) {
   std::shared_ptr<CardTarget> target(new CardTarget(device, place));
   std::thread([target] {
     verbs::Gid gid;
@@ -65,14 +65,14 @@ void Card::Post(uint64_t slot) {
 
 bool Card::Send(const CardTarget& target, uint32_t mark, const uint8_t* bytes, size_t length) {
   verbs::Completion done[kBatch];
-  // Places come free only with completions that are read.
+  // Send queue entries become free only when their completions are read.
   for (int count = kBatch; count == kBatch;) {
     count = queues_->TakeSent(done, kBatch);
     for (int i = 0; i < count; i++) isBroken_ = isBroken_ || done[i].status != verbs::kSuccess;
     done_ += static_cast<uint64_t>(std::max(count, 0));
   }
   if (isBroken_ || target.address() == nullptr || length > target.place.packet) return false;
-  // Lost, and sent again.
+  // The send queue is full: the packet is dropped, and retransmitted later.
   if (posted_ - done_ == queues_->sends()) return true;
   const bool isInline = length <= queues_->inlineBytes();
   uint8_t* slot = memory_->data() + (queues_->receives() + posted_ % queues_->sends()) * slot_;

@@ -11,38 +11,38 @@
 
 namespace chorale::direct {
 
-/** Another program's card. The way there is looked for by a thread that may wait, and can be used when it is found. */
+/** A peer's RDMA card. Its address handle is resolved on a separate thread, because that can block. */
 class CardTarget {
  public:
-  static std::shared_ptr<CardTarget> Find(const std::shared_ptr<VerbsDevice>& device, const CardPlace& place);
+  static std::shared_ptr<CardTarget> Find(const std::shared_ptr<VerbsDevice>& device, const CardAddress& place);
   ~CardTarget();
 
   verbs::AddressHandle* address() const { return address_.load(std::memory_order_acquire); }
-  const CardPlace place;
+  const CardAddress place;
 
  private:
-  CardTarget(std::shared_ptr<VerbsDevice> device, const CardPlace& place) : place(place), device_(std::move(device)) {}
+  CardTarget(std::shared_ptr<VerbsDevice> device, const CardAddress& place) : place(place), device_(std::move(device)) {}
 
   const std::shared_ptr<VerbsDevice> device_;
   std::atomic<verbs::AddressHandle*> address_{nullptr};
 };
 
 /**
- * The RDMA card that has an address of this node: packets reach the other program's memory without its kernel. Like UDP it may lose them; what
- * fails for good is used no more, and packets take another way.
+ * The RDMA card that has one of this node's addresses. Packets bypass the receiver's kernel, and may be lost as with UDP. After a
+ * permanent failure the card is no longer used, and packets take another path.
  */
 class Card {
  public:
-  /** Null where there is none. */
+  /** Returns null if no card has this address. */
   static std::unique_ptr<Card> Open(const Address& local);
 
-  const CardPlace& place() const { return place_; }
+  const CardAddress& place() const { return place_; }
   const std::shared_ptr<VerbsDevice>& device() const { return queues_->sharedDevice(); }
   int fd() const { return queues_->fd(); }
 
-  /** `mark` comes with the packet. False: it cannot, now or for ever. */
+  /** `mark` is delivered with the packet. Returns false if the card cannot send it, temporarily or permanently. */
   bool Send(const CardTarget& target, uint32_t mark, const uint8_t* bytes, size_t length);
-  /** Calls `each(mark, bytes, length)` for what has come. True if something has. */
+  /** Calls `each(mark, bytes, length)` for every received packet. Returns true if there was one. */
   template <typename Each>
   bool Receive(const Each& each) {
     if (queues_->hasAsked()) queues_->ReadEvents();
@@ -61,12 +61,12 @@ class Card {
     }
     return any;
   }
-  /** The next packet makes `fd` readable. One that came before does not: look once more after this. */
+  /** Makes `fd` readable at the next packet. Earlier packets raise no event, so poll once more after this call. */
   void Sleep() { queues_->AskForEvent(); }
 
  private:
   static constexpr int kBatch = 16;
-  /** In front of each packet the card writes where it came from. */
+  /** Size of the global routing header that the card writes before each packet. */
   static constexpr uint32_t kRoute = 40;
 
   void Post(uint64_t slot);
@@ -75,9 +75,9 @@ class Card {
   std::shared_ptr<Mapping> memory_;
   uint32_t key_ = 0;
   size_t slot_ = 0;
-  CardPlace place_ = {};
+  CardAddress place_ = {};
   bool isBroken_ = false;
-  /** Sends that were posted, and those that the card is done with. */
+  /** Counts of posted and of completed sends. */
   uint64_t posted_ = 0;
   uint64_t done_ = 0;
 };

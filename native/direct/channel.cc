@@ -17,16 +17,16 @@ namespace chorale::direct {
 
 namespace {
 
-/** From a program that reads too slowly no more is taken than this and what is under way. */
-constexpr size_t kUnreadMost = 1 << 20;
-/** What an event weighs besides its bytes. */
+/** Unread bytes per peer above which back-pressure starts. Packets in flight are still accepted. */
+constexpr size_t kMaxUnread = 1 << 20;
+/** Overhead that is counted for each event besides its payload. */
 constexpr size_t kEventBytes = 64;
-/** Cards that take less are slower than the network. */
-constexpr size_t kCardPacketLeast = 1024;
-constexpr size_t kSpareMost = 256;
-constexpr uint64_t kKeepEvery = 100 * kMillisecond;
-/** While packets come and the program does not look. */
-constexpr uint64_t kKeepOften = 5 * kMillisecond;
+/** A card with a smaller MTU is slower than UDP. */
+constexpr size_t kMinCardPacket = 1024;
+constexpr size_t kMaxSpare = 256;
+constexpr uint64_t kIdleInterval = 100 * kMillisecond;
+/** The background thread's interval while packets arrive and the program does not poll. */
+constexpr uint64_t kBusyInterval = 5 * kMillisecond;
 
 uint64_t Now() {
   timespec time;
@@ -34,17 +34,17 @@ uint64_t Now() {
   return 1000 * kMillisecond * static_cast<uint64_t>(time.tv_sec) + static_cast<uint64_t>(time.tv_nsec);
 }
 
-/** With a key that both programs have drawn their half of. */
-std::unique_ptr<Sealing> SealingFor(const Meeting& meeting, std::string* error) {
-  const Cipher cipher = std::max(meeting.own.cipher, meeting.other.cipher);
+/** Creates the cipher from a key to which each program has contributed a random half. */
+std::unique_ptr<PacketCipher> CipherFor(const Pairing& pairing, std::string* error) {
+  const Cipher cipher = std::max(pairing.own.cipher, pairing.other.cipher);
   if (cipher == Cipher::kNone) return nullptr;
-  const bool isLower = meeting.own.incarnation < meeting.other.incarnation;
-  const Announcement* halves[] = {isLower ? &meeting.own : &meeting.other, isLower ? &meeting.other : &meeting.own};
+  const bool isLower = pairing.own.incarnation < pairing.other.incarnation;
+  const Announcement* halves[] = {isLower ? &pairing.own : &pairing.other, isLower ? &pairing.other : &pairing.own};
   uint8_t key[2 * kKey];
   for (size_t i = 0; i < 2; i++) std::copy(halves[i]->key.begin(), halves[i]->key.end(), key + i * kKey);
-  auto sealing = MakeSessionSealing({cipher == Cipher::kAesGcm ? "aes256-gcm" : "chacha20-poly1305", "", key, sizeof(key)}, error);
+  auto packetCipher = MakeSessionCipher({cipher == Cipher::kAesGcm ? "aes256-gcm" : "chacha20-poly1305", "", key, sizeof(key)}, error);
   explicit_bzero(key, sizeof(key));
-  return sealing;
+  return packetCipher;
 }
 
 }  // namespace
@@ -55,17 +55,17 @@ std::unique_ptr<Channel> Channel::Open(const ChannelOptions& options, std::strin
 }
 
 Channel::Channel(const ChannelOptions& options)
-    : options_(options), lookedAt_(Now()), look_(sysconf(_SC_NPROCESSORS_ONLN) > 1 ? options.look : 0), process_(getpid()) {}
+    : options_(options), polledAt_(Now()), poll_(sysconf(_SC_NPROCESSORS_ONLN) > 1 ? options.pollTime : 0), process_(getpid()) {}
 
 bool Channel::Prepare(std::string* error) {
   if (!sockets_.Open(options_.addresses, options_.port, error)) return false;
-  // A ring that is encrypted asks for encryption here: without it nothing is sent.
+  // An encrypted ring requires encrypted messages, so fail early if the cipher is unavailable.
   const Announcement probe = Announce();
-  if (options_.cipher != Cipher::kNone && !SealingFor({probe, probe}, error)) return false;
+  if (options_.cipher != Cipher::kNone && !CipherFor({probe, probe}, error)) return false;
   epoll_.Reset(epoll_create1(EPOLL_CLOEXEC));
   timer_.Reset(timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC));
-  bell_.Reset(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
-  std::vector<int> fds = {timer_, bell_};
+  wakeFd_.Reset(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
+  std::vector<int> fds = {timer_, wakeFd_};
   for (size_t link = 0; link < sockets_.count(); link++) fds.push_back(sockets_.fd(link));
   for (const Address& address : options_.addresses) {
     cards_.push_back(Card::Open(address));
@@ -77,7 +77,7 @@ bool Channel::Prepare(std::string* error) {
     *error = std::strerror(errno);
     return false;
   }
-  keeper_ = std::thread(&Channel::Keep, this);
+  background_ = std::thread(&Channel::RunBackground, this);
   return true;
 }
 
@@ -87,40 +87,40 @@ bool Channel::Listen(int other) {
 }
 
 Channel::~Channel() {
-  for (const auto& [node, other] : others_) other->peer->Close();
+  for (const auto& [node, other] : remotes_) other->peer->Close();
   sockets_.Send();
-  if (!keeper_.joinable()) return;
-  // A child process has the memory of a thread, not the thread.
+  if (!background_.joinable()) return;
+  // A forked child has the thread object, but not the thread.
   if (getpid() != process_) {
-    keeper_.detach();
+    background_.detach();
     return;
   }
   {
     const std::lock_guard<std::mutex> guard(lock_);
     isClosing_ = true;
   }
-  keeperWakes_.notify_all();
-  keeper_.join();
+  backgroundWakes_.notify_all();
+  background_.join();
 }
 
-void Channel::Keep() {
+void Channel::RunBackground() {
   std::unique_lock<std::mutex> guard(lock_);
-  for (uint64_t every = kKeepEvery; !isClosing_;) {
-    keeperWakes_.wait_for(guard, std::chrono::nanoseconds(every));
+  for (uint64_t every = kIdleInterval; !isClosing_;) {
+    backgroundWakes_.wait_for(guard, std::chrono::nanoseconds(every));
     const uint64_t now = Now();
-    if (isClosing_ || now < lookedAt_ + every * 9 / 10) continue;
-    every = Work(now) ? kKeepOften : kKeepEvery;
+    if (isClosing_ || now < polledAt_ + every * 9 / 10) continue;
+    every = Work(now) ? kBusyInterval : kIdleInterval;
     Settle(now);
     if (hasCards_) {
       SleepCards();
       Work(now);
       Settle(now);
     }
-    Ring();
+    Notify();
   }
 }
 
-/** What comes from now on is told by their descriptors; what has come until now is not. */
+/** Arms the cards' descriptors. They signal later packets, but not those that have already arrived. */
 void Channel::SleepCards() {
   for (const auto& card : cards_)
     if (card) card->Sleep();
@@ -131,85 +131,85 @@ Announcement Channel::Announce() {
   own.cipher = options_.cipher;
   for (size_t link = 0; link < sockets_.count(); link++) {
     own.addresses.push_back(sockets_.address(link));
-    own.cards.push_back(link < cards_.size() && cards_[link] ? cards_[link]->place() : CardPlace());
+    own.cards.push_back(link < cards_.size() && cards_[link] ? cards_[link]->place() : CardAddress());
   }
   (void)!getrandom(&own.incarnation, sizeof(own.incarnation), 0);
   (void)!getrandom(own.key.data(), kKey, 0);
   return own;
 }
 
-void Channel::Meet(uint32_t node, const Meeting& meeting) {
+void Channel::AddPeer(uint32_t node, const Pairing& pairing) {
   const std::lock_guard<std::mutex> guard(lock_);
   const uint64_t now = Now();
   Remove(node, now);
-  std::vector<Other::Way> ways;
-  size_t packet = kPacketMost;
-  for (size_t link = 0; link < std::min(sockets_.count(), meeting.other.addresses.size()); link++) {
+  std::vector<Remote::Path> paths;
+  size_t packet = kMaxPacket;
+  for (size_t link = 0; link < std::min(sockets_.count(), pairing.other.addresses.size()); link++) {
     const Address& own = sockets_.address(link);
-    Address address = meeting.other.addresses[link];
+    Address address = pairing.other.addresses[link];
     if (address.family() != own.family()) continue;
     if (address.NeedsScope()) address.v6.sin6_scope_id = own.v6.sin6_scope_id;
-    packet = std::min(packet, DatagramMost(own, address));
-    ways.push_back({link, address});
+    packet = std::min(packet, MaxDatagramBytes(own, address));
+    paths.push_back({link, address});
   }
-  for (size_t link = 0; link < std::min(cards_.size(), meeting.other.cards.size()); link++) {
-    const CardPlace& place = meeting.other.cards[link];
-    if (!cards_[link] || place.packet < kCardPacketLeast || cards_[link]->place().packet < kCardPacketLeast) continue;
+  for (size_t link = 0; link < std::min(cards_.size(), pairing.other.cards.size()); link++) {
+    const CardAddress& place = pairing.other.cards[link];
+    if (!cards_[link] || place.packet < kMinCardPacket || cards_[link]->place().packet < kMinCardPacket) continue;
     packet = std::min<size_t>({packet, place.packet, cards_[link]->place().packet});
-    ways.insert(ways.begin(), {link, {}, cards_[link].get(), CardTarget::Find(cards_[link]->device(), place)});
+    paths.insert(paths.begin(), {link, {}, cards_[link].get(), CardTarget::Find(cards_[link]->device(), place)});
   }
-  if (ways.empty()) return;
+  if (paths.empty()) return;
   std::string error;
-  auto sealing = SealingFor(meeting, &error);
-  // The other one will not talk in the clear, and there is no OpenSSL here: it is as if it were not there.
+  auto packetCipher = CipherFor(pairing, &error);
+  // The peer requires encryption and OpenSSL is missing here, so the peer is ignored.
   if (!error.empty()) return;
-  if (sealing) packet -= sealing->Overhead();
-  auto other = std::make_unique<Other>(node, std::move(ways), std::move(sealing), &sockets_, static_cast<Listener*>(this));
-  other->Begin({meeting.own.incarnation, meeting.other.incarnation, packet, options_.failAfter}, now);
+  if (packetCipher) packet -= packetCipher->Overhead();
+  auto other = std::make_unique<Remote>(node, std::move(paths), std::move(packetCipher), &sockets_, static_cast<Listener*>(this));
+  other->Begin({pairing.own.incarnation, pairing.other.incarnation, packet, options_.failAfter}, now);
   Push(Event::kJoined, node);
   Touch(other.get());
-  others_[node] = std::move(other);
+  remotes_[node] = std::move(other);
   Tick(now);
   Settle(now);
-  Ring();
+  Notify();
 }
 
-void Channel::Part(uint32_t node) {
+void Channel::RemovePeer(uint32_t node) {
   const std::lock_guard<std::mutex> guard(lock_);
   Remove(node, Now());
-  Ring();
+  Notify();
 }
 
 void Channel::Remove(uint32_t node, uint64_t now) {
-  const auto found = others_.find(node);
-  if (found == others_.end()) return;
+  const auto found = remotes_.find(node);
+  if (found == remotes_.end()) return;
   Work(now);
   Settle(now);
   found->second->peer->GiveUp();
   Push(Event::kLeft, node);
   last_ = nullptr;
-  others_.erase(found);
+  remotes_.erase(found);
 }
 
 bool Channel::UsesCard(uint32_t node) {
   const std::lock_guard<std::mutex> guard(lock_);
-  const auto found = others_.find(node);
-  return found != others_.end() && found->second->UsesCard();
+  const auto found = remotes_.find(node);
+  return found != remotes_.end() && found->second->UsesCard();
 }
 
 Sent Channel::Send(uint32_t node, uint64_t tag, const uint8_t* bytes, size_t length, bool more) {
-  if (length > kMessageMost) return Sent::kTooLong;
+  if (length > kMaxMessage) return Sent::kTooLong;
   const std::lock_guard<std::mutex> guard(lock_);
   if (node == options_.node) {
     Event event = {Event::kMessage, node, 0, {bytes, bytes + length}};
     events_.push(std::move(event));
-    Told(node, tag, true);
-    Ring();
+    Completed(node, tag, true);
+    Notify();
     return Sent::kOk;
   }
-  const auto found = others_.find(node);
-  if (found == others_.end()) return Sent::kUnknown;
-  Other* other = found->second.get();
+  const auto found = remotes_.find(node);
+  if (found == remotes_.end()) return Sent::kUnknown;
+  Remote* other = found->second.get();
   const uint64_t now = Now();
   if (!other->peer->Send(tag, bytes, length, now)) return Sent::kFull;
   if (more) {
@@ -224,14 +224,14 @@ Sent Channel::Send(uint32_t node, uint64_t tag, const uint8_t* bytes, size_t len
 
 void Channel::ReportNotSent(uint32_t node, uint64_t tag) {
   const std::lock_guard<std::mutex> guard(lock_);
-  told_.push({Event::kNotSent, node, tag, {}});
-  Ring();
+  results_.push({Event::kNotSent, node, tag, {}});
+  Notify();
 }
 
 void Channel::Pause(bool isPaused) {
   const std::lock_guard<std::mutex> guard(lock_);
   isPaused_ = isPaused;
-  Ring();
+  Notify();
 }
 
 void Channel::Flush() {
@@ -244,13 +244,16 @@ bool Channel::Take(Event* event) {
   return TakeLocked(event);
 }
 
-/** Of what came since, the descriptor tells: to look for it before each sleep would cost a system call a message. */
+/**
+ * Reads the sockets only after a sleep. The descriptor signals later packets, and a read before each sleep would cost one system call
+ * per message.
+ */
 bool Channel::TakeLocked(Event* event) {
   if (Pop(event)) return true;
   if (!hasSlept_) return false;
   hasSlept_ = false;
   const uint64_t now = Now();
-  if (Work(now)) look_.Came(now);
+  if (Work(now)) poll_.Came(now);
   return Pop(event);
 }
 
@@ -260,40 +263,40 @@ bool Channel::Next(Event* event) {
   uint64_t now = Now();
   sleptAt_ = now;
   Settle(now);
-  for (const uint64_t until = look_.Begin(now); now < until; now = Now()) {
-    // Another thread may have something to send, or the other program wait for this processor.
+  for (const uint64_t until = poll_.Begin(now); now < until; now = Now()) {
+    // Another thread may have something to send, or the peer may be waiting for this CPU.
     guard.unlock();
     sched_yield();
     guard.lock();
     if (!Work(now)) continue;
-    look_.Came(now);
+    poll_.Came(now);
     if (Pop(event)) return true;
     Settle(now);
   }
-  look_.InVain();
+  poll_.Missed();
   if (hasCards_) {
     SleepCards();
     if (Work(now) && Pop(event)) return true;
     Settle(now);
   }
-  uint64_t rung;
-  if (hasRung_ && !HasEvents()) hasRung_ = read(bell_, &rung, sizeof(rung)) < 0;
+  uint64_t notifications;
+  if (isNotified_ && !HasEvents()) isNotified_ = read(wakeFd_, &notifications, sizeof(notifications)) < 0;
   hasSlept_ = true;
   return Pop(event);
 }
 
 void Channel::Await(int milliseconds) {
-  // Somebody talks: to sleep in the socket itself is the quickest. The rest can wait for a moment.
-  if (sockets_.count() == 1 && !hasCards_ && IsTalking() && milliseconds != 0) {
+  // While traffic is active, blocking on the socket itself is fastest. Other events can wait briefly.
+  if (sockets_.count() == 1 && !hasCards_ && IsActive() && milliseconds != 0) {
     if (!sockets_.Await()) return;
     const std::lock_guard<std::mutex> guard(lock_);
     const uint64_t now = Now();
-    const bool isStale = now > lookedAt_ + kStale;
-    lookedAt_ = now;
+    const bool isStale = now > polledAt_ + kStale;
+    polledAt_ = now;
     if (isStale) return;
     sockets_.TakeAwaited(this);
     cameAt_ = now;
-    look_.Came(now);
+    poll_.Came(now);
     hasSlept_ = false;
     if (now >= armedFor_) Tick(now);
     return;
@@ -302,16 +305,16 @@ void Channel::Await(int milliseconds) {
   epoll_wait(epoll_, &event, 1, milliseconds);
 }
 
-/** Reads what has come, and does what is due. True if anything was there. */
+/** Reads pending packets and runs due timers. Returns true if a packet was received. */
 bool Channel::Work(uint64_t now) {
-  // Another thread may have looked since the time was taken.
-  if (now > lookedAt_ + kStale) sockets_.Discard();
-  lookedAt_ = now = std::max(now, lookedAt_);
+  // Another thread may have polled since `now` was read.
+  if (now > polledAt_ + kStale) sockets_.Discard();
+  polledAt_ = now = std::max(now, polledAt_);
   bool any = sockets_.Receive(this);
   for (const auto& card : cards_) {
     if (!card) continue;
     any = card->Receive([&](uint32_t mark, const uint8_t* bytes, size_t length) {
-      for (const auto& [node, other] : others_) {
+      for (const auto& [node, other] : remotes_) {
         if (other->mark != mark) continue;
         other->Receive(card.get(), bytes, length, now);
         Touch(other.get());
@@ -328,7 +331,7 @@ void Channel::Tick(uint64_t now) {
   if (armedFor_ != UINT64_MAX) (void)!read(timer_, &count, sizeof(count));
   armedFor_ = UINT64_MAX;
   uint64_t due = UINT64_MAX;
-  for (const auto& [node, other] : others_) {
+  for (const auto& [node, other] : remotes_) {
     if (other->peer->Due() <= now) {
       other->peer->Tick(now);
       sockets_.Send();
@@ -339,7 +342,10 @@ void Channel::Tick(uint64_t now) {
   Arm(due);
 }
 
-/** What is due earlier than that is found when the timer ends: each message moves it, and setting a timer is a system call. */
+/**
+ * Re-arms the timer only for an earlier deadline: each message changes the deadline, and setting a timer is a system
+ * call.
+ */
 void Channel::Arm(uint64_t due) {
   if (due >= armedFor_) return;
   armedFor_ = due;
@@ -349,41 +355,41 @@ void Channel::Arm(uint64_t due) {
   timerfd_settime(timer_, TFD_TIMER_ABSTIME, &when, nullptr);
 }
 
-void Channel::Touch(Other* other) {
+void Channel::Touch(Remote* other) {
   if (other->isTouched) return;
   other->isTouched = true;
   touched_.push_back(other);
 }
 
 void Channel::Settle(uint64_t now) {
-  for (Other* other : touched_) {
+  for (Remote* other : touched_) {
     other->isTouched = false;
     other->peer->Settle(now);
-    if (other->peer->HasRoomAgain()) told_.push({Event::kWritable, other->node, 0, {}});
+    if (other->peer->HasRoomAgain()) results_.push({Event::kWritable, other->node, 0, {}});
   }
   sockets_.Send();
-  for (const Other* other : touched_) Arm(other->peer->Due());
+  for (const Remote* other : touched_) Arm(other->peer->Due());
   touched_.clear();
 }
 
-Other* Channel::Find(const Address& address) {
+Remote* Channel::Find(const Address& address) {
   if (last_ != nullptr && last_->IsAt(address)) return last_;
-  for (const auto& [node, other] : others_)
+  for (const auto& [node, other] : remotes_)
     if (other->IsAt(address)) return last_ = other.get();
   return nullptr;
 }
 
 void Channel::Received(size_t link, const Address& from, const uint8_t* bytes, size_t length) {
-  Other* other = Find(from);
+  Remote* other = Find(from);
   if (other == nullptr) return;
-  other->Receive(link, bytes, length, lookedAt_);
+  other->Receive(link, bytes, length, polledAt_);
   Touch(other);
 }
 
 void Channel::Message(uint32_t node, std::vector<uint8_t>* bytes) {
-  Other* other = others_[node].get();
+  Remote* other = remotes_[node].get();
   other->unread += bytes->size() + kEventBytes;
-  if (other->unread > kUnreadMost) other->peer->HoldBack(true);
+  if (other->unread > kMaxUnread) other->peer->HoldBack(true);
   Event event = {Event::kMessage, node, 0, std::move(*bytes)};
   if (!spare_.empty()) {
     *bytes = std::move(spare_.back());
@@ -392,41 +398,41 @@ void Channel::Message(uint32_t node, std::vector<uint8_t>* bytes) {
   events_.push(std::move(event));
 }
 
-void Channel::Told(uint32_t node, uint64_t tag, bool isDelivered) {
-  told_.push({isDelivered ? Event::kDelivered : Event::kFailed, node, tag, {}});
+void Channel::Completed(uint32_t node, uint64_t tag, bool isDelivered) {
+  results_.push({isDelivered ? Event::kDelivered : Event::kFailed, node, tag, {}});
 }
 
 void Channel::Push(Event::Kind kind, uint32_t node) { events_.push({kind, node, 0, {}}); }
 
 bool Channel::Pop(Event* event) {
-  if (event->bytes.capacity() > 0 && spare_.size() < kSpareMost) {
+  if (event->bytes.capacity() > 0 && spare_.size() < kMaxSpare) {
     event->bytes.clear();
     spare_.push_back(std::move(event->bytes));
   }
   if (!HasEvents()) return false;
-  *event = told_.empty() ? events_.pop() : told_.pop();
+  *event = results_.empty() ? events_.pop() : results_.pop();
   if (event->kind != Event::kMessage) return true;
-  const auto found = others_.find(event->node);
-  if (found == others_.end()) return true;
-  Other* other = found->second.get();
+  const auto found = remotes_.find(event->node);
+  if (found == remotes_.end()) return true;
+  Remote* other = found->second.get();
   const size_t weight = event->bytes.size() + kEventBytes;
-  // Of a program that has come back there may be messages from before.
+  // After a peer has reconnected, messages of its previous incarnation may still be queued.
   other->unread -= std::min(weight, other->unread);
-  if (other->unread <= kUnreadMost / 2 && other->peer->HoldBack(false)) Touch(other);
+  if (other->unread <= kMaxUnread / 2 && other->peer->HoldBack(false)) Touch(other);
   return true;
 }
 
 void Channel::Remind() {
   const std::lock_guard<std::mutex> guard(lock_);
   const uint64_t one = 1;
-  hasRung_ = write(bell_, &one, sizeof(one)) > 0 || hasRung_;
+  isNotified_ = write(wakeFd_, &one, sizeof(one)) > 0 || isNotified_;
 }
 
-/** For who sleeps while somebody else has found something. */
-void Channel::Ring() {
-  if (!HasEvents() || hasRung_) return;
+/** Wakes a sleeping reader for events that another thread has queued. */
+void Channel::Notify() {
+  if (!HasEvents() || isNotified_) return;
   const uint64_t one = 1;
-  hasRung_ = write(bell_, &one, sizeof(one)) > 0;
+  isNotified_ = write(wakeFd_, &one, sizeof(one)) > 0;
 }
 
 }  // namespace chorale::direct

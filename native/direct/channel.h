@@ -16,12 +16,12 @@
 
 namespace chorale::direct {
 
-/** What a program is told. */
+/** An event for the program. */
 struct Event {
   enum Kind : uint32_t { kMessage = 1, kDelivered, kFailed, kJoined, kLeft, kWritable, kNotSent };
   Kind kind;
   uint32_t node;
-  /** Of `kDelivered`, `kFailed` and `kNotSent`: what the program gave to `Send`. */
+  /** For `kDelivered`, `kFailed` and `kNotSent`: the tag that was passed to `Send`. */
   uint64_t tag;
   std::vector<uint8_t> bytes;
 };
@@ -32,82 +32,82 @@ struct ChannelOptions {
   /** This node. */
   uint32_t node;
   std::vector<Address> addresses;
-  /** 0: any free one. */
+  /** 0 selects any free port. */
   uint16_t port;
   Cipher cipher;
   /** Nanoseconds. */
   uint64_t failAfter;
-  /** How long to look for an answer before going to sleep, in nanoseconds; 0: not at all. */
-  uint64_t look;
+  /** Busy polling time before sleeping, in nanoseconds; 0 disables it. */
+  uint64_t pollTime;
 };
 
 /**
- * Messages between this program and others, over sockets. May be called by several threads. One more looks after the sockets while the program is
- * busy with something else: so the others hear in time what has arrived, and only a program that is gone, or stopped, does not answer.
+ * Exchanges messages with other programs. Thread-safe. A background thread services the sockets while the program is busy, so that
+ * acknowledgements leave in time and only a dead or stopped program fails to answer.
  */
 class Channel : private Receiver, private Listener {
  public:
-  /** Null with `error` set if that is not possible. */
+  /** Returns null and sets `error` on failure. */
   static std::unique_ptr<Channel> Open(const ChannelOptions& options, std::string* error);
   ~Channel() override;
 
   /** Readable when `Next` may have something. */
   int fd() const { return epoll_; }
-  /** Has `fd` readable also while another descriptor is. */
+  /** Makes `fd` readable whenever the given descriptor is. */
   bool Listen(int other);
-  /** With new random numbers each time. */
+  /** Each announcement has a new random incarnation and key. */
   Announcement Announce();
 
-  void Meet(uint32_t node, const Meeting& meeting);
-  /** What it has sent comes first, and what was not delivered to it fails. */
-  void Part(uint32_t node);
+  void AddPeer(uint32_t node, const Pairing& pairing);
+  /** The peer's received messages are delivered first; undelivered messages to it fail. */
+  void RemovePeer(uint32_t node);
 
-  /** Whether packets go there through an RDMA card now. */
+  /** Whether packets to the node currently use an RDMA card. */
   bool UsesCard(uint32_t node);
-  /** It leaves at once, or with `more` at the next call without. `kFull`: try again after `kWritable`. */
+  /** Sends at once, or, with `more`, at the next call without it. After `kFull`, retry on `kWritable`. */
   Sent Send(uint32_t node, uint64_t tag, const uint8_t* bytes, size_t length, bool more);
   /** Queues a `kNotSent` behind the results of earlier messages, for a caller that reports its own failures in order with those. */
   void ReportNotSent(uint32_t node, uint64_t tag);
-  /** While it is paused the program is told of no messages, nor who comes and goes: senders wait when enough has gathered. */
+  /** While paused, message, join and leave events are withheld. Senders get back-pressure once the queue is full. */
   void Pause(bool isPaused);
   /** Sends what `more` has held back. */
   void Flush();
-  /** The next event; false if there is none, after a short look for one. Its memory is used again by the next call with it. */
+  /** Gets the next event; returns false if there is none after brief polling. The next call with `event` reuses its memory. */
   bool Next(Event* event);
-  /** Sleeps until `Next` may have something, or for `milliseconds`; -1: for ever. Quicker than to poll the descriptor. */
+  /** Sleeps until `Next` may have an event, or for `milliseconds` (-1: no timeout). Faster than polling the descriptor. */
   void Await(int milliseconds);
-  /** Somebody has sent something so lately that more is about to come. */
-  bool IsTalking() const { return sleptAt_ - cameAt_ < kTalks; }
-  /** Has the descriptor readable until `Next` has found nothing. */
+  /** Whether a packet arrived so recently that more are expected. */
+  bool IsActive() const { return sleptAt_ - cameAt_ < kActiveTime; }
+  /** Keeps the descriptor readable until `Next` returns false. */
   void Remind();
-  /** The same without a look, and without telling others yet what has arrived: the program may answer. */
+  /** Like `Next`, but does not busy-poll or send acknowledgements, which can then be piggybacked on the program's reply. */
   bool Take(Event* event);
 
  private:
   explicit Channel(const ChannelOptions& options);
   bool Prepare(std::string* error);
-  void Keep();
+  void RunBackground();
 
-  // With the lock.
+  // These require the lock.
   bool Work(uint64_t now);
   void Tick(uint64_t now);
   void SleepCards();
   void Settle(uint64_t now);
   void Arm(uint64_t due);
-  void Touch(Other* other);
-  Other* Find(const Address& address);
+  void Touch(Remote* other);
+  Remote* Find(const Address& address);
   void Remove(uint32_t node, uint64_t now);
   bool TakeLocked(Event* event);
   void Push(Event::Kind kind, uint32_t node);
   bool Pop(Event* event);
-  void Ring();
+  void Notify();
   /** In nanoseconds. */
-  static constexpr uint64_t kTalks = 2 * kMillisecond;
-  bool HasEvents() const { return !told_.empty() || (!events_.empty() && !isPaused_); }
+  static constexpr uint64_t kActiveTime = 2 * kMillisecond;
+  bool HasEvents() const { return !results_.empty() || (!events_.empty() && !isPaused_); }
 
   void Received(size_t link, const Address& from, const uint8_t* bytes, size_t length) override;
   void Message(uint32_t node, std::vector<uint8_t>* bytes) override;
-  void Told(uint32_t node, uint64_t tag, bool isDelivered) override;
+  void Completed(uint32_t node, uint64_t tag, bool isDelivered) override;
 
   const ChannelOptions options_;
   std::mutex lock_;
@@ -118,30 +118,30 @@ class Channel : private Receiver, private Listener {
   OwnedFd epoll_;
   OwnedFd timer_;
   /** Readable while there are events that this program has not been woken for. */
-  OwnedFd bell_;
-  bool hasRung_ = false;
-  /** The program was told that there is nothing: it has slept, or done something else. */
+  OwnedFd wakeFd_;
+  bool isNotified_ = false;
+  /** `Next` has returned false, so the program has slept or done other work since. */
   bool hasSlept_ = true;
   uint64_t armedFor_ = UINT64_MAX;
-  /** When somebody has last looked for packets; now, while it does. */
-  uint64_t lookedAt_;
+  /** Time of the last poll for packets. */
+  uint64_t polledAt_;
   uint64_t cameAt_ = 0;
   uint64_t sleptAt_ = 0;
-  Look look_;
+  AdaptivePoll poll_;
 
-  std::map<uint32_t, std::unique_ptr<Other>> others_;
-  /** Who sent the last datagram: most likely the next one too. */
-  Other* last_ = nullptr;
-  std::vector<Other*> touched_;
+  std::map<uint32_t, std::unique_ptr<Remote>> remotes_;
+  /** The sender of the last datagram, which probably sends the next one too. */
+  Remote* last_ = nullptr;
+  std::vector<Remote*> touched_;
   Queue<Event> events_;
-  /** What became of this program's own messages: also for who reads no others. */
-  Queue<Event> told_;
+  /** Delivery results of this program's messages. They are reported even while the channel is paused. */
+  Queue<Event> results_;
   bool isPaused_ = false;
-  /** Memory of messages that were read. */
+  /** Buffers of consumed messages, for reuse. */
   std::vector<std::vector<uint8_t>> spare_;
 
-  std::thread keeper_;
-  std::condition_variable keeperWakes_;
+  std::thread background_;
+  std::condition_variable backgroundWakes_;
   bool isClosing_ = false;
   const int process_;
 };

@@ -8,7 +8,7 @@ namespace {
 
 constexpr uint8_t kVersion = 1;
 
-/** As it travels: little-endian. What a later version adds comes behind. */
+/** Wire format, little-endian. Later versions append their fields. */
 struct Head {
   uint8_t version;
   uint8_t cipher;
@@ -38,7 +38,7 @@ std::string GroupNamed(const std::string& name) { return "chorale-direct:" + nam
 std::vector<uint8_t> Announcement::Write() const {
   Head head = {kVersion, static_cast<uint8_t>(cipher), static_cast<uint8_t>(addresses.size()), {}, incarnation, {}};
   std::memcpy(head.key, key.data(), kKey);
-  std::vector<uint8_t> bytes(sizeof(head) + addresses.size() * (sizeof(Place) + sizeof(CardPlace)));
+  std::vector<uint8_t> bytes(sizeof(head) + addresses.size() * (sizeof(Place) + sizeof(CardAddress)));
   std::memcpy(bytes.data(), &head, sizeof(head));
   for (size_t i = 0; i < addresses.size(); i++) {
     const Address& address = addresses[i];
@@ -48,7 +48,7 @@ std::vector<uint8_t> Announcement::Write() const {
     std::memcpy(bytes.data() + sizeof(head) + i * sizeof(place), &place, sizeof(place));
   }
   const size_t behind = sizeof(head) + addresses.size() * sizeof(Place);
-  if (cards.size() == addresses.size()) std::memcpy(bytes.data() + behind, cards.data(), cards.size() * sizeof(CardPlace));
+  if (cards.size() == addresses.size()) std::memcpy(bytes.data() + behind, cards.data(), cards.size() * sizeof(CardAddress));
   return bytes;
 }
 
@@ -57,7 +57,7 @@ std::optional<Announcement> Announcement::Read(const uint8_t* bytes, size_t leng
   if (length < sizeof(head)) return std::nullopt;
   std::memcpy(&head, bytes, sizeof(head));
   if (head.version != kVersion || head.cipher > static_cast<uint8_t>(Cipher::kChaCha) || head.addresses == 0 ||
-      head.addresses > kAddressesMost || length < sizeof(head) + head.addresses * (sizeof(Place) + sizeof(CardPlace)))
+      head.addresses > kMaxAddresses || length < sizeof(head) + head.addresses * (sizeof(Place) + sizeof(CardAddress)))
     return std::nullopt;
   Announcement read;
   read.incarnation = head.incarnation;
@@ -81,12 +81,12 @@ std::optional<Announcement> Announcement::Read(const uint8_t* bytes, size_t leng
     read.addresses.push_back(address);
   }
   read.cards.resize(head.addresses);
-  std::memcpy(read.cards.data(), bytes + sizeof(head) + head.addresses * sizeof(Place), head.addresses * sizeof(CardPlace));
+  std::memcpy(read.cards.data(), bytes + sizeof(head) + head.addresses * sizeof(Place), head.addresses * sizeof(CardAddress));
   return read;
 }
 
 bool Group::Joined(const Member& member) {
-  // Of one node one program takes part.
+  // Only one program per node takes part.
   if (member.node == self_.node) return member.process == self_.process;
   return members_.emplace(member, Known()).second;
 }

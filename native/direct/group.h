@@ -13,43 +13,43 @@
 namespace chorale::direct {
 
 constexpr size_t kKey = 32;
-constexpr size_t kAddressesMost = 8;
+constexpr size_t kMaxAddresses = 8;
 
-/** How packets are sealed. Of two programs the one that asks for more has its way. */
+/** The packet cipher. If two programs differ, the higher value is used. */
 enum class Cipher : uint8_t { kNone, kAesGcm, kChaCha };
 
-/** By the ring's own settings: `totem.crypto_cipher` and `totem.secauth`. */
+/** Derives the cipher from the ring's `totem.crypto_cipher` and `totem.secauth`. */
 Cipher CipherNamed(const std::string& cipher, const std::string& secauth);
 
-/** Of a name that programs open, in bytes: its group's has the rest. */
-constexpr size_t kNameMost = 112;
-/** The process group of those who have opened a name. */
+/** Maximum length of a channel name in bytes; the prefix takes the rest of the group name. */
+constexpr size_t kMaxName = 112;
+/** The process group of the programs that have opened a name. */
 std::string GroupNamed(const std::string& name);
 
-/** What a program tells the group of itself, each time that somebody has come. */
+/** A program multicasts this to the group whenever a member joins. */
 struct Announcement {
-  /** Another one each time. */
+  /** Random, and new in each announcement. */
   uint64_t incarnation = 0;
   std::array<uint8_t, kKey> key{};
   Cipher cipher = Cipher::kNone;
   std::vector<Address> addresses;
-  /** For each address; `packet` 0: no RDMA card has it. */
-  std::vector<CardPlace> cards;
+  /** One per address; `packet` is 0 if no RDMA card has the address. */
+  std::vector<CardAddress> cards;
 
   std::vector<uint8_t> Write() const;
-  /** None if the bytes are no announcement, or one of a later version. */
+  /** Returns nothing if the bytes are malformed or of a later version. */
   static std::optional<Announcement> Read(const uint8_t* bytes, size_t length);
 };
 
-/** Two programs that have heard of each other. */
-struct Meeting {
+/** The announcements that two programs have exchanged. */
+struct Pairing {
   Announcement own;
   Announcement other;
 };
 
 /**
- * Who is in the group, from its membership and the announcements in it. All members see both in one order, so two programs agree on how they
- * meet: by what each of them has said first since the later one has come. After a separation they meet anew.
+ * Tracks the group's members and their announcements. All members see both in the same order, so two programs agree on their pairing:
+ * it consists of the first announcement of each after the later one joined. After a partition they pair again.
  */
 class Group {
  public:
@@ -61,11 +61,11 @@ class Group {
 
   explicit Group(const Member& self) : self_(self) {}
 
-  /** Somebody has come: true if this program has to announce itself. */
+  /** Returns true if this program must announce itself. */
   bool Joined(const Member& member);
-  /** True if they had met. */
+  /** Returns true if the member was paired with this program. */
   bool Left(const Member& member);
-  /** Calls `meet(node, meeting)` for each member that this makes known. */
+  /** Calls `meet(node, pairing)` for each pairing that this announcement completes. */
   template <typename Each>
   void Announced(const Member& member, const Announcement& announcement, const Each& meet) {
     for (auto& [other, known] : members_) {
@@ -73,7 +73,7 @@ class Group {
       if (&place == &known.other && (other < member || member < other)) continue;
       if (place) continue;
       place = announcement;
-      if (known.own && known.other) meet(other.node, Meeting{*known.own, *known.other});
+      if (known.own && known.other) meet(other.node, Pairing{*known.own, *known.other});
     }
   }
 

@@ -2,10 +2,10 @@
 
 namespace chorale::direct {
 
-bool Incoming::Accept(uint32_t epoch, uint32_t number, const uint8_t* pieces, size_t length) {
+bool Incoming::Accept(uint32_t epoch, uint32_t number, const uint8_t* fragments, size_t length) {
   if (epoch != epoch_) {
     if (Before(epoch, epoch_)) return false;
-    // The other side has given up the stream before, and has told so.
+    // A new epoch: the peer has abandoned the previous stream.
     epoch_ = epoch;
     next_ = kFirstNumber;
     for (auto& packet : waiting_) packet.clear();
@@ -16,7 +16,7 @@ bool Incoming::Accept(uint32_t epoch, uint32_t number, const uint8_t* pieces, si
   if (waiting_.empty()) waiting_.resize(kWindow);
   auto& place = waiting_[number % kWindow];
   if (!place.empty()) return false;
-  place.assign(pieces, pieces + length);
+  place.assign(fragments, fragments + length);
   waits_++;
   return false;
 }

@@ -7,14 +7,14 @@
 
 namespace chorale::direct {
 
-/** Puts the packets of one stream in order; those that overtook others wait here. */
+/** Reorders the packets of one stream. */
 class Incoming {
  public:
-  /** Takes a packet's pieces, and calls `piece(bytes, length, flags)` for each that is in order now. */
+  /** Accepts a packet, and calls `fragment(bytes, length, flags)` for each fragment that is now in order. */
   template <typename Each>
-  void Take(uint32_t epoch, uint32_t number, const uint8_t* pieces, size_t length, const Each& piece) {
-    if (!Accept(epoch, number, pieces, length)) return;
-    for (Read(pieces, length, piece); Advance();) Read(front().data(), front().size(), piece);
+  void Take(uint32_t epoch, uint32_t number, const uint8_t* fragments, size_t length, const Each& fragment) {
+    if (!Accept(epoch, number, fragments, length)) return;
+    for (Read(fragments, length, fragment); Advance();) Read(front().data(), front().size(), fragment);
   }
 
   uint32_t epoch() const { return epoch_; }
@@ -22,30 +22,30 @@ class Incoming {
   uint64_t received() const;
 
  private:
-  /** True if it is the next one; another one is kept, if it is worth it. */
-  bool Accept(uint32_t epoch, uint32_t number, const uint8_t* pieces, size_t length);
-  /** The next one has been read; true if the one behind it is here. */
+  /** Returns true for the next packet in sequence. A later one within the window is buffered. */
+  bool Accept(uint32_t epoch, uint32_t number, const uint8_t* fragments, size_t length);
+  /** Moves past the packet just read. Returns true if the following one is buffered. */
   bool Advance();
   const std::vector<uint8_t>& front() const { return waiting_[next_ % kWindow]; }
 
   template <typename Each>
-  static void Read(const uint8_t* pieces, size_t length, const Each& piece);
+  static void Read(const uint8_t* fragments, size_t length, const Each& fragment);
 
   uint32_t epoch_ = 0;
   uint32_t next_ = kFirstNumber;
-  /** Empty: it has not come. */
+  /** An empty entry has not been received. */
   std::vector<std::vector<uint8_t>> waiting_;
   uint32_t waits_ = 0;
 };
 
 template <typename Each>
-void Incoming::Read(const uint8_t* pieces, size_t length, const Each& piece) {
-  for (size_t at = 0; at + sizeof(Piece) <= length;) {
-    Piece head;
-    __builtin_memcpy(&head, pieces + at, sizeof(head));
+void Incoming::Read(const uint8_t* fragments, size_t length, const Each& fragment) {
+  for (size_t at = 0; at + sizeof(Fragment) <= length;) {
+    Fragment head;
+    __builtin_memcpy(&head, fragments + at, sizeof(head));
     at += sizeof(head);
     if (head.bytes > length - at) return;
-    piece(pieces + at, size_t{head.bytes}, head.flags);
+    fragment(fragments + at, size_t{head.bytes}, head.flags);
     at += head.bytes;
   }
 }

@@ -1,4 +1,4 @@
-/** The library for C programs: a channel whose group is one of the cluster daemon's, by Corosync's own libraries. */
+/** The C library: a channel that finds its peers through a process group, using Corosync's client libraries. */
 #include <corosync/cfg.h>
 #include <corosync/cmap.h>
 #include <corosync/cpg.h>
@@ -24,11 +24,11 @@ using namespace chorale::direct;
 namespace {
 
 constexpr uint32_t kFailAfter = 800;
-constexpr uint32_t kLook = 50;
+constexpr uint32_t kDefaultPoll = 50;
 /** Milliseconds. */
-constexpr int64_t kJoinMost = 10000;
-constexpr int64_t kLeaveMost = 1000;
-constexpr int kUnheardMost = 64;
+constexpr int64_t kMaxJoin = 10000;
+constexpr int64_t kMaxLeave = 1000;
+constexpr int kMaxSkipped = 64;
 constexpr long kTryAgainEvery = 5'000'000;
 
 struct Failure {
@@ -56,12 +56,12 @@ std::vector<Address> AddressesOf(uint32_t node) {
   corosync_cfg_handle_t cfg;
   corosync_cfg_callbacks_t none = {};
   Check(corosync_cfg_initialize(&cfg, &none), "the cfg service");
-  corosync_cfg_node_address_t found[kAddressesMost];
+  corosync_cfg_node_address_t found[kMaxAddresses];
   int count = 0;
-  const cs_error_t result = corosync_cfg_get_node_addrs(cfg, node, kAddressesMost, &count, found);
+  const cs_error_t result = corosync_cfg_get_node_addrs(cfg, node, kMaxAddresses, &count, found);
   corosync_cfg_finalize(cfg);
   Check(result, "the node's addresses");
-  std::vector<Address> addresses(static_cast<size_t>(std::min<int>(count, kAddressesMost)));
+  std::vector<Address> addresses(static_cast<size_t>(std::min<int>(count, kMaxAddresses)));
   for (size_t i = 0; i < addresses.size(); i++) {
     std::memcpy(&addresses[i].v6, found[i].address, sizeof(sockaddr_in6));
     addresses[i].length = addresses[i].family() == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
@@ -69,7 +69,7 @@ std::vector<Address> AddressesOf(uint32_t node) {
   return addresses;
 }
 
-/** As the ring is encrypted. */
+/** The cipher that matches the ring's encryption settings. */
 Cipher CipherOfRing() {
   cmap_handle_t cmap;
   Check(cmap_initialize(&cmap), "the cmap service");
@@ -112,7 +112,7 @@ struct chorale_direct {
     std::string error;
     channel = Channel::Open({node, AddressesOf(node), options.port, CipherOfRing(),
                              kMillisecond * (options.fail_after == 0 ? kFailAfter : options.fail_after),
-                             options.look == UINT32_MAX ? 0 : uint64_t{1000} * (options.look == 0 ? kLook : options.look)},
+                             options.look == UINT32_MAX ? 0 : uint64_t{1000} * (options.look == 0 ? kDefaultPoll : options.look)},
                             &error);
     if (!channel) throw Failure{error};
     int fd = -1;
@@ -127,23 +127,23 @@ struct chorale_direct {
     const std::string full = GroupNamed(given);
     name.length = static_cast<uint32_t>(full.size());
     std::memcpy(name.value, full.data(), full.size());
-    const int64_t until = Now() + kJoinMost;
+    const int64_t until = Now() + kMaxJoin;
     cs_error_t result;
     while ((result = cpg_join(cpg, &name)) == CS_ERR_TRY_AGAIN && Now() < until) poll(nullptr, 0, 10);
     Check(result, "the group");
-    HearWhile([this] { return !isIn; }, until);
+    DispatchWhile([this] { return !isIn; }, until);
     if (!isIn) throw Failure{"the group: no answer of the cluster within 10 s: see the daemon's log"};
     // A process that has just ended, or been killed, may still be in the group.
-    HearWhile([this] { return second != 0; }, Now() + kLeaveMost);
-    // Only now: others would take it for the node's program.
+    DispatchWhile([this] { return second != 0; }, Now() + kMaxLeave);
+    // Not earlier, or other nodes would take a duplicate for this node's program.
     isOpen = second == 0;
     if (second != 0) throw Failure{"process " + std::to_string(second) + " of this node has this name open: use it, or another name"};
     Announce();
   }
 
-  /** One event at a time: in a group in which much happens they have no end. */
+  /** Dispatches one event at a time, because a busy group never runs out of events. */
   template <typename Waits>
-  void HearWhile(const Waits& waits, int64_t until) {
+  void DispatchWhile(const Waits& waits, int64_t until) {
     while (waits() && Now() < until) {
       if (poll(&watched, 1, 10) <= 0) continue;
       const cs_error_t result = cpg_dispatch(cpg, CS_DISPATCH_ONE_NONBLOCKING);
@@ -161,10 +161,10 @@ struct chorale_direct {
     timerfd_settime(again, 0, &when, nullptr);
   }
 
-  /** What the daemon has to say; false if it is gone. */
-  bool Hear(bool* heard) {
-    *heard = poll(&watched, 1, 0) > 0;
-    if (*heard && cpg_dispatch(cpg, CS_DISPATCH_ALL) != CS_OK) return false;
+  /** Dispatches the daemon's events. Returns false if the daemon is gone. */
+  bool Dispatch(bool* dispatched) {
+    *dispatched = poll(&watched, 1, 0) > 0;
+    if (*dispatched && cpg_dispatch(cpg, CS_DISPATCH_ALL) != CS_OK) return false;
     uint64_t count;
     if (mustAnnounce && read(again, &count, sizeof(count)) > 0) Announce();
     return true;
@@ -182,10 +182,10 @@ struct chorale_direct {
     bool announces = false;
     for (size_t i = 0; i < leftCount; i++) {
       const Group::Member member = {left[i].nodeid, left[i].pid};
-      if (direct.group->Left(member)) direct.channel->Part(member.node);
+      if (direct.group->Left(member)) direct.channel->RemovePeer(member.node);
       if (member.node == direct.self.node && member.process == direct.second) direct.second = 0;
     }
-    // The first change has those who were there before.
+    // The first configuration change lists the existing members.
     const cpg_address* news = direct.isIn ? joined : members;
     for (size_t i = 0; i < (direct.isIn ? joinedCount : memberCount); i++) {
       const Group::Member member = {news[i].nodeid, news[i].pid};
@@ -201,7 +201,7 @@ struct chorale_direct {
     const auto announcement = Announcement::Read(static_cast<const uint8_t*>(bytes), length);
     if (!announcement) return;
     direct.group->Announced({node, process}, *announcement,
-                            [&](uint32_t other, const Meeting& meeting) { direct.channel->Meet(other, meeting); });
+                            [&](uint32_t other, const Pairing& pairing) { direct.channel->AddPeer(other, pairing); });
   }
 
   cpg_handle_t cpg = 0;
@@ -212,13 +212,13 @@ struct chorale_direct {
   std::optional<Group> group;
   std::unique_ptr<Channel> channel;
   Event event = {};
-  /** The program was told that there is nothing. */
+  /** The last call returned no event. */
   bool hasSlept = true;
-  int unheard = 0;
+  int skipped = 0;
   bool isIn = false;
-  /** It takes part. */
+  /** This program takes part in the group. */
   bool isOpen = false;
-  /** Another process of this node that was there before. */
+  /** Another process of this node that opened the name first. */
   uint32_t second = 0;
   bool mustAnnounce = false;
 };
@@ -227,12 +227,12 @@ extern "C" {
 
 chorale_direct* chorale_direct_open(const char* name, const chorale_direct_options* options, char error[CHORALE_DIRECT_ERROR_BYTES]) {
   std::string reason;
-  const chorale_direct_options usual = {};
+  const chorale_direct_options defaults = {};
   try {
-    const chorale_direct_options& given = options == nullptr ? usual : *options;
-    if (name == nullptr || *name == '\0' || std::strlen(name) > kNameMost)
-      throw Failure{"a name has 1 to " + std::to_string(kNameMost) + " bytes"};
-    if (given.fail_after != 0 && given.fail_after < kFailAfterLeast / kMillisecond) throw Failure{"fail_after is 500 ms at least"};
+    const chorale_direct_options& given = options == nullptr ? defaults : *options;
+    if (name == nullptr || *name == '\0' || std::strlen(name) > kMaxName)
+      throw Failure{"a name has 1 to " + std::to_string(kMaxName) + " bytes"};
+    if (given.fail_after != 0 && given.fail_after < kMinFailAfter / kMillisecond) throw Failure{"fail_after is 500 ms at least"};
     return new chorale_direct(name, given);
   } catch (const Failure& failure) {
     reason = failure.reason;
@@ -268,17 +268,17 @@ int chorale_direct_send(chorale_direct* direct, uint32_t node, const void* data,
 }
 
 int chorale_direct_next(chorale_direct* direct, chorale_direct_event* event) {
-  for (bool heard = false; !direct->channel->Next(&direct->event);) {
-    // Woken for no message: then it is the daemon that has something to say. Others may write all the time.
+  for (bool dispatched = false; !direct->channel->Next(&direct->event);) {
+    // A wake-up without a message comes from the daemon. Under constant traffic the daemon is still checked periodically.
     const bool wasWoken = direct->hasSlept;
     direct->hasSlept = true;
-    if (!wasWoken && ++direct->unheard < kUnheardMost) return 0;
-    direct->unheard = 0;
-    if (!direct->Hear(&heard)) {
+    if (!wasWoken && ++direct->skipped < kMaxSkipped) return 0;
+    direct->skipped = 0;
+    if (!direct->Dispatch(&dispatched)) {
       errno = ENOTCONN;
       return -1;
     }
-    if (!heard) return 0;
+    if (!dispatched) return 0;
   }
   direct->hasSlept = false;
   const Event& read = direct->event;

@@ -6,45 +6,46 @@
 namespace chorale::direct {
 
 /**
- * Whether to look for the next packet for a moment before going to sleep: being woken costs more than a short answer takes. Worth it while packets
- * come that soon. Where the other program, or a third one, needs this processor, a look is in vain: each one doubles how many are left out.
+ * Decides whether to busy-poll briefly before sleeping, because a wake-up costs more than a short reply takes. Polling pays off while
+ * packets arrive that fast. It is wasted when the peer or another process needs this CPU, so each miss doubles the number of skipped
+ * polls.
  */
-class Look {
+class AdaptivePoll {
  public:
-  explicit Look(uint64_t most) : most_(most) {}
+  explicit AdaptivePoll(uint64_t limit) : maxPoll_(limit) {}
 
-  /** Nothing is there: until when to look. */
+  /** Called when no packet is pending. Returns the time until which to poll. */
   uint64_t Begin(uint64_t now) {
     waitsSince_ = now;
-    if (!isPrompt_ || most_ == 0) return now;
+    if (!isPrompt_ || maxPoll_ == 0) return now;
     isPrompt_ = false;
     if (skips_ > 0) {
       skips_--;
       return now;
     }
-    isLooking_ = true;
-    return now + most_;
+    isPolling_ = true;
+    return now + maxPoll_;
   }
   void Came(uint64_t now) {
-    isPrompt_ = now - waitsSince_ <= most_;
-    if (isLooking_) pause_ /= 2;
-    isLooking_ = false;
+    isPrompt_ = now - waitsSince_ <= maxPoll_;
+    if (isPolling_) pause_ /= 2;
+    isPolling_ = false;
   }
-  void InVain() {
-    if (!isLooking_) return;
-    isLooking_ = false;
-    pause_ = std::clamp(2 * pause_, kPauseLeast, kPauseMost);
+  void Missed() {
+    if (!isPolling_) return;
+    isPolling_ = false;
+    pause_ = std::clamp(2 * pause_, kMinPause, kMaxPause);
     skips_ = pause_;
   }
 
  private:
-  static constexpr uint32_t kPauseLeast = 4;
-  static constexpr uint32_t kPauseMost = 4096;
+  static constexpr uint32_t kMinPause = 4;
+  static constexpr uint32_t kMaxPause = 4096;
 
-  const uint64_t most_;
+  const uint64_t maxPoll_;
   uint64_t waitsSince_ = 0;
   bool isPrompt_ = false;
-  bool isLooking_ = false;
+  bool isPolling_ = false;
   uint32_t pause_ = 0;
   uint32_t skips_ = 0;
 };

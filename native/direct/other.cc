@@ -4,90 +4,91 @@ namespace chorale::direct {
 
 namespace {
 
-/** Lost once may be chance; then the next way is tried. */
-constexpr int kSilencesMost = 2;
-constexpr int kStraysMost = 3;
-/** Longer than a packet is on its way. */
-constexpr uint64_t kUnderWayMost = 10 * kMillisecond;
+/** Consecutive timeouts before the next path is tried; a single loss may be chance. */
+constexpr int kMaxTimeouts = 2;
+constexpr int kMaxStrays = 3;
+/** Longer than a packet is in flight. */
+constexpr uint64_t kMaxTransitTime = 10 * kMillisecond;
 constexpr uint64_t kRetryCard = 10'000 * kMillisecond;
 
 }  // namespace
 
-void Other::ReceiveBy(size_t link, const Card* card, const uint8_t* bytes, size_t length, uint64_t now) {
-  silences_ = 0;
-  heardAt_ = now;
-  if (card != nullptr) heardByCardAt_ = now;
-  TakeWay(link, card);
-  if (!sealing_) {
+void Remote::ReceiveBy(size_t link, const Card* card, const uint8_t* bytes, size_t length, uint64_t now) {
+  timeouts_ = 0;
+  receivedAt_ = now;
+  if (card != nullptr) receivedByCardAt_ = now;
+  SelectPath(link, card);
+  if (!packetCipher_) {
     peer->Receive(bytes, length, now);
     return;
   }
-  if (opened_.size() < length) opened_.resize(length);
+  if (plaintext_.size() < length) plaintext_.resize(length);
   Reply reply;
-  const int opened = sealing_->Open(bytes, length, opened_.data(), &reply);
+  const int decrypted = packetCipher_->Decrypt(bytes, length, plaintext_.data(), &reply);
   if (reply.bytes > 0) {
     Send(reply.data, reply.bytes);
     sockets_->Send();
   }
-  if (opened > 0) peer->Receive(opened_.data(), static_cast<size_t>(opened), now);
+  if (decrypted > 0) peer->Receive(plaintext_.data(), static_cast<size_t>(decrypted), now);
 }
 
-/** What the other side's packets come through, answers go through most likely; but first through a card that both have. */
-void Other::TakeWay(size_t link, const Card* card) {
-  if (card == nullptr && ways_[way_].card != nullptr) {
-    // Some may have been under way; after more, or long after the last one by a card, the other side has given its card up.
-    const bool isLate = heardByCardAt_ > 0 && heardAt_ - heardByCardAt_ > kUnderWayMost;
-    if (!isLate && ++strays_ < kStraysMost) return;
-    retryCardAt_ = heardAt_ + kRetryCard;
+/** Replies on the path that the peer's packet took, but prefers RDMA if both sides have a card. */
+void Remote::SelectPath(size_t link, const Card* card) {
+  if (card == nullptr && paths_[path_].card != nullptr) {
+    // A few UDP packets may have been in flight. More of them, or one long after the last RDMA packet, mean that the peer has
+    // abandoned its card.
+    const bool isLate = receivedByCardAt_ > 0 && receivedAt_ - receivedByCardAt_ > kMaxTransitTime;
+    if (!isLate && ++strays_ < kMaxStrays) return;
+    retryCardAt_ = receivedAt_ + kRetryCard;
   }
   strays_ = 0;
-  for (size_t way = 0; way < ways_.size(); way++) {
-    const Way& one = ways_[way];
-    const bool isReady = one.card != nullptr && one.target->address() != nullptr && heardAt_ >= retryCardAt_;
+  for (size_t path = 0; path < paths_.size(); path++) {
+    const Path& one = paths_[path];
+    const bool isReady = one.card != nullptr && one.target->address() != nullptr && receivedAt_ >= retryCardAt_;
     if (!isReady && (one.card != card || (card == nullptr && one.link != link))) continue;
-    way_ = way;
+    path_ = path;
     return;
   }
 }
 
-void Other::Transmit(const uint8_t* packet, size_t bytes) {
-  if (sealing_) {
-    // The sockets send what waits before so many are in use.
-    if (sealed_.size() < Sockets::kWaitingMost) sealed_.emplace_back(new uint8_t[kPacketMost + sealing_->Overhead()]);
-    uint8_t* sealed = sealed_[nextSealed_ % sealed_.size()].get();
-    nextSealed_ = (nextSealed_ + 1) % Sockets::kWaitingMost;
+void Remote::Transmit(const uint8_t* packet, size_t bytes) {
+  if (packetCipher_) {
+    // The sockets flush their queue before all these buffers are in use.
+    if (ciphertexts_.size() < Sockets::kMaxWaiting) ciphertexts_.emplace_back(new uint8_t[kMaxPacket + packetCipher_->Overhead()]);
+    uint8_t* ciphertext = ciphertexts_[nextCiphertext_ % ciphertexts_.size()].get();
+    nextCiphertext_ = (nextCiphertext_ + 1) % Sockets::kMaxWaiting;
     const iovec part = {const_cast<uint8_t*>(packet), bytes};
-    bytes = sealing_->Seal(&part, 1, sealed);
-    packet = sealed;
+    bytes = packetCipher_->Encrypt(&part, 1, ciphertext);
+    packet = ciphertext;
   }
   if (bytes > 0) Send(packet, bytes);
 }
 
-void Other::Send(const uint8_t* packet, size_t bytes) {
-  for (size_t tries = 0; tries < ways_.size(); tries++, way_ = (way_ + 1) % ways_.size()) {
-    const Way& way = ways_[way_];
-    if (way.card != nullptr && way.card->Send(*way.target, mark, packet, bytes)) return;
-    if (way.card != nullptr) continue;
-    sockets_->Queue(way.link, way.address, packet, bytes);
+void Remote::Send(const uint8_t* packet, size_t bytes) {
+  for (size_t tries = 0; tries < paths_.size(); tries++, path_ = (path_ + 1) % paths_.size()) {
+    const Path& path = paths_[path_];
+    if (path.card != nullptr && path.card->Send(*path.target, mark, packet, bytes)) return;
+    if (path.card != nullptr) continue;
+    sockets_->Queue(path.link, path.address, packet, bytes);
     return;
   }
 }
 
-void Other::Silent() {
-  if (++silences_ < kSilencesMost) return;
-  silences_ = 0;
-  if (ways_[way_].card != nullptr) retryCardAt_ = heardAt_ + kRetryCard;
-  way_ = (way_ + 1) % ways_.size();
+void Remote::TimedOut() {
+  if (++timeouts_ < kMaxTimeouts) return;
+  timeouts_ = 0;
+  if (paths_[path_].card != nullptr) retryCardAt_ = receivedAt_ + kRetryCard;
+  path_ = (path_ + 1) % paths_.size();
 }
 
-void Other::Arrived(const uint8_t* piece, size_t bytes, uint16_t flags) {
+void Remote::Arrived(const uint8_t* fragment, size_t bytes, uint16_t flags) {
   if ((flags & kFirst) != 0) message_.clear();
-  // Nobody sends such a thing; whoever does has his message dropped.
-  if (((flags & kFirst) == 0 && !isIn_) || message_.size() + bytes > kMessageMost) {
+  // A correct peer never sends this; the message is dropped.
+  if (((flags & kFirst) == 0 && !isIn_) || message_.size() + bytes > kMaxMessage) {
     isIn_ = false;
     return;
   }
-  message_.insert(message_.end(), piece, piece + bytes);
+  message_.insert(message_.end(), fragment, fragment + bytes);
   isIn_ = (flags & kLast) == 0;
   if (!isIn_) listener_->Message(node, &message_);
 }

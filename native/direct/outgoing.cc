@@ -7,17 +7,20 @@ namespace chorale::direct {
 
 namespace {
 
-/** Packets that are kept: some twenty of the longest messages on Ethernet. A power of two. */
+/** Size of the retransmit buffer: about twenty maximum-size messages on Ethernet. A power of two. */
 constexpr uint32_t kPackets = 1024;
-constexpr double kWindowFirst = 32;
-/** Receive buffers bear this much of every node at once. */
-constexpr double kWindowLeast = 8;
-/** So many later packets have come: this one is not late but lost. */
+constexpr double kInitialWindow = 32;
+/** Receive buffers hold this many packets from every node at once. */
+constexpr double kMinWindow = 8;
+/** A packet counts as lost once this many later ones have arrived. */
 constexpr uint32_t kOvertaken = 3;
-/** Before a round trip was measured; then between the others, as the other program may wait for a processor. */
-constexpr uint64_t kPatienceFirst = 10 * kMillisecond;
-constexpr uint64_t kPatienceLeast = 4 * kMillisecond;
-constexpr uint64_t kPatienceMost = 100 * kMillisecond;
+/**
+ * The retransmission timeout before the first round trip is measured, and its bounds. The minimum allows for a peer that waits for a
+ * CPU.
+ */
+constexpr uint64_t kInitialRto = 10 * kMillisecond;
+constexpr uint64_t kMinRto = 4 * kMillisecond;
+constexpr uint64_t kMaxRto = 100 * kMillisecond;
 
 }  // namespace
 
@@ -25,25 +28,25 @@ Outgoing::Outgoing(size_t packetBytes) : packetBytes_(packetBytes), packets_(kPa
 
 void Outgoing::Reset() {
   base_ = unsent_ = end_ = shrunkBefore_ = kFirstNumber;
-  underWay_ = lost_ = 0;
+  inFlight_ = lost_ = 0;
   room_ = kWindow;
-  window_ = kWindowFirst;
-  steady_ = kWindow;
-  patience_ = kPatienceFirst;
+  window_ = kInitialWindow;
+  slowStartThreshold_ = kWindow;
+  rto_ = kInitialRto;
 }
 
 bool Outgoing::Add(uint64_t tag, const uint8_t* bytes, size_t length) {
-  const size_t most = packetBytes_ - sizeof(Header) - sizeof(Piece);
-  if (end_ - base_ + length / most + 1 > kPackets) return false;
+  const size_t limit = packetBytes_ - sizeof(Header) - sizeof(Fragment);
+  if (end_ - base_ + length / limit + 1 > kPackets) return false;
   uint16_t flags = kFirst;
   do {
     Packet& packet = Open();
-    const size_t part = std::min(length, packetBytes_ - packet.length - sizeof(Piece));
+    const size_t part = std::min(length, packetBytes_ - packet.length - sizeof(Fragment));
     length -= part;
-    const Piece piece = {static_cast<uint16_t>(part), static_cast<uint16_t>(flags | (length == 0 ? kLast : 0))};
-    std::memcpy(packet.bytes.get() + packet.length, &piece, sizeof(piece));
-    if (part > 0) std::memcpy(packet.bytes.get() + packet.length + sizeof(piece), bytes, part);
-    packet.length = static_cast<uint16_t>(packet.length + sizeof(piece) + part);
+    const Fragment fragment = {static_cast<uint16_t>(part), static_cast<uint16_t>(flags | (length == 0 ? kLast : 0))};
+    std::memcpy(packet.bytes.get() + packet.length, &fragment, sizeof(fragment));
+    if (part > 0) std::memcpy(packet.bytes.get() + packet.length + sizeof(fragment), bytes, part);
+    packet.length = static_cast<uint16_t>(packet.length + sizeof(fragment) + part);
     bytes += part;
     flags = 0;
   } while (length > 0);
@@ -53,9 +56,9 @@ bool Outgoing::Add(uint64_t tag, const uint8_t* bytes, size_t length) {
 
 /** The packet that is being filled, or the next one. */
 Outgoing::Packet& Outgoing::Open() {
-  // For a few bytes more a message is not cut.
+  // A message is not fragmented just to fill a few bytes.
   constexpr size_t kWorthIt = 64;
-  if (end_ != unsent_ && At(end_ - 1).length + sizeof(Piece) + kWorthIt <= packetBytes_) return At(end_ - 1);
+  if (end_ != unsent_ && At(end_ - 1).length + sizeof(Fragment) + kWorthIt <= packetBytes_) return At(end_ - 1);
   Packet& packet = At(end_++);
   if (!packet.bytes && free_.empty()) packet.bytes.reset(new uint8_t[packetBytes_]);
   if (!packet.bytes) {
@@ -69,7 +72,7 @@ Outgoing::Packet& Outgoing::Open() {
 }
 
 uint8_t* Outgoing::Take(uint64_t now, size_t* bytes, uint32_t* number) {
-  if (underWay_ >= static_cast<uint32_t>(window_)) return nullptr;
+  if (inFlight_ >= static_cast<uint32_t>(window_)) return nullptr;
   uint32_t next = unsent_;
   if (lost_ > 0) {
     for (next = base_; !At(next).isLost;) next++;
@@ -83,20 +86,20 @@ uint8_t* Outgoing::Take(uint64_t now, size_t* bytes, uint32_t* number) {
   packet.isLost = false;
   packet.sentAt = now;
   packet.times++;
-  if (underWay_++ == 0) quietSince_ = now;
+  if (inFlight_++ == 0) quietSince_ = now;
   *bytes = packet.length;
   *number = next;
   return packet.bytes.get();
 }
 
-bool Outgoing::Heard(uint32_t next, uint64_t received, uint16_t room, uint64_t now) {
+bool Outgoing::Acknowledge(uint32_t next, uint64_t received, uint16_t room, uint64_t now) {
   if (Before(next, base_) || Before(unsent_, next)) return false;
   room_ = std::min<uint32_t>(room, kWindow);
-  const uint32_t before = underWay_ + lost_;
+  const uint32_t before = inFlight_ + lost_;
   uint64_t took = 0;
   const auto arrived = [&](Packet& packet) {
     if (packet.arrived) return;
-    // Of a packet that left twice nobody knows which one arrived.
+    // Karn's algorithm: a retransmitted packet gives no round-trip sample.
     if (packet.times == 1) took = now - packet.sentAt;
     Arrived(&packet);
   };
@@ -110,7 +113,7 @@ bool Outgoing::Heard(uint32_t next, uint64_t received, uint16_t room, uint64_t n
   }
   if (took > 0) Measure(took);
   if (highest != next) FindLost(highest, now);
-  if (underWay_ + lost_ == before) return false;
+  if (inFlight_ + lost_ == before) return false;
   quietSince_ = now;
   return true;
 }
@@ -118,15 +121,15 @@ bool Outgoing::Heard(uint32_t next, uint64_t received, uint16_t room, uint64_t n
 void Outgoing::Arrived(Packet* packet) {
   packet->arrived = true;
   free_.push_back(std::move(packet->bytes));
-  (packet->isLost ? lost_ : underWay_)--;
+  (packet->isLost ? lost_ : inFlight_)--;
   packet->isLost = false;
-  window_ = std::min<double>(kWindow, window_ + (window_ < steady_ ? 1 : 1 / window_));
+  window_ = std::min<double>(kWindow, window_ + (window_ < slowStartThreshold_ ? 1 : 1 / window_));
 }
 
 void Outgoing::FindLost(uint32_t highest, uint64_t now) {
   for (uint32_t number = base_; highest - number >= kOvertaken && Before(number, highest); number++) {
     Packet& packet = At(number);
-    // One that has just left again has not been overtaken by those that came before it.
+    // Acknowledgements of earlier packets do not show that a fresh retransmission is lost.
     if (packet.arrived || packet.isLost || (packet.times > 1 && now - packet.sentAt < 2 * roundTrip_)) continue;
     Lose(&packet);
     Shrink(number);
@@ -135,13 +138,13 @@ void Outgoing::FindLost(uint32_t highest, uint64_t now) {
 
 void Outgoing::Lose(Packet* packet) {
   packet->isLost = true;
-  underWay_--;
+  inFlight_--;
   lost_++;
 }
 
 void Outgoing::Shrink(uint32_t number) {
   if (Before(number, shrunkBefore_)) return;
-  window_ = steady_ = std::max(kWindowLeast, window_ / 2);
+  window_ = slowStartThreshold_ = std::max(kMinWindow, window_ / 2);
   shrunkBefore_ = unsent_;
 }
 
@@ -149,10 +152,10 @@ void Outgoing::Measure(uint64_t took) {
   const uint64_t off = took > roundTrip_ ? took - roundTrip_ : roundTrip_ - took;
   variation_ = roundTrip_ == 0 ? took / 2 : variation_ - variation_ / 4 + off / 4;
   roundTrip_ = roundTrip_ == 0 ? took : roundTrip_ - roundTrip_ / 8 + took / 8;
-  patience_ = std::clamp(roundTrip_ + 4 * variation_, kPatienceLeast, kPatienceMost);
+  rto_ = std::clamp(roundTrip_ + 4 * variation_, kMinRto, kMaxRto);
 }
 
-uint64_t Outgoing::ExpiresAt() const { return underWay_ == 0 ? UINT64_MAX : quietSince_ + patience_; }
+uint64_t Outgoing::ExpiresAt() const { return inFlight_ == 0 ? UINT64_MAX : quietSince_ + rto_; }
 
 bool Outgoing::Expire(uint64_t now) {
   if (now < ExpiresAt()) return false;
@@ -161,8 +164,8 @@ bool Outgoing::Expire(uint64_t now) {
     if (!packet.arrived && !packet.isLost) Lose(&packet);
   }
   Shrink(base_);
-  window_ = kWindowLeast;
-  patience_ = std::min(2 * patience_, kPatienceMost);
+  window_ = kMinWindow;
+  rto_ = std::min(2 * rto_, kMaxRto);
   return true;
 }
 

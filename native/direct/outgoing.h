@@ -10,38 +10,38 @@
 namespace chorale::direct {
 
 /**
- * One stream of messages on its way: cut into packets, or several in one, which are kept until the other side has them. It says which packet
- * leaves next, and has lost ones leave again; so many are under way as the way and the other side seem to bear.
+ * The send side of one stream. Fragments or packs messages into packets, keeps them until they are acknowledged, and retransmits lost
+ * ones. The congestion window and the receiver's window limit the packets in flight.
  */
 class Outgoing {
  public:
-  /** `packetBytes`: longest packet, with its header. */
+  /** `packetBytes` is the maximum packet size, including the header. */
   explicit Outgoing(size_t packetBytes);
 
-  /** False if there is no room for it now. */
+  /** Returns false if the buffer is full. */
   bool Add(uint64_t tag, const uint8_t* bytes, size_t length);
 
-  /** A packet with room for its header in front, which is to leave now; null if there is none. */
+  /** Returns the next packet to send, with room for its header; null if there is none. */
   uint8_t* Take(uint64_t now, size_t* bytes, uint32_t* number);
 
-  /** What a header of the other side says of this stream. True if it had something that was missing. */
-  bool Heard(uint32_t next, uint64_t received, uint16_t room, uint64_t now);
+  /** Processes the acknowledgement in a peer's header. Returns true if it acknowledged a new packet. */
+  bool Acknowledge(uint32_t next, uint64_t received, uint16_t room, uint64_t now);
 
-  /** The next message that the other side has whole; false if there is none. */
+  /** Pops the next fully acknowledged message; returns false if there is none. */
   bool Delivered(uint64_t* tag);
 
-  /** When packets under way count as lost: then call `Expire`. UINT64_MAX: none is. */
+  /** Time at which the packets in flight count as lost and `Expire` must be called; UINT64_MAX if none is in flight. */
   uint64_t ExpiresAt() const;
   bool Expire(uint64_t now);
 
-  /** Gives up all there is, and begins anew: the next message that was not delivered; false when none is left. */
+  /** Pops the next undelivered message. When none is left, resets the stream and returns false. */
   bool GiveUp(uint64_t* tag);
 
   bool empty() const { return base_ == end_; }
-  /** For some of the longest messages. */
+  /** Whether several maximum-size messages fit. */
   bool HasRoom() const { return end_ - base_ <= packets_.size() / 2; }
-  /** There is something to send, and the other side has no room. */
-  bool IsHeldBack() const { return !empty() && underWay_ == 0 && lost_ == 0; }
+  /** Data is waiting, and the receiver's window is closed. */
+  bool IsHeldBack() const { return !empty() && inFlight_ == 0 && lost_ == 0; }
 
  private:
   struct Packet {
@@ -68,24 +68,24 @@ class Outgoing {
 
   const size_t packetBytes_;
   std::vector<Packet> packets_;
-  /** Memory of packets: the last one that came free is still in the processor's cache. */
+  /** Free packet buffers, used as a stack because the last one freed is still in the CPU cache. */
   std::vector<std::unique_ptr<uint8_t[]>> free_;
   Queue<Message> messages_;
-  /** The first that has not arrived, the first that was never sent, and the first that is empty. */
+  /** The first unacknowledged, the first unsent and the first unused packet number. */
   uint32_t base_ = 0;
   uint32_t unsent_ = 0;
   uint32_t end_ = 0;
-  uint32_t underWay_ = 0;
+  uint32_t inFlight_ = 0;
   uint32_t lost_ = 0;
   uint32_t room_ = 0;
-  /** Packets that may be under way; grows by one for each that arrives up to `steady_`, then by one for each window. */
+  /** The congestion window in packets. It grows by one per acknowledged packet up to the threshold, then by one per window. */
   double window_ = 0;
-  double steady_ = 0;
-  /** The window shrinks once for all that was lost before this number. */
+  double slowStartThreshold_ = 0;
+  /** The window shrinks only once for all losses before this packet number. */
   uint32_t shrunkBefore_ = 0;
   uint64_t roundTrip_ = 0;
   uint64_t variation_ = 0;
-  uint64_t patience_ = 0;
+  uint64_t rto_ = 0;
   uint64_t quietSince_ = 0;
 };
 

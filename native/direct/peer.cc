@@ -7,19 +7,19 @@ namespace chorale::direct {
 
 namespace {
 
-/** The longest time that an answer is waited for to take along what has arrived. */
-constexpr uint64_t kRideMost = kMillisecond;
-/** So many packets are told of at once, or the other side's window would stand still. */
-constexpr uint32_t kOwedMost = 16;
+/** Maximum time that an acknowledgement waits to be piggybacked on a reply. */
+constexpr uint64_t kMaxAckDelay = kMillisecond;
+/** This many packets are acknowledged at once, or the peer's window would stall. */
+constexpr uint32_t kMaxUnacked = 16;
 constexpr uint64_t kAskFirst = 10 * kMillisecond;
-constexpr uint64_t kAskMost = 80 * kMillisecond;
-/** A peer that does not answer the first questions is asked no more before there is a message for it. */
-constexpr uint32_t kGreetings = 8;
+constexpr uint64_t kMaxProbeInterval = 80 * kMillisecond;
+/** A peer that answers none of these initial probes is not probed again until there is a message for it. */
+constexpr uint32_t kMaxHandshakeProbes = 8;
 
 }  // namespace
 
-Peer::Peer(const PeerOptions& options, Outlet* outlet, uint64_t now)
-    : options_(options), outlet_(outlet), outgoing_(options.packetBytes), askAt_(now), askEvery_(kAskFirst) {}
+Peer::Peer(const PeerOptions& options, PeerSink* sink, uint64_t now)
+    : options_(options), sink_(sink), outgoing_(options.packetBytes), askAt_(now), askEvery_(kAskFirst) {}
 
 bool Peer::Send(uint64_t tag, const uint8_t* bytes, size_t length, uint64_t now) {
   if (outgoing_.empty()) waitsSince_ = now;
@@ -33,7 +33,7 @@ bool Peer::HasRoomAgain() {
   return true;
 }
 
-/** The last ones that leave have arrived, or are lost, before their failure is told: nobody is given a message after that. */
+/** Transmission stops early enough that the last packets have arrived or are lost before the failure is reported. */
 bool Peer::HasTime(uint64_t now) const { return now < waitsSince_ + options_.failAfter - kQuiet; }
 
 uint64_t Peer::FailsAt() const { return outgoing_.empty() ? UINT64_MAX : waitsSince_ + options_.failAfter; }
@@ -43,7 +43,7 @@ void Peer::Flush(uint64_t now) {
   size_t bytes = 0;
   uint32_t number = 0;
   while (uint8_t* packet = outgoing_.Take(now, &bytes, &number)) {
-    if (owed_ > 0) answers_ = true;
+    if (unacked_ > 0) answers_ = true;
     Transmit(packet, bytes, kContent, number);
   }
   if (outgoing_.IsHeldBack() && askAt_ == UINT64_MAX) {
@@ -58,17 +58,17 @@ void Peer::Transmit(uint8_t* packet, size_t bytes, uint16_t flags, uint32_t numb
   header.received = incoming_.received();
   header.epoch = epoch_;
   header.number = number;
-  header.heardEpoch = incoming_.epoch();
+  header.ackEpoch = incoming_.epoch();
   header.next = incoming_.next();
   header.room = holdsBack_ ? 0 : kWindow;
-  header.question = question_;
-  header.answer = heardQuestion_;
+  header.probe = probe_;
+  header.answer = lastPeerProbe_;
   header.flags = static_cast<uint16_t>(flags | (options_.own > options_.other ? kFromHigher : 0));
   std::memcpy(packet, &header, sizeof(header));
-  owed_ = 0;
+  unacked_ = 0;
   isUrgent_ = false;
   settleBy_ = UINT64_MAX;
-  outlet_->Transmit(packet, bytes);
+  sink_->Transmit(packet, bytes);
 }
 
 void Peer::SendBare(uint16_t flags) { Transmit(bare_, sizeof(bare_), flags, 0); }
@@ -80,32 +80,32 @@ void Peer::Receive(const uint8_t* packet, size_t bytes, uint64_t now) {
   const bool isFromHigher = (header.flags & kFromHigher) != 0;
   if (header.pair != (options_.own ^ options_.other) || isFromHigher != (options_.other > options_.own)) return;
 
-  if (header.heardEpoch == epoch_ && outgoing_.Heard(header.next, header.received, header.room, now)) waitsSince_ = now;
-  for (uint64_t tag; outgoing_.Delivered(&tag);) outlet_->Delivered(tag);
-  if (isAsking_ && header.answer == question_) Answered(now);
+  if (header.ackEpoch == epoch_ && outgoing_.Acknowledge(header.next, header.received, header.room, now)) waitsSince_ = now;
+  for (uint64_t tag; outgoing_.Delivered(&tag);) sink_->Delivered(tag);
+  if (isAsking_ && header.answer == probe_) Answered(now);
   if ((header.flags & kAsks) != 0) {
-    heardQuestion_ = header.question;
+    lastPeerProbe_ = header.probe;
     isUrgent_ = true;
   }
   if ((header.flags & kContent) == 0) return;
-  // What comes twice or out of its turn tells that something was lost.
+  // A duplicate or out-of-order packet indicates loss, so it is acknowledged at once.
   isUrgent_ = isUrgent_ || header.epoch != incoming_.epoch() || header.number != incoming_.next();
-  owed_++;
+  unacked_++;
   incoming_.Take(header.epoch, header.number, packet + sizeof(header), bytes - sizeof(header),
-                 [this](const uint8_t* piece, size_t length, uint16_t flags) { outlet_->Arrived(piece, length, flags); });
+                 [this](const uint8_t* fragment, size_t length, uint16_t flags) { sink_->Arrived(fragment, length, flags); });
 }
 
 void Peer::Settle(uint64_t now) {
   Flush(now);
-  if (isUrgent_ || owed_ >= kOwedMost || (owed_ > 0 && !answers_)) {
+  if (isUrgent_ || unacked_ >= kMaxUnacked || (unacked_ > 0 && !answers_)) {
     SendBare(0);
-  } else if (owed_ > 0 && settleBy_ == UINT64_MAX) {
-    settleBy_ = now + kRideMost;
+  } else if (unacked_ > 0 && settleBy_ == UINT64_MAX) {
+    settleBy_ = now + kMaxAckDelay;
   }
 }
 
 void Peer::Close() {
-  if (owed_ > 0) SendBare(0);
+  if (unacked_ > 0) SendBare(0);
 }
 
 bool Peer::HoldBack(bool isBehind) {
@@ -119,7 +119,7 @@ uint64_t Peer::Due() const { return std::min({outgoing_.ExpiresAt(), FailsAt(), 
 
 void Peer::Tick(uint64_t now) {
   if (now >= FailsAt()) GiveUp();
-  if (outgoing_.Expire(now)) outlet_->Silent();
+  if (outgoing_.Expire(now)) sink_->TimedOut();
   if (now >= settleBy_) {
     answers_ = false;
     SendBare(0);
@@ -129,7 +129,7 @@ void Peer::Tick(uint64_t now) {
 }
 
 void Peer::Answered(uint64_t now) {
-  isAsking_ = greets_ = false;
+  isAsking_ = isHandshaking_ = false;
   asked_ = 0;
   if (outgoing_.IsHeldBack()) {
     waitsSince_ = now;
@@ -139,8 +139,8 @@ void Peer::Answered(uint64_t now) {
 }
 
 void Peer::Ask(uint64_t now) {
-  if (asked_ >= kGreetings) greets_ = false;
-  if (!greets_ && !outgoing_.IsHeldBack()) {
+  if (asked_ >= kMaxHandshakeProbes) isHandshaking_ = false;
+  if (!isHandshaking_ && !outgoing_.IsHeldBack()) {
     askAt_ = UINT64_MAX;
     isAsking_ = false;
     asked_ = 0;
@@ -148,16 +148,16 @@ void Peer::Ask(uint64_t now) {
   }
   isAsking_ = true;
   asked_++;
-  question_++;
+  probe_++;
   SendBare(kAsks);
   askAt_ = now + askEvery_;
-  askEvery_ = std::min(2 * askEvery_, kAskMost);
+  askEvery_ = std::min(2 * askEvery_, kMaxProbeInterval);
 }
 
 void Peer::GiveUp() {
   if (outgoing_.empty()) return;
   epoch_++;
-  for (uint64_t tag; outgoing_.GiveUp(&tag);) outlet_->Failed(tag);
+  for (uint64_t tag; outgoing_.GiveUp(&tag);) sink_->Failed(tag);
 }
 
 }  // namespace chorale::direct

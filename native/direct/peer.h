@@ -8,61 +8,61 @@
 
 namespace chorale::direct {
 
-/** Where what a peer has to send and to tell goes. */
-class Outlet {
+/** Receives a Peer's outgoing packets and events. */
+class PeerSink {
  public:
-  virtual ~Outlet() = default;
-  /** Sends a packet, or loses it. Its memory stays as it is until the peer is called again. */
+  virtual ~PeerSink() = default;
+  /** Sends a packet, or drops it. The buffer stays valid until the next call into the Peer. */
   virtual void Transmit(const uint8_t* packet, size_t bytes) = 0;
-  /** Nothing that was sent comes through: if there is another way, take it. */
-  virtual void Silent() = 0;
-  /** The next piece of a message, in order (PieceFlags). */
-  virtual void Arrived(const uint8_t* piece, size_t bytes, uint16_t flags) = 0;
-  /** Of each message one of them, once, in the order of the messages. */
+  /** A retransmission timeout has expired: another path should be tried, if there is one. */
+  virtual void TimedOut() = 0;
+  /** The next fragment of a message, in order. `flags` are FragmentFlags. */
+  virtual void Arrived(const uint8_t* fragment, size_t bytes, uint16_t flags) = 0;
+  /** Exactly one of these two is called for each message, in message order. */
   virtual void Delivered(uint64_t tag) = 0;
   virtual void Failed(uint64_t tag) = 0;
 };
 
 struct PeerOptions {
-  /** Random numbers, new with each life of a program; the other side has them the other way round. */
+  /** Random incarnation numbers of this program and of the peer. */
   uint64_t own;
   uint64_t other;
-  /** Longest packet that goes there in one datagram. */
+  /** Maximum packet size that fits one datagram on the path. */
   size_t packetBytes;
-  /** Messages count as failed when nothing has come through for so long, in nanoseconds. */
+  /** Messages fail after this many nanoseconds without progress. */
   uint64_t failAfter;
 };
 
 /**
- * Messages between this program and another one, both ways, over packets that are lost, repeated and reordered. Pure: it is given the time,
- * in nanoseconds, and packets.
+ * Reliable messaging with one peer in both directions, over packets that may be lost, duplicated and reordered. Pure: the caller
+ * supplies packets and the time in nanoseconds.
  *
- * Call `Flush` after messages were added, `Settle` when all packets there are have been received and what the program answered has been added,
- * and `Tick` at the time that `Due` says.
+ * Call `Flush` after adding messages, `Settle` after all pending packets have been received and the program's replies added, and
+ * `Tick` at the time that `Due` returns.
  */
 class Peer {
  public:
-  Peer(const PeerOptions& options, Outlet* outlet, uint64_t now);
+  Peer(const PeerOptions& options, PeerSink* sink, uint64_t now);
 
-  /** False if there is no room for it now; `WasFull` says when to try again. */
+  /** Returns false if the buffer is full; `HasRoomAgain` shows when to retry. */
   bool Send(uint64_t tag, const uint8_t* bytes, size_t length, uint64_t now);
   void Flush(uint64_t now);
 
   void Receive(const uint8_t* packet, size_t bytes, uint64_t now);
   void Settle(uint64_t now);
-  /** Whether the program is behind with reading: then the other side holds back what is not under way. True if that is new. */
+  /** Closes the receive window while the program is behind with reading. Returns true if the state changed. */
   bool HoldBack(bool isBehind);
 
   uint64_t Due() const;
   void Tick(uint64_t now);
 
-  /** All messages that were not delivered fail, and the next ones begin anew. */
+  /** Fails all undelivered messages. Later ones start a new stream. */
   void GiveUp();
 
-  /** Tells the other side what has arrived, for the last time. */
+  /** Sends a final acknowledgement. */
   void Close();
 
-  /** Whether there is room again after `Send` had none. True once. */
+  /** Returns true once when there is room again after `Send` has failed. */
   bool HasRoomAgain();
   /** Has messages that are neither delivered nor failed. */
   bool IsWaiting() const { return !outgoing_.empty(); }
@@ -76,30 +76,30 @@ class Peer {
   uint64_t FailsAt() const;
 
   const PeerOptions options_;
-  Outlet* const outlet_;
+  PeerSink* const sink_;
   Outgoing outgoing_;
   Incoming incoming_;
   uint32_t epoch_ = 1;
-  /** Since when nothing has come through, while there is something to deliver. */
+  /** Time of the last progress while messages are undelivered. */
   uint64_t waitsSince_ = 0;
   bool wasFull_ = false;
   bool holdsBack_ = false;
 
-  /** Packets that the other side waits to hear of, and whether it has to hear at once. */
-  uint32_t owed_ = 0;
+  /** Unacknowledged packets, and whether the acknowledgement must leave at once. */
+  uint32_t unacked_ = 0;
   bool isUrgent_ = false;
-  /** Messages go to and fro: the word that one has arrived travels with the answer. */
+  /** Traffic is request/reply, so acknowledgements are piggybacked on the replies. */
   bool answers_ = false;
   uint64_t settleBy_ = UINT64_MAX;
 
-  uint16_t question_ = 0;
-  uint16_t heardQuestion_ = 0;
+  uint16_t probe_ = 0;
+  uint16_t lastPeerProbe_ = 0;
   bool isAsking_ = false;
-  /** Until the other side has answered once. */
-  bool greets_ = true;
+  /** True until the peer's first answer. */
+  bool isHandshaking_ = true;
   uint64_t askAt_;
   uint64_t askEvery_;
-  /** Questions since the last answer. */
+  /** Probes since the last answer. */
   uint32_t asked_ = 0;
   /** A packet without content. */
   uint8_t bare_[sizeof(Header)];

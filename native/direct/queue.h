@@ -6,7 +6,7 @@
 
 namespace chorale::direct {
 
-/** First in, first out, in memory that is kept: once it is as long as it gets, nothing is allocated. */
+/** A FIFO ring buffer that keeps its memory, and so stops allocating once it has reached its peak size. */
 template <typename T>
 class Queue {
  public:

@@ -13,20 +13,20 @@ namespace chorale::direct {
 namespace {
 
 constexpr size_t kBatch = 16;
-constexpr size_t kPassesMost = 16;
-/** A burst is as long as a datagram can be. */
-constexpr size_t kBurstMost = 65000;
-constexpr size_t kSegmentsMost = 64;
+constexpr size_t kMaxPasses = 16;
+/** A GSO burst must fit one UDP datagram. */
+constexpr size_t kMaxBurst = 65000;
+constexpr size_t kMaxSegments = 64;
 constexpr int kBufferBytes = 4 << 20;
-/** The kernel makes a tick of its clock of it, which is 1 to 10 ms. */
-constexpr timeval kAwaitMost = {0, 1000};
+/** The kernel rounds this up to one clock tick, which is 1 to 10 ms. */
+constexpr timeval kMaxAwait = {0, 1000};
 constexpr int kIpv4Bytes = 28;
 constexpr int kIpv6Bytes = 48;
-constexpr int kUsualMtu = 1500;
+constexpr int kDefaultMtu = 1500;
 
 void SetOption(int fd, int level, int name, int value) { setsockopt(fd, level, name, &value, sizeof(value)); }
 
-/** Bytes of each datagram of a burst but the last. */
+/** The GRO segment size: the length of every datagram of a burst but the last. */
 size_t SegmentOf(const mmsghdr& message) {
   for (cmsghdr* control = CMSG_FIRSTHDR(&message.msg_hdr); control != nullptr;
        control = CMSG_NXTHDR(const_cast<msghdr*>(&message.msg_hdr), control)) {
@@ -40,7 +40,7 @@ size_t SegmentOf(const mmsghdr& message) {
 
 }  // namespace
 
-/** Where datagrams are read to. The pages of a burst are touched when the first one comes. */
+/** Receive buffers. Their pages are touched only when a burst needs them. */
 struct Sockets::Reading {
   Reading() : bytes(new uint8_t[kBatch * 65536]) {
     for (size_t i = 0; i < kBatch; i++) {
@@ -64,7 +64,7 @@ struct Sockets::Reading {
   alignas(cmsghdr) char control[kBatch][CMSG_SPACE(sizeof(int))];
 };
 
-Sockets::Sockets() : reading_(std::make_shared<Reading>()), awaited_(std::make_shared<Reading>()) { waiting_.reserve(kWaitingMost); }
+Sockets::Sockets() : reading_(std::make_shared<Reading>()), awaited_(std::make_shared<Reading>()) { waiting_.reserve(kMaxWaiting); }
 
 bool Sockets::Open(const std::vector<Address>& addresses, uint16_t port, std::string* error) {
   for (const Address& address : addresses) {
@@ -81,8 +81,8 @@ bool Sockets::Open(const std::vector<Address>& addresses, uint16_t port, std::st
     SetOption(socket->fd, SOL_SOCKET, SO_RCVBUFFORCE, kBufferBytes);
     SetOption(socket->fd, SOL_SOCKET, SO_SNDBUF, kBufferBytes);
     SetOption(socket->fd, SOL_UDP, UDP_GRO, 1);
-    setsockopt(socket->fd, SOL_SOCKET, SO_RCVTIMEO, &kAwaitMost, sizeof(kAwaitMost));
-    // A way that bears less than the interface says gets fragments, not silence.
+    setsockopt(socket->fd, SOL_SOCKET, SO_RCVTIMEO, &kMaxAwait, sizeof(kMaxAwait));
+    // Allows IP fragmentation, so that a path MTU below the interface's does not drop packets.
     if (address.family() == AF_INET) SetOption(socket->fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT);
     sockets_.push_back(std::move(socket));
   }
@@ -98,7 +98,7 @@ bool Sockets::Receive(Receiver* receiver) {
   bool any = false;
   for (size_t link = 0; link < sockets_.size(); link++) {
     int arrived = static_cast<int>(kBatch);
-    for (size_t pass = 0; pass < kPassesMost && arrived == static_cast<int>(kBatch); pass++) {
+    for (size_t pass = 0; pass < kMaxPasses && arrived == static_cast<int>(kBatch); pass++) {
       arrived = Read(*sockets_[link]);
       Deliver(reading_.get(), link, arrived, receiver);
       any = any || arrived > 0;
@@ -130,8 +130,8 @@ void Sockets::TakeAwaited(Receiver* receiver) { Deliver(awaited_.get(), 0, 1, re
 void Sockets::Discard() {
   for (const auto& socket : sockets_) {
     int arrived = static_cast<int>(kBatch);
-    // More than a buffer holds: it may fill again for ever.
-    for (size_t pass = 0; pass < 64 * kPassesMost && arrived > 0; pass++) {
+    // Bounded, because a flood could refill the buffer forever.
+    for (size_t pass = 0; pass < 64 * kMaxPasses && arrived > 0; pass++) {
       arrived = Read(*socket);
       for (int i = 0; i < arrived; i++) reading_->Prepare(static_cast<size_t>(i));
     }
@@ -140,7 +140,7 @@ void Sockets::Discard() {
 
 void Sockets::Queue(size_t link, const Address& to, const uint8_t* bytes, size_t length) {
   waiting_.push_back({link, &to, {const_cast<uint8_t*>(bytes), length}});
-  if (waiting_.size() == kWaitingMost) Send();
+  if (waiting_.size() == kMaxWaiting) Send();
 }
 
 void Sockets::Send() {
@@ -152,12 +152,12 @@ void Sockets::Send() {
   waiting_.clear();
 }
 
-/** How many of those that wait can leave as one burst: to one place and equally long, but for the last, which may be shorter. */
+/** The number of queued datagrams that can leave as one GSO burst: same destination and length, except for a shorter last one. */
 size_t Sockets::RunFrom(size_t first) const {
   const Waiting& one = waiting_[first];
-  const size_t most = std::min(kSegmentsMost, kBurstMost / one.part.iov_len);
+  const size_t limit = std::min(kMaxSegments, kMaxBurst / one.part.iov_len);
   size_t count = 1;
-  for (; count < most && first + count < waiting_.size(); count++) {
+  for (; count < limit && first + count < waiting_.size(); count++) {
     const Waiting& next = waiting_[first + count];
     if (next.link != one.link || next.to != one.to || next.part.iov_len > one.part.iov_len) break;
     if (next.part.iov_len < one.part.iov_len) return count + 1;
@@ -168,12 +168,12 @@ size_t Sockets::RunFrom(size_t first) const {
 void Sockets::SendRun(size_t first, size_t count) {
   const Waiting& one = waiting_[first];
   Socket& socket = *sockets_[one.link];
-  // What cannot leave now is lost, and leaves again.
+  // A packet that cannot be sent now is dropped, and retransmitted later.
   if (count == 1) {
     (void)!sendto(socket.fd, one.part.iov_base, one.part.iov_len, MSG_DONTWAIT | MSG_NOSIGNAL, &one.to->base, one.to->length);
     return;
   }
-  iovec parts[kSegmentsMost];
+  iovec parts[kMaxSegments];
   for (size_t i = 0; i < count; i++) parts[i] = waiting_[first + i].part;
   alignas(cmsghdr) char control[CMSG_SPACE(sizeof(uint16_t))] = {};
   msghdr message = {};
@@ -190,12 +190,12 @@ void Sockets::SendRun(size_t first, size_t count) {
   const uint16_t bytes = static_cast<uint16_t>(one.part.iov_len);
   std::memcpy(CMSG_DATA(segment), &bytes, sizeof(bytes));
   if (sendmsg(socket.fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0 || errno == EAGAIN || errno == ENOBUFS) return;
-  // An interface that cannot, or one whose MTU has become smaller.
+  // The interface does not support GSO, or its MTU has shrunk.
   socket.sendsBursts = errno != EIO && errno != EINVAL;
   for (size_t i = first; i < first + count; i++) SendRun(i, 1);
 }
 
-size_t DatagramMost(const Address& from, const Address& to) {
+size_t MaxDatagramBytes(const Address& from, const Address& to) {
   const OwnedFd fd(socket(to.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
   const bool v4 = to.family() == AF_INET;
   int mtu = 0;
@@ -204,7 +204,7 @@ size_t DatagramMost(const Address& from, const Address& to) {
   (v4 ? local.v4.sin_port : local.v6.sin6_port) = 0;
   const bool known = bind(fd, &local.base, local.length) == 0 && connect(fd, &to.base, to.length) == 0 &&
                      getsockopt(fd, v4 ? static_cast<int>(IPPROTO_IP) : static_cast<int>(IPPROTO_IPV6), v4 ? IP_MTU : IPV6_MTU, &mtu, &length) == 0;
-  return static_cast<size_t>((known && mtu >= 576 ? mtu : kUsualMtu) - (v4 ? kIpv4Bytes : kIpv6Bytes));
+  return static_cast<size_t>((known && mtu >= 576 ? mtu : kDefaultMtu) - (v4 ? kIpv4Bytes : kIpv6Bytes));
 }
 
 }  // namespace chorale::direct

@@ -13,37 +13,40 @@
 
 namespace chorale::direct {
 
-/** Who is told of datagrams. */
+/** Receives datagrams from Sockets. */
 class Receiver {
  public:
   virtual ~Receiver() = default;
   virtual void Received(size_t link, const Address& from, const uint8_t* bytes, size_t length) = 0;
 };
 
-/** UDP sockets, one on each of this node's addresses. Bursts to one place leave, and come, in one piece where the kernel can. */
+/** One UDP socket for each of this node's addresses. Bursts use GSO and GRO where the kernel supports them. */
 class Sockets {
  public:
-  /** So many datagrams wait at the most. */
-  static constexpr size_t kWaitingMost = 256;
+  /** Maximum number of queued datagrams. */
+  static constexpr size_t kMaxWaiting = 256;
 
   Sockets();
 
-  /** A system error's text in `error` if it fails. `port` 0: any free one. */
+  /** Sets `error` on failure. A `port` of 0 selects any free port. */
   bool Open(const std::vector<Address>& addresses, uint16_t port, std::string* error);
   size_t count() const { return sockets_.size(); }
   int fd(size_t link) const { return sockets_[link]->fd; }
-  /** With its port. */
+  /** The bound address, including the port. */
   const Address& address(size_t link) const { return sockets_[link]->bound; }
 
-  /** Reads what there is, but no flood for ever. False if there was nothing. */
+  /** Reads a bounded number of pending datagrams. Returns false if there was none. */
   bool Receive(Receiver* receiver);
-  /** Sleeps until a datagram comes on the only socket, some milliseconds at the most. Then `TakeAwaited` gives it; another thread may read meanwhile. */
+  /**
+   * Blocks on the only socket for a few milliseconds at most; `TakeAwaited` then delivers the datagram. Another thread may read
+   * meanwhile.
+   */
   bool Await();
   void TakeAwaited(Receiver* receiver);
-  /** Throws away what there is. */
+  /** Discards all pending datagrams. */
   void Discard();
 
-  /** Its bytes stay where they are until `Send`, which may come by itself. */
+  /** The bytes must stay valid until `Send`, which is also called when the queue is full. */
   void Queue(size_t link, const Address& to, const uint8_t* bytes, size_t length);
   void Send();
 
@@ -71,7 +74,7 @@ class Sockets {
   std::vector<Waiting> waiting_;
 };
 
-/** Longest datagram that goes from one address to the other without being cut on its way, as far as this machine knows. */
-size_t DatagramMost(const Address& from, const Address& to);
+/** The largest UDP payload that avoids IP fragmentation between two addresses, by this machine's path MTU. */
+size_t MaxDatagramBytes(const Address& from, const Address& to);
 
 }  // namespace chorale::direct

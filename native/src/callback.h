@@ -4,7 +4,7 @@
 
 namespace chorale {
 
-/** Calls `function(argument)` from the event loop. What it throws ends up where Node.js has what nobody caught. */
+/** Calls `function(argument)` from the event loop. An exception becomes an uncaught exception of Node.js. */
 void CallBack(Napi::Env env, Napi::Object self, const Napi::FunctionReference& function, int32_t argument);
 
 }  // namespace chorale

@@ -5,8 +5,8 @@
 namespace chorale {
 
 /**
- * `Method` as JavaScript calls it, with one number, and no result. It goes without node-addon-api's wrappers, which cost more than the call
- * itself: for what is called with each batch.
+ * Exposes `Method` to JavaScript with one numeric argument and no result. For per-batch calls: it bypasses node-addon-api's wrappers,
+ * which cost more than the call itself.
  */
 template <typename Object, void (Object::*Method)(uint32_t)>
 napi_value CallWithCount(napi_env env, napi_callback_info info) {
@@ -24,7 +24,7 @@ napi_value CallWithCount(napi_env env, napi_callback_info info) {
   return nullptr;
 }
 
-/** Its entry in the definition of a class. */
+/** The property descriptor for such a method. */
 template <typename Object, void (Object::*Method)(uint32_t)>
 napi_property_descriptor CountMethod(const char* name) {
   return {name, nullptr, CallWithCount<Object, Method>, nullptr, nullptr, nullptr, napi_default, nullptr};

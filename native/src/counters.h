@@ -2,7 +2,7 @@
 
 namespace chorale {
 
-/** Places in the shared array of counters; kCounterNames has their names in the same order. */
+/** Indexes into the shared counter array; kCounterNames has their names in the same order. */
 enum Counter {
   kReceivedDatagrams,
   kReceivedBytes,
@@ -13,7 +13,7 @@ enum Counter {
   kReceiveEmpty,
   kReceiveDiscarded,
   kReceiveErrors,
-  kReceiveNotOpened,
+  kReceiveNotDecrypted,
   kReceiveRepeated,
   kRefusals,
   kPolls,

@@ -4,7 +4,7 @@
 
 namespace chorale {
 
-/** A file descriptor that is closed with whoever has it, also if that one's constructor throws. -1: none. */
+/** A file descriptor that is closed with its owner, even if the owner's constructor throws. -1: none. */
 class OwnedFd {
  public:
   explicit OwnedFd(int fd = -1) : fd_(fd) {}
@@ -13,7 +13,7 @@ class OwnedFd {
   OwnedFd& operator=(const OwnedFd&) = delete;
 
   operator int() const { return fd_; }
-  /** Closes the one it has and takes another. */
+  /** Closes the current descriptor and takes ownership of another. */
   void Reset(int fd = -1) {
     if (fd_ >= 0) close(fd_);
     fd_ = fd;

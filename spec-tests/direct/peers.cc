@@ -33,7 +33,7 @@ constexpr uint64_t kDone = 6000 * kMillisecond;
 /** What is sent from here on gets through. */
 constexpr uint64_t kSound = 5200 * kMillisecond;
 /** Longest that the network keeps a packet: less than kQuiet - kStale. */
-constexpr uint64_t kDelayMost = 40 * kMillisecond;
+constexpr uint64_t kMaxDelay = 40 * kMillisecond;
 
 struct Broken : std::string {
   using std::string::string;
@@ -45,7 +45,7 @@ void Check(bool holds, const char* promise) {
 struct Run;
 
 /** One program's end of the way to another one. */
-struct End : Outlet {
+struct End : PeerSink {
   Run* run;
   int from, to;
   std::unique_ptr<Peer> peer;
@@ -53,13 +53,13 @@ struct End : Outlet {
   /** By tag, which counts from 1 in the life of an end: when it was sent, when told; and what has come. */
   std::vector<uint64_t> sent{0}, toldAt{0};
   std::vector<bool> failed{false};
-  uint64_t told = 0, got = 0;
+  uint64_t occurred = 0, got = 0;
   std::vector<uint8_t> message;
   bool isIn = false;
 
   void Transmit(const uint8_t* packet, size_t bytes) override;
-  void Silent() override {}
-  void Arrived(const uint8_t* piece, size_t bytes, uint16_t flags) override;
+  void TimedOut() override {}
+  void Arrived(const uint8_t* fragment, size_t bytes, uint16_t flags) override;
   void Tell(uint64_t tag, bool isFailed);
   void Delivered(uint64_t tag) override;
   void Failed(uint64_t tag) override { Tell(tag, true); }
@@ -77,13 +77,13 @@ struct Run {
     for (auto& one : incarnation) one = random();
     for (int a = 0; a < kPrograms; a++)
       for (int b = 0; b < kPrograms; b++)
-        if (a != b) Meet(a, b);
+        if (a != b) AddPeer(a, b);
   }
 
   double Chance() { return std::uniform_real_distribution<>(0, 1)(random); }
-  uint64_t Below(uint64_t most) { return random() % most; }
+  uint64_t Below(uint64_t limit) { return random() % limit; }
 
-  void Meet(int a, int b) {
+  void AddPeer(int a, int b) {
     auto end = std::make_unique<End>();
     end->run = this;
     end->from = a;
@@ -93,7 +93,7 @@ struct Run {
     // What the former life is still told counts, what it receives does not.
     if (ends[a][b]) {
       ends[a][b]->peer->GiveUp();
-      Check(ends[a][b]->told + 1 == ends[a][b]->sent.size(), "each message is told");
+      Check(ends[a][b]->occurred + 1 == ends[a][b]->sent.size(), "each message is told");
       former.push_back(std::move(ends[a][b]));
     }
     ends[a][b] = std::move(end);
@@ -104,8 +104,8 @@ struct Run {
     incarnation[program] = random();
     for (int other = 0; other < kPrograms; other++) {
       if (other == program) continue;
-      Meet(program, other);
-      Meet(other, program);
+      AddPeer(program, other);
+      AddPeer(other, program);
     }
   }
 
@@ -135,8 +135,8 @@ struct Run {
     const double what = Chance();
     if (what < 0.94 || now >= kHealed) {
       const uint64_t count = Chance() < 0.01 ? 100 : 1 + Below(4);
-      const size_t most = Chance() < 0.03 ? kMessageMost : 600;
-      for (uint64_t i = 0; i < count && stopped[from] <= now; i++) Send(from, to, Below(most + 1));
+      const size_t limit = Chance() < 0.03 ? kMaxMessage : 600;
+      for (uint64_t i = 0; i < count && stopped[from] <= now; i++) Send(from, to, Below(limit + 1));
       if (stopped[from] <= now) ends[from][to]->peer->Flush(now);
     } else if (what < 0.942) {
       Restart(from);
@@ -149,14 +149,14 @@ struct Run {
     } else if (what < 0.975) {
       twice = Chance() < 0.5 ? 0 : Chance() * 0.3;
     } else if (what < 0.985) {
-      delay = Chance() < 0.7 ? kMillisecond / 10 : Below(kDelayMost);
+      delay = Chance() < 0.7 ? kMillisecond / 10 : Below(kMaxDelay);
     } else {
       ends[from][to]->peer->HoldBack(Chance() < 0.3);
     }
   }
 
   /** All that happens at one program now: what has come, or what is due. */
-  void Look(int program) {
+  void AdaptivePoll(int program) {
     auto& inbox = waiting[program];
     if (now - looked[program] > kStale) inbox.clear();
     looked[program] = now;
@@ -191,13 +191,13 @@ struct Run {
       }
       for (; !network.empty() && network.top().at <= now; network.pop()) waiting[network.top().to].push_back(network.top());
       for (int program = 0; program < kPrograms; program++)
-        if (stopped[program] <= now) Look(program);
+        if (stopped[program] <= now) AdaptivePoll(program);
       packets = 0;
     }
     for (auto& row : ends)
       for (auto& end : row) {
         if (!end) continue;
-        Check(end->told + 1 == end->sent.size(), "each message is told");
+        Check(end->occurred + 1 == end->sent.size(), "each message is told");
         Check(end->peer->Due() == UINT64_MAX, "who has nothing to send is silent");
       }
   }
@@ -225,11 +225,11 @@ void End::Transmit(const uint8_t* packet, size_t bytes) {
       run->network.push({run->now + 5000 + run->Below(run->delay + 1), from, to, {packet, packet + bytes}});
 }
 
-void End::Arrived(const uint8_t* piece, size_t bytes, uint16_t flags) {
+void End::Arrived(const uint8_t* fragment, size_t bytes, uint16_t flags) {
   if ((flags & kFirst) != 0) message.clear();
   Check(isIn || (flags & kFirst) != 0, "messages come whole");
   isIn = (flags & kLast) == 0;
-  message.insert(message.end(), piece, piece + bytes);
+  message.insert(message.end(), fragment, fragment + bytes);
   if (isIn) return;
   // Which one it is: the next that was sent and can be it.
   const End& sender = *run->ends[to][from];
@@ -248,9 +248,9 @@ void End::Arrived(const uint8_t* piece, size_t bytes, uint16_t flags) {
 }
 
 void End::Tell(uint64_t tag, bool isFailed) {
-  Check(tag == told + 1, "messages are told once, in order");
+  Check(tag == occurred + 1, "messages are told once, in order");
   Check(!isFailed || sent[tag] < kSound, "what nobody hinders gets through");
-  told = tag;
+  occurred = tag;
   toldAt[tag] = run->now;
   failed[tag] = isFailed;
   (isFailed ? run->failures : run->delivered)++;

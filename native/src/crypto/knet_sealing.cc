@@ -9,9 +9,9 @@ namespace chorale {
 namespace {
 
 constexpr size_t kBlock = 16;
-constexpr size_t kDigestMost = 64;
-/** Initial vectors drawn at once: one by one they cost nearly as much as the encryption. */
-constexpr size_t kVectors = 64;
+constexpr size_t kMaxDigest = 64;
+/** IVs are generated in batches: one at a time they cost nearly as much as the encryption. */
+constexpr size_t kIvBatch = 64;
 
 struct Cipher {
   const char* name;
@@ -42,15 +42,15 @@ const Entry* FindByName(const Entry (&entries)[count], const std::string& name) 
 }
 
 bool SameBytes(const uint8_t* a, const uint8_t* b, size_t bytes) {
-  // Takes the same time wherever they differ.
+  // Constant-time comparison.
   volatile uint8_t difference = 0;
   for (size_t i = 0; i < bytes; i++) difference = difference | (a[i] ^ b[i]);
   return difference == 0;
 }
 
-class KnetSealing : public Sealing {
+class KnetCipher : public PacketCipher {
  public:
-  KnetSealing(const OpenSsl& ssl, const Cipher& cipher, const Hash& hash, const SealingOptions& options)
+  KnetCipher(const OpenSsl& ssl, const Cipher& cipher, const Hash& hash, const CipherOptions& options)
       : ssl_(ssl), encrypts_(cipher.fetched != nullptr), digest_(hash.bytes) {
     if (encrypts_) {
       void* fetched = ssl.EVP_CIPHER_fetch(nullptr, cipher.fetched, nullptr);
@@ -71,8 +71,8 @@ class KnetSealing : public Sealing {
     }
   }
 
-  ~KnetSealing() override {
-    // They wipe the keys.
+  ~KnetCipher() override {
+    // These calls wipe the keys.
     ssl_.EVP_CIPHER_CTX_free(encryption_);
     ssl_.EVP_CIPHER_CTX_free(decryption_);
     ssl_.EVP_MAC_CTX_free(authentication_);
@@ -82,28 +82,28 @@ class KnetSealing : public Sealing {
 
   size_t Overhead() const override { return (encrypts_ ? 2 * kBlock : 0) + digest_; }
 
-  size_t Seal(const iovec* parts, size_t count, uint8_t* out) override {
-    const size_t bytes = encrypts_ ? Encrypt(parts, count, out) : Copy(parts, count, out);
+  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) override {
+    const size_t bytes = encrypts_ ? EncryptCbc(parts, count, out) : Copy(parts, count, out);
     if (bytes == 0 || digest_ == 0) return bytes;
     return Authenticate(out, bytes, out + bytes) ? bytes + digest_ : 0;
   }
 
-  int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply*) override {
+  int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply*) override {
     if (bytes <= digest_) return kForeign;
     bytes -= digest_;
-    uint8_t digest[kDigestMost];
+    uint8_t digest[kMaxDigest];
     if (digest_ > 0 && (!Authenticate(in, bytes, digest) || !SameBytes(digest, in + bytes, digest_))) return kForeign;
     if (!encrypts_) {
       std::copy_n(in, bytes, out);
       return static_cast<int>(bytes);
     }
     if (bytes < 2 * kBlock || bytes % kBlock != 0) return kForeign;
-    int opened = 0;
+    int decrypted = 0;
     int rest = 0;
     const bool isWhole = ssl_.EVP_DecryptInit_ex(decryption_, nullptr, nullptr, nullptr, in) == 1 &&
-                         ssl_.EVP_DecryptUpdate(decryption_, out, &opened, in + kBlock, static_cast<int>(bytes - kBlock)) == 1 &&
-                         ssl_.EVP_DecryptFinal_ex(decryption_, out + opened, &rest) == 1;
-    return isWhole ? opened + rest : kForeign;
+                         ssl_.EVP_DecryptUpdate(decryption_, out, &decrypted, in + kBlock, static_cast<int>(bytes - kBlock)) == 1 &&
+                         ssl_.EVP_DecryptFinal_ex(decryption_, out + decrypted, &rest) == 1;
+    return isWhole ? decrypted + rest : kForeign;
   }
 
  private:
@@ -113,8 +113,8 @@ class KnetSealing : public Sealing {
     return static_cast<size_t>(end - out);
   }
 
-  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) {
-    if (!NextVector(out)) return 0;
+  size_t EncryptCbc(const iovec* parts, size_t count, uint8_t* out) {
+    if (!NextIv(out)) return 0;
     size_t at = kBlock;
     if (ssl_.EVP_EncryptInit_ex(encryption_, nullptr, nullptr, nullptr, out) != 1) return 0;
     int written = 0;
@@ -127,21 +127,21 @@ class KnetSealing : public Sealing {
     return at + static_cast<size_t>(written);
   }
 
-  bool NextVector(uint8_t* out) {
-    if (nextVector_ == kVectors) {
-      if (ssl_.RAND_bytes(vectors_.data(), vectors_.size()) != 1) return false;
-      nextVector_ = 0;
+  bool NextIv(uint8_t* out) {
+    if (nextIv_ == kIvBatch) {
+      if (ssl_.RAND_bytes(ivs_.data(), ivs_.size()) != 1) return false;
+      nextIv_ = 0;
     }
-    std::copy_n(vectors_.data() + kBlock * nextVector_++, kBlock, out);
+    std::copy_n(ivs_.data() + kBlock * nextIv_++, kBlock, out);
     return true;
   }
 
   bool Authenticate(const uint8_t* data, size_t bytes, uint8_t* out) {
     size_t written = 0;
-    // Without a key it begins anew with the last one.
+    // A null key restarts the MAC with the previous key.
     return ssl_.EVP_MAC_init(authentication_, nullptr, 0, nullptr) == 1 &&
            ssl_.EVP_MAC_update(authentication_, data, bytes) == 1 &&
-           ssl_.EVP_MAC_final(authentication_, out, &written, kDigestMost) == 1 && written == digest_;
+           ssl_.EVP_MAC_final(authentication_, out, &written, kMaxDigest) == 1 && written == digest_;
   }
 
   const OpenSsl& ssl_;
@@ -151,13 +151,13 @@ class KnetSealing : public Sealing {
   void* encryption_ = nullptr;
   void* decryption_ = nullptr;
   void* authentication_ = nullptr;
-  std::array<uint8_t, kBlock * kVectors> vectors_;
-  size_t nextVector_ = kVectors;
+  std::array<uint8_t, kBlock * kIvBatch> ivs_;
+  size_t nextIv_ = kIvBatch;
 };
 
 }  // namespace
 
-std::unique_ptr<Sealing> MakeKnetSealing(const SealingOptions& options, std::string* error) {
+std::unique_ptr<PacketCipher> MakeKnetCipher(const CipherOptions& options, std::string* error) {
   const Cipher* cipher = FindByName(kCiphers, options.cipher);
   const Hash* hash = FindByName(kHashes, options.hash);
   const OpenSsl* ssl = OpenSsl::Find();
@@ -168,8 +168,8 @@ std::unique_ptr<Sealing> MakeKnetSealing(const SealingOptions& options, std::str
   } else if (ssl == nullptr) {
     *error = kNoOpenSsl;
   } else {
-    auto sealing = std::make_unique<KnetSealing>(*ssl, *cipher, *hash, options);
-    if (sealing->usable()) return sealing;
+    auto packetCipher = std::make_unique<KnetCipher>(*ssl, *cipher, *hash, options);
+    if (packetCipher->usable()) return packetCipher;
     *error = "OpenSSL has no " + options.cipher + " with " + options.hash + " here; it may be in a mode that forbids them.";
   }
   return nullptr;

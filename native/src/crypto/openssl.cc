@@ -6,7 +6,7 @@ namespace chorale {
 
 namespace {
 
-/** Whether `library` has them all. */
+/** Returns true if `library` has all required functions. */
 bool Load(void* library, OpenSsl* out) {
   bool complete = true;
   const auto find = [&](auto* function, const char* name) {

@@ -5,7 +5,7 @@
 
 namespace chorale {
 
-/** One entry of the lists that OpenSSL 3 takes parameters in (OSSL_PARAM). */
+/** OpenSSL 3's OSSL_PARAM. */
 struct OpenSslParameter {
   const char* key;
   unsigned type;
@@ -16,8 +16,8 @@ struct OpenSslParameter {
 constexpr unsigned kUtf8String = 4;
 
 /**
- * The functions of OpenSSL 3 that sealing needs, by their names there. They are looked up in the running program: Node.js exports
- * those that it was built with. One that hides them, or has another library, leaves the system's libcrypto.
+ * The OpenSSL 3 functions that packet encryption needs. They are resolved in the running program, because Node.js exports its own
+ * copy. The system's libcrypto is the fallback.
  */
 struct OpenSsl {
   void* (*EVP_CIPHER_fetch)(void* library, const char* name, const char* properties);
@@ -40,7 +40,7 @@ struct OpenSsl {
   int (*EVP_MAC_final)(void* context, uint8_t* out, size_t* written, size_t room);
   int (*RAND_bytes)(uint8_t* out, int bytes);
 
-  /** Null if there is none. */
+  /** Returns null if OpenSSL 3 is unavailable. */
   static const OpenSsl* Find();
 };
 

@@ -16,23 +16,23 @@ namespace chorale {
  */
 class Keys {
  public:
-  static constexpr size_t kPlaces = 8;
+  static constexpr size_t kSlots = 8;
 
-  /** Whether packets are as they are on the wire: nothing is sealed, and nothing needs to be opened. */
+  /** Whether no key is loaded, so that packets are neither encrypted nor decrypted. */
   bool none() const { return loaded_ == 0; }
   size_t Overhead() const { return sending_ == nullptr ? 0 : sending_->standard->Overhead(); }
   bool HasLegacyForm() const { return sending_ != nullptr && sending_->legacy != nullptr; }
   /** `legacy` requires HasLegacyForm(). */
-  size_t Seal(const iovec* parts, size_t count, uint8_t* out, bool legacy = false);
-  /** The packet's length, or an Opening. */
-  int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form = nullptr);
+  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out, bool legacy = false);
+  /** Returns the plaintext length, or a DecryptResult. */
+  int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form = nullptr);
 
-  /** Without `standard` the place is emptied. */
-  void Set(size_t place, std::unique_ptr<Sealing> standard, std::unique_ptr<Sealing> legacy);
-  /** `place`: kPlaces for none. */
-  void SendWith(size_t place) { sending_ = place < kPlaces && places_[place].standard ? &places_[place] : nullptr; }
+  /** A null `standard` clears the slot. */
+  void Set(size_t slot, std::unique_ptr<PacketCipher> standard, std::unique_ptr<PacketCipher> legacy);
+  /** A `slot` of kSlots selects cleartext. */
+  void SendWith(size_t slot) { sending_ = slot < kSlots && slots_[slot].standard ? &slots_[slot] : nullptr; }
   void AcceptClear(bool accept) { acceptsClear_ = accept; }
-  /** A bit for each place whose key, while it was not the one for sending, has decrypted a packet since the last call. */
+  /** A bit for each slot whose key has decrypted a packet since the last call while it was not the sending key. */
   uint32_t TakeSeen() { return std::exchange(seen_, 0); }
   /** Sessions are renewed when the wall clock has moved by more than this between two packets; 0: never. */
   void SetMaxGap(int64_t milliseconds) { maxGapMs_ = milliseconds; }
@@ -40,17 +40,17 @@ class Keys {
   const std::shared_ptr<SaltSupport>& saltSupport() const { return saltSupport_; }
 
  private:
-  struct Place {
-    std::unique_ptr<Sealing> standard;
-    std::unique_ptr<Sealing> legacy;
-    int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form);
+  struct Slot {
+    std::unique_ptr<PacketCipher> standard;
+    std::unique_ptr<PacketCipher> legacy;
+    int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form);
   };
 
   void RenewAfterGap();
 
-  std::array<Place, kPlaces> places_;
-  Place* sending_ = nullptr;
-  /** A bit for each place that has a key. */
+  std::array<Slot, kSlots> slots_;
+  Slot* sending_ = nullptr;
+  /** A bit for each slot that has a key. */
   uint32_t loaded_ = 0;
   uint32_t seen_ = 0;
   int64_t maxGapMs_ = 0;
@@ -60,10 +60,10 @@ class Keys {
 };
 
 /** The JavaScript side of keys: NativeSealer in core/platform/native.ts. */
-class SealerObject : public Napi::ObjectWrap<SealerObject> {
+class KeysObject : public Napi::ObjectWrap<KeysObject> {
  public:
   static void Define(Napi::Env env, Napi::Object exports);
-  explicit SealerObject(const Napi::CallbackInfo& info);
+  explicit KeysObject(const Napi::CallbackInfo& info);
   /** The keys behind a JavaScript value; throws a TypeError if there are none. */
   static std::shared_ptr<Keys> From(Napi::Value value);
 
@@ -75,8 +75,8 @@ class SealerObject : public Napi::ObjectWrap<SealerObject> {
   Napi::Value TakeSeen(const Napi::CallbackInfo& info);
   void SetMaxGap(const Napi::CallbackInfo& info);
   Napi::Value TakeRenewals(const Napi::CallbackInfo& info);
-  Napi::Value Seal(const Napi::CallbackInfo& info);
-  Napi::Value Open(const Napi::CallbackInfo& info);
+  Napi::Value Encrypt(const Napi::CallbackInfo& info);
+  Napi::Value Decrypt(const Napi::CallbackInfo& info);
 
   std::shared_ptr<Keys> keys_ = std::make_shared<Keys>();
 };

@@ -10,17 +10,17 @@
 
 namespace chorale {
 
-/** In place of a packet's length. */
-enum Opening : int {
-  /** Nobody with this key sealed it. */
+/** Returned in place of a packet length. */
+enum DecryptResult : int {
+  /** The packet was not encrypted with this key. */
   kForeign = -1,
-  /** It has come before. */
+  /** The packet is a replay. */
   kRepeated = -2,
-  /** It was for the encryption itself. */
+  /** The packet belongs to the session handshake, and there is nothing to deliver. */
   kNothing = -3,
 };
 
-/** What is to be sent back to who sent a packet; `bytes` is 0 for nothing. */
+/** A handshake packet to return to the sender; `bytes` is 0 if there is none. */
 struct Reply {
   uint8_t data[64];
   size_t bytes = 0;
@@ -32,16 +32,16 @@ enum class KeyForm { kSingle, kStandard, kLegacy };
 constexpr char kNoOpenSsl[] =
     "There is no OpenSSL 3 to encrypt with: use Node.js as nodejs.org has it, or install libcrypto.so.3.";
 
-/** Seals packets with one key, and opens them. */
-class Sealing {
+/** Encrypts and decrypts packets with one key. */
+class PacketCipher {
  public:
-  virtual ~Sealing() = default;
-  /** Bytes that a sealed packet has more than the packet, at the most. */
+  virtual ~PacketCipher() = default;
+  /** Maximum number of bytes that encryption adds to a packet. */
   virtual size_t Overhead() const = 0;
-  /** Writes the parts as one sealed packet. Returns its length; 0 if that failed. */
-  virtual size_t Seal(const iovec* parts, size_t count, uint8_t* out) = 0;
-  /** Writes the packet that was sealed; `out` has room for `bytes`. Returns its length, or an Opening. */
-  virtual int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) = 0;
+  /** Encrypts the parts as one packet. Returns its length, or 0 on failure. */
+  virtual size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) = 0;
+  /** Decrypts a packet; `out` has room for `bytes`. Returns the plaintext length, or a DecryptResult. */
+  virtual int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) = 0;
   /** Starts a new session, if the format has sessions: the counter of the current one may have been rolled back. */
   virtual void Renew() {}
   /** How many sessions were started after the first, since the last call. */
@@ -51,8 +51,8 @@ class Sealing {
 /** Whether the peers read nonces with a random part. */
 enum class SaltSupport { kUnknown, kAll, kNotAll };
 
-/** Names as totem.crypto_cipher and totem.crypto_hash have them. */
-struct SealingOptions {
+/** `cipher` and `hash` are values of totem.crypto_cipher and totem.crypto_hash. */
+struct CipherOptions {
   std::string cipher;
   std::string hash;
   const uint8_t* key;
@@ -61,13 +61,13 @@ struct SealingOptions {
   std::shared_ptr<SaltSupport> saltSupport = std::make_shared<SaltSupport>(SaltSupport::kUnknown);
 };
 
-/** Kronosnet's own format: AES-CBC, then HMAC over all of it. Null with `error` set if it cannot be. */
-std::unique_ptr<Sealing> MakeKnetSealing(const SealingOptions& options, std::string* error);
+/** Kronosnet's format: AES-CBC, then an HMAC over the result. Returns null and sets `error` on failure. */
+std::unique_ptr<PacketCipher> MakeKnetCipher(const CipherOptions& options, std::string* error);
 
 /**
- * Chorale's own format: an authenticated cipher with a key for each sender's life, and protection against packets that somebody has
- * recorded. Null without an error if the cipher is none of these.
+ * Chorale's own format: an AEAD cipher with a key per sender session, and replay protection. Returns null without an error for other
+ * cipher names.
  */
-std::unique_ptr<Sealing> MakeSessionSealing(const SealingOptions& options, std::string* error);
+std::unique_ptr<PacketCipher> MakeSessionCipher(const CipherOptions& options, std::string* error);
 
 }  // namespace chorale

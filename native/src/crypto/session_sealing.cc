@@ -15,36 +15,39 @@ namespace chorale {
 
 namespace {
 
-/** docs/internals/cryptography.md has the format: a session, a kind and a counter, in the clear; the packet; a tag over both. */
+/** The format (docs/internals/cryptography.md): session, kind and counter in cleartext, the encrypted packet, and a tag over both. */
 constexpr size_t kSession = 8;
 constexpr size_t kHeader = 16;
 constexpr size_t kTag = 16;
 constexpr size_t kKey = 32;
 constexpr size_t kNonce = 12;
-/** Questions and answers: a session, and what was drawn for the question. */
+/** Payload of a challenge or an answer: a session id and the challenge's random bytes. */
 constexpr size_t kProof = 16;
-/** A rollback report: a session, its highest counter so far, and a zero byte. It is a question that earlier versions ignore. */
+/**
+ * A rollback report: a session, its highest counter so far, and a zero byte. It has the kind of a challenge, and earlier versions
+ * ignore it.
+ */
 constexpr size_t kReport = kProof + 1;
 /** The bits between the kind and the counter are the salt: random, so that a restored snapshot does not repeat its nonces. */
 constexpr int kCounterBits = 36;
-constexpr uint64_t kCounterMost = (uint64_t{1} << kCounterBits) - 1;
+constexpr uint64_t kMaxCounter = (uint64_t{1} << kCounterBits) - 1;
 /** 4eb924b has no salt, and counts in all bits behind the kind. */
 constexpr uint64_t kUnsaltedCounterMask = (uint64_t{1} << 56) - 1;
-/** The seed of the salts is drawn again after so long, in nanoseconds. */
+/** The seed of the salts is renewed after this many nanoseconds. */
 constexpr uint64_t kSeedLifetime = 1'000'000;
 /** A challenge that begins with these bytes asks for a kSaltedAnswer. 4eb924b returns it in a kAnswer, like any other. */
 constexpr uint8_t kSaltOffer[] = {'s', 'a', 'l', 't'};
-/** Packets of one session may come out of order by so much. */
+/** Size of the replay window, which bounds the reordering within a session. */
 constexpr size_t kWindow = 16384;
-constexpr size_t kSessionsMost = 4096;
-/** A session is asked for its proof again after so long, in nanoseconds. */
-constexpr uint64_t kAskAgain = 50'000'000;
+constexpr size_t kMaxSessions = 4096;
+/** Minimum time between two challenges to a session, in nanoseconds. */
+constexpr uint64_t kChallengeInterval = 50'000'000;
 constexpr char kPurpose[] = "chorale session 1";
 
 /** The other seven bits of kSaltedPacket are salt too. */
-enum Kind : uint8_t { kPacket = 0, kQuestion = 1, kAnswer = 2, kSaltedAnswer = 3, kSaltedPacket = 0x80 };
+enum Kind : uint8_t { kPacket = 0, kChallenge = 1, kAnswer = 2, kSaltedAnswer = 3, kSaltedPacket = 0x80 };
 
-/** OpenSSL's numbers of what is asked of a cipher that authenticates (EVP_CTRL_AEAD_*). */
+/** OpenSSL's EVP_CTRL_AEAD_GET_TAG and EVP_CTRL_AEAD_SET_TAG. */
 constexpr int kGetTag = 0x10;
 constexpr int kSetTag = 0x11;
 
@@ -70,7 +73,7 @@ uint64_t Now() {
  * Eight bytes that must differ between two resumes of one snapshot. OpenSSL's generator is part of the snapshot; the kernel reseeds its
  * own when the hypervisor announces a resume, and the time of the call covers hypervisors that do not.
  */
-bool Draw(std::array<uint8_t, 8>* out) {
+bool FillRandom(std::array<uint8_t, 8>* out) {
   if (getrandom(out->data(), out->size(), 0) != static_cast<ssize_t>(out->size())) return false;
   timespec time;
   clock_gettime(CLOCK_REALTIME, &time);
@@ -79,7 +82,7 @@ bool Draw(std::array<uint8_t, 8>* out) {
   return true;
 }
 
-/** Which packets of a session have come. */
+/** The replay window of a session. */
 class Window {
  public:
   /** Refuses all counters up to this one. */
@@ -90,7 +93,7 @@ class Window {
 
   uint64_t highest() const { return highest_; }
 
-  /** False if it has come before, or is so old that nobody knows. */
+  /** Returns false for a duplicate, or for a counter that is older than the window. */
   bool Take(uint64_t counter) {
     if (counter + kWindow <= highest_) return false;
     if (counter > highest_) {
@@ -108,21 +111,21 @@ class Window {
   std::bitset<kWindow> seen_;
 };
 
-/** What is known of a sender since it was started. */
+/** The receive state for one session of a sender. */
 struct Session {
   void* decryption = nullptr;
-  /** It has answered what was drawn for it: its packets are no recording. */
+  /** The sender has answered a fresh challenge, so its packets are not replayed. */
   bool isProven = false;
-  std::array<uint8_t, 8> question{};
-  uint64_t askedAt = 0;
+  std::array<uint8_t, 8> challenge{};
+  uint64_t challengedAt = 0;
   uint64_t reportedAt = 0;
   uint64_t usedAt = 0;
   Window window;
 };
 
-class SessionSealing : public Sealing {
+class SessionCipher : public PacketCipher {
  public:
-  SessionSealing(const OpenSsl& ssl, const char* cipher, const SealingOptions& options)
+  SessionCipher(const OpenSsl& ssl, const char* cipher, const CipherOptions& options)
       : ssl_(ssl), saltSupport_(options.saltSupport) {
     cipher_ = ssl.EVP_CIPHER_fetch(nullptr, cipher, nullptr);
     void* hmac = ssl.EVP_MAC_fetch(nullptr, "HMAC", nullptr);
@@ -134,7 +137,7 @@ class SessionSealing : public Sealing {
               ssl.EVP_MAC_init(derivation_, options.key, options.keyBytes, parameters) == 1 && StartSession();
   }
 
-  ~SessionSealing() override {
+  ~SessionCipher() override {
     for (auto& [id, session] : sessions_) ssl_.EVP_CIPHER_CTX_free(session->decryption);
     ssl_.EVP_CIPHER_CTX_free(encryption_);
     ssl_.EVP_MAC_CTX_free(derivation_);
@@ -145,15 +148,15 @@ class SessionSealing : public Sealing {
 
   size_t Overhead() const override { return kHeader + kTag; }
 
-  size_t Seal(const iovec* parts, size_t count, uint8_t* out) override {
-    return SealAs(*saltSupport_ == SaltSupport::kAll ? kSaltedPacket : kPacket, parts, count, out);
+  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) override {
+    return EncryptAs(*saltSupport_ == SaltSupport::kAll ? kSaltedPacket : kPacket, parts, count, out);
   }
 
-  int Open(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) override {
+  int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) override {
     if (bytes <= kHeader + kTag) return kForeign;
     SessionId id;
     std::copy_n(in, kSession, id.begin());
-    // This node's own, sent back by somebody.
+    // This node's own packet, reflected.
     if (id == own_) return kForeign;
     const auto found = sessions_.find(NumberOf(id.data()));
     std::unique_ptr<Session> fresh;
@@ -162,13 +165,13 @@ class SessionSealing : public Sealing {
       fresh = Begin(id);
       session = fresh.get();
     }
-    const int opened = session == nullptr ? kForeign : Decrypt(*session, in, bytes, out);
-    if (opened < 0) {
+    const int decrypted = session == nullptr ? kForeign : DecryptWith(*session, in, bytes, out);
+    if (decrypted < 0) {
       if (fresh) ssl_.EVP_CIPHER_CTX_free(fresh->decryption);
       return kForeign;
     }
     session->usedAt = Now();
-    const int result = Judge(session, id, in, out, opened, reply);
+    const int result = Dispatch(session, id, in, out, decrypted, reply);
     if (fresh) Keep(id, std::move(fresh));
     return result;
   }
@@ -184,40 +187,40 @@ class SessionSealing : public Sealing {
   /** After a failure nothing is encrypted until a later call succeeds. */
   bool StartSession() {
     std::array<uint8_t, kKey> key;
-    const bool isReady = Draw(&own_) && Derive(own_, &key) &&
+    const bool isReady = FillRandom(&own_) && Derive(own_, &key) &&
                          ssl_.EVP_EncryptInit_ex(encryption_, cipher_, nullptr, key.data(), nullptr) == 1;
     Wipe(key.data(), key.size());
-    counter_ = isReady ? 0 : kCounterMost;
+    counter_ = isReady ? 0 : kMaxCounter;
     return isReady;
   }
 
-  int Judge(Session* session, const SessionId& id, const uint8_t* in, const uint8_t* packet, int bytes, Reply* reply) {
+  int Dispatch(Session* session, const SessionId& id, const uint8_t* in, const uint8_t* packet, int bytes, Reply* reply) {
     const bool namesUs = bytes >= static_cast<int>(kProof) && std::equal(own_.begin(), own_.end(), packet);
     const bool isForUs = namesUs && bytes == kProof;
     const uint8_t kind = std::min<uint8_t>(in[kSession], kSaltedPacket);
-    const uint64_t counter = NumberOf(in + kSession) & (kind >= kSaltedAnswer ? kCounterMost : kUnsaltedCounterMask);
+    const uint64_t counter = NumberOf(in + kSession) & (kind >= kSaltedAnswer ? kMaxCounter : kUnsaltedCounterMask);
     switch (kind) {
       case kPacket:
       case kSaltedPacket:
         if (!session->isProven) {
-          Ask(session, id, reply);
+          SendChallenge(session, id, reply);
           return kNothing;
         }
         if (session->window.Take(counter)) return bytes;
         ReportRepeat(session, id, reply);
         return kRepeated;
-      case kQuestion:
+      case kChallenge:
         if (isForUs) {
           const bool offersSalt = std::equal(std::begin(kSaltOffer), std::end(kSaltOffer), packet + kSession);
-          SealProof(offersSalt ? kSaltedAnswer : kAnswer, id, packet + kSession, reply);
+          EncryptProof(offersSalt ? kSaltedAnswer : kAnswer, id, packet + kSession, reply);
         }
-        // A peer has seen a counter that this node has not reached. A replayed report can never say that.
+        // A peer has seen a counter that this node has not reached. A replayed report can never contain one.
         if (namesUs && bytes == kReport && NumberOf(packet + kSession) > counter_) Renew();
         return kNothing;
       case kAnswer:
       case kSaltedAnswer:
-        if (isForUs && !session->isProven && session->askedAt != 0 &&
-            std::equal(session->question.begin(), session->question.end(), packet + kSession)) {
+        if (isForUs && !session->isProven && session->challengedAt != 0 &&
+            std::equal(session->challenge.begin(), session->challenge.end(), packet + kSession)) {
           session->isProven = true;
           // Only what was sent after the answer is known not to be a replay.
           session->window.StartAfter(counter);
@@ -231,41 +234,41 @@ class SessionSealing : public Sealing {
     }
   }
 
-  /** Anybody may have recorded the packet: only who has the key now can answer a question that was drawn now. */
-  void Ask(Session* session, const SessionId& id, Reply* reply) {
-    if (session->askedAt != 0 && session->usedAt - session->askedAt < kAskAgain) return;
-    if (session->askedAt == 0 && !Draw(&session->question)) return;
-    std::copy(std::begin(kSaltOffer), std::end(kSaltOffer), session->question.begin());
-    session->askedAt = session->usedAt;
-    SealProof(kQuestion, id, session->question.data(), reply);
+  /** The packet may be a replay: only a live holder of the key can answer a fresh challenge. */
+  void SendChallenge(Session* session, const SessionId& id, Reply* reply) {
+    if (session->challengedAt != 0 && session->usedAt - session->challengedAt < kChallengeInterval) return;
+    if (session->challengedAt == 0 && !FillRandom(&session->challenge)) return;
+    std::copy(std::begin(kSaltOffer), std::end(kSaltOffer), session->challenge.begin());
+    session->challengedAt = session->usedAt;
+    EncryptProof(kChallenge, id, session->challenge.data(), reply);
   }
 
   /** The packet is a replay, or its sender was rolled back. The sender can tell which from the highest counter. */
   void ReportRepeat(Session* session, const SessionId& id, Reply* reply) {
-    if (reply == nullptr || session->usedAt - session->reportedAt < kAskAgain) return;
+    if (reply == nullptr || session->usedAt - session->reportedAt < kChallengeInterval) return;
     session->reportedAt = session->usedAt;
     uint8_t report[kReport] = {};
     std::copy_n(id.begin(), kSession, report);
     WriteNumber(session->window.highest(), report + kSession);
     const iovec part = {report, kReport};
-    reply->bytes = SealAs(kQuestion, &part, 1, reply->data);
+    reply->bytes = EncryptAs(kChallenge, &part, 1, reply->data);
   }
 
-  void SealProof(Kind kind, const SessionId& to, const uint8_t* question, Reply* reply) {
+  void EncryptProof(Kind kind, const SessionId& to, const uint8_t* challenge, Reply* reply) {
     if (reply == nullptr) return;
     uint8_t proof[kProof];
     std::copy_n(to.begin(), kSession, proof);
-    std::copy_n(question, kProof - kSession, proof + kSession);
+    std::copy_n(challenge, kProof - kSession, proof + kSession);
     const iovec part = {proof, kProof};
-    reply->bytes = SealAs(kind, &part, 1, reply->data);
+    reply->bytes = EncryptAs(kind, &part, 1, reply->data);
   }
 
-  size_t SealAs(Kind kind, const iovec* parts, size_t count, uint8_t* out) {
-    if (counter_ == kCounterMost && !StartSession()) return 0;
+  size_t EncryptAs(Kind kind, const iovec* parts, size_t count, uint8_t* out) {
+    if (counter_ == kMaxCounter && !StartSession()) return 0;
     std::copy(own_.begin(), own_.end(), out);
     // 4eb924b ignores the counters of questions and answers, so those always have a salt.
     const uint64_t saltBits = kind == kSaltedPacket ? UINT64_MAX >> 1 : kUnsaltedCounterMask;
-    const uint64_t salt = kind == kPacket ? 0 : NextSalt() & saltBits & ~kCounterMost;
+    const uint64_t salt = kind == kPacket ? 0 : NextSalt() & saltBits & ~kMaxCounter;
     WriteNumber(uint64_t{kind} << 56 | salt | ++counter_, out + kSession);
     uint8_t nonce[kNonce];
     MakeNonce(out, nonce);
@@ -291,11 +294,11 @@ class SessionSealing : public Sealing {
    */
   uint64_t NextSalt() {
     const uint64_t now = Now();
-    if (now - seededAt_ > kSeedLifetime && Draw(&seed_)) seededAt_ = now;
+    if (now - seededAt_ > kSeedLifetime && FillRandom(&seed_)) seededAt_ = now;
     return (NumberOf(seed_.data()) ^ now) * 0x9e3779b97f4a7c15;
   }
 
-  int Decrypt(Session& session, const uint8_t* in, size_t bytes, uint8_t* out) {
+  int DecryptWith(Session& session, const uint8_t* in, size_t bytes, uint8_t* out) {
     uint8_t nonce[kNonce];
     MakeNonce(in, nonce);
     const size_t length = bytes - kHeader - kTag;
@@ -329,7 +332,7 @@ class SessionSealing : public Sealing {
   }
 
   void Keep(const SessionId& id, std::unique_ptr<Session> session) {
-    if (sessions_.size() >= kSessionsMost) {
+    if (sessions_.size() >= kMaxSessions) {
       const auto oldest = std::min_element(sessions_.begin(), sessions_.end(), [](const auto& a, const auto& b) {
         return a.second->usedAt < b.second->usedAt;
       });
@@ -365,7 +368,7 @@ class SessionSealing : public Sealing {
 
 }  // namespace
 
-std::unique_ptr<Sealing> MakeSessionSealing(const SealingOptions& options, std::string* error) {
+std::unique_ptr<PacketCipher> MakeSessionCipher(const CipherOptions& options, std::string* error) {
   const char* cipher = options.cipher == "aes256-gcm"          ? "AES-256-GCM"
                        : options.cipher == "chacha20-poly1305" ? "ChaCha20-Poly1305"
                                                                : nullptr;
@@ -375,8 +378,8 @@ std::unique_ptr<Sealing> MakeSessionSealing(const SealingOptions& options, std::
     *error = kNoOpenSsl;
     return nullptr;
   }
-  auto sealing = std::make_unique<SessionSealing>(*ssl, cipher, options);
-  if (sealing->usable()) return sealing;
+  auto packetCipher = std::make_unique<SessionCipher>(*ssl, cipher, options);
+  if (packetCipher->usable()) return packetCipher;
   *error = "OpenSSL has no " + options.cipher + " here; it may be in a mode that forbids it.";
   return nullptr;
 }

@@ -14,21 +14,21 @@ using namespace direct;
 
 namespace {
 
-constexpr int kEventsMost = 256;
+constexpr int kMaxEvents = 256;
 /** Kind, node, tag, offset in the inbox, length. */
 constexpr int kEventFields = 5;
 constexpr size_t kInboxBytes = 1 << 20;
-constexpr int kSendsMost = 256;
-/** Node, tag, offset in the outbox, length. Entry 0 is how many there are. */
+constexpr int kMaxSends = 256;
+/** Node, tag, offset in the outbox, length. Entry 0 is the count. */
 constexpr int kSendFields = 4;
 constexpr size_t kOutboxBytes = 1 << 20;
 constexpr size_t kPage = 4096;
-/** Batches handed over before the event loop has its turn. */
-constexpr int kBatchesMost = 64;
+/** Batches delivered before yielding to the event loop. */
+constexpr int kMaxBatches = 64;
 
 constexpr size_t PageAligned(size_t bytes) { return (bytes + kPage - 1) / kPage * kPage; }
-constexpr size_t kEventBytes = PageAligned(kEventsMost * kEventFields * sizeof(int32_t));
-constexpr size_t kSendBytes = PageAligned((2 + kSendsMost * kSendFields) * sizeof(int32_t));
+constexpr size_t kEventBytes = PageAligned(kMaxEvents * kEventFields * sizeof(int32_t));
+constexpr size_t kSendBytes = PageAligned((2 + kMaxSends * kSendFields) * sizeof(int32_t));
 
 }  // namespace
 
@@ -58,9 +58,9 @@ DirectChannel::DirectChannel(const Napi::CallbackInfo& info) : Napi::ObjectWrap<
   options.port = static_cast<uint16_t>(number("port"));
   options.cipher = CipherNamed(given.Get("cipher").ToString(), given.Get("secauth").ToString());
   options.failAfter = static_cast<uint64_t>(number("failAfterMs") * kMillisecond);
-  options.look = static_cast<uint64_t>(number("lookMicroseconds") * 1000);
+  options.pollTime = static_cast<uint64_t>(number("lookMicroseconds") * 1000);
   const Napi::Array addresses = given.Get("addresses").As<Napi::Array>();
-  for (uint32_t i = 0; i < addresses.Length() && i < kAddressesMost; i++) {
+  for (uint32_t i = 0; i < addresses.Length() && i < kMaxAddresses; i++) {
     Address address;
     const std::string text = addresses.Get(i).ToString();
     if (!ParseAddress(text, 0, &address)) throw Napi::TypeError::New(env, "'" + text + "' is no numeric address.");
@@ -106,7 +106,7 @@ Napi::Value DirectChannel::Joined(const Napi::CallbackInfo& info) {
 
 void DirectChannel::Left(const Napi::CallbackInfo& info) {
   const uint32_t node = info[0].ToNumber().Uint32Value();
-  if (group_->Left({node, info[1].ToNumber().Uint32Value()})) channel_->Part(node);
+  if (group_->Left({node, info[1].ToNumber().Uint32Value()})) channel_->RemovePeer(node);
 }
 
 void DirectChannel::Announced(const Napi::CallbackInfo& info) {
@@ -115,7 +115,7 @@ void DirectChannel::Announced(const Napi::CallbackInfo& info) {
   const auto announcement = Announcement::Read(bytes.Data(), bytes.ByteLength());
   if (!announcement) return;
   group_->Announced({info[0].ToNumber().Uint32Value(), info[1].ToNumber().Uint32Value()}, *announcement,
-                    [this](uint32_t node, const Meeting& meeting) { channel_->Meet(node, meeting); });
+                    [this](uint32_t node, const Pairing& pairing) { channel_->AddPeer(node, pairing); });
 }
 
 Napi::Value DirectChannel::UsesRdma(const Napi::CallbackInfo& info) {
@@ -139,16 +139,16 @@ napi_value DirectChannel::Flush(napi_env env, napi_callback_info info) {
   return nullptr;
 }
 
-/** Hands over what has come. Answers leave at once, and what answers those is looked for here for a moment. */
+/** Delivers pending events. Replies are sent at once, and their responses are awaited here briefly. */
 void DirectChannel::Wake() {
   Napi::Env env = Env();
   Napi::HandleScope scope(env);
-  for (int batch = 0; batch < kBatchesMost && channel_; batch++) {
+  for (int batch = 0; batch < kMaxBatches && channel_; batch++) {
     const int count = Collect();
     if (count == 0 && !IsNext()) return;
     if (count == 0) continue;
     Napi::HandleScope each(env);
-    // Promises that are settled there have their turn before it returns.
+    // Microtasks run before the callback returns.
     *isAwake_ = 1;
     CallBack(env, Value(), onEvents_, count);
     *isAwake_ = 0;
@@ -158,15 +158,15 @@ void DirectChannel::Wake() {
 }
 
 /**
- * Waits for a moment where answers are on their way: a turn of the event loop, with all that Node does in it, takes longer than one. True if it is
- * this channel that has something, and nobody else.
+ * Waits briefly while responses are expected, because an event loop iteration takes longer than a response. Returns true if only this
+ * channel has an event.
  */
 bool DirectChannel::IsNext() {
-  if (!channel_->IsTalking()) return false;
+  if (!channel_->IsActive()) return false;
   uv_update_time(loop_);
-  // 0 also where something has to be added to what the loop waits for.
+  // The timeout is also 0 when libuv has watchers to add.
   if (uv_backend_timeout(loop_) == 0) return false;
-  // The loop finds the events again: they last until somebody has read.
+  // The events are level-triggered, so the event loop still sees them.
   epoll_event events[2];
   return epoll_wait(uv_backend_fd(loop_), events, 2, 1) == 1 && events[0].data.fd == channel_->fd();
 }
@@ -175,7 +175,7 @@ int DirectChannel::Collect() {
   int count = 0;
   inboxUsed_ = 0;
   if (isKept_) isKept_ = !Add(&event_, count++);
-  while (count < kEventsMost && !isKept_ && (count == 0 ? channel_->Next(&event_) : channel_->Take(&event_))) {
+  while (count < kMaxEvents && !isKept_ && (count == 0 ? channel_->Next(&event_) : channel_->Take(&event_))) {
     const Event::Kind kind = event_.kind;
     const uint32_t node = event_.node;
     if (kind == Event::kWritable) {
@@ -185,7 +185,7 @@ int DirectChannel::Collect() {
     if (kind == Event::kNotSent) event_.kind = Event::kFailed;
     isKept_ = !Add(&event_, count);
     if (!isKept_) count++;
-    // A stream that was broken is broken for all that follows.
+    // A failure also fails all later messages of the stream.
     if (kind == Event::kFailed || kind == Event::kLeft) FailWaiting(node);
   }
   return count;
@@ -208,7 +208,7 @@ bool DirectChannel::Add(Event* event, int place) {
 void DirectChannel::SendAll() {
   const int32_t count = sends_[0];
   sends_[0] = 0;
-  if (!channel_ || count <= 0 || count > kSendsMost) return;
+  if (!channel_ || count <= 0 || count > kMaxSends) return;
   for (int32_t i = 0; i < count; i++) {
     const int32_t* entry = sends_ + 1 + i * kSendFields;
     const size_t offset = static_cast<uint32_t>(entry[2]);

@@ -13,8 +13,8 @@
 namespace chorale {
 
 /**
- * Direct messages for JavaScript. One call brings a batch of events, in tables that are shared; what is sent meanwhile leaves when it returns.
- * What it offers is described in core/platform/native-direct.ts.
+ * Direct messages for JavaScript. One callback delivers a batch of events in shared tables; messages sent during it leave when it
+ * returns. core/platform/native-direct.ts describes the interface.
  */
 class DirectChannel : public Napi::ObjectWrap<DirectChannel> {
  public:
@@ -23,7 +23,7 @@ class DirectChannel : public Napi::ObjectWrap<DirectChannel> {
 
  private:
   using Member = direct::Group::Member;
-  /** A message for a node that takes no more now. */
+  /** A message for a node whose send buffer is full. */
   struct Waiting {
     uint64_t tag;
     std::vector<uint8_t> bytes;

@@ -27,14 +27,14 @@ uintptr_t page = 4096;
 struct sigaction before;
 
 std::mutex mutex;
-std::vector<int>& FreePlaces() {
-  static std::vector<int> places;
-  return places;
+std::vector<int>& FreeSlots() {
+  static std::vector<int> slots;
+  return slots;
 }
 
-int PlaceOf(uintptr_t address) {
-  const int most = used.load(std::memory_order_acquire);
-  for (int i = 0; i < most; i++) {
+int SlotOf(uintptr_t address) {
+  const int limit = used.load(std::memory_order_acquire);
+  for (int i = 0; i < limit; i++) {
     const uintptr_t base = table[i].base.load(std::memory_order_acquire);
     if (base != 0 && address >= base && address - base < table[i].bytes.load(std::memory_order_relaxed)) return i;
   }
@@ -44,11 +44,11 @@ int PlaceOf(uintptr_t address) {
 void OnBusError(int number, siginfo_t* info, void* context) {
   const int saved = errno;
   const uintptr_t address = reinterpret_cast<uintptr_t>(info->si_addr);
-  const int place = info->si_code == BUS_ADRERR ? PlaceOf(address) : -1;
-  if (place >= 0) {
+  const int slot = info->si_code == BUS_ADRERR ? SlotOf(address) : -1;
+  if (slot >= 0) {
     void* at = reinterpret_cast<void*>(address / page * page);
     if (mmap(at, page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) != MAP_FAILED) {
-      __atomic_add_fetch(&faults[place], 1, __ATOMIC_RELEASE);
+      __atomic_add_fetch(&faults[slot], 1, __ATOMIC_RELEASE);
       errno = saved;
       return;
     }
@@ -58,7 +58,7 @@ void OnBusError(int number, siginfo_t* info, void* context) {
   } else if (before.sa_handler != SIG_DFL && before.sa_handler != SIG_IGN) {
     before.sa_handler(number);
   } else {
-    // The instruction runs again, or the signal comes again, with the system's own behaviour.
+    // The instruction is retried, or the signal raised again, with the default action.
     signal(number, SIG_DFL);
     if (info->si_code <= 0) raise(number);
   }
@@ -74,8 +74,8 @@ T* Plain(size_t entries) {
 bool Prepare() {
   if (faults != nullptr) return true;
   page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
-  table = Plain<Guarded>(kMostMappings);
-  int32_t* counts = Plain<int32_t>(kMostMappings);
+  table = Plain<Guarded>(kMaxMappings);
+  int32_t* counts = Plain<int32_t>(kMaxMappings);
   if (table == nullptr || counts == nullptr) return false;
   struct sigaction action = {};
   action.sa_sigaction = OnBusError;
@@ -91,25 +91,25 @@ bool Prepare() {
 int Register(void* base, size_t bytes) {
   const std::lock_guard<std::mutex> guard(mutex);
   if (!Prepare()) return -1;
-  int place = used.load(std::memory_order_relaxed);
-  if (!FreePlaces().empty()) {
-    place = FreePlaces().back();
-    FreePlaces().pop_back();
-  } else if (place == kMostMappings) {
+  int slot = used.load(std::memory_order_relaxed);
+  if (!FreeSlots().empty()) {
+    slot = FreeSlots().back();
+    FreeSlots().pop_back();
+  } else if (slot == kMaxMappings) {
     return -1;
   } else {
-    used.store(place + 1, std::memory_order_release);
+    used.store(slot + 1, std::memory_order_release);
   }
-  __atomic_store_n(&faults[place], 0, __ATOMIC_RELEASE);
-  table[place].bytes.store(bytes, std::memory_order_relaxed);
-  table[place].base.store(reinterpret_cast<uintptr_t>(base), std::memory_order_release);
-  return place;
+  __atomic_store_n(&faults[slot], 0, __ATOMIC_RELEASE);
+  table[slot].bytes.store(bytes, std::memory_order_relaxed);
+  table[slot].base.store(reinterpret_cast<uintptr_t>(base), std::memory_order_release);
+  return slot;
 }
 
-void Unregister(int place) {
+void Unregister(int slot) {
   const std::lock_guard<std::mutex> guard(mutex);
-  table[place].base.store(0, std::memory_order_release);
-  FreePlaces().push_back(place);
+  table[slot].base.store(0, std::memory_order_release);
+  FreeSlots().push_back(slot);
 }
 
 int32_t* Faults() {

@@ -6,17 +6,17 @@
 namespace chorale {
 
 /**
- * Mappings of files that somebody else can make shorter. A touch beyond the end of such a file, which would end the
- * process (SIGBUS), finds a page of zeros instead, and the mapping is marked. SIGBUS anywhere else does what it did before.
+ * Guards mappings of files that another process can truncate. An access beyond the end of such a file would kill the process with
+ * SIGBUS; instead it gets a zero page, and the mapping is marked. Any other SIGBUS goes to the previous handler.
  */
 namespace fault_guard {
 
-constexpr int kMostMappings = 1 << 20;
+constexpr int kMaxMappings = 1 << 20;
 
-/** Its place, or -1 if there are too many. */
+/** Returns the mapping's slot, or -1 if there are too many. */
 int Register(void* base, size_t bytes);
-void Unregister(int place);
-/** How often each registered mapping faulted; never freed. Null if the system gives no memory. */
+void Unregister(int slot);
+/** The fault count of each registered mapping; never freed. Null if allocation fails. */
 int32_t* Faults();
 
 }  // namespace fault_guard

@@ -17,9 +17,9 @@ namespace chorale {
 namespace {
 
 constexpr size_t kPage = 4096;
-/** In the place of a socket's number: the eventfd of the waiting threads. */
+/** Marks the eventfd of the waiter threads, in place of a socket number. */
 constexpr int32_t kWakeMark = -1;
-/** What one read drops, and how many reads one socket gets in a wake-up. */
+/** Bytes discarded per read, and reads per socket and wake-up. */
 constexpr size_t kDrainBytes = 16 * 1024;
 constexpr int kDrainReads = 4;
 constexpr uint32_t kAlways = EPOLLIN | EPOLLRDHUP | EPOLLET;
@@ -63,18 +63,18 @@ IpcPoller::IpcPoller(const Napi::CallbackInfo& info) : Napi::ObjectWrap<IpcPolle
   event.data.u64 = static_cast<uint32_t>(kWakeMark);
   if (epollFd_ < 0 || wakeFd_ < 0 || epoll_ctl(epollFd_, EPOLL_CTL_ADD, wakeFd_, &event) != 0)
     throw SystemError(env, errno, "epoll", "of the clients' sockets");
-  const size_t readyBytes = PageAligned(kReadyMost * kReadyFields * sizeof(int32_t));
-  const size_t bellBytes = PageAligned(kBellsMost * kBellFields * sizeof(int32_t));
-  shared_ = Mapping::Create(readyBytes + bellBytes + kPage);
+  const size_t readyBytes = PageAligned(kMaxReady * kReadyFields * sizeof(int32_t));
+  const size_t wakeupBytes = PageAligned(kMaxWakeups * kWakeupFields * sizeof(int32_t));
+  shared_ = Mapping::Create(readyBytes + wakeupBytes + kPage);
   if (!shared_) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
   Napi::Object self = info.This().As<Napi::Object>();
   const auto ints = [&](const char* name, size_t offset, size_t entries) {
     self.Set(name, Napi::Int32Array::New(env, entries, Share(env, shared_, offset, entries * sizeof(int32_t)), 0));
     return reinterpret_cast<int32_t*>(shared_->data() + offset);
   };
-  ready_ = ints("ready", 0, kReadyMost * kReadyFields);
-  bells_ = ints("bells", readyBytes, kBellsMost * kBellFields);
-  credentials_ = ints("credentials", readyBytes + bellBytes, 4);
+  ready_ = ints("ready", 0, kMaxReady * kReadyFields);
+  wakeups_ = ints("bells", readyBytes, kMaxWakeups * kWakeupFields);
+  credentials_ = ints("credentials", readyBytes + wakeupBytes, 4);
 }
 
 IpcPoller::~IpcPoller() { CloseAll(); }
@@ -94,7 +94,7 @@ int32_t IpcPoller::Add(int fd, IpcSocketKind kind) {
   if (!free_.empty()) {
     number = free_.back();
     free_.pop_back();
-  } else if (number == kMostSockets || ended_) {
+  } else if (number == kMaxSockets || ended_) {
     close(fd);
     errno = ended_ ? EBADF : EMFILE;
     return -1;
@@ -102,7 +102,7 @@ int32_t IpcPoller::Add(int fd, IpcSocketKind kind) {
     sockets_.emplace_back();
   }
   epoll_event event = {};
-  // A listening socket goes on telling: a round of accepts is bounded.
+  // Listening sockets are level-triggered, because a round of accepts is bounded.
   event.events = kind == IpcSocketKind::kListening ? static_cast<uint32_t>(EPOLLIN) : kAlways;
   event.data.u64 = static_cast<uint32_t>(number);
   if (epoll_ctl(epollFd_, EPOLL_CTL_ADD, fd, &event) != 0) {
@@ -122,7 +122,7 @@ int32_t IpcPoller::Add(int fd, IpcSocketKind kind) {
 void IpcPoller::Release(int32_t number) {
   std::unique_ptr<IpcSocket> socket = std::move(sockets_[number]);
   if (socket->waiter != nullptr) socket->waiter->Stop();
-  // A child process may hold a copy of the descriptor: the peer sees the end all the same.
+  // A child process may hold a copy of the descriptor; shutdown makes the peer see EOF anyway.
   if (socket->kind != IpcSocketKind::kListening) shutdown(socket->fd, SHUT_RDWR);
   epoll_ctl(epollFd_, EPOLL_CTL_DEL, socket->fd, nullptr);
   close(socket->fd);
@@ -165,8 +165,8 @@ void IpcPoller::Attach(const Napi::CallbackInfo& info) {
   socket.quiet = semaphore("quiet");
   socket.watched = semaphore("watched");
   socket.awaited = semaphore("awaited");
-  socket.belled = true;
-  // What came before this is told again.
+  socket.isWakeupOnly = true;
+  // Re-arming reports data that has already arrived.
   Watch(socket, false);
 }
 
@@ -243,10 +243,10 @@ void IpcPoller::Wake() {
   if (starved_) Starve(false);
   free_.insert(free_.end(), closed_.begin(), closed_.end());
   closed_.clear();
-  epoll_event events[kReadyMost / 2];
-  const int came = epoll_wait(epollFd_, events, kReadyMost / 2, 0);
+  epoll_event events[kMaxReady / 2];
+  const int came = epoll_wait(epollFd_, events, kMaxReady / 2, 0);
   int count = 0;
-  const auto tell = [&](int32_t number, int32_t what) {
+  const auto report = [&](int32_t number, int32_t what) {
     ready_[count * kReadyFields] = number;
     ready_[count * kReadyFields + 1] = what;
     count++;
@@ -259,8 +259,8 @@ void IpcPoller::Wake() {
       continue;
     }
     IpcSocket* socket = Find(number);
-    const int32_t what = socket == nullptr ? 0 : Look(socket, events[i].events);
-    if (what != 0) tell(number, what);
+    const int32_t what = socket == nullptr ? 0 : Poll(socket, events[i].events);
+    if (what != 0) report(number, what);
   }
   if (waited) {
     uint64_t ignored;
@@ -269,8 +269,8 @@ void IpcPoller::Wake() {
     for (size_t i = 0; i < sockets_.size(); i++) {
       IpcSocket* socket = sockets_[i].get();
       if (socket == nullptr || socket->waiter == nullptr) continue;
-      if (count == kReadyMost) left++;
-      else if (socket->waiter->Taken()) tell(static_cast<int32_t>(i), kWaited);
+      if (count == kMaxReady) left++;
+      else if (socket->waiter->Taken()) report(static_cast<int32_t>(i), kWaited);
     }
     const uint64_t one = 1;
     if (left > 0 && write(wakeFd_, &one, sizeof one) < 0) ignored = 1;
@@ -289,15 +289,15 @@ void IpcPoller::Wake() {
   }
 }
 
-int32_t IpcPoller::Look(IpcSocket* socket, uint32_t events) {
+int32_t IpcPoller::Poll(IpcSocket* socket, uint32_t events) {
   int32_t what = 0;
   if ((events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0) socket->hungUp = true;
   if ((events & EPOLLOUT) != 0) {
-    if (socket->belled) PayBytes(socket, 0);
+    if (socket->isWakeupOnly) SendWakeupBytes(socket, 0);
     else what |= kWritable;
   }
   if ((events & EPOLLIN) != 0) {
-    if (socket->belled && socket->kind == IpcSocketKind::kStream) {
+    if (socket->isWakeupOnly && socket->kind == IpcSocketKind::kStream) {
       DrainBytes(socket);
       if (!socket->watched || socket->watched.Value() > 0) what |= kReadable;
     } else {
@@ -314,15 +314,15 @@ void IpcPoller::DrainBytes(IpcSocket* socket) {
     if (got == 0) socket->hungUp = true;
     if (got < static_cast<ssize_t>(sizeof bytes)) return;
   }
-  // There is more, of which no new event would tell.
+  // Data remains, and an edge-triggered socket would not report it again.
   Watch(*socket, socket->owed > 0);
 }
 
-void IpcPoller::PayBytes(IpcSocket* socket, uint32_t more) {
+void IpcPoller::SendWakeupBytes(IpcSocket* socket, uint32_t more) {
   static const char zeros[4096] = {};
   const bool blocked = socket->owed > 0;
   uint32_t owed = socket->owed + more;
-  // Behind bytes that wait, new ones wait too, until the system says that there is room.
+  // While bytes are pending, new ones wait too, until the socket is writable.
   if (blocked && more > 0) {
     socket->owed = owed;
     return;
@@ -332,7 +332,7 @@ void IpcPoller::PayBytes(IpcSocket* socket, uint32_t more) {
     const ssize_t sent = send(socket->fd, zeros, part, MSG_DONTWAIT | MSG_NOSIGNAL);
     if (sent < 0 && errno == EINTR) continue;
     if (sent < 0 && errno != EAGAIN && errno != EWOULDBLOCK) {
-      owed = 0;  // The peer is gone; the poll tells.
+      owed = 0;  // The peer is gone, which epoll reports.
       break;
     }
     if (sent <= 0) break;
@@ -347,14 +347,14 @@ void IpcPoller::RingOne(int32_t number, int32_t quiet, int32_t loud) {
   if (socket == nullptr) return;
   if (quiet > 0 && socket->quiet) socket->quiet.Post(static_cast<uint32_t>(quiet));
   if (loud <= 0) return;
-  // The semaphore first: who reads the byte finds the message.
+  // Post the semaphore first, so that the reader of the byte finds the message.
   if (socket->loud) socket->loud.Post(static_cast<uint32_t>(loud));
-  PayBytes(socket, static_cast<uint32_t>(loud));
+  SendWakeupBytes(socket, static_cast<uint32_t>(loud));
 }
 
 void IpcPoller::Ring(uint32_t count) {
-  for (uint32_t i = 0; i < count && i < kBellsMost; i++)
-    RingOne(bells_[i * kBellFields], bells_[i * kBellFields + 1], bells_[i * kBellFields + 2]);
+  for (uint32_t i = 0; i < count && i < kMaxWakeups; i++)
+    RingOne(wakeups_[i * kWakeupFields], wakeups_[i * kWakeupFields + 1], wakeups_[i * kWakeupFields + 2]);
 }
 
 }  // namespace chorale

@@ -16,7 +16,7 @@ namespace chorale {
 
 namespace {
 
-constexpr int32_t kTurnedAway = -2;
+constexpr int32_t kRejected = -2;
 constexpr int32_t kNone = -1;
 
 UnixAddress AddressOf(Napi::Value name) {
@@ -39,7 +39,7 @@ int OpenSocket(Napi::Env env, int type, const std::string& subject) {
 
 Napi::Value Number(Napi::Env env, int64_t value) { return Napi::Number::New(env, static_cast<double>(value)); }
 
-/** A view of bytes that JavaScript gave. */
+/** A view of a JavaScript Uint8Array. */
 struct Bytes {
   uint8_t* data;
   size_t length;
@@ -62,7 +62,7 @@ bool CredentialsIn(msghdr* message, ucred* credentials) {
       found = true;
     }
     if (part->cmsg_type != SCM_RIGHTS) continue;
-    // Nobody asked for descriptors: kept open they would use up this process's.
+    // Close unsolicited descriptors, which would otherwise exhaust this process's limit.
     const size_t count = (part->cmsg_len - CMSG_LEN(0)) / sizeof(int);
     for (size_t i = 0; i < count; i++) {
       int fd;
@@ -100,20 +100,20 @@ Napi::Value IpcPoller::Accept(const Napi::CallbackInfo& info) {
   while (fd < 0 && (errno == EINTR || errno == ECONNABORTED));
   if (fd < 0 && (errno == EMFILE || errno == ENFILE) && spareFd_ >= 0) {
     spareFd_.Reset();
-    const int unwelcome = accept4(listening.fd, nullptr, nullptr, SOCK_CLOEXEC);
-    if (unwelcome >= 0) close(unwelcome);
+    const int rejected = accept4(listening.fd, nullptr, nullptr, SOCK_CLOEXEC);
+    if (rejected >= 0) close(rejected);
     spareFd_.Reset(open("/dev/null", O_RDONLY | O_CLOEXEC));
-    return Number(env, unwelcome >= 0 ? kTurnedAway : kNone);
+    return Number(env, rejected >= 0 ? kRejected : kNone);
   }
   if (fd < 0) {
-    // The client still waits there.
+    // The client remains in the backlog.
     if (errno != EAGAIN) Starve(true);
     return Number(env, kNone);
   }
   const int on = 1;
   setsockopt(fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof on);
   const int32_t number = Add(fd, IpcSocketKind::kStream);
-  return Number(env, number < 0 ? kTurnedAway : number);
+  return Number(env, number < 0 ? kRejected : number);
 }
 
 Napi::Value IpcPoller::Connect(const Napi::CallbackInfo& info) {
@@ -138,7 +138,7 @@ Napi::Value IpcPoller::BindDatagram(const Napi::CallbackInfo& info) {
   const int fd = OpenSocket(env, SOCK_DGRAM, name);
   if (bind(fd, address.get(), address.length) != 0) Fail(env, fd, errno, "bind", name);
   if (buffer > 0) {
-    // As much as the system grants.
+    // Best effort: the kernel caps the sizes.
     setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer, sizeof buffer);
     setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer, sizeof buffer);
   }
@@ -160,7 +160,7 @@ Napi::Value IpcPoller::Send(const Napi::CallbackInfo& info) {
   do sent = send(socket.fd, bytes.data, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL);
   while (sent < 0 && errno == EINTR);
   const int error = errno;
-  // Told when there is room again.
+  // Report when the socket is writable again.
   if (sent < 0 && error == EAGAIN) Watch(socket, true);
   return Number(info.Env(), sent >= 0 ? sent : -error);
 }
@@ -175,7 +175,7 @@ Napi::Value IpcPoller::Receive(const Napi::CallbackInfo& info) {
   message.msg_iovlen = 1;
   message.msg_control = control;
   message.msg_controllen = sizeof control;
-  // Of a datagram, its whole length is told; on a stream the flag means something else.
+  // MSG_TRUNC returns a datagram's full length; on a stream it means something else.
   const int flags = MSG_DONTWAIT | MSG_CMSG_CLOEXEC | (socket.kind == IpcSocketKind::kDatagram ? MSG_TRUNC : 0);
   ssize_t got;
   do got = recvmsg(socket.fd, &message, flags);

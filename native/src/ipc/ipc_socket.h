@@ -9,7 +9,7 @@
 
 namespace chorale {
 
-/** What a wake-up tells of a socket; IPC_READY of core/platform/native-ipc.ts. */
+/** The readiness flags of a socket; IPC_READY of core/platform/native-ipc.ts. */
 enum Ready : int32_t {
   kReadable = 1,
   kHungUp = 2,
@@ -23,11 +23,11 @@ enum Ready : int32_t {
  */
 class SemaphoreWaiter {
  public:
-  /** `wakeFd` is an eventfd; false if there can be no thread. */
+  /** `wakeFd` is an eventfd. Returns null if the thread cannot be created. */
   static SemaphoreWaiter* Start(const Semaphore& semaphore, int wakeFd);
   /** Ends the thread and frees this. */
   void Stop();
-  /** One more unit is to be waited for. */
+  /** Starts a wait for one more unit. */
   void Begin();
   /** Whether a unit has been taken since the last call. */
   bool Taken() { return taken_.exchange(false, std::memory_order_acquire); }
@@ -52,10 +52,10 @@ struct IpcSocket {
   int32_t number = -1;
   int fd = -1;
   IpcSocketKind kind = IpcSocketKind::kStream;
-  /** Its bytes carry no meaning but "look": they are read and dropped at each wake-up. */
-  bool belled = false;
+  /** The socket's bytes are only wake-ups: they are read and discarded. */
+  bool isWakeupOnly = false;
   bool hungUp = false;
-  /** Posted together with a byte, posted alone, looked at before JavaScript is woken, and waited for by a thread. */
+  /** In order: posted together with a byte, posted alone, checked before JavaScript is woken, and awaited by a thread. */
   Semaphore loud;
   Semaphore quiet;
   Semaphore watched;

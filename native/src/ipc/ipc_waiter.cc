@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kStackBytes = 128 * 1024;
 
-/** Until a post; a signal does not end it. */
+/** Waits for a post, and retries after a signal. */
 void Wait(sem_t* semaphore) {
   while (sem_wait(semaphore) != 0 && errno == EINTR) {
   }
@@ -40,8 +40,8 @@ void SemaphoreWaiter::Begin() { sem_post(&begun_); }
 void SemaphoreWaiter::Stop() {
   ending_.store(true, std::memory_order_release);
   sem_post(&begun_);
-  // If it waits for the peer.
-  semaphore_.Disturb();
+  // The thread may be waiting for the peer.
+  semaphore_.Interrupt();
   uv_thread_join(&thread_);
   delete this;
 }

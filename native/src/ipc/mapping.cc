@@ -11,7 +11,7 @@ namespace chorale {
 
 namespace {
 
-constexpr int kOnFault = 1;  // MLOCK_ONFAULT, younger than some C libraries.
+constexpr int kOnFault = 1;  // MLOCK_ONFAULT, which older C libraries lack.
 
 std::mutex mutex;
 bool locking = false;
@@ -33,7 +33,7 @@ std::shared_ptr<Mapping> Mapping::Create(size_t bytes) {
   if (data == MAP_FAILED) return nullptr;
   const std::lock_guard<std::mutex> guard(mutex);
   Mappings()[data] = bytes;
-  // Over the limit it stays unlocked: slower at worst, while a refusal would cost the transport.
+  // Over the limit the mapping stays unlocked. That is slower at worst, while an error would stop the transport.
   if (locking) LockMapping(data, bytes);
   return std::shared_ptr<Mapping>(new Mapping(static_cast<uint8_t*>(data), bytes));
 }

@@ -6,7 +6,7 @@
 
 namespace chorale {
 
-/** Anonymous memory, touched lazily, unmapped when the last holder (native or a JavaScript buffer) lets go. */
+/** Anonymous memory, faulted in lazily, and unmapped when the last reference (native or a JavaScript buffer) is released. */
 class Mapping {
  public:
   /** Null, with errno set, if the system refuses. */
@@ -27,7 +27,7 @@ class Mapping {
 /** Keeps the pages between two addresses in memory once they are touched. False, with errno set, if the system refuses. */
 bool LockPages(uintptr_t begin, uintptr_t end);
 
-/** The same for all mappings there are, and for those that are made later as far as the limit allows. */
+/** Locks all existing mappings in the same way, and later ones as far as the limit allows. */
 bool LockMappings();
 
 }  // namespace chorale

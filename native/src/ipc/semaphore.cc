@@ -14,15 +14,15 @@ namespace {
 
 static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the value is in the first four bytes");
 
-constexpr uint32_t kMost = INT_MAX;
+constexpr uint32_t kMax = INT_MAX;
 constexpr uint64_t kOneWaiter = uint64_t{1} << 32;
 
 uint32_t ValueIn(uint64_t word) { return static_cast<uint32_t>(word); }
 uint32_t WaitersIn(uint64_t word) { return static_cast<uint32_t>(word >> 32); }
-/** A value that the C library never gives is none. */
-uint32_t UnitsIn(uint64_t word) { return ValueIn(word) > kMost ? 0 : ValueIn(word); }
+/** A value that the C library never produces counts as 0. */
+uint32_t UnitsIn(uint64_t word) { return ValueIn(word) > kMax ? 0 : ValueIn(word); }
 
-/** On the memory itself, not on this process's address: the waiters are another process's. Its failures change nothing. */
+/** A shared futex, because the waiters are in another process. Failures are harmless. */
 void Futex(uint64_t* at, int operation, uint32_t value, const timespec* timeout) {
   syscall(SYS_futex, reinterpret_cast<uint32_t*>(at), operation, value, timeout, nullptr, 0);
 }
@@ -36,11 +36,11 @@ void Semaphore::Post(uint32_t times) const {
   uint64_t next;
   do {
     // The highest bit is kept: C libraries other than glibc mark waiters with it.
-    const uint32_t units = std::min(kMost - (ValueIn(word) & kMost), times);
+    const uint32_t units = std::min(kMax - (ValueIn(word) & kMax), times);
     if (units == 0) return;
     next = word + units;
   } while (!__atomic_compare_exchange_n(at, &word, next, true, __ATOMIC_RELEASE, __ATOMIC_RELAXED));
-  if (WaitersIn(word) > 0) Futex(at, FUTEX_WAKE, std::min(times, kMost), nullptr);
+  if (WaitersIn(word) > 0) Futex(at, FUTEX_WAKE, std::min(times, kMax), nullptr);
 }
 
 bool Semaphore::TryWait() const {
@@ -60,10 +60,10 @@ bool Semaphore::Wait() const {
   return TryWait();
 }
 
-void Semaphore::Disturb() const {
-  // Whatever the value is, it is another one then: who is about to sleep does not.
+void Semaphore::Interrupt() const {
+  // Changing the value keeps a thread that is about to wait from sleeping.
   __atomic_fetch_add(at, 1, __ATOMIC_RELEASE);
-  Futex(at, FUTEX_WAKE, kMost, nullptr);
+  Futex(at, FUTEX_WAKE, kMax, nullptr);
 }
 
 int Semaphore::Value() const { return static_cast<int>(UnitsIn(__atomic_load_n(at, __ATOMIC_RELAXED))); }

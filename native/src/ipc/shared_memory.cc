@@ -19,21 +19,21 @@ namespace chorale {
 namespace {
 
 constexpr napi_type_tag kSharedMemoryTag = {0x3f0a5be1c27d4986, 0xb18e6720d95c43fa};
-constexpr size_t kMostBytes = size_t{1} << 30;
+constexpr size_t kMaxBytes = size_t{1} << 30;
 
 size_t PageSize() { return static_cast<size_t>(sysconf(_SC_PAGESIZE)); }
 
-/** Memory maps that are left to the rest of this process, and how many are made between two looks. */
+/** Memory maps reserved for the rest of this process, and maps granted between two checks. */
 constexpr int kSpareMaps = 1500;
 constexpr int kMapsAtOnce = 250;
 
 /**
- * Whether the system would give this process so many more memory maps: it is tried. One that gets none for its own heap is
- * ended, and no number of the system tells how many there are.
+ * Tests whether this process can create this many more memory maps. A process that cannot map its own heap aborts, and the kernel
+ * exposes no count.
  */
 bool HasRoomForMaps(int maps) {
   const size_t page = PageSize();
-  // Shared, so that it never becomes one with what lies beside it.
+  // Shared, so that the kernel never merges it with a neighbouring mapping.
   void* base = mmap(nullptr, maps * page, PROT_NONE, MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (base == MAP_FAILED) return false;
   bool room = true;
@@ -43,7 +43,7 @@ bool HasRoomForMaps(int maps) {
   return room;
 }
 
-/** One more map of a file; false if it has to be left to the rest of the process. */
+/** Accounts for one more file mapping. Returns false if that would use the reserve. */
 bool TakeMap() {
   static std::atomic<int> granted{0};
   if (granted.fetch_sub(1, std::memory_order_relaxed) > 0) return true;
@@ -52,7 +52,7 @@ bool TakeMap() {
   return room;
 }
 
-/** How a file is made: `backed` of its bytes have memory from the start, so that a lack of it is noticed now. */
+/** Parameters of a new file. `backed` bytes are allocated up front, so that a memory shortage is noticed now. */
 struct Creation {
   size_t bytes;
   size_t backed;
@@ -82,7 +82,7 @@ void CreateFile(Napi::Env env, const std::string& path, const Creation& how, Own
   throw SystemError(env, error, step, path);
 }
 
-/** `owner`: a number if the file must be this user's, and have no second name. */
+/** If `owner` is a number, the file must belong to that user and have no other hard link. */
 void OpenFile(Napi::Env env, const std::string& path, size_t bytes, Napi::Value owner, OwnedFd* file) {
   file->Reset(open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
   if (*file < 0) throw SystemError(env, errno, "open", path);
@@ -93,16 +93,16 @@ void OpenFile(Napi::Env env, const std::string& path, size_t bytes, Napi::Value 
     throw SystemError(env, EPERM, "map", path);
 }
 
-/** Whether any process can still write to a file: it has it open, or mapped. True if the system does not tell. */
+/** Whether any process has the file open or mapped for writing. True if that cannot be determined. */
 Napi::Value HasWriter(const Napi::CallbackInfo& info) {
   OwnedFd file;
   const std::string path = info[0].ToString();
   file.Reset(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
-  // A lease to read is granted only while nobody writes; it goes with the descriptor.
+  // A read lease is granted only while there is no writer; it ends with the descriptor.
   return Napi::Boolean::New(info.Env(), file < 0 || fcntl(file, F_SETLEASE, F_RDLCK) != 0);
 }
 
-/** The descriptor of a file in memory that has no name, and so is not left behind. */
+/** Creates an anonymous memory file, which cannot be left behind, and returns its descriptor. */
 Napi::Value CreateMemoryFile(const Napi::CallbackInfo& info) {
   const int fd = memfd_create("chorale", MFD_CLOEXEC);
   if (fd >= 0 && ftruncate(fd, info[0].ToNumber().Int64Value()) == 0) return Napi::Number::New(info.Env(), fd);
@@ -120,7 +120,7 @@ std::shared_ptr<SharedMapping> SharedMapping::Map(int fd, size_t bytes) {
   }
   void* base = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   if (base == MAP_FAILED) return nullptr;
-  // Up to the page's end: what lies behind a shortened file's last byte in its last page still reads as zeros.
+  // A truncated file still reads as zeros up to the end of its last page.
   const int place = fault_guard::Register(base, bytes);
   if (place >= 0) return std::shared_ptr<SharedMapping>(new SharedMapping(static_cast<uint8_t*>(base), bytes, place));
   munmap(base, bytes);
@@ -149,8 +149,8 @@ void SharedMemory::Define(Napi::Env env, Napi::Object exports) {
   int32_t* faults = fault_guard::Faults();
   if (faults == nullptr) throw SystemError(env, ENOMEM, "mmap", "of the table of mappings");
   // Never freed, and the same memory in every environment that loads the addon.
-  Napi::ArrayBuffer counts = Napi::ArrayBuffer::New(env, faults, fault_guard::kMostMappings * sizeof(int32_t));
-  exports.Set("sharedMemoryFaults", Napi::Int32Array::New(env, fault_guard::kMostMappings, counts, 0));
+  Napi::ArrayBuffer counts = Napi::ArrayBuffer::New(env, faults, fault_guard::kMaxMappings * sizeof(int32_t));
+  exports.Set("sharedMemoryFaults", Napi::Int32Array::New(env, fault_guard::kMaxMappings, counts, 0));
 }
 
 SharedMemory::SharedMemory(const Napi::CallbackInfo& info) : Napi::ObjectWrap<SharedMemory>(info) {
@@ -160,7 +160,7 @@ SharedMemory::SharedMemory(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Sh
   const std::string path = info[0].ToString();
   const int64_t size = info[1].As<Napi::Number>().Int64Value();
   const Napi::Object options = info[2].IsObject() ? info[2].As<Napi::Object>() : Napi::Object::New(env);
-  if (size < 1 || static_cast<size_t>(size) > kMostBytes) throw Napi::RangeError::New(env, "bytes must be 1 to 1 GiB.");
+  if (size < 1 || static_cast<size_t>(size) > kMaxBytes) throw Napi::RangeError::New(env, "bytes must be 1 to 1 GiB.");
   const size_t bytes = static_cast<size_t>(size);
   const bool create = options.Get("create").ToBoolean();
   OwnedFd file;
@@ -187,7 +187,7 @@ SharedMemory::SharedMemory(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Sh
       env, mapping_->data(), mapping_->mapped(), [](Napi::Env, void*, Holder* holder) { delete holder; },
       new Holder(mapping_));
   buffer_ = Napi::Weak(buffer);
-  // The bytes are no JavaScript memory: counted as such they bring a whole collection every few connections.
+  // The bytes are not JavaScript memory. Counting them would trigger a full garbage collection every few connections.
   Napi::MemoryManagement::AdjustExternalMemory(env, -static_cast<int64_t>(mapping_->mapped()));
   Napi::Object self = info.This().As<Napi::Object>();
   self.TypeTag(&kSharedMemoryTag);
@@ -203,7 +203,7 @@ std::shared_ptr<SharedMapping> SharedMemory::From(Napi::Value value) {
 
 void SharedMemory::Close(const Napi::CallbackInfo&) {
   if (!mapping_) return;
-  // Detached, the buffer has no bytes any more for whoever still holds it; the file goes with the last native holder.
+  // Detaching empties the buffer for its remaining holders. The file is unmapped with the last native reference.
   Napi::ArrayBuffer buffer = buffer_.Value();
   if (!buffer.IsEmpty()) {
     Napi::MemoryManagement::AdjustExternalMemory(buffer.Env(), static_cast<int64_t>(mapping_->mapped()));
@@ -217,7 +217,7 @@ void SharedMemory::Discard(const Napi::CallbackInfo& info) {
   if (!mapping_ || !info[0].IsNumber()) throw Napi::Error::New(info.Env(), "discard(from) takes a number, before close.");
   const size_t page = PageSize();
   const size_t from = (static_cast<size_t>(std::max<int64_t>(0, info[0].As<Napi::Number>().Int64Value())) + page - 1) / page * page;
-  // Where the system cannot, the memory stays.
+  // If the file system does not support this, the memory stays allocated.
   if (from < mapping_->mapped()) madvise(mapping_->data() + from, mapping_->mapped() - from, MADV_REMOVE);
 }
 

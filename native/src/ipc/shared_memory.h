@@ -8,10 +8,10 @@
 
 namespace chorale {
 
-/** A mapped file, guarded against its being made shorter (fault_guard.h). */
+/** A mapped file, guarded against truncation (fault_guard.h). */
 class SharedMapping {
  public:
-  /** Maps the first `bytes` of an open file. Null, with errno set, if the system refuses, or would soon refuse everybody. */
+  /** Maps the first `bytes` of an open file. Returns null with errno set on failure, or if the process is close to its map limit. */
   static std::shared_ptr<SharedMapping> Map(int fd, size_t bytes);
   ~SharedMapping();
   SharedMapping(const SharedMapping&) = delete;
@@ -28,14 +28,12 @@ class SharedMapping {
   const int place_;
 };
 
-/**
- * What JavaScript sees of a mapped file: `new SharedMemory(path, bytes, options)`, see core/platform/native-ipc.ts.
- */
+/** The JavaScript side of a mapped file: `new SharedMemory(path, bytes, options)` in core/platform/native-ipc.ts. */
 class SharedMemory : public Napi::ObjectWrap<SharedMemory> {
  public:
   static void Define(Napi::Env env, Napi::Object exports);
   explicit SharedMemory(const Napi::CallbackInfo& info);
-  /** The mapping behind a JavaScript value, null if it is closed; throws if it is no SharedMemory. */
+  /** The mapping behind a JavaScript value, or null if it is closed. Throws if the value is not a SharedMemory. */
   static std::shared_ptr<SharedMapping> From(Napi::Value value);
 
  private:

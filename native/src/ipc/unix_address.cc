@@ -11,7 +11,7 @@ bool UnixAddress::Set(const std::string& text) {
   const bool isPath = !text.empty() && text[0] == '/';
   const size_t skip = !text.empty() && text[0] == '@' ? 1 : 0;
   const size_t bytes = text.size() - skip;
-  // One byte less than there is: for the zero behind a path, or before an abstract name.
+  // One byte is reserved for the NUL after a path or before an abstract name.
   if (bytes == 0 || bytes >= sizeof name.sun_path || text.find('\0') != std::string::npos) return false;
   std::memcpy(name.sun_path + (isPath ? 0 : 1), text.data() + skip, bytes);
   length = isPath ? static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + bytes)

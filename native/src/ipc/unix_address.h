@@ -8,8 +8,8 @@
 namespace chorale {
 
 /**
- * Address of a Unix socket: a path if the name begins with '/', else an abstract name (an '@' in front is no part
- * of it), zeros to its end included.
+ * The address of a Unix socket: a path if the name begins with '/', else an abstract name, without any leading '@' and padded with
+ * zeros to full length.
  */
 struct UnixAddress {
   sockaddr_un name = {};

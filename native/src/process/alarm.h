@@ -6,8 +6,8 @@
 namespace chorale {
 
 /**
- * A timer of the event loop that can be put off: one of Node's wakes the process at its first time all the same. It lasts as long as its
- * thread. What it offers is described in core/platform/native.ts.
+ * An event loop timer that can be postponed; a postponed Node.js timer still wakes the process at its original time. It lives as long
+ * as its thread. core/platform/native.ts describes the interface.
  */
 class Alarm : public Napi::ObjectWrap<Alarm> {
  public:
@@ -16,7 +16,7 @@ class Alarm : public Napi::ObjectWrap<Alarm> {
   ~Alarm() override;
 
  private:
-  /** Lives until libuv lets go, this object perhaps not. */
+  /** Lives until libuv's close callback, and may outlive this object. */
   struct Handle {
     uv_timer_t timer;
     Alarm* owner;

@@ -44,7 +44,7 @@ void AddHeapAndStack(std::vector<Range>* ranges) {
 }  // namespace
 
 void LockMemory(const Napi::CallbackInfo& info) {
-  // Allowed to root and CAP_SYS_RESOURCE; without it the limit that the system set decides.
+  // Raising the limit needs root or CAP_SYS_RESOURCE; otherwise the existing limit applies.
   const rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
   setrlimit(RLIMIT_MEMLOCK, &unlimited);
   std::vector<Range> ranges;

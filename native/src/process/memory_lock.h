@@ -5,10 +5,9 @@
 namespace chorale {
 
 /**
- * `lockMemory()`: what the engine must not wait for a disk for stays in memory once it has been touched: the program and
- * its libraries, the C heap, the stack, and all frame memory. Not the JavaScript heap: V8 gives pages back with
- * madvise(MADV_DONTNEED), which the kernel refuses for locked pages, and V8 ends the process on that. This rules out
- * mlockall(), too.
+ * `lockMemory()`: keeps the program and its libraries, the C heap, the stack and all frame memory in RAM once touched, so that the
+ * engine never waits for paging. The JavaScript heap is excluded: V8 frees pages with madvise(MADV_DONTNEED), which fails on locked
+ * pages, and then aborts. This also rules out mlockall().
  */
 void LockMemory(const Napi::CallbackInfo& info);
 

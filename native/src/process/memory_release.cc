@@ -24,7 +24,7 @@ struct Range {
   uintptr_t end;
 };
 
-/** What is mapped from files and cannot be written, in the order of addresses. */
+/** The read-only file mappings, in address order. */
 std::vector<Range> ReadOnlyFiles() {
   std::vector<Range> ranges;
   std::ifstream maps("/proc/self/maps");
@@ -49,12 +49,12 @@ int ReleaseSegments(dl_phdr_info* object, size_t, void* files) {
   const uintptr_t page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
   for (int i = 0; i < object->dlpi_phnum; i++) {
     const auto& segment = object->dlpi_phdr[i];
-    // What the loader changes is in writable segments, also where it is read-only afterwards.
+    // Relocated data is in writable segments, even if it is made read-only later.
     if (segment.p_type != PT_LOAD || (segment.p_flags & PF_W) != 0) continue;
     const uintptr_t start = object->dlpi_addr + segment.p_vaddr;
     const uintptr_t begin = (start + page - 1) / page * page;
     const uintptr_t end = (start + segment.p_memsz) / page * page;
-    // Node.js can copy its code to memory that is in no file (--use-largepages): there it would be lost.
+    // Node.js can copy its code to anonymous memory (--use-largepages), where discarding would lose it.
     if (begin < end && Cover(*static_cast<std::vector<Range>*>(files), begin, end))
       madvise(reinterpret_cast<void*>(begin), end - begin, MADV_DONTNEED);
   }

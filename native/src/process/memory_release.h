@@ -5,8 +5,8 @@
 namespace chorale {
 
 /**
- * `releaseMemory()`: gives back what only the past needed: free memory of the C heap, and the program's own pages, which are in its
- * file. Those that are used again come back by themselves. To be called before `lockMemory()`, which would hold them.
+ * `releaseMemory()`: returns free C heap memory and the program's file-backed pages to the system. Pages that are used again are
+ * faulted back in. Call it before `lockMemory()`, which would pin them.
  */
 void ReleaseMemory(const Napi::CallbackInfo& info);
 

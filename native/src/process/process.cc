@@ -29,7 +29,7 @@ namespace chorale {
 
 namespace {
 
-/** Linux schedules threads: what is asked for the process is asked for each of them. Later ones inherit it. */
+/** Linux schedules threads, so a process-wide setting is applied to each of them. Later threads inherit it. */
 std::vector<pid_t> Threads(Napi::Env env) {
   std::vector<pid_t> threads;
   DIR* directory = opendir("/proc/self/task");
@@ -70,7 +70,7 @@ void SetRoundRobin(const Napi::CallbackInfo& info) {
 }
 
 void SetChildrenOrdinary(const Napi::CallbackInfo& info) {
-  // Clearing it needs a right that the priority itself does not: it stays then, and concerns nobody but later threads.
+  // Clearing the flag needs a privilege that the priority does not. If that fails the flag stays, and affects only later threads.
   const int policy = sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
   sched_param parameters{};
   if (policy < 0 || sched_getparam(0, &parameters) != 0) return;
@@ -85,7 +85,7 @@ void SetNice(const Napi::CallbackInfo& info) {
       throw SystemError(info.Env(), errno, "setpriority", std::to_string(nice));
 }
 
-/** Sends a datagram to a Unix socket: a path, or an abstract name behind '@'. */
+/** Sends a datagram to a Unix socket: a path, or '@' and an abstract name. */
 void SendTo(Napi::Env env, const std::string& path, const std::string& text, const std::string& what) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;

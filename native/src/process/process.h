@@ -4,7 +4,7 @@
 
 namespace chorale {
 
-/** What a daemon asks of its process: scheduling, locked memory, readiness, a locked pid file. */
+/** Process control for the daemon: scheduling, locked memory, readiness notification and the pid file lock. */
 void DefineProcess(Napi::Env env, Napi::Object exports);
 
 }  // namespace chorale

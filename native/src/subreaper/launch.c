@@ -18,7 +18,7 @@ static const rlim_t MAX_LOCKED_BYTES = 8 << 20;
 
 static int error_pipe;
 
-/** `error` is an errno, or 0 where the text says all. */
+/** `error` is an errno, or 0 if the text is sufficient. */
 static _Noreturn void fail(int error, const char* what, const char* name) {
   dprintf(error_pipe, "%d %s %.*s", error, what, (int)strcspn(name, "\n"), name);
   _exit(127);

@@ -14,7 +14,7 @@ constexpr uint32_t kLargeFrameBytes = 65536;
 
 /** In Arena::held; HELD_RELEASED of core/net/frame-memory.ts. */
 constexpr uint8_t kReleased = 0x80;
-constexpr uint8_t kHoldsMost = 0x7f;
+constexpr uint8_t kMaxHolds = 0x7f;
 
 /** Part of a mapping as an ArrayBuffer that keeps the mapping alive. Parts given out must not overlap. */
 Napi::ArrayBuffer Share(Napi::Env env, const std::shared_ptr<Mapping>& mapping, size_t offset, size_t bytes);
@@ -23,9 +23,9 @@ Napi::ArrayBuffer Share(Napi::Env env, const std::shared_ptr<Mapping>& mapping, 
 class FreeStack {
  public:
   void Attach(int32_t* entries, int32_t first, int32_t capacity);
-  /** How many frames are free; 0 if the count makes no sense. */
+  /** The number of free frames; 0 if the count is corrupt. */
   int32_t count() const;
-  /** The number `depth` places below the top (0 is the top), or -1 if it is no frame of this stack. */
+  /** The frame number `depth` entries below the top (0 is the top), or -1 if it does not belong to this stack. */
   int32_t Peek(int32_t depth) const;
   void Drop(int32_t howMany) { entries_[0] = count() - howMany; }
   /** Takes the top frame, or -1. */
@@ -43,16 +43,16 @@ class Arena {
  public:
   static std::shared_ptr<Arena> Create(uint32_t slotBytes, uint32_t slots, uint32_t largeSlots);
 
-  /** Where a frame's bytes are and how many there is room for; null if there is no such frame. */
+  /** Returns a frame's bytes and sets `room` to its capacity; null if there is no such frame. */
   uint8_t* Find(int32_t frame, uint32_t* room) const;
-  /** Of a frame that is held the last Drop() does it. */
+  /** A held frame is released by the last Drop(). */
   void Release(int32_t frame) {
     if (held[frame] != 0) held[frame] |= kReleased;
     else (IsLarge(frame) ? large : small).Push(frame);
   }
-  /** Keeps a frame, which exists, from being given to somebody else while a card reads it. False: it is held too often. */
+  /** Keeps a valid frame from being reused while an RDMA card reads it. Returns false if its hold count is at the maximum. */
   bool Hold(int32_t frame) {
-    if ((held[frame] & kHoldsMost) == kHoldsMost) return false;
+    if ((held[frame] & kMaxHolds) == kMaxHolds) return false;
     held[frame]++;
     return true;
   }
@@ -71,7 +71,7 @@ class Arena {
   uint32_t largeSlots = 0;
   FreeStack small;
   FreeStack large;
-  /** For each frame how often it is held, and whether its owner has released it meanwhile. */
+  /** For each frame: its hold count, and whether its owner has released it meanwhile. */
   uint8_t* held = nullptr;
   std::shared_ptr<Mapping> mapping;
   size_t heldOffset = 0;

@@ -16,22 +16,22 @@ namespace chorale {
 namespace {
 
 constexpr uint64_t kMillisecond = 1'000'000;
-/** How often it is seen whether others need the processor. */
+/** Interval between checks for CPU contention. */
 constexpr uint64_t kCheckEvery = 2 * kMillisecond;
-/** Who gets less of a processor than this while it does not sleep takes it from others that work. */
-constexpr double kShareLeast = 0.2;
-/** Of so many nodes of one ring that look on one machine, each may; of more, others need the processor that looking takes. */
-constexpr double kLookersMost = 2.4;
-/** Rests double each time that the processor is needed, and halve each time that it is not. */
-constexpr uint64_t kRestLeast = 2 * kMillisecond;
-constexpr uint64_t kRestMost = 1280 * kMillisecond;
-/** Each yield puts this thread behind the others, and so also when the next frame is there. */
-constexpr int kLooksBetweenYields = 4;
-/** A real-time process that never sleeps keeps the kernel's own threads from its processor. */
-constexpr uint64_t kAwakeMost = 10 * kMillisecond;
+/** A polling thread that gets less than this share of a CPU is competing with threads that have work. */
+constexpr double kMinShare = 0.2;
+/** About this many nodes of one ring may poll on one machine; more would take CPU time that others need. */
+constexpr double kMaxPollers = 2.4;
+/** The backoff doubles at each check that finds contention, and halves at each check that does not. */
+constexpr uint64_t kMinBackoff = 2 * kMillisecond;
+constexpr uint64_t kMaxBackoff = 1280 * kMillisecond;
+/** Yields are limited, because each puts this thread behind the others, even when the next frame has arrived. */
+constexpr int kPollsBetweenYields = 4;
+/** A real-time process that never sleeps starves the kernel threads on its CPU. */
+constexpr uint64_t kMaxAwake = 10 * kMillisecond;
 
-/** What this thread has used, in nanoseconds. */
-uint64_t ProcessorTime() {
+/** This thread's CPU time in nanoseconds. */
+uint64_t CpuTime() {
   timespec time;
   clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
   return 1000 * kMillisecond * time.tv_sec + time.tv_nsec;
@@ -39,88 +39,87 @@ uint64_t ProcessorTime() {
 
 }  // namespace
 
-BusyPoll::BusyPoll(uint64_t most, double* counters)
-    : most_(most), counters_(counters), processors_(sysconf(_SC_NPROCESSORS_ONLN)) {}
+BusyPoll::BusyPoll(uint64_t limit, double* counters)
+    : maxPoll_(limit), counters_(counters), cpus_(sysconf(_SC_NPROCESSORS_ONLN)) {}
 
 BusyPoll::~BusyPoll() {
   if (load_ != -1) close(load_);
 }
 
 void BusyPoll::Arrived() {
-  if (most_ > 0) prompt_ = uv_hrtime() - handledAt_ <= most_;
+  if (maxPoll_ > 0) prompt_ = uv_hrtime() - handledAt_ <= maxPoll_;
 }
 
 void BusyPoll::Handled(int32_t members) {
   members_ = members;
-  if (most_ > 0) handledAt_ = uv_hrtime();
+  if (maxPoll_ > 0) handledAt_ = uv_hrtime();
 }
 
-int BusyPoll::Wait(int epoll, epoll_event* events, int most, int timeout, Lookout* lookout) {
-  const uint64_t began = most_ > 0 ? uv_hrtime() : 0;
-  if (most_ > 0 && LooksFrom(began)) {
+int BusyPoll::Wait(int epoll, epoll_event* events, int limit, int timeout, PollSource* source) {
+  const uint64_t began = maxPoll_ > 0 ? uv_hrtime() : 0;
+  if (maxPoll_ > 0 && ShouldPoll(began)) {
     counters_[kPolls]++;
-    const uint64_t until = handledAt_ + most_;
+    const uint64_t until = handledAt_ + maxPoll_;
     const uint64_t due = timeout < 0 ? UINT64_MAX : began + kMillisecond * timeout;
-    int looks = 0;
+    int polls = 0;
     for (uint64_t now = began; now < until; now = uv_hrtime()) {
-      if (now - checkedAt_ >= kCheckEvery && IsInTheWay(now)) {
+      if (now - checkedAt_ >= kCheckEvery && IsCpuContended(now)) {
         counters_[kPollsGivenUp]++;
-        rest_ = std::clamp(2 * rest_, kRestLeast, kRestMost);
-        restsUntil_ = now + rest_;
+        backoff_ = std::clamp(2 * backoff_, kMinBackoff, kMaxBackoff);
+        backoffUntil_ = now + backoff_;
         break;
       }
-      if (lookout != nullptr && lookout->Look()) {
+      if (source != nullptr && source->Poll()) {
         counters_[kPollsRewarded]++;
         return 0;
       }
-      const int ready = epoll_wait(epoll, events, most, 0);
+      const int ready = epoll_wait(epoll, events, limit, 0);
       if (ready > 0) counters_[kPollsRewarded]++;
       if (ready != 0 || now >= due) return ready;
-      if (++looks % kLooksBetweenYields == 0) sched_yield();
+      if (++polls % kPollsBetweenYields == 0) sched_yield();
     }
   }
-  if (lookout != nullptr && lookout->LookLast()) return 0;
+  if (source != nullptr && source->PollBeforeSleep()) return 0;
   awake_ = false;
-  return epoll_wait(epoll, events, most, timeout);
+  return epoll_wait(epoll, events, limit, timeout);
 }
 
-/** Whether looking is worth it now. */
-bool BusyPoll::LooksFrom(uint64_t now) {
-  if (members_ <= 0 || !prompt_ || now < restsUntil_) return false;
+bool BusyPoll::ShouldPoll(uint64_t now) {
+  if (members_ <= 0 || !prompt_ || now < backoffUntil_) return false;
   if (!awake_) {
     awake_ = true;
     awakeSince_ = checkedAt_ = now;
-    usedBefore_ = ProcessorTime();
+    usedBefore_ = CpuTime();
   }
   return true;
 }
 
-/** Whether others need the processor that was used since the last check. */
-bool BusyPoll::IsInTheWay(uint64_t now) {
-  const uint64_t used = ProcessorTime();
+/** Whether other threads have competed for the CPU since the last check. */
+bool BusyPoll::IsCpuContended(uint64_t now) {
+  const uint64_t used = CpuTime();
   const double share = static_cast<double>(used - usedBefore_) / static_cast<double>(now - checkedAt_);
   usedBefore_ = used;
   checkedAt_ = now;
-  if (share < std::max(kShareLeast, 1 - kLookersMost / members_) || LeavesNoProcessor(now)) return true;
-  rest_ /= 2;
+  if (share < std::max(kMinShare, 1 - kMaxPollers / members_) || StarvesOthers(now)) return true;
+  backoff_ /= 2;
   return false;
 }
 
 /**
- * A yield at real-time priority lets nobody of ordinary priority run: then a processor has to be left for whoever is woken,
- * and this one from time to time.
+ * At real-time priority a yield does not let ordinary threads run. So one CPU must stay free for threads that wake up, and this one
+ * must be released periodically.
  */
-bool BusyPoll::LeavesNoProcessor(uint64_t now) {
+bool BusyPoll::StarvesOthers(uint64_t now) {
   const int policy = sched_getscheduler(0);
   if (policy != SCHED_RR && policy != SCHED_FIFO) return false;
-  if (now - awakeSince_ > kAwakeMost) return true;
+  if (now - awakeSince_ > kMaxAwake) return true;
   if (load_ == -1) load_ = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
   char text[64];
   const ssize_t length = pread(load_, text, sizeof(text) - 1, 0);
   if (length <= 0) return true;
   text[length] = '\0';
   long ready = 0;
-  return std::sscanf(text, "%*s %*s %*s %ld/", &ready) != 1 || ready >= processors_;
+  return std::sscanf(text, "%*s %*s %*s %ld/", &ready) != 1 || ready >= cpus_;
 }
 
 }  // namespace chorale

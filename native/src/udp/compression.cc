@@ -29,7 +29,7 @@ Function* Find(const char* library, const char* name) {
   return reinterpret_cast<Function*>(found);
 }
 
-/** One method each way: bytes of the result, 0 or less if there is none. */
+/** A compression method. Both functions return the result's length, or 0 or less on failure. */
 struct Method {
   int64_t (*compress)(Span from, Span to, int level);
   int64_t (*decompress)(Span from, Span to);
@@ -72,7 +72,7 @@ int64_t LzoCompress(Span from, Span to, int) {
   static auto* function =
       Find<int(const uint8_t*, unsigned long, uint8_t*, unsigned long*, void*)>("liblzo2.so.2", "lzo1x_1_compress");
   static std::vector<uint8_t> work(16384 * sizeof(void*));
-  // It does not ask how much room there is: what cannot shrink grows by a sixteenth and a little.
+  // LZO does not check the output size; incompressible input grows by a sixteenth plus a constant.
   std::vector<uint8_t> out(from.bytes + from.bytes / 16 + 64 + 3);
   unsigned long bytes = 0;
   if (function == nullptr || function(from.data, from.bytes, out.data(), &bytes, work.data()) != 0) return -1;
@@ -102,7 +102,7 @@ int64_t LzmaDecompress(Span from, Span to) {
   static auto* function =
       Find<int(uint64_t*, uint32_t, const void*, const uint8_t*, size_t*, size_t, uint8_t*, size_t*, size_t)>(
           "liblzma.so.5", "lzma_stream_buffer_decode");
-  // What the highest level of the library needs to open a message.
+  // The memory limit that decompression needs for the highest level.
   uint64_t memory = 80 << 20;
   size_t read = 0;
   size_t bytes = 0;
@@ -144,7 +144,7 @@ int64_t ZstdDecompress(Span from, Span to) {
   return function == nullptr ? -1 : Zstd(function(to.data, to.bytes, from.data, from.bytes));
 }
 
-/** By the number that packets have for them. */
+/** Indexed by the method number in the packet header. */
 constexpr Method kMethods[] = {
     {nullptr, nullptr},
     {ZlibCompress, ZlibDecompress},
@@ -156,7 +156,7 @@ constexpr Method kMethods[] = {
     {ZstdCompress, ZstdDecompress},
 };
 
-/** Part of an arena's frames; throws unless it is one. */
+/** A range of an arena's frame memory. Throws if it is out of bounds. */
 Span SpanArgument(const std::shared_ptr<Arena>& arena, Napi::Value offset, Napi::Value bytes) {
   const double from = offset.ToNumber().DoubleValue();
   const double length = bytes.ToNumber().DoubleValue();

@@ -7,28 +7,28 @@
 namespace chorale {
 
 /**
- * Lets the bursts of a ring gather where many nodes share few processors: each burst wakes all of them, and to be woken costs
- * more than a burst does. While the token is far away, messages are read four times a rotation instead; the token, which
- * comes on a socket of its own, is waited for as ever, and brings the rest.
+ * Batches reads where many nodes share few CPUs: each burst wakes all of them, and a wake-up costs more than the burst. While the
+ * token is far away, messages are read only four times per rotation. The token has its own socket, still wakes the node at once, and
+ * triggers a read of the rest.
  *
- * Only where this thread waits longer for a processor than it has one: else somebody would wait for a message for nothing.
+ * This applies only while the thread waits for a CPU longer than it runs; otherwise it would just add latency.
  */
-class Gathering {
+class ReadBatching {
  public:
-  explicit Gathering(uv_loop_t* loop);
-  /** After libuv has closed `timer`. */
-  ~Gathering();
-  Gathering(const Gathering&) = delete;
-  Gathering& operator=(const Gathering&) = delete;
+  explicit ReadBatching(uv_loop_t* loop);
+  /** Must run after libuv has closed `timer`. */
+  ~ReadBatching();
+  ReadBatching(const ReadBatching&) = delete;
+  ReadBatching& operator=(const ReadBatching&) = delete;
 
   void TokenCame();
-  /** Milliseconds for which messages need not be read after so many frames have been; 0: they are read as they come. */
+  /** Milliseconds to pause reading after a batch of this many frames; 0 for no pause. */
   uint64_t PauseAfter(int frames);
 
   uv_timer_t timer;
 
  private:
-  bool WaitsForProcessors();
+  bool WaitsForCpu();
 
   /** /proc/thread-self/schedstat; -1 where the kernel has none. */
   int statistics_;

@@ -24,14 +24,14 @@ Address AddressArgument(Napi::Value text, int port) {
   return address;
 }
 
-Napi::Array ArrayArgument(Napi::Value value, uint32_t most) {
-  if (!value.IsArray() || value.As<Napi::Array>().Length() > most)
+Napi::Array ArrayArgument(Napi::Value value, uint32_t limit) {
+  if (!value.IsArray() || value.As<Napi::Array>().Length() > limit)
     throw Napi::TypeError::New(value.Env(), "An array of at most 4096 entries is required.");
   return value.As<Napi::Array>();
 }
 
 void CleanUp(napi_async_cleanup_hook_handle, void* data) {
-  // The environment ends: its loop may go only after the handles in it. Closed() removes the hook after the last.
+  // The environment is shutting down, and its loop must outlive these handles. Closed() removes the hook after the last one.
   Handles* handles = static_cast<Handles*>(data);
   if (handles->owner != nullptr) handles->owner->CloseSockets();
 }
@@ -48,7 +48,7 @@ void UdpEndpoints::Define(Napi::Env env, Napi::Object exports) {
                                               InstanceMethod<&UdpEndpoints::SetDestinations>("setDestinations"),
                                               InstanceMethod<&UdpEndpoints::SetSources>("setSources"),
                                               InstanceMethod<&UdpEndpoints::DropOwn>("dropOwn"),
-                                              InstanceMethod<&UdpEndpoints::SetSealer>("setSealer"),
+                                              InstanceMethod<&UdpEndpoints::SetKeys>("setSealer"),
                                               InstanceMethod<&UdpEndpoints::TakeSuspects>("takeSuspects"),
                                               InstanceMethod<&UdpEndpoints::Start>("start"),
                                               InstanceMethod<&UdpEndpoints::CloseFromScript>("close"),
@@ -77,11 +77,11 @@ UdpEndpoints::~UdpEndpoints() { CloseSockets(); }
 
 void UdpEndpoints::ShareMemory(Napi::Object self) {
   Napi::Env env = self.Env();
-  const size_t columnBytes = PageAligned(kReceiveMost * sizeof(int32_t));
-  const size_t transmitBytes = PageAligned(kTransmitMost * kTransmitFields * sizeof(int32_t));
+  const size_t columnBytes = PageAligned(kMaxReceive * sizeof(int32_t));
+  const size_t transmitBytes = PageAligned(kMaxTransmit * kTransmitFields * sizeof(int32_t));
   const size_t counterBytes = PageAligned(kCounters * sizeof(double));
-  const size_t refusedBytes = PageAligned(kSourcesMost * sizeof(int32_t));
-  const size_t headBytes = PageAligned(kTransmitMost * kHeadMost);
+  const size_t refusedBytes = PageAligned(kMaxSources * sizeof(int32_t));
+  const size_t headBytes = PageAligned(kMaxTransmit * kMaxHead);
   shared_ = Mapping::Create(4 * columnBytes + transmitBytes + kPage + refusedBytes + headBytes + counterBytes);
   if (!shared_) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
   size_t offset = 0;
@@ -91,15 +91,15 @@ void UdpEndpoints::ShareMemory(Napi::Object self) {
     offset += bytes;
     return data;
   };
-  frames_ = ints("frames", kReceiveMost, columnBytes);
-  lengths_ = ints("lengths", kReceiveMost, columnBytes);
-  origins_ = ints("sources", kReceiveMost, columnBytes);
-  receivedOn_ = ints("sockets", kReceiveMost, columnBytes);
-  transmit_ = ints("transmit", kTransmitMost * kTransmitFields, transmitBytes);
+  frames_ = ints("frames", kMaxReceive, columnBytes);
+  lengths_ = ints("lengths", kMaxReceive, columnBytes);
+  origins_ = ints("sources", kMaxReceive, columnBytes);
+  receivedOn_ = ints("sockets", kMaxReceive, columnBytes);
+  transmit_ = ints("transmit", kMaxTransmit * kTransmitFields, transmitBytes);
   expecting_ = ints("expecting", 1, kPage);
-  refused_ = ints("refused", kSourcesMost, refusedBytes);
+  refused_ = ints("refused", kMaxSources, refusedBytes);
   heads_ = shared_->data() + offset;
-  self.Set("heads", Share(env, shared_, offset, kTransmitMost * kHeadMost));
+  self.Set("heads", Share(env, shared_, offset, kMaxTransmit * kMaxHead));
   offset += headBytes;
   counters_ = reinterpret_cast<double*>(shared_->data() + offset);
   self.Set("counters", Napi::Float64Array::New(env, kCounters, Share(env, shared_, offset, kCounters * sizeof(double)), 0));
@@ -137,7 +137,7 @@ void UdpEndpoints::SetMulticastOptions(const Napi::CallbackInfo& info) {
 }
 
 void UdpEndpoints::SetDestinations(const Napi::CallbackInfo& info) {
-  Napi::Array list = ArrayArgument(info[0], kSourcesMost);
+  Napi::Array list = ArrayArgument(info[0], kMaxSources);
   std::vector<Destination> destinations(list.Length());
   for (uint32_t i = 0; i < list.Length(); i++) {
     Napi::Object entry = list.Get(i).ToObject();
@@ -158,7 +158,7 @@ void UdpEndpoints::MarkLegacyDestinations() {
 }
 
 void UdpEndpoints::SetSources(const Napi::CallbackInfo& info) {
-  Napi::Array list = ArrayArgument(info[0], kSourcesMost);
+  Napi::Array list = ArrayArgument(info[0], kMaxSources);
   std::vector<Address> sources(list.Length());
   for (uint32_t i = 0; i < list.Length(); i++) sources[i] = AddressArgument(list.Get(i), 0);
   sources_ = std::move(sources);
@@ -170,7 +170,7 @@ void UdpEndpoints::DropOwn(const Napi::CallbackInfo& info) {
   own_ = AddressArgument(info[0], info[1].ToNumber().Int32Value());
 }
 
-void UdpEndpoints::SetSealer(const Napi::CallbackInfo& info) { keys_ = SealerObject::From(info[0]); }
+void UdpEndpoints::SetKeys(const Napi::CallbackInfo& info) { keys_ = KeysObject::From(info[0]); }
 
 Napi::Value UdpEndpoints::TakeSuspects(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
@@ -201,7 +201,7 @@ void UdpEndpoints::Start(const Napi::CallbackInfo& info) {
   if (napi_add_async_cleanup_hook(env, CleanUp, handles_, &handles_->hook) != napi_ok)
     throw Napi::Error::New(env, "The environment is ending.");
   handles_->busyPoll = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
-  handles_->gathering = std::make_unique<Gathering>(loop);
+  handles_->batching = std::make_unique<ReadBatching>(loop);
   uv_prepare_init(loop, &handles_->waiting);
   handles_->waiting.data = handles_;
   uv_prepare_start(&handles_->waiting, [](uv_prepare_t* waiting) {
@@ -223,7 +223,7 @@ void UdpEndpoints::Start(const Napi::CallbackInfo& info) {
 void UdpEndpoints::CloseFromScript(const Napi::CallbackInfo&) {
   const bool referenced = started_ && !closed_;
   CloseSockets();
-  // The function holds whoever uses this object: kept, neither would ever be collected.
+  // The callback references this object's user, so keeping it would prevent garbage collection of both.
   onReceive_.Reset();
   if (referenced) Unref();
 }
@@ -248,8 +248,8 @@ void UdpEndpoints::CloseSockets() {
     handle->data = handles_;
     uv_close(handle, [](uv_handle_t* closed) { Closed(static_cast<Handles*>(closed->data)); });
   };
-  if (handles_->gathering != nullptr) {
-    close(reinterpret_cast<uv_handle_t*>(&handles_->gathering->timer));
+  if (handles_->batching != nullptr) {
+    close(reinterpret_cast<uv_handle_t*>(&handles_->batching->timer));
     close(reinterpret_cast<uv_handle_t*>(&handles_->waiting));
   }
   if (handles_->open == 0) ForgetHandles(handles_);

@@ -18,14 +18,14 @@
 
 namespace chorale {
 
-/** What one group has in the event loop, counted for the end of the environment: libuv must close them before the loop goes. */
+/** The libuv handles of one UdpEndpoints. They are counted, because all must be closed before the event loop is destroyed. */
 struct Handles {
   UdpEndpoints* owner = nullptr;
   int open = 0;
   napi_async_cleanup_hook_handle hook = nullptr;
   std::unique_ptr<BusyPoll> busyPoll;
-  std::unique_ptr<Gathering> gathering;
-  /** Tells that the loop is about to wait. */
+  std::unique_ptr<ReadBatching> batching;
+  /** Runs just before the event loop blocks. */
   uv_prepare_t waiting;
 };
 
@@ -55,7 +55,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
     bool isLegacy = false;
   };
 
-  // What JavaScript calls (udp.cc).
+  // Methods called from JavaScript (udp.cc).
   Napi::Value Bind(const Napi::CallbackInfo& info);
   void JoinGroup(const Napi::CallbackInfo& info);
   void LeaveGroup(const Napi::CallbackInfo& info);
@@ -63,7 +63,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   void SetDestinations(const Napi::CallbackInfo& info);
   void SetSources(const Napi::CallbackInfo& info);
   void DropOwn(const Napi::CallbackInfo& info);
-  void SetSealer(const Napi::CallbackInfo& info);
+  void SetKeys(const Napi::CallbackInfo& info);
   Napi::Value TakeSuspects(const Napi::CallbackInfo& info);
   void Start(const Napi::CallbackInfo& info);
   void CloseFromScript(const Napi::CallbackInfo& info);
@@ -83,12 +83,12 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   bool AreOurs(const epoll_event* events, int count) const;
   bool Receive();
   void PauseReading(uint64_t milliseconds);
-  int Read(UdpSocket& socket, Received* out, int most, bool* drained);
-  int Prepare(const UdpSocket& socket, int most);
+  int Read(UdpSocket& socket, Received* out, int limit, bool* drained);
+  int Prepare(const UdpSocket& socket, int limit);
   int Accept(int arrived, const UdpSocket& socket, Received* out);
   int Split(int message, uint32_t segment, const Received& like, Received* out);
   int32_t Place(int message, uint32_t offset, uint32_t length);
-  int32_t Open(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like);
+  int32_t Decrypt(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like);
   void MarkLegacyDestinations();
   void ReadRefusals(const UdpSocket& socket);
   void SendReply(const Reply& reply, const Address& sender, int socket);
@@ -104,7 +104,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   void SendPass(uint32_t count);
   uint32_t Prepare(uint32_t from, uint32_t count);
   bool PointAt(uint32_t entry);
-  void SealEntry(uint32_t entry);
+  void EncryptEntry(uint32_t entry);
   void SendRange(uint32_t from, uint32_t to);
   uint32_t ServeNext(uint32_t from, uint32_t to, Destination** next);
   bool Reaches(uint32_t entry, const Destination& destination) const;
@@ -120,19 +120,19 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   static constexpr int kFirstBatch = 8;
   static constexpr int kTokenBatch = 16;
   /** Datagrams that the kernel may coalesce into one message. */
-  static constexpr int kCoalescedMost = 128;
-  /** After so many frames no more is read in one wake-up; the last batch may exceed it. */
-  static constexpr int kDataMost = 1024;
-  static constexpr int kReceiveMost = kDataMost + kReceiveBatch * kCoalescedMost + kTokenBatch;
-  static constexpr uint32_t kTransmitMost = 1024;
+  static constexpr int kMaxCoalesced = 128;
+  /** A wake-up stops reading after this many frames; the last batch may exceed it. */
+  static constexpr int kMaxData = 1024;
+  static constexpr int kMaxReceive = kMaxData + kReceiveBatch * kMaxCoalesced + kTokenBatch;
+  static constexpr uint32_t kMaxTransmit = 1024;
   static constexpr int kTransmitFields = 6;
   /** Bytes that JavaScript may put in front of an entry's part of a frame. */
-  static constexpr size_t kHeadMost = 32;
-  static constexpr uint32_t kSourcesMost = 4096;
+  static constexpr size_t kMaxHead = 32;
+  static constexpr uint32_t kMaxSources = 4096;
   static constexpr int kSendBatch = 256;
-  /** What the kernel takes at most in one segmented send. */
-  static constexpr uint32_t kSegmentsMost = 64;
-  static constexpr size_t kSegmentedBytesMost = 65000;
+  /** The kernel's limits for one GSO send. */
+  static constexpr uint32_t kMaxSegments = 64;
+  static constexpr size_t kMaxSegmentedBytes = 65000;
 
   Napi::FunctionReference onReceive_;
   std::shared_ptr<Arena> arena_;
@@ -140,7 +140,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   std::vector<std::unique_ptr<UdpSocket>> sockets_;
   std::vector<Destination> destinations_;
   std::vector<Address> sources_;
-  /** Null: packets are as they are on the wire. */
+  /** Null without encryption. */
   std::shared_ptr<Keys> keys_;
   SuspectSenders suspects_;
   LegacyHosts legacyHosts_;
@@ -149,13 +149,13 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   KeyForm pass_ = KeyForm::kSingle;
   uv_loop_t* loop_ = nullptr;
   Handles* handles_ = nullptr;
-  /** Whose datagrams are dropped as copies of this node's; without length there is none such. */
+  /** Datagrams from this address are dropped as this node's own copies. Unset if its length is 0. */
   Address own_;
   size_t lastSource_ = 0;
   bool filter_ = false;
   bool started_ = false;
   bool closed_ = false;
-  /** Event-loop round in which everything was read; the other sockets' events of that round bring nothing new. */
+  /** The event loop iteration in which all sockets were drained; its other events can be skipped. */
   uint64_t drainedRound_ = UINT64_MAX;
 
   // Views of `shared_`.

@@ -7,8 +7,8 @@
 namespace chorale {
 
 /**
- * What one recvmmsg is told: each message goes to a small slot, what is over to a place of `rest`. Over is what a datagram
- * is longer than a slot, and all of a coalesced burst but its first datagram.
+ * The arguments of one recvmmsg. Each message goes to a small slot, and its overflow to a region of `rest`. Overflow is the part of a
+ * datagram beyond the slot size, and all of a coalesced burst after its first datagram.
  */
 struct UdpEndpoints::Reading {
   mmsghdr messages[kReceiveBatch];
@@ -16,26 +16,26 @@ struct UdpEndpoints::Reading {
   alignas(cmsghdr) char control[kReceiveBatch][CMSG_SPACE(sizeof(int))];
   Address senders[kReceiveBatch];
   int32_t small[kReceiveBatch];
-  /** kLargeFrameBytes a message; its pages are touched when they are needed. */
+  /** kLargeFrameBytes per message; pages are faulted in on demand. */
   std::shared_ptr<Mapping> rest;
-  Received received[kReceiveBatch * kCoalescedMost];
+  Received received[kReceiveBatch * kMaxCoalesced];
 };
 
-/** What one sendmmsg is told. A message is one datagram, or a run of equal ones that the kernel is to segment. */
+/** The arguments of one sendmmsg. A message is one datagram, or a run of equal-length ones for GSO. */
 struct UdpEndpoints::Sending {
   mmsghdr messages[kSendBatch];
   alignas(cmsghdr) char control[kSendBatch][CMSG_SPACE(sizeof(uint16_t))];
   /** The first entry of each message, and how many it has. */
   uint32_t entries[kSendBatch];
   uint32_t runs[kSendBatch];
-  /** What an entry is made of: parts[first[entry]] and all before that of the next one. */
-  iovec parts[2 * kTransmitMost];
-  uint32_t first[kTransmitMost + 1];
-  /** Of all its parts; 0: the entry is not valid. */
-  size_t bytes[kTransmitMost];
-  /** Where sealed packets stay until they are sent; null without keys. */
-  std::shared_ptr<Mapping> sealed;
-  size_t sealedBytes = 0;
+  /** The parts of an entry are parts[first[entry]] up to, but excluding, parts[first[entry + 1]]. */
+  iovec parts[2 * kMaxTransmit];
+  uint32_t first[kMaxTransmit + 1];
+  /** The total length of each entry; 0 if it is invalid. */
+  size_t bytes[kMaxTransmit];
+  /** Holds encrypted packets until they are sent; null without keys. */
+  std::shared_ptr<Mapping> ciphertext;
+  size_t ciphertextBytes = 0;
   UdpSocket* socket = nullptr;
   int count = 0;
 };

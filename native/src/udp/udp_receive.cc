@@ -16,19 +16,19 @@ namespace chorale {
 namespace {
 
 /** Passes over one socket in one wake-up, so that datagrams that are only dropped do not hold up the loop. */
-constexpr int kPassesMost = 64;
-/** After so many wake-ups more has been read than a receive buffer held when the token came. */
-constexpr int kTokenWaitsMost = 4;
-/** Milliseconds after which the event loop has its turn in any case: not all that wants one says so. */
-constexpr uint64_t kStayMost = 10;
-constexpr int kEventsMost = 8;
-/** Batches; more than any receive buffer holds: a flood may refill a socket for ever. */
-constexpr uint32_t kDiscardMost = 1u << 11;
+constexpr int kMaxPasses = 64;
+/** After this many wake-ups, more has been read than the receive buffer held when the token arrived. */
+constexpr int kMaxTokenWaits = 4;
+/** Milliseconds after which control always returns to the event loop, because not all pending work is visible from here. */
+constexpr uint64_t kMaxLoopDelayMs = 10;
+constexpr int kMaxEvents = 8;
+/** In batches, and more than any receive buffer holds. The bound is needed because a flood may refill a socket forever. */
+constexpr uint32_t kMaxDiscard = 1u << 11;
 
-/** In place of a frame: there was a packet, and it is nobody's. */
-constexpr int32_t kNotOpened = -2;
+/** Returned in place of a frame: the packet yielded nothing to deliver. */
+constexpr int32_t kNotDecrypted = -2;
 
-/** Bytes of each datagram of a message but the last, which may be shorter: what the kernel says of a coalesced burst. */
+/** The GRO segment size: the length of every datagram of a message but the last, which may be shorter. */
 uint32_t SegmentOf(const mmsghdr& message) {
   for (const cmsghdr* control = CMSG_FIRSTHDR(&message.msg_hdr); control != nullptr;
        control = CMSG_NXTHDR(const_cast<msghdr*>(&message.msg_hdr), const_cast<cmsghdr*>(control))) {
@@ -40,7 +40,7 @@ uint32_t SegmentOf(const mmsghdr& message) {
   return std::max(message.msg_len, 1u);
 }
 
-/** What the kernel has to say of a datagram, but that it was too long: that is no fault of where it went. */
+/** Whether an error queue entry is about the destination. EMSGSIZE is not. */
 bool IsRefusal(const msghdr& report) {
   for (const cmsghdr* control = CMSG_FIRSTHDR(&report); control != nullptr;
        control = CMSG_NXTHDR(const_cast<msghdr*>(&report), const_cast<cmsghdr*>(control))) {
@@ -61,7 +61,7 @@ uint32_t DatagramsOf(const mmsghdr& message, uint32_t segment) {
 void UdpEndpoints::OnPoll(uv_poll_t* handle, int status, int) {
   // An error of the socket shows, and is counted, when it is read.
   UdpEndpoints* endpoints = static_cast<UdpSocket*>(handle->data)->owner;
-  // After one libuv looks no more.
+  // libuv stops polling after an error.
   if (status < 0) uv_poll_start(handle, UV_READABLE, OnPoll);
   uv_metrics_t metrics;
   uv_metrics_info(endpoints->loop_, &metrics);
@@ -70,24 +70,24 @@ void UdpEndpoints::OnPoll(uv_poll_t* handle, int status, int) {
 }
 
 /**
- * Called before the event loop waits. While the ring has messages, datagrams are waited for here: a turn of the loop, with all
- * that Node does in it, takes longer than the visit of a token. It goes on as soon as anything else has to be done.
+ * Called before the event loop blocks. While the ring has traffic, datagrams are awaited here, because an event loop iteration takes
+ * longer than handling a token. Returns as soon as there is other work.
  */
 void UdpEndpoints::WaitForRing() {
-  for (const uint64_t until = uv_now(loop_) + kStayMost; !closed_ && *expecting_ > 0 && uv_now(loop_) < until;) {
+  for (const uint64_t until = uv_now(loop_) + kMaxLoopDelayMs; !closed_ && *expecting_ > 0 && uv_now(loop_) < until;) {
     uv_update_time(loop_);
-    // 0 also where something has to be added to what the loop waits for.
+    // The timeout is also 0 when libuv has watchers to add.
     const int timeout = uv_backend_timeout(loop_);
     if (timeout == 0) return;
-    epoll_event events[kEventsMost];
-    const int ready = handles_->busyPoll->Wait(uv_backend_fd(loop_), events, kEventsMost, timeout);
-    // The loop finds the events again: they last until somebody has read.
+    epoll_event events[kMaxEvents];
+    const int ready = handles_->busyPoll->Wait(uv_backend_fd(loop_), events, kMaxEvents, timeout);
+    // The events are level-triggered, so the event loop still sees them.
     if (ready <= 0 || !AreOurs(events, ready)) return;
     Receive();
   }
 }
 
-/** Whether nobody but these sockets has an event. Where libuv marks them otherwise the loop does the work. */
+/** Whether all events belong to these sockets. If libuv tags its events differently, the event loop handles them. */
 bool UdpEndpoints::AreOurs(const epoll_event* events, int count) const {
   return std::all_of(events, events + count, [&](const epoll_event& event) {
     return std::any_of(sockets_.begin(), sockets_.end(),
@@ -95,7 +95,7 @@ bool UdpEndpoints::AreOurs(const epoll_event* events, int count) const {
   });
 }
 
-/** Hands over what has come; true if nothing is left in the sockets. */
+/** Delivers pending datagrams. Returns true if the sockets are drained. */
 bool UdpEndpoints::Receive() {
   Count(kReceiveWakeups);
   handles_->busyPoll->Arrived();
@@ -118,17 +118,17 @@ bool UdpEndpoints::Receive() {
   for (auto& socket : sockets_) {
     if (socket->role != Role::kData) continue;
     bool empty = false;
-    int most = kFirstBatch;
-    for (int pass = 0; pass < kPassesMost && count < kDataMost && !empty; pass++) {
-      const int got = Read(*socket, reading_->received, std::min(most, kDataMost - count), &empty);
+    int limit = kFirstBatch;
+    for (int pass = 0; pass < kMaxPasses && count < kMaxData && !empty; pass++) {
+      const int got = Read(*socket, reading_->received, std::min(limit, kMaxData - count), &empty);
       count = Append(reading_->received, got, count);
-      most = kReceiveBatch;
+      limit = kReceiveBatch;
     }
     dataDrained = dataDrained && empty;
   }
   // A token waits for the data sent before it, if need be until a later wake-up, but not for a flood that never ends.
   if (tokenCount_ == 0) tokenWaits_ = 0;
-  if (dataDrained || ++tokenWaits_ > kTokenWaitsMost) {
+  if (dataDrained || ++tokenWaits_ > kMaxTokenWaits) {
     tokenWaits_ = 0;
     count = Append(tokens_, tokenCount_, count);
     tokenCount_ = 0;
@@ -137,16 +137,16 @@ bool UdpEndpoints::Receive() {
   // The receiver may have closed all this.
   if (closed_) return true;
   handles_->busyPoll->Handled(*expecting_);
-  if (tokenCame) handles_->gathering->TokenCame();
+  if (tokenCame) handles_->batching->TokenCame();
   if (hasTokenSocket) {
-    if (const uint64_t pause = handles_->gathering->PauseAfter(count); pause > 0) PauseReading(pause);
+    if (const uint64_t pause = handles_->batching->PauseAfter(count); pause > 0) PauseReading(pause);
   }
   return tokensDrained && dataDrained;
 }
 
-/** Until the time is over, only a token wakes this node for the messages that have come. */
+/** During the pause only a token wakes this node to read pending messages. */
 void UdpEndpoints::PauseReading(uint64_t milliseconds) {
-  uv_timer_t* timer = &handles_->gathering->timer;
+  uv_timer_t* timer = &handles_->batching->timer;
   if (uv_is_active(reinterpret_cast<uv_handle_t*>(timer))) return;
   Count(kReadPauses);
   for (auto& socket : sockets_)
@@ -170,12 +170,12 @@ int UdpEndpoints::Append(const Received* from, int howMany, int count) {
   return count;
 }
 
-/** Reads up to `most` messages into free frames; returns how many frames there are of what is taken. */
-int UdpEndpoints::Read(UdpSocket& socket, Received* out, int most, bool* drained) {
-  if (most <= 0) return 0;
-  const int prepared = Prepare(socket, std::min(most, kReceiveBatch));
+/** Reads up to `limit` messages into free frames. Returns the number of accepted frames. */
+int UdpEndpoints::Read(UdpSocket& socket, Received* out, int limit, bool* drained) {
+  if (limit <= 0) return 0;
+  const int prepared = Prepare(socket, std::min(limit, kReceiveBatch));
   if (prepared == 0) {
-    // Unread they would wake us for ever: the protocol asks for them again when it has room.
+    // Unread datagrams would wake the loop forever. The protocol requests a retransmission when it has room.
     *drained = Discard(socket, 1, kReceiveNoFrame);
     return 0;
   }
@@ -183,8 +183,8 @@ int UdpEndpoints::Read(UdpSocket& socket, Received* out, int most, bool* drained
   int refusals = 0;
   do {
     arrived = recvmmsg(socket.fd, reading_->messages, prepared, MSG_DONTWAIT | MSG_TRUNC, nullptr);
-    // A refusal is told before the datagrams that wait.
-  } while (arrived == -1 && (errno == EINTR || (socket.reportsRefusals && errno != EAGAIN && refusals++ < kEventsMost)));
+    // A pending ICMP error is returned before the queued datagrams.
+  } while (arrived == -1 && (errno == EINTR || (socket.reportsRefusals && errno != EAGAIN && refusals++ < kMaxEvents)));
   *drained = arrived < prepared;
   if (arrived <= 0) {
     if (arrived == -1 && errno != EAGAIN && !socket.reportsRefusals) Count(kReceiveErrors);
@@ -195,7 +195,7 @@ int UdpEndpoints::Read(UdpSocket& socket, Received* out, int most, bool* drained
   return Accept(arrived, socket, out);
 }
 
-/** Counts which destinations sent datagrams back: nobody has the port open there, or there is no way. */
+/** Counts ICMP errors (port or host unreachable) per destination. */
 void UdpEndpoints::ReadRefusals(const UdpSocket& socket) {
   for (int i = 0; i < kReceiveBatch; i++) {
     Address to;
@@ -214,11 +214,11 @@ void UdpEndpoints::ReadRefusals(const UdpSocket& socket) {
 }
 
 /** Points the messages at the uppermost free frames, which stay on their stack. Returns how many messages. */
-int UdpEndpoints::Prepare(const UdpSocket& socket, int most) {
+int UdpEndpoints::Prepare(const UdpSocket& socket, int limit) {
   Reading& reading = *reading_;
-  most = std::min(most, arena_->small.count());
-  const bool isSealed = keys_ && !keys_->none();
-  for (int i = 0; i < most; i++) {
+  limit = std::min(limit, arena_->small.count());
+  const bool isEncrypted = keys_ && !keys_->none();
+  for (int i = 0; i < limit; i++) {
     uint32_t room = 0;
     reading.small[i] = arena_->small.Peek(i);
     uint8_t* small = arena_->Find(reading.small[i], &room);
@@ -226,21 +226,21 @@ int UdpEndpoints::Prepare(const UdpSocket& socket, int most) {
     reading.parts[i][0] = {small, arena_->slotBytes};
     reading.parts[i][1] = {reading.rest->data() + static_cast<size_t>(i) * kLargeFrameBytes,
                            kLargeFrameBytes - arena_->slotBytes};
-    // A sealed packet is opened out of there into its frame.
-    if (isSealed) reading.parts[i][0] = {reading.parts[i][1].iov_base, kLargeFrameBytes};
+    // An encrypted packet is received into the overflow region, and decrypted from there into its frame.
+    if (isEncrypted) reading.parts[i][0] = {reading.parts[i][1].iov_base, kLargeFrameBytes};
     msghdr& header = reading.messages[i].msg_hdr;
     header.msg_iov = reading.parts[i];
-    header.msg_iovlen = isSealed ? 1 : 2;
+    header.msg_iovlen = isEncrypted ? 1 : 2;
     header.msg_name = &reading.senders[i].base;
     header.msg_namelen = sizeof(sockaddr_in6);
     header.msg_control = socket.coalesces ? reading.control[i] : nullptr;
     header.msg_controllen = socket.coalesces ? sizeof(reading.control[i]) : 0;
     header.msg_flags = 0;
   }
-  return most;
+  return limit;
 }
 
-/** Sorts out what arrived: the frames of what is taken go to `out`, the others back to their stacks. */
+/** Filters received messages: accepted frames go to `out`, the others back to their stacks. */
 int UdpEndpoints::Accept(int arrived, const UdpSocket& socket, Received* out) {
   Reading& reading = *reading_;
   int taken = 0;
@@ -259,7 +259,7 @@ int UdpEndpoints::Accept(int arrived, const UdpSocket& socket, Received* out) {
     } else if (message.msg_len == 0) {
       Count(kReceiveEmpty);
     } else if ((message.msg_hdr.msg_flags & MSG_TRUNC) != 0) {
-      // There is room for the longest datagram that can be.
+      // Unexpected: the buffers fit the largest possible datagram.
       Count(kReceiveErrors);
     } else {
       const Received like = {reading.small[i], 0, source, socket.index};
@@ -281,18 +281,18 @@ int UdpEndpoints::Accept(int arrived, const UdpSocket& socket, Received* out) {
 /** The datagrams of a message as frames: the first in place if it fits the slot, the others copied. Returns how many. */
 int UdpEndpoints::Split(int message, uint32_t segment, const Received& like, Received* out) {
   const uint32_t total = reading_->messages[message].msg_len;
-  const bool isSealed = reading_->messages[message].msg_hdr.msg_iovlen == 1;
+  const bool isEncrypted = reading_->messages[message].msg_hdr.msg_iovlen == 1;
   int taken = 0;
   bool inPlace = false;
   for (uint32_t at = 0, datagrams = 0; at < total; at += segment, datagrams++) {
     uint32_t length = std::min(segment, total - at);
     const bool first = at == 0 && length <= arena_->slotBytes;
     const int32_t own = first ? like.frame : -1;
-    const int32_t frame = datagrams >= kCoalescedMost ? -1
-                          : isSealed                  ? Open(message, at, &length, own, like)
+    const int32_t frame = datagrams >= kMaxCoalesced ? -1
+                          : isEncrypted                  ? Decrypt(message, at, &length, own, like)
                           : first                     ? own
                                                       : Place(message, at, length);
-    if (frame == kNotOpened) continue;
+    if (frame == kNotDecrypted) continue;
     if (frame == -1) {
       Count(kReceiveNoFrame);
       continue;
@@ -325,36 +325,36 @@ int32_t UdpEndpoints::Place(int message, uint32_t offset, uint32_t length) {
 }
 
 /**
- * Opens the sealed packet at `offset` of a message into `own` or a free frame; `length` becomes the packet's. Returns the frame, -1 if
- * none is free, kNotOpened if no key opens it.
+ * Decrypts the packet at `offset` of a message into `own` or a free frame, and updates `length`. Returns the frame, -1 if none is
+ * free, or kNotDecrypted.
  */
-int32_t UdpEndpoints::Open(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like) {
+int32_t UdpEndpoints::Decrypt(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like) {
   const int32_t frame = own != -1 ? own : (*length <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
   uint32_t room = 0;
   uint8_t* to = arena_->Find(frame, &room);
   if (to == nullptr) return -1;
-  const auto* sealed = static_cast<const uint8_t*>(reading_->parts[message][0].iov_base) + offset;
+  const auto* ciphertext = static_cast<const uint8_t*>(reading_->parts[message][0].iov_base) + offset;
   Reply reply;
   KeyForm form = KeyForm::kSingle;
   const Address& sender = reading_->senders[message];
-  const int opened = keys_->Open(sealed, *length, to, &reply, &form);
+  const int decrypted = keys_->Decrypt(ciphertext, *length, to, &reply, &form);
   if (reply.bytes > 0) SendReply(reply, sender, like.socket);
   if (form != KeyForm::kSingle && like.source != -1 && legacyHosts_.Note(sender, form == KeyForm::kLegacy))
     MarkLegacyDestinations();
-  if (opened > 0) {
-    *length = static_cast<uint32_t>(opened);
+  if (decrypted > 0) {
+    *length = static_cast<uint32_t>(decrypted);
     return frame;
   }
-  if (opened == kRepeated) Count(kReceiveRepeated);
-  if (opened == kForeign) {
-    Count(kReceiveNotOpened);
-    if (like.source != -1) suspects_.Undecryptable(sender, sealed, *length);
+  if (decrypted == kRepeated) Count(kReceiveRepeated);
+  if (decrypted == kForeign) {
+    Count(kReceiveNotDecrypted);
+    if (like.source != -1) suspects_.Undecryptable(sender, ciphertext, *length);
   }
   if (own == -1) arena_->Release(frame);
-  return kNotOpened;
+  return kNotDecrypted;
 }
 
-/** To the port that every node listens on; from a socket that has an address of this node's own. */
+/** Sends to the port that every node listens on, from a socket that is bound to this node's own address. */
 void UdpEndpoints::SendReply(const Reply& reply, const Address& sender, int socket) {
   const UdpSocket* from = sockets_[static_cast<size_t>(socket)].get();
   for (const auto& other : sockets_)
@@ -404,7 +404,7 @@ uint32_t UdpEndpoints::DiscardAll() {
   for (int i = 0; i < tokenCount_; i++) arena_->Release(tokens_[i].frame);
   tokenCount_ = 0;
   for (auto& socket : sockets_)
-    if (socket->receives()) Discard(*socket, kDiscardMost, kReceiveDiscarded);
+    if (socket->receives()) Discard(*socket, kMaxDiscard, kReceiveDiscarded);
   return static_cast<uint32_t>(counters_[kReceiveDiscarded] - before);
 }
 

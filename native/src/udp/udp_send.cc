@@ -14,8 +14,11 @@ namespace {
 /** Fields of a transmit entry, as core/platform/native.ts writes them. */
 enum Field { kFrame, kLength, kDestination, kSocket, kOffset, kHead };
 constexpr int32_t kAllPeers = -1;
-/** Room for the longest packet, and for a burst before it. That leaves before more is sealed: the others open it meanwhile. */
-constexpr size_t kSealedMost = kLargeFrameBytes + 58 * 1024;
+/**
+ * Room for the largest packet and one burst before it. That burst is sent before more is encrypted, so that receivers decrypt in
+ * parallel.
+ */
+constexpr size_t kMaxEncryptedBytes = kLargeFrameBytes + 58 * 1024;
 
 bool RefusesSegmentation(int error) {
   return error == EINVAL || error == EIO || error == EMSGSIZE || error == EOPNOTSUPP || error == ENOPROTOOPT;
@@ -25,9 +28,9 @@ bool RefusesSegmentation(int error) {
 
 /** Sends what the first `count` transmit entries describe, in their order to each destination. */
 void UdpEndpoints::SendQueued(uint32_t count) {
-  if (count > kTransmitMost) {
-    Count(kSendInvalid, count - kTransmitMost);
-    count = kTransmitMost;
+  if (count > kMaxTransmit) {
+    Count(kSendInvalid, count - kMaxTransmit);
+    count = kMaxTransmit;
   }
   if (legacyDestinations_ == 0 || !keys_->HasLegacyForm()) return SendPass(count);
   for (const KeyForm form : {KeyForm::kStandard, KeyForm::kLegacy}) {
@@ -45,19 +48,19 @@ void UdpEndpoints::SendPass(uint32_t count) {
   }
 }
 
-/** Finds the bytes of the entries from `from` on, and seals them. Returns up to which: there is room for so much at a time. */
+/** Resolves and encrypts the entries starting at `from`, as far as the buffer allows. Returns the index after the last one. */
 uint32_t UdpEndpoints::Prepare(uint32_t from, uint32_t count) {
   Sending& sending = *sending_;
-  const bool seals = keys_ && keys_->Overhead() > 0;
-  if (seals && !sending.sealed) sending.sealed = Mapping::Create(kSealedMost);
+  const bool encrypts = keys_ && keys_->Overhead() > 0;
+  if (encrypts && !sending.ciphertext) sending.ciphertext = Mapping::Create(kMaxEncryptedBytes);
   sending.first[from] = 0;
-  sending.sealedBytes = 0;
+  sending.ciphertextBytes = 0;
   for (uint32_t i = from; i < count; i++) {
     sending.first[i + 1] = sending.first[i];
     sending.bytes[i] = 0;
-    if (seals && kSealedMost - sending.sealedBytes < kLargeFrameBytes + kHeadMost + keys_->Overhead()) return i;
+    if (encrypts && kMaxEncryptedBytes - sending.ciphertextBytes < kLargeFrameBytes + kMaxHead + keys_->Overhead()) return i;
     if (!PointAt(i)) Count(kSendInvalid);
-    else if (seals) SealEntry(i);
+    else if (encrypts) EncryptEntry(i);
   }
   return count;
 }
@@ -69,7 +72,7 @@ bool UdpEndpoints::PointAt(uint32_t index) {
   const int64_t length = entry[kLength];
   const int64_t offset = entry[kOffset];
   const int32_t head = entry[kHead];
-  if (head < 0 || head > static_cast<int32_t>(kHeadMost) || length < 0 || offset < 0 || length + head == 0) return false;
+  if (head < 0 || head > static_cast<int32_t>(kMaxHead) || length < 0 || offset < 0 || length + head == 0) return false;
   uint32_t room = 0;
   uint8_t* bytes = length == 0 ? nullptr : arena_->Find(entry[kFrame], &room);
   if (length > 0 && (bytes == nullptr || offset + length > room)) return false;
@@ -78,20 +81,20 @@ bool UdpEndpoints::PointAt(uint32_t index) {
   if (destination != kAllPeers && (destination < 0 || static_cast<size_t>(destination) >= destinations_.size()))
     return false;
   uint32_t& end = sending.first[index + 1];
-  if (head > 0) sending.parts[end++] = {heads_ + index * kHeadMost, static_cast<size_t>(head)};
+  if (head > 0) sending.parts[end++] = {heads_ + index * kMaxHead, static_cast<size_t>(head)};
   if (length > 0) sending.parts[end++] = {bytes + offset, static_cast<size_t>(length)};
   sending.bytes[index] = static_cast<size_t>(length + head);
   return true;
 }
 
-/** In place of an entry's parts there is the sealed packet then. */
-void UdpEndpoints::SealEntry(uint32_t index) {
+/** Replaces an entry's parts with the encrypted packet. */
+void UdpEndpoints::EncryptEntry(uint32_t index) {
   Sending& sending = *sending_;
   iovec* parts = sending.parts + sending.first[index];
-  uint8_t* sealed = sending.sealed->data() + sending.sealedBytes;
-  sending.bytes[index] = keys_->Seal(parts, sending.first[index + 1] - sending.first[index], sealed, pass_ == KeyForm::kLegacy);
-  sending.sealedBytes += sending.bytes[index];
-  *parts = {sealed, sending.bytes[index]};
+  uint8_t* ciphertext = sending.ciphertext->data() + sending.ciphertextBytes;
+  sending.bytes[index] = keys_->Encrypt(parts, sending.first[index + 1] - sending.first[index], ciphertext, pass_ == KeyForm::kLegacy);
+  sending.ciphertextBytes += sending.bytes[index];
+  *parts = {ciphertext, sending.bytes[index]};
   sending.first[index + 1] = sending.first[index] + 1;
   if (sending.bytes[index] == 0) Count(kSendErrors);
 }
@@ -110,7 +113,7 @@ void UdpEndpoints::SendRange(uint32_t from, uint32_t to) {
       const int32_t* other = transmit_ + i * kTransmitFields;
       return other[kSocket] == entry[kSocket] && other[kDestination] == entry[kDestination];
     });
-    // In the order in which they will have the token.
+    // Destinations are served in token order.
     const size_t first = next == nullptr ? 0 : static_cast<size_t>(next - destinations_.data());
     for (size_t i = 0; i < destinations_.size(); i++) {
       Destination& destination = destinations_[(first + i) % destinations_.size()];
@@ -122,8 +125,8 @@ void UdpEndpoints::SendRange(uint32_t from, uint32_t to) {
 }
 
 /**
- * Whoever the last unicast is for, the ring's next member who gets the token, is sent it and all multicasts before it ahead of
- * the others: it works while they are sent to. Returns up to which entry it has got all; `from` if nothing waits for it.
+ * Serves the destination of the last unicast first. That is the next token holder, which gets the token and all multicasts before it,
+ * and can work while the others are served. Returns the index up to which it was served; `from` if there is no such unicast.
  */
 uint32_t UdpEndpoints::ServeNext(uint32_t from, uint32_t to, Destination** next) {
   uint32_t end = to;
@@ -131,7 +134,7 @@ uint32_t UdpEndpoints::ServeNext(uint32_t from, uint32_t to, Destination** next)
   if (end < from + 2 || sending_->bytes[from] == 0 || sending_->bytes[end - 1] == 0) return from;
   Destination& destination = destinations_[transmit_[(end - 1) * kTransmitFields + kDestination]];
   if (!destination.inAll) return from;
-  // One socket for all: on the way nothing passes what left from the same port before it.
+  // One socket is used for all entries, because the network keeps the order of packets from one port.
   UdpSocket* socket = sockets_[transmit_[from * kTransmitFields + kSocket]].get();
   const auto reaches = [&](uint32_t i) { return Reaches(i, destination); };
   for (uint32_t at = from; at < end;) {
@@ -155,12 +158,12 @@ bool UdpEndpoints::Reaches(uint32_t index, const Destination& destination) const
 template <typename Alike>
 uint32_t UdpEndpoints::RunLength(uint32_t at, uint32_t to, UdpSocket& socket, Alike alike) const {
   const size_t segment = sending_->bytes[at];
-  if (segment > socket.segmentMost || !socket.Segments()) return 1;
+  if (segment > socket.maxSegment || !socket.Segments()) return 1;
   size_t bytes = segment;
   uint32_t run = 1;
-  while (at + run < to && run < kSegmentsMost && alike(at + run)) {
+  while (at + run < to && run < kMaxSegments && alike(at + run)) {
     const size_t next = sending_->bytes[at + run];
-    if (next == 0 || next > segment || bytes + next > kSegmentedBytesMost) break;
+    if (next == 0 || next > segment || bytes + next > kMaxSegmentedBytes) break;
     bytes += next;
     run++;
     if (next < segment) break;
@@ -201,7 +204,7 @@ void UdpEndpoints::QueueMessage(UdpSocket* socket, Destination* destination, uin
 
 void UdpEndpoints::Submit() {
   Sending& sending = *sending_;
-  bool wasTold = false;
+  bool wasReported = false;
   for (int done = 0; done < sending.count;) {
     const int sent =
         sendmmsg(sending.socket->fd, sending.messages + done, sending.count - done, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -211,17 +214,17 @@ void UdpEndpoints::Submit() {
         Count(kSentBytes, sending.messages[i].msg_len);
       }
       done += sent;
-      wasTold = false;
+      wasReported = false;
       continue;
     }
     const int error = errno;
     if (error == EINTR) continue;
-    // What became of an earlier datagram is told in place of sending this one.
-    if (sending.socket->reportsRefusals && !wasTold) {
-      wasTold = true;
+    // The error may belong to an earlier datagram (IP_RECVERR), so retry once.
+    if (sending.socket->reportsRefusals && !wasReported) {
+      wasReported = true;
       continue;
     }
-    wasTold = false;
+    wasReported = false;
     const int refused = done++;
     if (sending.runs[refused] > 1 && RefusesSegmentation(error)) {
       sending.socket->RefusedToSegment();

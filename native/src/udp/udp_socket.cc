@@ -27,7 +27,7 @@ int Get(int fd, int option) {
   return getsockopt(fd, SOL_SOCKET, option, &value, &size) == 0 ? value : 0;
 }
 
-/** The privileged form passes the system's limit; without the privilege the kernel gives what the limit allows. */
+/** The privileged option overrides the system limit; without the privilege the kernel caps the size. */
 void SetBuffer(Napi::Env env, int fd, int forced, int plain, int bytes, const char* name) {
   if (bytes <= 0) return;
   if (setsockopt(fd, SOL_SOCKET, forced, &bytes, sizeof(bytes)) == 0) return;
@@ -57,7 +57,7 @@ unsigned InterfaceIndex(Napi::Env env, const Address& local) {
   return found.index;
 }
 
-/** A kernel that does not know it hands over every datagram by itself. */
+/** Enables GRO. A kernel without it delivers datagrams one by one. */
 bool Coalesce(int fd) {
   const int on = 1;
   return setsockopt(fd, SOL_UDP, UDP_GRO, &on, sizeof(on)) == 0;
@@ -67,9 +67,9 @@ void SetForFamily(Napi::Env env, int fd, int family, int v4, int v6, int value, 
   Set(env, fd, family == AF_INET ? IPPROTO_IP : IPPROTO_IPV6, family == AF_INET ? v4 : v6, value, name);
 }
 
-/** Without this a socket bound to a group hears what any other process joined, on every interface. */
-void HearOnlyJoined(const UdpSocket& socket) {
-  constexpr int kIpv6MulticastAll = 29;  // Younger than some C libraries' headers, and than some kernels.
+/** Without this a socket bound to a group receives the groups that any process has joined, on every interface. */
+void ReceiveOnlyJoined(const UdpSocket& socket) {
+  constexpr int kIpv6MulticastAll = 29;  // Missing in older C library headers and kernels.
   const int off = 0;
   if (socket.local.family() == AF_INET) {
     setsockopt(socket.fd, IPPROTO_IP, IP_MULTICAST_ALL, &off, sizeof(off));
@@ -90,9 +90,9 @@ void GiveScope(Napi::Value scopeOf, Address* address) {
 
 namespace {
 
-/** After the first refusal, and after many in a row. */
-constexpr int64_t kRefusedLeast = 1000;
-constexpr int64_t kRefusedMost = 10000;
+/** Milliseconds without GSO after the first refusal, and after many in a row. */
+constexpr int64_t kMinGsoBackoff = 1000;
+constexpr int64_t kMaxGsoBackoff = 10000;
 
 int64_t Milliseconds() {
   timespec now{};
@@ -103,17 +103,17 @@ int64_t Milliseconds() {
 }  // namespace
 
 bool UdpSocket::Segments() {
-  if (segmentMost == 0) return false;
+  if (maxSegment == 0) return false;
   if (segmentsAfter == 0) return true;
   const int64_t now = Milliseconds();
   if (now < segmentsAfter) return false;
-  // As long again without a refusal, and the next one is a first.
+  // The backoff is reset after an equally long period without a refusal.
   if (now > segmentsAfter + refusedFor) segmentsAfter = refusedFor = 0;
   return true;
 }
 
 void UdpSocket::RefusedToSegment() {
-  refusedFor = std::min(std::max(kRefusedLeast, 2 * refusedFor), kRefusedMost);
+  refusedFor = std::min(std::max(kMinGsoBackoff, 2 * refusedFor), kMaxGsoBackoff);
   segmentsAfter = Milliseconds() + refusedFor;
 }
 
@@ -130,7 +130,7 @@ void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases) {
   if (!ParseAddress(address, static_cast<uint16_t>(port), &socket->local))
     throw Napi::TypeError::New(env, "'" + address + "' is no numeric IPv4 or IPv6 address.");
   socket->role = role;
-  socket->segmentMost = static_cast<uint32_t>(std::max(0, IntOption(options, "segmentMost")));
+  socket->maxSegment = static_cast<uint32_t>(std::max(0, IntOption(options, "segmentMost")));
   GiveScope(options.Get("scopeOf"), &socket->local);
 
   const int family = socket->local.family();
@@ -145,7 +145,7 @@ void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases) {
   const int service = IntOption(options, "typeOfService");
   if (service > 0) SetForFamily(env, fd, family, IP_TOS, IPV6_TCLASS, service, "IP_TOS");
   if (Flag(options, "freeBind")) Set(env, fd, IPPROTO_IP, IP_FREEBIND, 1, "IP_FREEBIND");
-  // Whole datagrams only, whatever the kernel believes of the way: a search for the longest one has to see what gets lost.
+  // Never fragment, whatever path MTU the kernel has cached: MTU discovery must see which probes are lost.
   if (Flag(options, "probesMtu"))
     SetForFamily(env, fd, family, IP_MTU_DISCOVER, IPV6_MTU_DISCOVER, IP_PMTUDISC_PROBE, "IP_MTU_DISCOVER");
   socket->reportsRefusals = Flag(options, "reportsRefusals");
@@ -155,7 +155,7 @@ void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases) {
   if (priority > 0) Set(env, fd, SOL_SOCKET, SO_PRIORITY, priority, "SO_PRIORITY");
   SetBuffer(env, fd, SO_RCVBUFFORCE, SO_RCVBUF, IntOption(options, "receiveBuffer"), "SO_RCVBUF");
   SetBuffer(env, fd, SO_SNDBUFFORCE, SO_SNDBUF, IntOption(options, "sendBuffer"), "SO_SNDBUF");
-  // Tokens are few, and there is room for few.
+  // No GRO for tokens: they are few, and their buffer is small.
   socket->coalesces = role == Role::kData && Flag(options, "coalesce") && Coalesce(fd);
   if (bind(fd, &socket->local.base, socket->local.length) != 0)
     throw SystemError(env, errno, "bind", address + " port " + std::to_string(port));
@@ -168,7 +168,7 @@ Napi::Object DescribeSocket(Napi::Env env, const UdpSocket& socket) {
   Napi::Object result = Napi::Object::New(env);
   result.Set("socket", Napi::Number::New(env, socket.index));
   result.Set("port", Napi::Number::New(env, socket.local.port()));
-  // The kernel counts its own overhead in: it reports twice what was asked for.
+  // The kernel reports twice the requested size, to include its overhead.
   result.Set("receiveBuffer", Napi::Number::New(env, Get(socket.fd, SO_RCVBUF) / 2));
   result.Set("coalesces", Napi::Boolean::New(env, socket.coalesces));
   result.Set("sendBuffer", Napi::Number::New(env, Get(socket.fd, SO_SNDBUF) / 2));
@@ -179,7 +179,7 @@ void ChangeMembership(Napi::Env env, const UdpSocket& socket, const Address& gro
   const int family = socket.local.family();
   if (group.family() != family || local.family() != family)
     throw Napi::TypeError::New(env, "The socket, the group and the local address must be of one family.");
-  if (join) HearOnlyJoined(socket);
+  if (join) ReceiveOnlyJoined(socket);
   int result;
   if (family == AF_INET) {
     ip_mreqn request{};

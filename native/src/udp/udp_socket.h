@@ -12,7 +12,7 @@ namespace chorale {
 class UdpEndpoints;
 struct Handles;
 
-/** What a socket is read for. */
+/** The traffic that a socket receives. */
 enum class Role { kData, kToken, kSend };
 
 /** One UDP socket of a node. Once polled it is freed by libuv's close callback. */
@@ -30,19 +30,19 @@ struct UdpSocket {
   int index = 0;
   Role role = Role::kSend;
   /** Longest datagram of a burst that the kernel is asked to segment; 0 for none. */
-  uint32_t segmentMost = 0;
-  /** Until when it is not asked, because it has refused, in milliseconds of the monotonic clock, and for how long. */
+  uint32_t maxSegment = 0;
+  /** GSO is suspended after a refusal: until when (monotonic clock) and for how long, in milliseconds. */
   int64_t segmentsAfter = 0;
   int64_t refusedFor = 0;
   /** The kernel may hand over a burst of one sender as one datagram (GRO). */
   bool coalesces = false;
   /** Data and tokens of a sender come from one port, in their order. */
   bool onePort = false;
-  /** The kernel tells which datagrams were refused on their way (IP_RECVERR). */
+  /** The kernel reports ICMP errors (IP_RECVERR). */
   bool reportsRefusals = false;
   Address local;
 
-  /** Whether bursts may leave as one send now. A refusal can pass: with a smaller MTU, another route or another card. */
+  /** Whether GSO may be used now. A refusal can be temporary: the MTU, the route or the card may change. */
   bool Segments();
   void RefusedToSegment();
   bool receives() const { return role != Role::kSend; }
@@ -51,16 +51,16 @@ struct UdpSocket {
 /** A link-local address without a scope id gets that of the interface which has the address `scopeOf`. Throws. */
 void GiveScope(Napi::Value scopeOf, Address* address);
 
-/** Opens, sets up and binds a socket as the object `options` says (NativeSocketOptions in core/platform/native.ts). Throws. */
+/** Opens, configures and binds a socket from `options` (NativeSocketOptions in core/platform/native.ts). Throws. */
 void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases = false);
 
-/** `{ socket, port, receiveBuffer, sendBuffer }`: what came of it. */
+/** Returns NativeSocket of core/platform/native.ts. */
 Napi::Object DescribeSocket(Napi::Env env, const UdpSocket& socket);
 
 /** Joins or leaves a multicast group on the interface that has `local`. Throws. */
 void ChangeMembership(Napi::Env env, const UdpSocket& socket, const Address& group, const Address& local, bool join);
 
-/** Multicast leaves through the interface that has `local`, `hops` far, looped back to this machine or not. Throws. */
+/** Sets the multicast interface (the one that has `local`), the hop limit and loopback. Throws. */
 void SetMulticast(Napi::Env env, const UdpSocket& socket, const Address& local, int hops, bool loop);
 
 }  // namespace chorale

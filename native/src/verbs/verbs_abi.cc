@@ -3,7 +3,7 @@
 #if __has_include(<infiniband/verbs.h>)
 #include <infiniband/verbs.h>
 
-/** What verbs_abi.h declares has to be what the installed libibverbs means. */
+/** Checks the declarations of verbs_abi.h against the installed libibverbs. */
 namespace chorale::verbs {
 
 #define SAME_SIZE(ours, theirs) static_assert(sizeof(ours) == sizeof(theirs), "size of " #theirs)

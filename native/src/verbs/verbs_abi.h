@@ -4,8 +4,8 @@
 #include <cstdint>
 
 /**
- * What is used of libibverbs' binary interface (rdma-core 32 and newer), declared here so that neither its headers nor the library are needed
- * to build or to load the addon. Layouts are held against the real header where it is installed (verbs_abi.cc).
+ * The part of the libibverbs ABI (rdma-core 32 and newer) that the addon uses. It is declared here so that the addon builds and loads
+ * without the headers or the library. verbs_abi.cc checks the layouts where the real header is installed.
  */
 namespace chorale::verbs {
 
@@ -30,7 +30,7 @@ enum EventType {
   kGidChanged,
 };
 
-/** IBV_WC_*, as far as they are told apart. */
+/** The IBV_WC_* values that the addon distinguishes. */
 enum Status {
   kSuccess,
   kFlushed = 5,
@@ -96,7 +96,7 @@ struct DeviceAttributes {
   int readScatterElements;
   int completionQueues;
   int completionQueueEntries;
-  /** Not used; room for what there is. */
+  /** Padding for the unused fields. */
   uint8_t rest[96];
 };
 
@@ -163,7 +163,7 @@ struct CompletionChannel {
   int references;
 };
 
-/** More follows that is the library's own. */
+/** The library's private fields follow. */
 struct CompletionQueue {
   Context* context;
   CompletionChannel* channel;
@@ -225,7 +225,7 @@ struct QueuePairAttributes {
   uint32_t rateLimit;
 };
 
-/** More follows that is the library's own. */
+/** The library's private fields follow. */
 struct QueuePair {
   Context* context;
   void* user;
@@ -279,7 +279,7 @@ struct SendRequest {
 
 struct Completion {
   uint64_t id;
-  /** If it is no success, only `id`, `vendorError` and `queuePair` are valid. */
+  /** After a failure only `id`, `vendorError` and `queuePair` are valid. */
   int status;
   int operation;
   uint32_t vendorError;
@@ -303,10 +303,10 @@ struct AsyncEvent {
   int type;
 };
 
-/** What the header has as inline functions: the driver of the card, called directly. */
+/** The provider's functions, which the real header calls from inline wrappers. */
 struct Operations {
   void* before[11];
-  int (*pollQueue)(CompletionQueue*, int most, Completion*);
+  int (*pollQueue)(CompletionQueue*, int limit, Completion*);
   int (*requestNotice)(CompletionQueue*, int solicitedOnly);
   void* between[7];
   int (*postSharedReceive)(SharedReceiveQueue*, ReceiveRequest*, ReceiveRequest** bad);

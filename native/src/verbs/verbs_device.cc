@@ -17,10 +17,10 @@ namespace chorale {
 
 namespace {
 
-/** Of all ports of a device; Linux refuses to be asked for 2048 and more. */
-constexpr size_t kGidsMost = 1024;
-constexpr uint8_t kHopsMost = 64;
-constexpr uint32_t kLeastMtu = 128;
+/** For all ports of a device; Linux rejects queries for 2048 entries or more. */
+constexpr size_t kMaxGids = 1024;
+constexpr uint8_t kMaxHops = 64;
+constexpr uint32_t kMinMtu = 128;
 
 verbs::Gid GidOf(const Address& address) {
   verbs::Gid gid = {};
@@ -51,7 +51,7 @@ bool GidOfInterface(const Address& local, verbs::Gid* gid) {
 
 bool IsSame(const verbs::Gid& a, const verbs::Gid& b) { return std::memcmp(a.raw, b.raw, sizeof(a.raw)) == 0; }
 
-/** What the kernel has, whether or not libibverbs can use it. */
+/** The kernel's RDMA devices, whether or not libibverbs can use them. */
 std::string KernelDevices() {
   std::string names;
   DIR* folder = opendir("/sys/class/infiniband");
@@ -109,7 +109,7 @@ bool VerbsDevice::Use(verbs::Device* device) {
   context_ = library_.open(device);
   if (context_ == nullptr || library_.queryDevice(context_, &limits_) != 0) return false;
   errno = 0;
-  if (!LookAtPort()) return false;
+  if (!RefreshPort()) return false;
   fcntl(context_->asyncFd, F_SETFL, fcntl(context_->asyncFd, F_GETFL) | O_NONBLOCK);
   domain_ = library_.makeDomain(context_);
   return domain_ != nullptr;
@@ -121,9 +121,9 @@ VerbsDevice::~VerbsDevice() {
   if (context_ != nullptr) library_.close(context_);
 }
 
-bool VerbsDevice::LookAtPort() {
+bool VerbsDevice::RefreshPort() {
   port_.isUp = false;
-  std::vector<verbs::GidEntry> entries(kGidsMost);
+  std::vector<verbs::GidEntry> entries(kMaxGids);
   const ssize_t count = library_.queryGids(context_, entries.data(), entries.size(), 0, sizeof(verbs::GidEntry));
   const int refused = count < 0 ? static_cast<int>(-count) : 0;
   verbs::Gid wanted = GidOf(local_);
@@ -142,7 +142,7 @@ bool VerbsDevice::LookAtPort() {
   port_.gid = entry->gid;
   port_.gidIndex = static_cast<uint8_t>(entry->index);
   port_.lid = attributes.lid;
-  port_.mtu = kLeastMtu << std::clamp(attributes.activeMtu, 1, 5);
+  port_.mtu = kMinMtu << std::clamp(attributes.activeMtu, 1, 5);
   port_.isUp = attributes.state == verbs::kPortActive;
   port_.needsGrh = (attributes.flags & verbs::kNeedsGrh) != 0;
   return true;
@@ -171,7 +171,7 @@ verbs::AddressAttributes VerbsDevice::AddressOf(const verbs::Gid& gid, uint16_t 
   attributes.isGlobal = port_.linkLayer == verbs::LinkLayer::kEthernet || port_.needsGrh;
   attributes.destination = gid;
   attributes.gidIndex = port_.gidIndex;
-  attributes.hopLimit = kHopsMost;
+  attributes.hopLimit = kMaxHops;
   return attributes;
 }
 

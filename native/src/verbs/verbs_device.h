@@ -10,7 +10,7 @@
 
 namespace chorale {
 
-/** Why something of RDMA cannot be had: `code` is the JavaScript error's, `text` ends in what to do. */
+/** An RDMA error. `code` becomes the JavaScript error's code, and `text` ends with the remedy. */
 struct VerbsError {
   const char* code = "";
   std::string text;
@@ -21,7 +21,7 @@ struct VerbsPort {
   uint8_t number = 0;
   verbs::LinkLayer linkLayer = verbs::LinkLayer::kUnspecified;
   verbs::Gid gid = {};
-  /** It follows the interface's addresses: those that come and go may change it. */
+  /** May change when addresses are added to or removed from the interface. */
   uint8_t gidIndex = 0;
   /** 0 on Ethernet. */
   uint16_t lid = 0;
@@ -32,7 +32,7 @@ struct VerbsPort {
   bool needsGrh = false;
 };
 
-/** An opened RDMA device. Whoever makes something of it keeps it: it is closed when the last one lets go. */
+/** An open RDMA device. Objects created on it hold a reference, and it is closed with the last one. */
 class VerbsDevice {
  public:
   /** The device that has the address; null with `error` if there is none. */
@@ -48,14 +48,14 @@ class VerbsDevice {
   const verbs::DeviceAttributes& limits() const { return limits_; }
   const VerbsPort& port() const { return port_; }
 
-  /** Reads again what `port` says. False: the device has not the address now, and `port` stays as it was but down. */
-  bool LookAtPort();
+  /** Reads `port` again. Returns false if the device has lost the address; `port` then keeps its values but is marked down. */
+  bool RefreshPort();
   /**
-   * The key by which the card may read and write this memory; 0 with `error` if it may not. Registered once and for the life of the device,
-   * which keeps the memory as long.
+   * The local key of this memory, or 0 with `error` set. The memory is registered once, and stays registered and alive for the life of
+   * the device.
    */
   uint32_t KeyOf(const std::shared_ptr<Mapping>& memory, VerbsError* error);
-  /** What VerbsLibrary::makeAddress is told to reach another port. */
+  /** The attributes that VerbsLibrary::makeAddress needs to reach another port. */
   verbs::AddressAttributes AddressOf(const verbs::Gid& gid, uint16_t lid) const;
 
  private:

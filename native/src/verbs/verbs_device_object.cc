@@ -9,10 +9,10 @@ namespace chorale {
 namespace {
 
 constexpr napi_type_tag kDeviceTag = {0x51d90b7ec2f84a36, 0x8e7f13a5d04cb962};
-/** Events told at a time: of one mistake there may be any number. */
-constexpr int kEventsMost = 64;
+/** Maximum events read at a time: one fault can raise any number of them. */
+constexpr int kMaxEvents = 64;
 
-/** What an event is to who has things on the device: DEVICE_EVENT of core/platform/native-verbs.ts. */
+/** The meaning of an event for users of the device: DEVICE_EVENT of core/platform/native-verbs.ts. */
 enum Event { kNone = -1, kPortChanged, kFailed, kGone };
 
 Event MeaningOf(int type) {
@@ -77,7 +77,7 @@ std::shared_ptr<VerbsDevice> VerbsDeviceObject::From(Napi::Value value) {
 
 Napi::Value VerbsDeviceObject::Port(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  if (!device_ || !device_->LookAtPort()) return env.Null();
+  if (!device_ || !device_->RefreshPort()) return env.Null();
   const VerbsPort& port = device_->port();
   Napi::Object result = Napi::Object::New(env);
   result.Set("isUp", Napi::Boolean::New(env, port.isUp));
@@ -96,22 +96,22 @@ void VerbsDeviceObject::Close(const Napi::CallbackInfo&) {
 }
 
 void VerbsDeviceObject::ReadEvents() {
-  bool told[kGone + 1] = {};
-  for (int i = 0; i < kEventsMost; i++) {
+  bool occurred[kGone + 1] = {};
+  for (int i = 0; i < kMaxEvents; i++) {
     verbs::AsyncEvent event = {};
     if (device_->library().getAsyncEvent(device_->context(), &event) != 0) {
-      told[kGone] |= errno != EAGAIN && errno != EINTR;
+      occurred[kGone] |= errno != EAGAIN && errno != EINTR;
       break;
     }
     const Event meaning = MeaningOf(event.type);
     device_->library().acknowledgeAsyncEvent(&event);
-    if (meaning != kNone) told[meaning] = true;
+    if (meaning != kNone) occurred[meaning] = true;
   }
   Napi::HandleScope scope(Env());
-  // Held here: who is told may close the device.
+  // Held here, because the callback may close the device.
   Napi::Object self = Value();
   for (int event = kGone; event >= 0 && watch_; event--)
-    if (told[event]) CallBack(Env(), self, onEvent_, event);
+    if (occurred[event]) CallBack(Env(), self, onEvent_, event);
 }
 
 }  // namespace chorale

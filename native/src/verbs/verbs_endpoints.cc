@@ -12,8 +12,8 @@ namespace chorale {
 namespace {
 
 constexpr size_t kPage = 4096;
-/** What the card writes in front of a message, and behind a frame's place: as much as its longest packet. */
-constexpr size_t kScrap = 2 * kPage;
+/** Receives the routing header before a message and any overflow beyond a frame, up to the card's largest packet. */
+constexpr size_t kScratch = 2 * kPage;
 
 size_t PageAligned(size_t bytes) { return (bytes + kPage - 1) / kPage * kPage; }
 
@@ -23,7 +23,7 @@ void VerbsEndpoints::Define(Napi::Env env, Napi::Object exports) {
   exports.Set("VerbsEndpoints",
               DefineClass(env, "VerbsEndpoints",
                           {
-                              InstanceMethod<&VerbsEndpoints::SetSealer>("setSealer"),
+                              InstanceMethod<&VerbsEndpoints::SetKeys>("setSealer"),
                               InstanceMethod<&VerbsEndpoints::Attach>("attach"),
                               InstanceMethod<&VerbsEndpoints::DetachFromScript>("detach"),
                               InstanceMethod<&VerbsEndpoints::SetPeers>("setPeers"),
@@ -46,8 +46,8 @@ VerbsEndpoints::VerbsEndpoints(const Napi::CallbackInfo& info) : Napi::ObjectWra
   if (napi_get_uv_event_loop(env, &loop_) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
   arena_ = ArenaObject::From(info[0]);
   isPosted_.resize(arena_->slots);
-  scrap_ = Mapping::Create(kScrap);
-  if (!scrap_) throw SystemError(env, ENOMEM, "mmap", "of the receive buffers");
+  scratch_ = Mapping::Create(kScratch);
+  if (!scratch_) throw SystemError(env, ENOMEM, "mmap", "of the receive buffers");
   ShareMemory(info.This().As<Napi::Object>());
   onReceive_ = Napi::Persistent(info[1].As<Napi::Function>());
 }
@@ -56,8 +56,8 @@ VerbsEndpoints::~VerbsEndpoints() { Detach(); }
 
 void VerbsEndpoints::ShareMemory(Napi::Object self) {
   Napi::Env env = self.Env();
-  const size_t columnBytes = PageAligned(kReceiveMost * sizeof(int32_t));
-  const size_t transmitBytes = PageAligned(kTransmitMost * kTransmitFields * sizeof(int32_t));
+  const size_t columnBytes = PageAligned(kMaxReceive * sizeof(int32_t));
+  const size_t transmitBytes = PageAligned(kMaxTransmit * kTransmitFields * sizeof(int32_t));
   shared_ = Mapping::Create(2 * columnBytes + transmitBytes + 2 * kPage);
   if (!shared_) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
   size_t offset = 0;
@@ -67,9 +67,9 @@ void VerbsEndpoints::ShareMemory(Napi::Object self) {
     offset += bytes;
     return data;
   };
-  frames_ = ints("frames", kReceiveMost, columnBytes);
-  lengths_ = ints("lengths", kReceiveMost, columnBytes);
-  transmit_ = ints("transmit", kTransmitMost * kTransmitFields, transmitBytes);
+  frames_ = ints("frames", kMaxReceive, columnBytes);
+  lengths_ = ints("lengths", kMaxReceive, columnBytes);
+  transmit_ = ints("transmit", kMaxTransmit * kTransmitFields, transmitBytes);
   expecting_ = ints("expecting", 1, kPage);
   static_assert(kVerbsCounters * sizeof(double) <= kPage, "the counters have a page");
   counters_ = reinterpret_cast<double*>(shared_->data() + offset);
@@ -77,41 +77,41 @@ void VerbsEndpoints::ShareMemory(Napi::Object self) {
   self.Set("counters", Napi::Float64Array::New(env, kVerbsCounters, Share(env, shared_, offset, counterBytes), 0));
 }
 
-void VerbsEndpoints::SetSealer(const Napi::CallbackInfo& info) { keys_ = SealerObject::From(info[0]); }
+void VerbsEndpoints::SetKeys(const Napi::CallbackInfo& info) { keys_ = KeysObject::From(info[0]); }
 
-/** Makes queues on a device and posts frames to receive into. Returns the queue pair's number. */
+/** Creates queues on a device and posts receive frames. Returns the queue pair's number. */
 Napi::Value VerbsEndpoints::Attach(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
   if (isClosed_ || queues_) throw Napi::Error::New(env, "Queues are attached one after the other, and before the end.");
   std::shared_ptr<VerbsDevice> device = VerbsDeviceObject::From(info[0]);
   VerbsError error;
   key_ = device->KeyOf(arena_->mapping, &error);
-  scrapKey_ = key_ == 0 ? 0 : device->KeyOf(scrap_, &error);
-  if (scrapKey_ == 0) throw ErrorOf(env, error);
-  // The others are the ring's.
+  scratchKey_ = key_ == 0 ? 0 : device->KeyOf(scratch_, &error);
+  if (scratchKey_ == 0) throw ErrorOf(env, error);
+  // The remaining frames are left to the ring.
   const uint32_t receives = std::clamp(arena_->slots / 4, 1u, kReceives);
   queues_ = VerbsQueues::Make(std::move(device), receives, kSends, info[1].ToNumber().Uint32Value(), &error);
   if (!queues_) throw ErrorOf(env, error);
   sent_ = done_ = 0;
-  held_.resize(queues_->sends() + kTransmitMost);
+  held_.resize(queues_->sends() + kMaxTransmit);
   heldFirst_ = heldCount_ = 0;
-  hasFailed_ = wasTold_ = false;
+  hasFailed_ = wasReported_ = false;
   PostMore();
   if (isStarted_) Watch();
   for (const auto& peer : peers_)
-    if (peer) LookFor(peer.get());
+    if (peer) Resolve(peer.get());
   return Napi::Number::New(env, queues_->number());
 }
 
 void VerbsEndpoints::DetachFromScript(const Napi::CallbackInfo&) { Detach(); }
 
-/** With the queue pair's end the card has none of this node's frames any more. */
+/** Destroying the queue pair takes all frames back from the card. */
 void VerbsEndpoints::Detach() {
   if (!queues_) return;
   watch_.reset();
   const std::shared_ptr<VerbsDevice> device = queues_->sharedDevice();
   for (auto& peer : peers_)
-    if (peer) ForgetPieces(peer.get());
+    if (peer) DropFragments(peer.get());
   queues_.reset();
   ForgetAddresses(*device);
   for (uint32_t frame = 0; posted_ > 0 && frame < arena_->slots; frame++) {
@@ -134,7 +134,7 @@ void VerbsEndpoints::Start(const Napi::CallbackInfo& info) {
   const uint32_t pollMicroseconds = info[0].IsNumber() ? info[0].As<Napi::Number>().Uint32Value() : 0;
   busyPoll_ = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
   isStarted_ = true;
-  // Whoever receives must not be collected meanwhile.
+  // Prevents garbage collection while receiving.
   Ref();
   if (queues_) Watch();
 }
@@ -142,8 +142,8 @@ void VerbsEndpoints::Start(const Napi::CallbackInfo& info) {
 void VerbsEndpoints::Watch() {
   watch_ = std::make_unique<LoopWatch>(
       Env(), queues_->fd(), true, [this] { OnEvent(); }, [this] { BeforeLoopWaits(); });
-  // What has come before makes no event.
-  watch_->ComeBack();
+  // Completions that have already arrived raise no event.
+  watch_->ScheduleCallback();
 }
 
 void VerbsEndpoints::Close(const Napi::CallbackInfo&) {

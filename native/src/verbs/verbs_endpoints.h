@@ -18,31 +18,31 @@
 
 namespace chorale {
 
-/** Behind the counters of counters.h, which it has too. kVerbsCounterNames has their names in the same order. */
+/** Continues the counters of counters.h. kVerbsCounterNames has the names in the same order. */
 enum VerbsCounter {
   kSendPeerUnknown = kCounters,
-  kSentInPieces,
-  kReceivedInPieces,
-  kPiecesLost,
+  kSentFragmented,
+  kReceivedFragmented,
+  kFragmentsLost,
   kQueueFailures,
   kVerbsCounters,
 };
 constexpr const char* kVerbsCounterNames[] = {"sendPeerUnknown", "sentInPieces", "receivedInPieces", "piecesLost", "queueFailures"};
 
 /**
- * Carries a node's frames as datagrams of an RDMA device, from and into the frame memory itself. It lives as long as the transport; its
- * queues, which something may happen to, are attached to it. One wake-up is one call into JavaScript, `onReceive(count)`, with `count` frames
- * described in the shared arrays; one `flush(count)` sends what the shared transmit queue describes.
+ * Carries a node's frames as RDMA datagrams, directly from and into the frame memory. It lives as long as the transport; its queues
+ * can fail, and are attached separately. One wake-up is one call into JavaScript, `onReceive(count)`, with `count` frames described in
+ * the shared arrays; one `flush(count)` sends the shared transmit queue.
  */
-class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout {
+class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private PollSource {
  public:
   static void Define(Napi::Env env, Napi::Object exports);
   explicit VerbsEndpoints(const Napi::CallbackInfo& info);
   ~VerbsEndpoints() override;
 
  private:
-  // What JavaScript calls (verbs_endpoints.cc).
-  void SetSealer(const Napi::CallbackInfo& info);
+  // Methods called from JavaScript (verbs_endpoints.cc).
+  void SetKeys(const Napi::CallbackInfo& info);
   Napi::Value Attach(const Napi::CallbackInfo& info);
   void DetachFromScript(const Napi::CallbackInfo& info);
   void SetPeers(const Napi::CallbackInfo& info);
@@ -59,15 +59,15 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout 
 
   // Other nodes (verbs_peers.cc).
   class Search;
-  void LookFor(VerbsPeer* peer);
-  void Found(uint32_t number, const std::shared_ptr<VerbsDevice>& device, const VerbsPlace& place, verbs::AddressHandle* address);
+  void Resolve(VerbsPeer* peer);
+  void Found(uint32_t number, const std::shared_ptr<VerbsDevice>& device, const VerbsAddress& place, verbs::AddressHandle* address);
   void Retire(VerbsPeer* peer);
   void Forget(std::unique_ptr<VerbsPeer> peer);
   void ForgetAddresses(const VerbsDevice& device);
 
   // Receiving (verbs_receive.cc).
-  bool Look() override;
-  bool LookLast() override;
+  bool Poll() override;
+  bool PollBeforeSleep() override;
   void BeforeLoopWaits();
   void OnEvent();
   void Settle();
@@ -77,20 +77,20 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout 
   void PostMore();
   void Post(const int32_t* frames, int count);
   void Accept(const verbs::Completion& completion);
-  void Join(VerbsPeer* peer, int32_t slot, uint32_t bytes, const Piece& piece);
-  void ForgetPieces(VerbsPeer* peer);
+  void Join(VerbsPeer* peer, int32_t slot, uint32_t bytes, const Fragment& fragment);
+  void DropFragments(VerbsPeer* peer);
   bool Keep(int32_t slot);
   void HandOver(VerbsPeer* peer, int32_t frame, uint32_t length, bool isPosted);
-  void Open(VerbsPeer* peer, int32_t frame, uint32_t length, bool isPosted);
+  void Decrypt(VerbsPeer* peer, int32_t frame, uint32_t length, bool isPosted);
   void GiveBack(int32_t frame, bool isPosted);
   void PostAgain();
 
   // Sending (verbs_send.cc).
-  /** What a transmit entry is sent from. */
+  /** The source bytes of a transmit entry. */
   struct Outgoing {
     uint8_t* bytes;
     uint32_t length;
-    /** Held until all has left; -1: none. */
+    /** Held until all its sends have completed; -1: none. */
     int32_t frame;
     int32_t to;
     uint32_t requests;
@@ -100,7 +100,7 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout 
   Outgoing Copy(const uint8_t* bytes, uint32_t length, int32_t to);
   void SendAll(uint32_t count);
   void Queue(Outgoing* outgoing, VerbsPeer* peer);
-  void QueueRequest(const VerbsPeer& peer, const uint8_t* bytes, uint32_t length, const Piece& piece);
+  void QueueRequest(const VerbsPeer& peer, const uint8_t* bytes, uint32_t length, const Fragment& fragment);
   void PostChain();
   bool HasRoom(uint32_t requests);
   void DropWhenSent(const Outgoing& outgoing);
@@ -108,11 +108,11 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout 
   void SendReply(const Reply& reply, VerbsPeer* peer);
 
   static constexpr int kBatch = 64;
-  static constexpr int kReceiveMost = 1024 + kBatch;
-  static constexpr uint32_t kTransmitMost = 1024;
+  static constexpr int kMaxReceive = 1024 + kBatch;
+  static constexpr uint32_t kMaxTransmit = 1024;
   static constexpr int kTransmitFields = 6;
-  static constexpr uint32_t kChainMost = 128;
-  /** Wanted; there may be fewer. */
+  static constexpr uint32_t kMaxChain = 128;
+  /** Requested queue sizes; the device may grant less. */
   static constexpr uint32_t kReceives = 4096;
   static constexpr uint32_t kSends = 8192;
 
@@ -125,17 +125,17 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout 
   bool isStarted_ = false;
   bool isClosed_ = false;
 
-  // Of the queues that are attached.
+  // State of the attached queues.
   std::unique_ptr<VerbsQueues> queues_;
   std::unique_ptr<LoopWatch> watch_;
   uint32_t key_ = 0;
-  /** Nothing more is done with them; the owner is told from the event loop. */
+  /** Failed queues are no longer used; the owner is notified from the event loop. */
   bool hasFailed_ = false;
-  bool wasTold_ = false;
+  bool wasReported_ = false;
 
-  /** By the number that each puts into what it sends here. */
-  std::array<std::unique_ptr<VerbsPeer>, kPeersMost> peers_;
-  /** Those who get multicasts, in the order in which they are sent to. */
+  /** Indexed by the sender number in each packet. */
+  std::array<std::unique_ptr<VerbsPeer>, kMaxPeers> peers_;
+  /** The multicast recipients, in sending order. */
   std::vector<VerbsPeer*> order_;
   /** Handles that the card may use until it has done the request with this number; oldest first. */
   std::vector<std::pair<verbs::AddressHandle*, uint64_t>> oldAddresses_;
@@ -151,29 +151,29 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private Lookout 
   /** A posted frame belongs to the card. */
   std::vector<uint8_t> isPosted_;
   uint32_t posted_ = 0;
-  /** In registered memory: the address part of what is received, and what is too long. Nobody reads it. */
-  std::shared_ptr<Mapping> scrap_;
-  uint32_t scrapKey_ = 0;
+  /** Registered memory for the routing header and the overflow of received packets. It is never read. */
+  std::shared_ptr<Mapping> scratch_;
+  uint32_t scratchKey_ = 0;
   verbs::Completion completions_[kBatch];
   int taken_ = 0;
   int count_ = 0;
-  /** Places to post, as soon as a batch has been looked through. */
+  /** Frames to repost once the current batch has been processed. */
   int32_t again_[kBatch];
   int againCount_ = 0;
 
   // Sending. Requests are numbered from 1 on in the order in which they are posted.
   uint64_t sent_ = 0;
   uint64_t done_ = 0;
-  uint8_t pieceCounter_ = 0;
+  uint8_t fragmentCounter_ = 0;
   uint32_t chain_ = 0;
-  Outgoing outgoing_[kTransmitMost];
-  verbs::SendRequest requests_[kChainMost];
-  verbs::Element elements_[kChainMost];
+  Outgoing outgoing_[kMaxTransmit];
+  verbs::SendRequest requests_[kMaxChain];
+  verbs::Element elements_[kMaxChain];
   struct Held {
     int32_t frame;
     uint64_t until;
   };
-  /** A ring: the frames that the card may still read. Each has a request under way, but for those of a flush that failed. */
+  /** A ring buffer of the frames that the card may still read. Each has a request in flight, except those of a failed flush. */
   std::vector<Held> held_;
   size_t heldFirst_ = 0;
   size_t heldCount_ = 0;

@@ -23,7 +23,7 @@ const VerbsLibrary* VerbsLibrary::Find(std::string* error) {
   static VerbsLibrary library;
   static bool isLoaded = false;
   const std::lock_guard<std::mutex> guard(mutex);
-  // What was missing may have been installed since.
+  // A missing library may have been installed since the last attempt.
   if (!isLoaded) isLoaded = library.Load(error);
   return isLoaded ? &library : nullptr;
 }
@@ -52,7 +52,7 @@ bool VerbsLibrary::Load(std::string* error) {
       Take(found, "ibv_destroy_srq", &freeSharedQueue) && Take(found, "ibv_create_ah", &makeAddress) &&
       Take(found, "ibv_destroy_ah", &freeAddress) && Take(found, "ibv_wc_status_str", &textOfStatus);
   if (isWhole) {
-    // Before Linux 5.12 a program that starts another one would lose the memory that the card writes to.
+    // Before Linux 5.12 a fork would detach the process from the memory that the card writes to.
     int (*prepareForFork)() = nullptr;
     if (Take(found, "ibv_fork_init", &prepareForFork)) prepareForFork();
     return true;

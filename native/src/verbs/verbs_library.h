@@ -8,10 +8,10 @@
 
 namespace chorale {
 
-/** The functions of libibverbs.so.1, which is loaded when it is first asked for: most machines have none, and need none. */
+/** The functions of libibverbs.so.1. It is loaded on first use, because most machines neither have nor need it. */
 class VerbsLibrary {
  public:
-  /** The same for the whole process. Null, with `error` saying what to install, if there is none that can be used. */
+  /** One instance per process. Returns null, with installation advice in `error`, if no usable library exists. */
   static const VerbsLibrary* Find(std::string* error);
 
   verbs::Device** (*getDevices)(int* count);
@@ -22,7 +22,7 @@ class VerbsLibrary {
   int (*queryDevice)(verbs::Context*, verbs::DeviceAttributes*);
   /** Fills the older, shorter structure: zero it first. */
   int (*queryPort)(verbs::Context*, uint8_t port, verbs::PortAttributes*);
-  ssize_t (*queryGids)(verbs::Context*, verbs::GidEntry*, size_t most, uint32_t flags, size_t entryBytes);
+  ssize_t (*queryGids)(verbs::Context*, verbs::GidEntry*, size_t limit, uint32_t flags, size_t entryBytes);
   int (*getAsyncEvent)(verbs::Context*, verbs::AsyncEvent*);
   void (*acknowledgeAsyncEvent)(verbs::AsyncEvent*);
 
@@ -43,7 +43,7 @@ class VerbsLibrary {
   int (*freeQueuePair)(verbs::QueuePair*);
   verbs::SharedReceiveQueue* (*makeSharedQueue)(verbs::ProtectionDomain*, verbs::SharedReceiveQueueOptions*);
   int (*freeSharedQueue)(verbs::SharedReceiveQueue*);
-  /** Waits for the neighbour's answer on Ethernet, up to seconds: never on the event loop's thread. */
+  /** On Ethernet this blocks on neighbour resolution for up to seconds: never call it on the event loop's thread. */
   verbs::AddressHandle* (*makeAddress)(verbs::ProtectionDomain*, verbs::AddressAttributes*);
   int (*freeAddress)(verbs::AddressHandle*);
   const char* (*textOfStatus)(int status);

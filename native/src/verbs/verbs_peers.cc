@@ -14,42 +14,42 @@ constexpr uint64_t kAskAgain = 100'000'000;
  * peer need not even fall silent, because its own handles stay valid. So a handle that is in use is replaced at this age.
  */
 constexpr uint64_t kHandleLifetime = 2000;
-/** The same after a failed search: one for a dead host occupies a thread of the pool for a second. */
+/** The lifetime after a failed resolution: resolving a dead host occupies a pool thread for a second. */
 constexpr uint64_t kHandleLifetimeAfterFailure = 30'000;
 
 uint32_t NumberArgument(Napi::Value value) {
   const uint32_t number = value.IsNumber() ? value.As<Napi::Number>().Uint32Value() : UINT32_MAX;
-  if (number >= kPeersMost) throw Napi::RangeError::New(value.Env(), "A node's number here is 0 to 4095.");
+  if (number >= kMaxPeers) throw Napi::RangeError::New(value.Env(), "A node's number here is 0 to 4095.");
   return number;
 }
 
-VerbsPlace PlaceArgument(Napi::Value value) {
+VerbsAddress PlaceArgument(Napi::Value value) {
   Napi::Object given = value.ToObject();
   const auto number = [&](const char* name) { return given.Get(name).ToNumber().Uint32Value(); };
   const Napi::Value gid = given.Get("gid");
   if (!gid.IsTypedArray() || gid.As<Napi::TypedArray>().ByteLength() != sizeof(verbs::Gid))
     throw Napi::TypeError::New(value.Env(), "A GID is a Uint8Array of 16 bytes.");
-  VerbsPlace place;
+  VerbsAddress place;
   std::memcpy(place.gid.raw, gid.As<Napi::Uint8Array>().Data(), sizeof(place.gid.raw));
   place.lid = static_cast<uint16_t>(number("lid"));
   place.queuePair = number("queuePair");
   place.qkey = number("qkey");
   place.packet = number("packet");
   place.number = number("number");
-  if (place.packet == 0 || place.number >= kPeersMost) throw Napi::RangeError::New(value.Env(), "A node cannot be reached so.");
+  if (place.packet == 0 || place.number >= kMaxPeers) throw Napi::RangeError::New(value.Env(), "A node cannot be reached so.");
   return place;
 }
 
-bool IsSameWay(const VerbsPlace& a, const VerbsPlace& b) {
+bool IsSamePath(const VerbsAddress& a, const VerbsAddress& b) {
   return a.lid == b.lid && std::memcmp(a.gid.raw, b.gid.raw, sizeof(a.gid.raw)) == 0;
 }
 
 }  // namespace
 
-/** Asks the network for the way to a node, which can take seconds, on a thread that may wait. */
+/** Resolves a node's address handle on a worker thread, because that can take seconds. */
 class VerbsEndpoints::Search : public Napi::AsyncWorker {
  public:
-  Search(VerbsEndpoints* owner, uint32_t number, const VerbsPlace& place)
+  Search(VerbsEndpoints* owner, uint32_t number, const VerbsAddress& place)
       : Napi::AsyncWorker(owner->Env()),
         owner_(owner),
         self_(Napi::Persistent(owner->Value())),
@@ -63,24 +63,24 @@ class VerbsEndpoints::Search : public Napi::AsyncWorker {
 
  private:
   VerbsEndpoints* const owner_;
-  /** So that the owner is there at the end. */
+  /** Keeps the owner alive until completion. */
   const Napi::ObjectReference self_;
   const std::shared_ptr<VerbsDevice> device_;
   const uint32_t number_;
-  const VerbsPlace place_;
+  const VerbsAddress place_;
   verbs::AddressAttributes attributes_;
   verbs::AddressHandle* address_ = nullptr;
 };
 
-/** `setPeers(numbers)`: who is listened to, and gets multicasts, in this order. */
+/** `setPeers(numbers)`: the nodes whose packets are accepted, and which get multicasts in this order. */
 void VerbsEndpoints::SetPeers(const Napi::CallbackInfo& info) {
-  if (!info[0].IsArray() || info[0].As<Napi::Array>().Length() > kPeersMost)
+  if (!info[0].IsArray() || info[0].As<Napi::Array>().Length() > kMaxPeers)
     throw Napi::TypeError::New(info.Env(), "An array of at most 4096 entries is required.");
   const auto list = info[0].As<Napi::Array>();
   std::vector<uint32_t> numbers(list.Length());
   for (uint32_t i = 0; i < list.Length(); i++) numbers[i] = NumberArgument(list.Get(i));
   order_.clear();
-  for (uint32_t number = 0; number < kPeersMost; number++)
+  for (uint32_t number = 0; number < kMaxPeers; number++)
     if (peers_[number] && std::find(numbers.begin(), numbers.end(), number) == numbers.end()) Forget(std::move(peers_[number]));
   for (const uint32_t number : numbers) {
     if (!peers_[number]) peers_[number] = std::make_unique<VerbsPeer>(number);
@@ -88,37 +88,37 @@ void VerbsEndpoints::SetPeers(const Napi::CallbackInfo& info) {
   }
 }
 
-/** `reach(number, place, isNewIncarnation)`: what a node has said of itself. Said again it costs nothing, and what was not found is looked for anew. */
+/** `reach(number, place, isNewIncarnation)`: sets a node's announced address. Repeating it is cheap, and retries a failed resolution. */
 void VerbsEndpoints::Reach(const Napi::CallbackInfo& info) {
   const uint32_t number = NumberArgument(info[0]);
-  const VerbsPlace place = PlaceArgument(info[1]);
+  const VerbsAddress place = PlaceArgument(info[1]);
   VerbsPeer* peer = peers_[number].get();
   if (peer == nullptr) throw Napi::RangeError::New(info.Env(), "There is no such node.");
-  if (!IsSameWay(peer->place, place)) Retire(peer);
+  if (!IsSamePath(peer->place, place)) Retire(peer);
   // It may be another card or host under the old address.
   if (info[2].ToBoolean()) peer->refreshAt = 0;
   peer->place = place;
-  LookFor(peer);
+  Resolve(peer);
 }
 
-/** Nothing if its handle is recent, or was asked for a moment ago: a host that does not answer is tried again with what is sent to it. */
-void VerbsEndpoints::LookFor(VerbsPeer* peer) {
+/** Does nothing if the handle is fresh or was just requested. An unresponsive host is retried at a later send. */
+void VerbsEndpoints::Resolve(VerbsPeer* peer) {
   if (peer->address != nullptr && uv_now(loop_) < peer->refreshAt) return;
-  if (!queues_ || peer->isLookedFor || peer->place.packet == 0) return;
+  if (!queues_ || peer->isResolving || peer->place.packet == 0) return;
   const uint64_t now = uv_hrtime();
   if (peer->askedAt != 0 && now - peer->askedAt < kAskAgain) return;
   peer->askedAt = now;
-  peer->isLookedFor = true;
+  peer->isResolving = true;
   peer->refreshAt = uv_now(loop_) + kHandleLifetime;
   (new Search(this, peer->number, peer->place))->Queue();
 }
 
-void VerbsEndpoints::Found(uint32_t number, const std::shared_ptr<VerbsDevice>& device, const VerbsPlace& place,
+void VerbsEndpoints::Found(uint32_t number, const std::shared_ptr<VerbsDevice>& device, const VerbsAddress& place,
                            verbs::AddressHandle* address) {
   VerbsPeer* peer = peers_[number].get();
-  if (peer != nullptr) peer->isLookedFor = false;
+  if (peer != nullptr) peer->isResolving = false;
   const bool isWanted = peer != nullptr && queues_ && queues_->sharedDevice() == device;
-  if (isWanted && address != nullptr && IsSameWay(peer->place, place)) {
+  if (isWanted && address != nullptr && IsSamePath(peer->place, place)) {
     Retire(peer);
     peer->address = address;
     return;
@@ -128,10 +128,10 @@ void VerbsEndpoints::Found(uint32_t number, const std::shared_ptr<VerbsDevice>& 
     return;
   }
   device->library().freeAddress(address);
-  // It has moved meanwhile, or the device has.
+  // The peer's address or the device has changed meanwhile.
   if (peer == nullptr) return;
   peer->askedAt = 0;
-  LookFor(peer);
+  Resolve(peer);
 }
 
 /** Takes a peer's handle out of use, and frees the earlier ones that the card has finished with. */
@@ -146,11 +146,11 @@ void VerbsEndpoints::Retire(VerbsPeer* peer) {
 }
 
 void VerbsEndpoints::Forget(std::unique_ptr<VerbsPeer> peer) {
-  ForgetPieces(peer.get());
+  DropFragments(peer.get());
   Retire(peer.get());
 }
 
-/** They belong to a device, on which no queue sends there any more. */
+/** Frees all address handles. They belong to a device on which no queue uses them any more. */
 void VerbsEndpoints::ForgetAddresses(const VerbsDevice& device) {
   for (auto& peer : peers_) {
     if (!peer) continue;

@@ -10,14 +10,14 @@ namespace chorale {
 
 namespace {
 
-/** Acknowledging takes a lock: so many events at a time. */
+/** Events are acknowledged in batches, because acknowledging takes a lock. */
 constexpr unsigned kEventsAtOnce = 1000;
-/** Messages up to this length are copied into the request, where the card takes that much. */
+/** Inline data sizes to try. Messages up to the granted size are copied into the request. */
 constexpr uint32_t kInlineWanted[] = {256, 64, 0};
-/** The card's address part, the frame's place, and what is longer than that. */
+/** The routing header, the frame, and the overflow. */
 constexpr uint32_t kReceiveElements = 3;
 
-uint32_t Within(uint32_t wanted, int most) { return most > 0 ? std::min(wanted, static_cast<uint32_t>(most)) : wanted; }
+uint32_t Within(uint32_t wanted, int limit) { return limit > 0 ? std::min(wanted, static_cast<uint32_t>(limit)) : wanted; }
 
 }  // namespace
 
@@ -26,9 +26,9 @@ std::unique_ptr<VerbsQueues> VerbsQueues::Make(std::shared_ptr<VerbsDevice> devi
   std::unique_ptr<VerbsQueues> queues(new VerbsQueues(std::move(device)));
   const VerbsDevice& on = queues->device();
   const auto& limits = on.limits();
-  const int most = limits.completionQueueEntries > 0 ? std::min(limits.queuePairRequests, limits.completionQueueEntries)
+  const int limit = limits.completionQueueEntries > 0 ? std::min(limits.queuePairRequests, limits.completionQueueEntries)
                                                      : limits.queuePairRequests;
-  if (queues->MakePair(Within(receives, most), Within(sends, most)) && queues->Start(qkey)) return queues;
+  if (queues->MakePair(Within(receives, limit), Within(sends, limit)) && queues->Start(qkey)) return queues;
   const int reason = errno;
   error->code = "ERR_VERBS_DEVICE";
   error->text = "The RDMA device " + on.name() + " gives no queue pair: " + std::strerror(reason) +
@@ -49,7 +49,7 @@ bool VerbsQueues::MakePair(uint32_t receives, uint32_t sends) {
   options.sendQueue = sent_;
   options.receiveQueue = received_;
   options.type = verbs::kDatagrams;
-  // Cards refuse what is too much for them together, and do not say what it is.
+  // Cards reject a combination of sizes without naming the one that is too large.
   for (; sends >= 64; sends /= 2) {
     for (const uint32_t bytes : kInlineWanted) {
       options.sizes = {sends, receives, 1, kReceiveElements, bytes};
@@ -84,7 +84,7 @@ VerbsQueues::~VerbsQueues() {
   if (pair_ != nullptr) library.freeQueuePair(pair_);
   if (sent_ != nullptr) library.freeQueue(sent_);
   if (received_ != nullptr) {
-    // It waits for ever for what is not acknowledged.
+    // ibv_destroy_cq blocks until all events are acknowledged.
     ReadEvents();
     if (eventsRead_ > 0) library.acknowledgeQueueEvents(received_, eventsRead_);
     library.freeQueue(received_);

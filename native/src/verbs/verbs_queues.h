@@ -8,12 +8,12 @@
 namespace chorale {
 
 /**
- * A queue pair for datagrams, with its completion queues. What has failed once is thrown away and made anew: that also takes back, at once,
- * all that the card had of this node's memory.
+ * A datagram queue pair with its completion queues. After any failure it is destroyed and recreated, which also takes all memory back
+ * from the card at once.
  */
 class VerbsQueues {
  public:
-  /** Null with `error`. There may be room for fewer than were wanted. */
+  /** Returns null and sets `error` on failure. The queues may be smaller than requested. */
   static std::unique_ptr<VerbsQueues> Make(std::shared_ptr<VerbsDevice> device, uint32_t receives, uint32_t sends, uint32_t qkey,
                                            VerbsError* error);
   ~VerbsQueues();
@@ -30,10 +30,10 @@ class VerbsQueues {
   /** Readable when something was received after `AskForEvent`. */
   int fd() const { return channel_->fd; }
 
-  int TakeReceived(verbs::Completion* into, int most) {
-    return device_->context()->operations.pollQueue(received_, most, into);
+  int TakeReceived(verbs::Completion* into, int limit) {
+    return device_->context()->operations.pollQueue(received_, limit, into);
   }
-  int TakeSent(verbs::Completion* into, int most) { return device_->context()->operations.pollQueue(sent_, most, into); }
+  int TakeSent(verbs::Completion* into, int limit) { return device_->context()->operations.pollQueue(sent_, limit, into); }
   /** 0, or an errno with `bad` being the first request of the chain that was not taken. */
   int Post(verbs::SendRequest* chain, verbs::SendRequest** bad) {
     return device_->context()->operations.postSend(pair_, chain, bad);
@@ -41,7 +41,7 @@ class VerbsQueues {
   int Post(verbs::ReceiveRequest* chain, verbs::ReceiveRequest** bad) {
     return device_->context()->operations.postReceive(pair_, chain, bad);
   }
-  /** The next message received makes an event. One that came before does not: look once more after this. */
+  /** Requests an event for the next received message. Earlier messages raise none, so poll once more after this call. */
   void AskForEvent();
   bool hasAsked() const { return hasAsked_; }
   /** Reads the events, so that `fd` is readable no more. */

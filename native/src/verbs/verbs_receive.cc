@@ -10,29 +10,29 @@ namespace chorale {
 
 namespace {
 
-/** The card's own, in front of each message. */
+/** Size of the global routing header before each message. */
 constexpr uint32_t kAddressBytes = 40;
-/** Behind that part of the scrap. */
+/** Offset of the overflow area in the scratch buffer. */
 constexpr uint32_t kRestAt = 64;
-/** Milliseconds after which the event loop has its turn in any case. */
-constexpr uint64_t kStayMost = 10;
-/** Looks at the queue, which is memory, for one at the events, which is a system call. */
-constexpr int kLooks = 16;
-constexpr int kEventsMost = 8;
-/** Batches; more than can be posted: a flood may go on for ever. */
-constexpr int kDiscardMost = 1024;
+/** Milliseconds after which control always returns to the event loop. */
+constexpr uint64_t kMaxLoopDelayMs = 10;
+/** Polls of the completion queue, which is memory, per epoll_wait, which is a system call. */
+constexpr int kPollsPerSyscall = 16;
+constexpr int kMaxEvents = 8;
+/** In batches, and more than can be posted. The bound is needed because a flood may go on forever. */
+constexpr int kMaxDiscard = 1024;
 constexpr int32_t kFailure = -1;
-/** Batches that may come while it is seen whether more has come. */
-constexpr int kSettleMost = 8;
+/** Batches that may be received while the queue is being armed. */
+constexpr int kMaxSettle = 8;
 
 }  // namespace
 
-bool VerbsEndpoints::Look() {
-  for (int i = 0; i < kLooks && taken_ == 0; i++) taken_ = std::max(0, queues_->TakeReceived(completions_, kBatch));
+bool VerbsEndpoints::Poll() {
+  for (int i = 0; i < kPollsPerSyscall && taken_ == 0; i++) taken_ = std::max(0, queues_->TakeReceived(completions_, kBatch));
   return taken_ > 0;
 }
 
-bool VerbsEndpoints::LookLast() {
+bool VerbsEndpoints::PollBeforeSleep() {
   queues_->AskForEvent();
   if (taken_ == 0) taken_ = std::max(0, queues_->TakeReceived(completions_, kBatch));
   return taken_ > 0;
@@ -43,8 +43,8 @@ void VerbsEndpoints::BeforeLoopWaits() {
   PostMore();
   WaitForRing();
   Settle();
-  if (!hasFailed_ || wasTold_) return;
-  wasTold_ = true;
+  if (!hasFailed_ || wasReported_) return;
+  wasReported_ = true;
   Deliver(kFailure);
 }
 
@@ -53,37 +53,37 @@ void VerbsEndpoints::OnEvent() {
   Settle();
 }
 
-/** Afterwards all that comes makes an event. Others wait in the same loop, and would sleep on what has come without one. */
+/** Arms the queue, so that every later message raises an event. Otherwise the shared event loop could sleep with messages pending. */
 void VerbsEndpoints::Settle() {
-  for (int i = 0; i < kSettleMost; i++) {
-    if (!isWorking() || !LookLast()) return;
+  for (int i = 0; i < kMaxSettle; i++) {
+    if (!isWorking() || !PollBeforeSleep()) return;
     Receive();
   }
-  // A flood: others have their turn.
-  if (watch_) watch_->ComeBack();
+  // A flood: yield to the event loop.
+  if (watch_) watch_->ScheduleCallback();
 }
 
 /** As UdpEndpoints::WaitForRing: while the ring has messages, they are waited for here, ahead of the event loop. */
 void VerbsEndpoints::WaitForRing() {
-  for (const uint64_t until = uv_now(loop_) + kStayMost; isWorking() && *expecting_ > 0 && uv_now(loop_) < until;) {
+  for (const uint64_t until = uv_now(loop_) + kMaxLoopDelayMs; isWorking() && *expecting_ > 0 && uv_now(loop_) < until;) {
     uv_update_time(loop_);
     const int timeout = uv_backend_timeout(loop_);
     if (timeout == 0) return;
-    epoll_event events[kEventsMost];
-    const int ready = busyPoll_->Wait(uv_backend_fd(loop_), events, kEventsMost, timeout, this);
+    epoll_event events[kMaxEvents];
+    const int ready = busyPoll_->Wait(uv_backend_fd(loop_), events, kMaxEvents, timeout, this);
     const bool isOurs = ready == 1 && events[0].data.fd == queues_->fd();
     if (taken_ == 0 && !isOurs) return;
     Receive();
   }
 }
 
-/** Hands over what has come. */
+/** Delivers pending messages. */
 void VerbsEndpoints::Receive() {
   queues_->ReadEvents();
   if (hasFailed_) return;
   Count(kReceiveWakeups);
   busyPoll_->Arrived();
-  for (count_ = 0; count_ <= kReceiveMost - kBatch; taken_ = 0) {
+  for (count_ = 0; count_ <= kMaxReceive - kBatch; taken_ = 0) {
     if (taken_ == 0) taken_ = queues_->TakeReceived(completions_, kBatch);
     if (taken_ <= 0) break;
     for (int i = 0; i < taken_; i++) Accept(completions_[i]);
@@ -101,7 +101,7 @@ void VerbsEndpoints::Deliver(int count) {
   CallBack(Env(), Value(), onReceive_, count);
 }
 
-/** A message, or a place that was given back without one. */
+/** Handles a receive completion: a message, or a frame that was returned with an error. */
 void VerbsEndpoints::Accept(const verbs::Completion& completion) {
   const auto slot = static_cast<int32_t>(completion.id);
   isPosted_[slot] = 0;
@@ -112,64 +112,64 @@ void VerbsEndpoints::Accept(const verbs::Completion& completion) {
     arena_->Release(slot);
     return;
   }
-  const Piece piece = Piece::Of(ntohl(completion.immediate));
+  const Fragment fragment = Fragment::Of(ntohl(completion.immediate));
   const uint32_t bytes = completion.bytes > kAddressBytes ? completion.bytes - kAddressBytes : 0;
-  VerbsPeer* peer = (completion.flags & verbs::kHasImmediate) != 0 ? peers_[piece.sender].get() : nullptr;
+  VerbsPeer* peer = (completion.flags & verbs::kHasImmediate) != 0 ? peers_[fragment.sender].get() : nullptr;
   if (peer == nullptr) {
     Count(kReceiveUnlisted);
   } else if (bytes == 0) {
     Count(kReceiveEmpty);
   } else if (bytes > arena_->slotBytes) {
-    // What is too long for its place went to the scrap.
+    // The overflow went to the scratch buffer.
     Count(kReceiveErrors);
-  } else if (piece.last > 0) {
-    return Join(peer, slot, bytes, piece);
+  } else if (fragment.last > 0) {
+    return Join(peer, slot, bytes, fragment);
   } else {
     return HandOver(peer, slot, bytes, true);
   }
   GiveBack(slot, true);
 }
 
-/** Puts a piece behind those that came before it. One that is missing costs the frame, as a fragment costs a datagram. */
-void VerbsEndpoints::Join(VerbsPeer* peer, int32_t slot, uint32_t bytes, const Piece& piece) {
+/** Appends a fragment. A missing fragment loses the whole frame, as with IP fragmentation. */
+void VerbsEndpoints::Join(VerbsPeer* peer, int32_t slot, uint32_t bytes, const Fragment& fragment) {
   auto& partial = peer->partial;
-  if (piece.index == 0) {
-    ForgetPieces(peer);
+  if (fragment.index == 0) {
+    DropFragments(peer);
     // All but the last are as long as the first.
-    const uint32_t most = bytes * (piece.last + 1u);
-    if (most <= arena_->slotBytes) {
+    const uint32_t limit = bytes * (fragment.last + 1u);
+    if (limit <= arena_->slotBytes) {
       if (!Keep(slot)) return;
-      partial = {slot, bytes, piece.frame, 1};
+      partial = {slot, bytes, fragment.frame, 1};
       return;
     }
-    partial = {most <= kLargeFrameBytes + bytes ? arena_->large.Pop() : -1, 0, piece.frame, 0};
+    partial = {limit <= kLargeFrameBytes + bytes ? arena_->large.Pop() : -1, 0, fragment.frame, 0};
     if (partial.frame == -1) Count(kReceiveNoFrame);
   }
   uint32_t room = 0;
   uint8_t* to = arena_->Find(partial.frame, &room);
-  if (to == nullptr || partial.number != piece.frame || partial.next != piece.index || partial.length + bytes > room) {
-    ForgetPieces(peer);
+  if (to == nullptr || partial.number != fragment.frame || partial.next != fragment.index || partial.length + bytes > room) {
+    DropFragments(peer);
     return GiveBack(slot, true);
   }
   std::memcpy(to + partial.length, arena_->Find(slot, &room), bytes);
   GiveBack(slot, true);
   partial.length += bytes;
   partial.next++;
-  if (piece.index != piece.last) return;
+  if (fragment.index != fragment.last) return;
   const int32_t whole = partial.frame;
   partial.frame = -1;
-  Count(kReceivedInPieces);
+  Count(kReceivedFragmented);
   HandOver(peer, whole, partial.length, false);
 }
 
-void VerbsEndpoints::ForgetPieces(VerbsPeer* peer) {
+void VerbsEndpoints::DropFragments(VerbsPeer* peer) {
   if (peer->partial.frame == -1) return;
-  Count(kPiecesLost);
+  Count(kFragmentsLost);
   arena_->Release(peer->partial.frame);
   peer->partial.frame = -1;
 }
 
-/** Takes a place from those that are received into; false, with the place given back, if no other is free. */
+/** Takes a frame out of the receive pool, and posts a free one instead. If none is free, reposts the frame and returns false. */
 bool VerbsEndpoints::Keep(int32_t slot) {
   const int32_t other = arena_->small.Pop();
   if (other == -1) Count(kReceiveNoFrame);
@@ -177,9 +177,9 @@ bool VerbsEndpoints::Keep(int32_t slot) {
   return other != -1;
 }
 
-/** A frame is whole. `isPosted`: it lies where it was received. */
+/** Delivers a complete frame. `isPosted`: it is still in its receive buffer. */
 void VerbsEndpoints::HandOver(VerbsPeer* peer, int32_t frame, uint32_t length, bool isPosted) {
-  if (keys_ && !keys_->none()) return Open(peer, frame, length, isPosted);
+  if (keys_ && !keys_->none()) return Decrypt(peer, frame, length, isPosted);
   if (isPosted && !Keep(frame)) return;
   Count(kReceivedDatagrams);
   Count(kReceivedBytes, length);
@@ -187,28 +187,28 @@ void VerbsEndpoints::HandOver(VerbsPeer* peer, int32_t frame, uint32_t length, b
   lengths_[count_++] = static_cast<int32_t>(length);
 }
 
-void VerbsEndpoints::Open(VerbsPeer* peer, int32_t frame, uint32_t length, bool isPosted) {
-  const int32_t opened = (length <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
+void VerbsEndpoints::Decrypt(VerbsPeer* peer, int32_t frame, uint32_t length, bool isPosted) {
+  const int32_t decrypted = (length <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
   uint32_t room = 0;
-  uint8_t* to = arena_->Find(opened, &room);
+  uint8_t* to = arena_->Find(decrypted, &room);
   if (to == nullptr) {
     Count(kReceiveNoFrame);
     return GiveBack(frame, isPosted);
   }
   Reply reply;
-  const int bytes = keys_->Open(arena_->Find(frame, &room), length, to, &reply);
+  const int bytes = keys_->Decrypt(arena_->Find(frame, &room), length, to, &reply);
   GiveBack(frame, isPosted);
   if (reply.bytes > 0) SendReply(reply, peer);
   if (bytes > 0) {
     Count(kReceivedDatagrams);
     Count(kReceivedBytes, bytes);
-    frames_[count_] = opened;
+    frames_[count_] = decrypted;
     lengths_[count_++] = bytes;
     return;
   }
   if (bytes == kRepeated) Count(kReceiveRepeated);
-  if (bytes == kForeign) Count(kReceiveNotOpened);
-  arena_->Release(opened);
+  if (bytes == kForeign) Count(kReceiveNotDecrypted);
+  arena_->Release(decrypted);
 }
 
 void VerbsEndpoints::GiveBack(int32_t frame, bool isPosted) {
@@ -238,15 +238,15 @@ void VerbsEndpoints::Post(const int32_t* frames, int count) {
   if (count == 0) return;
   verbs::ReceiveRequest requests[kBatch];
   verbs::Element elements[kBatch][3];
-  const auto scrap = reinterpret_cast<uint64_t>(scrap_->data());
+  const auto scratch = reinterpret_cast<uint64_t>(scratch_->data());
   const uint32_t mtu = queues_->device().port().mtu;
   const uint32_t slotBytes = arena_->slotBytes;
   for (int i = 0; i < count; i++) {
     uint32_t room = 0;
-    elements[i][0] = {scrap, kAddressBytes, scrapKey_};
+    elements[i][0] = {scratch, kAddressBytes, scratchKey_};
     elements[i][1] = {reinterpret_cast<uint64_t>(arena_->Find(frames[i], &room)), slotBytes, key_};
-    // A message that is longer than its place would be the end of the queue pair.
-    elements[i][2] = {scrap + kRestAt, mtu > slotBytes ? mtu - slotBytes : 0, scrapKey_};
+    // A message that exceeds its buffers would put the queue pair into the error state.
+    elements[i][2] = {scratch + kRestAt, mtu > slotBytes ? mtu - slotBytes : 0, scratchKey_};
     requests[i] = {static_cast<uint64_t>(frames[i]), i + 1 < count ? &requests[i + 1] : nullptr, elements[i], mtu > slotBytes ? 3 : 2};
     isPosted_[frames[i]] = 1;
   }
@@ -262,26 +262,26 @@ void VerbsEndpoints::Post(const int32_t* frames, int count) {
   }
 }
 
-/** Throws away what waits; returns how many frames that were. */
+/** Discards pending messages, and returns the number of frames. */
 Napi::Value VerbsEndpoints::DiscardPending(const Napi::CallbackInfo& info) {
   uint32_t discarded = 0;
-  for (int i = 0; i < kDiscardMost && isWorking(); i++, taken_ = 0) {
+  for (int i = 0; i < kMaxDiscard && isWorking(); i++, taken_ = 0) {
     if (taken_ == 0) taken_ = queues_->TakeReceived(completions_, kBatch);
     if (taken_ <= 0) break;
     for (int at = 0; at < taken_; at++) {
       const verbs::Completion& completion = completions_[at];
-      const Piece piece = Piece::Of(ntohl(completion.immediate));
+      const Fragment fragment = Fragment::Of(ntohl(completion.immediate));
       isPosted_[completion.id] = 0;
       posted_--;
       hasFailed_ |= completion.status != verbs::kSuccess;
-      discarded += completion.status == verbs::kSuccess && piece.index == piece.last;
+      discarded += completion.status == verbs::kSuccess && fragment.index == fragment.last;
       GiveBack(static_cast<int32_t>(completion.id), true);
     }
     PostAgain();
   }
   taken_ = 0;
   for (auto& peer : peers_)
-    if (peer) ForgetPieces(peer.get());
+    if (peer) DropFragments(peer.get());
   Count(kReceiveDiscarded, discarded);
   return Napi::Number::New(info.Env(), discarded);
 }

@@ -10,20 +10,20 @@ namespace chorale {
 
 namespace {
 
-/** Fields of a transmit entry, as core/platform/native.ts has them; of the others RDMA has no use. */
+/** The fields of a transmit entry (core/platform/native.ts) that RDMA uses. */
 enum Field { kFrame, kLength, kDestination };
 constexpr int32_t kAll = -1;
 constexpr int32_t kNobody = -2;
-/** So long a flush waits for the card to take what was sent before, in nanoseconds; it takes megabytes in that time. */
-constexpr uint64_t kWaitMost = 2'000'000;
+/** Nanoseconds that a flush waits for room in the send queue. The card sends megabytes in that time. */
+constexpr uint64_t kMaxWait = 2'000'000;
 
 }  // namespace
 
 /** Sends what the first `count` transmit entries describe, in their order to each node. */
 void VerbsEndpoints::SendQueued(uint32_t count) {
-  if (count > kTransmitMost) {
-    Count(kSendInvalid, count - kTransmitMost);
-    count = kTransmitMost;
+  if (count > kMaxTransmit) {
+    Count(kSendInvalid, count - kMaxTransmit);
+    count = kMaxTransmit;
   }
   if (!isWorking()) return Count(kSendErrors, count);
   TakeSent();
@@ -38,36 +38,36 @@ VerbsEndpoints::Outgoing VerbsEndpoints::Prepare(const int32_t* entry) {
   const int32_t to = entry[kDestination];
   uint32_t room = 0;
   uint8_t* bytes = arena_->Find(entry[kFrame], &room);
-  const bool isKnown = to == kAll || (to >= 0 && to < static_cast<int32_t>(kPeersMost) && peers_[to]);
+  const bool isKnown = to == kAll || (to >= 0 && to < static_cast<int32_t>(kMaxPeers) && peers_[to]);
   if (bytes == nullptr || entry[kLength] <= 0 || static_cast<uint32_t>(entry[kLength]) > room || !isKnown) {
     Count(kSendInvalid);
     return nothing;
   }
   const auto length = static_cast<uint32_t>(entry[kLength]);
-  const bool seals = keys_ && keys_->Overhead() > 0;
-  // What is for one node alone is the caller's again after the flush.
-  if (seals || (to != kAll && length > queues_->inlineBytes())) return Copy(bytes, length, to);
+  const bool encrypts = keys_ && keys_->Overhead() > 0;
+  // The caller may reuse a unicast frame after the flush.
+  if (encrypts || (to != kAll && length > queues_->inlineBytes())) return Copy(bytes, length, to);
   if (length <= queues_->inlineBytes()) return {bytes, length, -1, to, 0};
-  // One that is under way a hundred times already.
+  // The frame's hold count is at its maximum.
   if (!arena_->Hold(entry[kFrame])) return Copy(bytes, length, to);
   return {bytes, length, entry[kFrame], to, 0};
 }
 
-/** In a frame of the driver's own, sealed if there is a key. It is free as soon as it has left. */
+/** Copies a packet to a new frame, encrypting it if there is a key. The frame is freed once it has been sent. */
 VerbsEndpoints::Outgoing VerbsEndpoints::Copy(const uint8_t* bytes, uint32_t length, int32_t to) {
-  const bool seals = keys_ && keys_->Overhead() > 0;
-  const size_t most = length + (seals ? keys_->Overhead() : 0);
-  const int32_t frame = (most <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
+  const bool encrypts = keys_ && keys_->Overhead() > 0;
+  const size_t limit = length + (encrypts ? keys_->Overhead() : 0);
+  const int32_t frame = (limit <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
   uint32_t room = 0;
   uint8_t* copy = arena_->Find(frame, &room);
-  if (copy == nullptr || most > room) {
+  if (copy == nullptr || limit > room) {
     Count(copy == nullptr ? kSendBufferFull : kSendTooLong);
     if (copy != nullptr) arena_->Release(frame);
     return {nullptr, 0, -1, kNobody, 0};
   }
   const iovec part = {const_cast<uint8_t*>(bytes), length};
   size_t copied = length;
-  if (seals) copied = keys_->Seal(&part, 1, copy);
+  if (encrypts) copied = keys_->Encrypt(&part, 1, copy);
   else std::memcpy(copy, bytes, length);
   if (copied == 0) Count(kSendErrors);
   arena_->Hold(frame);
@@ -76,8 +76,8 @@ VerbsEndpoints::Outgoing VerbsEndpoints::Copy(const uint8_t* bytes, uint32_t len
 }
 
 /**
- * Whoever the last unicast is for, the ring's next member who gets the token, is sent it and all before it ahead of the others: it works
- * while they are sent to. They follow in the order in which they will have the token.
+ * Serves the destination of the last unicast first. That is the next token holder, which can then work while the others are served in
+ * token order.
  */
 void VerbsEndpoints::SendAll(uint32_t count) {
   uint32_t served = count;
@@ -100,25 +100,25 @@ void VerbsEndpoints::SendAll(uint32_t count) {
 }
 
 void VerbsEndpoints::Queue(Outgoing* outgoing, VerbsPeer* peer) {
-  LookFor(peer);
+  Resolve(peer);
   if (peer->address == nullptr) return Count(kSendPeerUnknown);
-  const uint32_t most = std::min(peer->place.packet, queues_->device().port().mtu);
-  const uint32_t pieces = (outgoing->length + most - 1) / most;
-  if (pieces > Piece::kMost) return Count(kSendTooLong);
-  if (pieces > 1) {
-    Count(kSentInPieces);
-    pieceCounter_++;
+  const uint32_t limit = std::min(peer->place.packet, queues_->device().port().mtu);
+  const uint32_t fragments = (outgoing->length + limit - 1) / limit;
+  if (fragments > Fragment::kMax) return Count(kSendTooLong);
+  if (fragments > 1) {
+    Count(kSentFragmented);
+    fragmentCounter_++;
   }
-  Piece piece = {peer->place.number, pieceCounter_, 0, static_cast<uint8_t>(pieces - 1)};
-  for (uint32_t at = 0; at < outgoing->length; at += most, piece.index++)
-    QueueRequest(*peer, outgoing->bytes + at, std::min(most, outgoing->length - at), piece);
-  outgoing->requests += pieces;
+  Fragment fragment = {peer->place.number, fragmentCounter_, 0, static_cast<uint8_t>(fragments - 1)};
+  for (uint32_t at = 0; at < outgoing->length; at += limit, fragment.index++)
+    QueueRequest(*peer, outgoing->bytes + at, std::min(limit, outgoing->length - at), fragment);
+  outgoing->requests += fragments;
   Count(kSentDatagrams);
   Count(kSentBytes, outgoing->length);
 }
 
-void VerbsEndpoints::QueueRequest(const VerbsPeer& peer, const uint8_t* bytes, uint32_t length, const Piece& piece) {
-  if (chain_ == std::min(kChainMost, queues_->sends())) PostChain();
+void VerbsEndpoints::QueueRequest(const VerbsPeer& peer, const uint8_t* bytes, uint32_t length, const Fragment& fragment) {
+  if (chain_ == std::min(kMaxChain, queues_->sends())) PostChain();
   verbs::Element& element = elements_[chain_];
   verbs::SendRequest& request = requests_[chain_];
   element = {reinterpret_cast<uint64_t>(bytes), length, key_};
@@ -127,7 +127,7 @@ void VerbsEndpoints::QueueRequest(const VerbsPeer& peer, const uint8_t* bytes, u
   request.count = 1;
   request.operation = verbs::kSendWithImmediate;
   request.flags = length <= queues_->inlineBytes() ? unsigned{verbs::kInline} : 0u;
-  request.immediate = htonl(piece.Word());
+  request.immediate = htonl(fragment.Word());
   request.to.address = peer.address;
   request.to.queuePair = peer.place.queuePair;
   request.to.qkey = peer.place.qkey;
@@ -135,7 +135,7 @@ void VerbsEndpoints::QueueRequest(const VerbsPeer& peer, const uint8_t* bytes, u
   chain_++;
 }
 
-/** Posts the chain. The completion of its last request says that all before it have left. */
+/** Posts the chain. The completion of its last request implies that of all earlier ones. */
 void VerbsEndpoints::PostChain() {
   const uint32_t count = chain_;
   chain_ = 0;
@@ -149,25 +149,25 @@ void VerbsEndpoints::PostChain() {
     sent_ += count;
     return;
   }
-  // Nothing tells of those that were taken: the queues have to be made anew.
+  // The accepted requests will produce no completion, so the queues must be recreated.
   Count(refused == ENOMEM ? kSendBufferFull : kSendErrors, count);
   hasFailed_ = true;
 }
 
-/** Whether the card has places for so many requests, or has them soon. */
+/** Whether the send queue has room for this many requests, after a short wait if necessary. */
 bool VerbsEndpoints::HasRoom(uint32_t requests) {
   const auto isFull = [&] { return sent_ - done_ + requests > queues_->sends(); };
   if (!isFull()) return true;
-  const uint64_t until = uv_hrtime() + kWaitMost;
+  const uint64_t until = uv_hrtime() + kMaxWait;
   while (isFull() && !hasFailed_ && uv_hrtime() < until) TakeSent();
   return !isFull() && !hasFailed_;
 }
 
-/** The card reads a frame after the flush: nobody else may get it until then. */
+/** The card reads a frame after the flush, so it must not be reused until the send completes. */
 void VerbsEndpoints::DropWhenSent(const Outgoing& outgoing) {
   if (outgoing.frame == -1) return;
   if (outgoing.requests == 0) return arena_->Drop(outgoing.frame);
-  // Of queues that have failed nobody knows what they read until they are gone.
+  // Failed queues may read the frame until they are destroyed.
   held_[(heldFirst_ + heldCount_++) % held_.size()] = {outgoing.frame, hasFailed_ ? UINT64_MAX : sent_};
 }
 
@@ -191,7 +191,7 @@ void VerbsEndpoints::TakeSent() {
   }
 }
 
-/** What the encryption of another node is to know, which it asks for by what it sends. */
+/** Sends the session handshake reply that a peer's packet has triggered. */
 void VerbsEndpoints::SendReply(const Reply& reply, VerbsPeer* peer) {
   if (peer->address == nullptr || !isWorking()) return;
   const int32_t frame = arena_->small.Pop();

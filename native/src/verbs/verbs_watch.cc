@@ -6,7 +6,7 @@
 
 namespace chorale {
 
-/** What outlives the watch until the event loop has let go of it. */
+/** The libuv handles, which outlive the watch until their close callbacks. */
 struct LoopWatch::Handles {
   uv_poll_t poll;
   uv_prepare_t prepare;
@@ -32,7 +32,7 @@ struct LoopWatch::Handles {
     uv_close(reinterpret_cast<uv_handle_t*>(&idle), closed);
   }
 
-  /** Nobody has the watch any more. */
+  /** The LoopWatch has been destroyed. */
   bool isForgotten = false;
 };
 
@@ -58,7 +58,7 @@ LoopWatch::LoopWatch(Napi::Env env, int fd, bool keepsAlive, std::function<void(
   uv_unref(reinterpret_cast<uv_handle_t*>(&handles_->prepare));
 }
 
-void LoopWatch::ComeBack() {
+void LoopWatch::ScheduleCallback() {
   uv_idle_start(&handles_->idle, [](uv_idle_t* idle) {
     uv_idle_stop(idle);
     static_cast<Handles*>(idle->data)->readable();

@@ -6,20 +6,20 @@
 
 namespace chorale {
 
-/** Looks at a file descriptor in the event loop, from its making to its end. Both functions may end it. */
+/** Watches a file descriptor in the event loop for the life of this object. Both callbacks may destroy it. */
 class LoopWatch {
  public:
   /**
-   * `readable` is called when the descriptor can be read, `waiting`, if it is given, before the loop waits for anything. Only one that
-   * `keepsAlive` keeps the process from ending. Throws.
+   * Calls `readable` when the descriptor is readable, and the optional `waiting` before the loop blocks. The watch keeps the process
+   * alive only with `keepsAlive`. Throws.
    */
   LoopWatch(Napi::Env env, int fd, bool keepsAlive, std::function<void()> readable, std::function<void()> waiting = nullptr);
   ~LoopWatch();
   LoopWatch(const LoopWatch&) = delete;
   LoopWatch& operator=(const LoopWatch&) = delete;
 
-  /** Has `readable` called in the loop's next turn, which does not wait for anything. */
-  void ComeBack();
+  /** Calls `readable` in the next loop iteration, which then does not block. */
+  void ScheduleCallback();
 
  private:
   struct Handles;
