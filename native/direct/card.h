@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "../src/verbs/verbs_queues.h"
-#include "card_place.h"
+#include "card_address.h"
 
 namespace chorale::direct {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "group.h"
-#include "look.h"
-#include "other.h"
+#include "adaptive_poll.h"
+#include "remote.h"
 #include "queue.h"
 #include "sockets.h"
 

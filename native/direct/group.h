@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "../src/udp/address.h"
-#include "card_place.h"
+#include "card_address.h"
 
 namespace chorale::direct {
 

@@ -9,7 +9,7 @@
 #include "udp/lease_socket.h"
 #include "udp/tcp_socket.h"
 #include "process/process.h"
-#include "crypto/sealer.h"
+#include "crypto/keys.h"
 #include "ipc/shared_memory.h"
 #include "udp/udp.h"
 #include "verbs/verbs_device_object.h"

@@ -10,9 +10,9 @@
 #include "arena.h"
 #include "busy_poll.h"
 #include "../counters.h"
-#include "gathering.h"
-#include "../crypto/legacy_sealing_hosts.h"
-#include "../crypto/sealer.h"
+#include "read_batching.h"
+#include "../crypto/legacy_hosts.h"
+#include "../crypto/keys.h"
 #include "suspect_senders.h"
 #include "udp_socket.h"
 

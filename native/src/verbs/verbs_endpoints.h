@@ -11,7 +11,7 @@
 #include "../udp/arena.h"
 #include "../udp/busy_poll.h"
 #include "../counters.h"
-#include "../crypto/sealer.h"
+#include "../crypto/keys.h"
 #include "verbs_peer.h"
 #include "verbs_queues.h"
 #include "verbs_watch.h"

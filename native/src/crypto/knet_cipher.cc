@@ -2,7 +2,7 @@
 #include <array>
 
 #include "openssl.h"
-#include "sealing.h"
+#include "packet_cipher.h"
 
 namespace chorale {
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "../src/crypto/sealing.h"
+#include "../src/crypto/packet_cipher.h"
 #include "card.h"
 #include "peer.h"
 #include "sockets.h"

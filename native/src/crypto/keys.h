@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include "sealing.h"
+#include "packet_cipher.h"
 
 namespace chorale {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "openssl.h"
-#include "sealing.h"
+#include "packet_cipher.h"
 
 namespace chorale {
 

@@ -1,4 +1,4 @@
-#include "other.h"
+#include "remote.h"
 
 namespace chorale::direct {
 

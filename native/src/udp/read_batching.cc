@@ -1,4 +1,4 @@
-#include "gathering.h"
+#include "read_batching.h"
 
 #include <fcntl.h>
 #include <unistd.h>

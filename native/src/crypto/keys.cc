@@ -1,4 +1,4 @@
-#include "sealer.h"
+#include "keys.h"
 
 #include <time.h>
 
