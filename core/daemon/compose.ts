@@ -147,7 +147,7 @@ function checkStateDirectory(path: string): void {
   if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) {
     throw new StartError(
       ExitCode.STATE_DIRECTORY,
-      `the state directory ${path} does not exist: make it, or set system.state_dir to one that does.`,
+      `the state directory ${path} does not exist: create it, or set system.state_dir to one that does.`,
     );
   }
 }

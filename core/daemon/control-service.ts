@@ -73,7 +73,10 @@ export class ControlService extends LocalService {
       case ControlRequest.LEAVE:
         return this.answer(client, id, this.actions.leave());
       default:
-        throw new CsError('ERR_INVALID_PARAM', `the control service has no request ${id}; match the versions`);
+        throw new CsError(
+          'ERR_INVALID_PARAM',
+          `the control service has no request ${id}: use the same version of chorale and choraled`,
+        );
     }
   };
 
@@ -92,7 +95,10 @@ function decode<T>(codec: { decode(bytes: Uint8Array): T }, request: MessageView
   try {
     return codec.decode(bodyOf(request));
   } catch (error) {
-    throw new CsError('ERR_INVALID_PARAM', `malformed request: ${messageOf(error)}; match the versions`);
+    throw new CsError(
+      'ERR_INVALID_PARAM',
+      `malformed request: ${messageOf(error)}: use the same version of chorale and choraled`,
+    );
   }
 }
 

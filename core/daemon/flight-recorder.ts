@@ -95,10 +95,7 @@ export function openFlightRecorder(
       stopped: (text) => log.log('warning', text),
     });
     process.once('exit', () => recorder.close());
-    log.log(
-      'notice',
-      `the flight recorder writes to ${file}, up to ${limitBytes} bytes, with the contents of messages`,
-    );
+    log.log('notice', `the flight recorder writes to ${file}, up to ${limitBytes} bytes, including message contents`);
     return recorder;
   } catch (error) {
     const text = `${messageOf(error)}. Make its directory writable, or name another file in system.flight_recorder`;

@@ -88,7 +88,7 @@ export class NodePlugins {
       const how =
         runs === place ? `chorale plugin restart ${name} --fresh` : `chorale plugin unload ${name}, then load this one`;
       throw new Error(
-        `service ${name} runs already${runs === undefined ? '' : `, from ${runs}`}. For the new version: ${how}`,
+        `service ${name} is already loaded${runs === undefined ? '' : `, from ${runs}`}. For the new version: ${how}`,
       );
     }
     const section = this.daemon.config.services.find((one) => this.placeOf(one) === place);
@@ -100,7 +100,7 @@ export class NodePlugins {
 
   unload(service: string): string {
     if (CORE_SERVICE_NAMES.some((core) => core === service)) {
-      throw new Error(`service ${service} belongs to Chorale itself and cannot be unloaded; it can be restarted`);
+      throw new Error(`service ${service} is built in and cannot be unloaded; it can be restarted`);
     }
     this.command('unload', { service }, () => this.daemon.node.host.unload(service));
     // A reload restores it if the configuration still lists it.
@@ -118,7 +118,7 @@ export class NodePlugins {
     const place = this.plugins.find((one) => one.service === service)?.place;
     if (place === undefined) {
       if (host.service(service) === undefined) host.restart(service);
-      throw new Error(`service ${service} belongs to Chorale itself: restart the daemon for its new version`);
+      throw new Error(`service ${service} is built in: restart the daemon to update it`);
     }
     const plugin = await importPlugin(place, { directory: this.directory, fresh: true });
     if (plugin.service.name !== service) {
@@ -134,7 +134,7 @@ export class NodePlugins {
     }
     this.command('revert', { service }, () => host.revert(service));
     throw new Error(
-      `${describePlugin(plugin)} of service ${service} failed in ${failure}. Correct it. ${describePlugin(old)} is back: it ` +
+      `${describePlugin(plugin)} of service ${service} failed in ${failure}. Correct it. ${describePlugin(old)} is restored: it ` +
         (await this.outcome(service)),
     );
   }

@@ -257,7 +257,7 @@ export class Connection implements ClientChannel {
     const length = carrier.next();
     if (length === NO_MESSAGE) return false;
     if (length === BAD_MESSAGE) {
-      this.host.drop(this, 'its request is no complete message: it has damaged the shared memory');
+      this.host.drop(this, 'its request is malformed: it has corrupted the shared memory');
       return false;
     }
     if (length >= REQUEST_HEADER_BYTES && carrier.data.getInt32(carrier.offset, true) === DISCONNECT) {

@@ -50,7 +50,7 @@ export class Handshakes {
 
   begin(socket: number, service: string): void {
     if (this.pending.size >= MAX_PENDING) {
-      this.giveUp(this.pending.keys().next().value!, `${MAX_PENDING} others wait to be let in`);
+      this.giveUp(this.pending.keys().next().value!, `${MAX_PENDING} other handshakes are pending`);
     }
     const request = new Uint8Array(CONNECTION_REQUEST_BYTES);
     this.pending.set(socket, { service, since: performance.now(), request, got: 0, credentials: undefined });
@@ -63,7 +63,7 @@ export class Handshakes {
     while (pending.got < CONNECTION_REQUEST_BYTES) {
       const got = this.poller.receive(socket, pending.request.subarray(pending.got));
       if (got === EAGAIN) return WAIT;
-      if (got <= 0) return this.finish(socket, { kind: 'close', why: 'it went away' });
+      if (got <= 0) return this.finish(socket, { kind: 'close', why: 'the client has disconnected' });
       // The sender of the first bytes counts as the client.
       const [known, pid, uid, gid] = this.poller.credentials;
       if (known === 1) pending.credentials ??= { pid: pid!, uid: uid! >>> 0, gid: gid! >>> 0 };
@@ -72,7 +72,7 @@ export class Handshakes {
     const maxMessage = readConnectionRequest(pending.request);
     const { service, credentials } = pending;
     if (maxMessage === undefined || credentials === undefined) {
-      return this.finish(socket, { kind: 'close', why: 'its first message is no connection request' });
+      return this.finish(socket, { kind: 'close', why: 'its first message is not a connection request' });
     }
     return this.finish(socket, { kind: 'request', service, maxMessage, credentials });
   }
@@ -103,7 +103,9 @@ export class Handshakes {
     const { service } = this.pending.get(socket)!;
     if (why !== undefined) {
       this.poller.peerCredentials(socket);
-      this.log(`process ${this.poller.credentials[1]!} connected to ${service} and sent no request: cut off, ${why}`);
+      this.log(
+        `process ${this.poller.credentials[1]!} connected to ${service} and sent no request: disconnected, ${why}`,
+      );
     }
     this.forget(socket);
     this.poller.closeSocket(socket);
@@ -112,7 +114,7 @@ export class Handshakes {
   private expire(): void {
     const now = performance.now();
     for (const [socket, { since }] of this.pending) {
-      if (now - since >= TIMEOUT_MS) this.giveUp(socket, `${TIMEOUT_MS / 1000} s are over`);
+      if (now - since >= TIMEOUT_MS) this.giveUp(socket, `${TIMEOUT_MS / 1000} s timeout`);
     }
   }
 }

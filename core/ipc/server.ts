@@ -143,7 +143,7 @@ export class LibqbServer implements ConnectionHost {
     );
     this.handshakes = new Handshakes(this.poller, (text) => this.options.log.log('warning', text));
     const removed = removeLeftovers();
-    if (removed > 0) options.log.log('info', `removed ${removed} client directories of daemons that are gone`);
+    if (removed > 0) options.log.log('info', `removed ${removed} stale client directories`);
     this.poller.start();
   }
 
@@ -196,14 +196,14 @@ export class LibqbServer implements ConnectionHost {
     if (connection.queuedBytes === 0) return;
     if (connection.queuedBytes > queueBytes * BEHIND) connection.behind = true;
     if (connection.queuedBytes > queueBytes) {
-      this.drop(connection, `it does not read its messages: ${connection.queuedBytes} bytes wait`);
+      this.drop(connection, `it does not read its messages: ${connection.queuedBytes} bytes are queued`);
       return;
     }
     this.waiting.add(connection);
     if (this.budget.bytes > allQueuesBytes) {
       const longest = [...this.waiting].reduce((a, b) => (b.queuedBytes > a.queuedBytes ? b : a));
-      const all = `${this.budget.bytes} bytes wait for all clients`;
-      this.drop(longest, `it does not read its messages: ${longest.queuedBytes} bytes wait, and ${all}`);
+      const all = `${this.budget.bytes} bytes are queued for all clients`;
+      this.drop(longest, `it does not read its messages: ${longest.queuedBytes} bytes are queued, and ${all}`);
     }
     this.retry ??= setTimeout(this.flushWaiting, RETRY_MS);
   }
@@ -363,7 +363,7 @@ export class LibqbServer implements ConnectionHost {
       if (socket === ACCEPT_NONE) return;
       if (socket === ACCEPT_REJECTED) {
         this.counters.refused++;
-        this.options.log.log('warning', 'a client was turned away: no file descriptor is left (see LimitNOFILE)');
+        this.options.log.log('warning', 'a client was refused: out of file descriptors (see LimitNOFILE)');
         return;
       }
       this.handshakes.begin(socket, service);
@@ -392,7 +392,7 @@ export class LibqbServer implements ConnectionHost {
       const own = { service, directory, socket, maxMessage: grantedSize(maxMessage), scratch: this.scratch };
       carrier = this.carrier({ ...own, ...credentials });
       if (this.poller.send(socket, writeConnectionResponse(carrier.offer)) !== CONNECTION_RESPONSE_BYTES) {
-        throw new Error('it went away');
+        throw new Error('the client has disconnected');
       }
     } catch (error) {
       carrier?.close();
@@ -428,7 +428,7 @@ export class LibqbServer implements ConnectionHost {
       );
     }
     if (freemem() < totalmem() * SPARE_MEMORY) {
-      throw new CsError('ERR_NO_MEMORY', 'this machine has hardly any memory left');
+      throw new CsError('ERR_NO_MEMORY', 'this machine is almost out of memory');
     }
     if (!mayConnect(credentials, rules, restricted?.has(service))) {
       throw new CsError('ERR_ACCESS', 'neither uid nor gid is allowed by uidgid in the configuration or cmap');

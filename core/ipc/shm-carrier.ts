@@ -135,7 +135,7 @@ export class ShmCarrier implements Carrier {
   get fault(): string | undefined {
     if (this.responder.broken || this.eventer.broken) return 'its read pointer is outside the ring';
     const cut = this.requests.faulted || this.responses.faulted || this.events.faulted;
-    return cut ? 'it made a file of the connection shorter' : undefined;
+    return cut ? 'it truncated a shared memory file' : undefined;
   }
 
   close(): void {

@@ -166,7 +166,7 @@ export class SocketCarrier implements Carrier {
       return false;
     }
     if (sent) Atomics.add(this.words, counter, 1);
-    if (this.native.sharedMemoryFaults[this.control.place] !== 0) this.fault = 'it made the control file shorter';
+    if (this.native.sharedMemoryFaults[this.control.place] !== 0) this.fault = 'it truncated the control file';
     return sent;
   }
 }

@@ -112,11 +112,11 @@ export class BlockFile {
     }
     const { block, at } = this;
     if (this.position + BLOCK_BYTES + END_BYTES > this.limit) {
-      this.stop('full', `it has all of its ${this.limit} bytes (system.flight_recorder_limit)`);
+      this.stop('full', `the file has reached its limit of ${this.limit} bytes (system.flight_recorder_limit)`);
       return;
     }
     if (this.writing.length >= MAX_PENDING_BLOCKS) {
-      this.stop('behind', `the disk does not take it fast enough`);
+      this.stop('behind', `the disk is too slow`);
       return;
     }
     this.block = this.idle.pop() ?? Buffer.allocUnsafe(BLOCK_BYTES);
@@ -152,7 +152,7 @@ export class BlockFile {
     if (error !== null || written < total) {
       this.stop(
         'write failed',
-        `${this.path} takes no more: ${error === null ? 'the disk is full' : messageOf(error)}`,
+        `${this.path} cannot be written: ${error === null ? 'the disk is full' : messageOf(error)}`,
       );
     }
     this.write();
@@ -163,7 +163,7 @@ export class BlockFile {
 
 function create(path: string): number {
   const before = lstatSync(path, { throwIfNoEntry: false });
-  if (before?.isFile() === false) throw new Error(`${path} is there already and is no regular file`);
+  if (before?.isFile() === false) throw new Error(`${path} exists and is not a regular file`);
   if (before !== undefined) renameSync(path, `${path}.1`);
   const file = openSync(path, 'wx', 0o600);
   writeSync(file, MAGIC, 0, MAGIC.length, 0);

@@ -106,7 +106,7 @@ export class FlightRecorder {
   /** Starts an input. The caller then writes its fields, calls the node, and calls `end`. */
   begin(tag: number): void {
     if (this.depth++ > 0) {
-      this.file.stop('reentered', `something called the node in the middle of its work (input ${tag}); report this`);
+      this.file.stop('reentered', `the node was called re-entrantly (input ${tag}); report this`);
       return;
     }
     if (!this.on) return;
@@ -250,5 +250,5 @@ export class FlightRecorder {
 }
 
 function stopText(file: string, reason: StopReason, text: string): string {
-  return `the flight recorder has stopped (${reason}): ${text}. ${file} can be replayed up to here; the node goes on.`;
+  return `the flight recorder has stopped (${reason}): ${text}. ${file} can be replayed up to here; the node keeps running.`;
 }

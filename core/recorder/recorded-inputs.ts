@@ -24,8 +24,8 @@ export interface RecordedInput {
 
 const SIMPLE = new Map<number, string>([
   [Tag.START, 'The node starts'],
-  [Tag.LEAVE, 'The node is told to leave'],
-  [Tag.REFORM, 'The ring is to be formed anew'],
+  [Tag.LEAVE, 'The node is asked to leave'],
+  [Tag.REFORM, 'The node is asked to re-form the ring'],
   [Tag.RECONFIGURE, 'The node gets a new configuration'],
 ]);
 
@@ -84,10 +84,10 @@ class InputReader {
         const number = cursor.number();
         const [service, pid] = this.programs.get(number) ?? ['ipc', 0];
         this.programs.delete(number);
-        return this.line(service.toUpperCase(), `Process ${pid} ends its connection`);
+        return this.line(service.toUpperCase(), `Process ${pid} disconnects`);
       }
       case Tag.ENDED:
-        return this.line('TOTEM', `The process of node ${cursor.number()} is said to have ended`);
+        return this.line('TOTEM', `The process of node ${cursor.number()} is reported to have exited`);
       default:
         skipFields(cursor, tag);
         return SIMPLE.has(tag) ? this.line('MAIN', SIMPLE.get(tag)!) : [];
@@ -114,7 +114,7 @@ class InputReader {
         if (this.ring !== undefined && sameRing(ring, this.ring)) return [];
         this.ring = ring;
         if (formatRingId(ring) !== this.forming) this.members = [];
-        return this.line('TOTEM', `The first token of ring ${formatRingId(ring)} has come`);
+        return this.line('TOTEM', `The first token of ring ${formatRingId(ring)} has arrived`);
       }
       default:
         return [];

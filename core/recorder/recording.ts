@@ -55,7 +55,7 @@ function checkRecording(chunk: ReadChunk, close: () => void, name: string): Reco
   const magic = chunk(0, MAGIC.length);
   if (!MAGIC.every((byte, index) => magic[index] === byte)) {
     throw new RecordingError(
-      `${name} is no recording of a flight recorder, or of another version of Chorale: give the file that ` +
+      `${name} is not a flight recording, or is from another version of Chorale: give the file that ` +
         'system.flight_recorder names, and the version that wrote it',
     );
   }
@@ -78,7 +78,7 @@ function openFile(path: string): number {
   try {
     // Without O_NONBLOCK, opening a FIFO would block until it has a writer.
     file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
-    if (!fstatSync(file).isFile()) throw new Error('it is no regular file');
+    if (!fstatSync(file).isFile()) throw new Error('it is not a regular file');
     return file;
   } catch (error) {
     if (file !== undefined) closeSync(file);
@@ -128,7 +128,7 @@ function scan(
       const at = cursor.position;
       const tag = cursor.tag();
       if (tag === Tag.OUT) depth++;
-      if (tag === Tag.OUT_END && --depth < 0) throw new BadRecord('an end without its beginning');
+      if (tag === Tag.OUT_END && --depth < 0) throw new BadRecord('an OUT_END record has no OUT record');
       if (isInput(tag)) {
         if (depth === 0) last = { end: at, durationUs: timeUs, inputs };
         inputs++;
@@ -224,7 +224,7 @@ export function skipFields(cursor: RecordCursor, tag: number): void {
     case Tag.OUT_END:
       break;
     default:
-      throw new BadRecord(`there is no record of kind ${tag}`);
+      throw new BadRecord(`unknown record type ${tag}`);
   }
 }
 
@@ -233,6 +233,6 @@ function checkJson(cursor: RecordCursor): void {
     fromJson(cursor.text());
   } catch (error) {
     if (error instanceof BadRecord) throw error;
-    throw new BadRecord('what should be JSON is not');
+    throw new BadRecord('a field is not valid JSON');
   }
 }

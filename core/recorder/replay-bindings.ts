@@ -205,7 +205,7 @@ export class ReplayTransport implements Transport {
 
   discardPending(): number {
     const { feed } = this;
-    return feed.isInInput && feed.expect(Tag.DISCARDED, 'throws waiting frames away') ? feed.cursor.number() : 0;
+    return feed.isInInput && feed.expect(Tag.DISCARDED, 'discards pending frames') ? feed.cursor.number() : 0;
   }
 
   close(): void {

@@ -51,7 +51,7 @@ export class ReplayClients {
     const connection = this.connections.get(number);
     const bytes = request ?? connection?.held;
     if (connection === undefined || bytes === undefined) {
-      this.feed.differ('inputs', `connection ${number} asks, which is not there or has nothing to ask`);
+      this.feed.differ('inputs', `connection ${number} sends a request, but does not exist or has none pending`);
       return;
     }
     const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -63,7 +63,7 @@ export class ReplayClients {
   close(number: number): void {
     const connection = this.connections.get(number);
     this.connections.delete(number);
-    if (connection === undefined) this.feed.differ('inputs', `connection ${number} ends, which is not there`);
+    if (connection === undefined) this.feed.differ('inputs', `connection ${number} closes, but does not exist`);
     else connection.port.close();
   }
 }

@@ -82,7 +82,7 @@ export class Replay {
   }
 
   get node(): ChoraleNode {
-    if (this.made === undefined) throw new Error('a replay has its node after begin');
+    if (this.made === undefined) throw new Error('the replayed node does not exist before begin()');
     return this.made;
   }
 
@@ -197,7 +197,7 @@ export class Replay {
       case Tag.TIMER: {
         const number = cursor.number();
         if (!this.replayClock.expire(number)) {
-          this.feed.differ('inputs', `timer ${number} expires, which does not run here`);
+          this.feed.differ('inputs', `timer ${number} expires, but is not running in the replay`);
         }
         return;
       }
@@ -249,7 +249,7 @@ export class Replay {
 
   private command(name: string, data: string): void | Promise<void> {
     const command = Object.hasOwn(this.commands, name) ? this.commands[name] : undefined;
-    if (command === undefined) this.feed.differ('inputs', `nothing here knows what "${name}" did to the node`);
+    if (command === undefined) this.feed.differ('inputs', `the recorded command "${name}" is unknown`);
     else return command(fromJson(data));
   }
 
@@ -262,7 +262,7 @@ export class Replay {
       if (!this.verify || (count === digest.counts[position] && hash === digest.hashes[position]! >>> 0)) return;
       const here = digest.counts[position]!;
       const text =
-        count === here ? `one of the last of ${count} is another one` : `${here} here, ${count} in the recording`;
+        count === here ? `one of the latest of ${count} outputs differs` : `${here} here, ${count} in the recording`;
       this.feed.differ(kind, `${text}, at or shortly before this time`);
     });
     this.compared++;

@@ -103,7 +103,7 @@ describe('choraled -t: what a start would need', () => {
     rmSync(cluster.stateDirectory(1), { recursive: true });
     await fails(16, /state directory .*state-1 cannot be used: .*ENOENT/);
     writeFileSync(cluster.stateDirectory(1), '');
-    await fails(16, /state directory .*state-1 cannot be used: .*no directory/);
+    await fails(16, /state directory .*state-1 cannot be used: .*not a directory/);
   });
 
   it('a run directory that is none', async () => {

@@ -197,7 +197,7 @@ describe('cli: choraled', function () {
       cluster.configure(1, ['token: soon']);
       daemon.child.kill('SIGHUP');
       await daemon.log.find(/totem\.token: "soon"/);
-      await daemon.log.find(/stays as it was: correct the file and reload again/);
+      await daemon.log.find(/is unchanged: correct the file and reload again/);
       const refused = await cluster.command(1, 'reload');
       expect(refused.code).to.equal(1);
       expect(refused.stderr).to.contain('"soon"');

@@ -50,7 +50,7 @@ describe('encrypted daemons on knet', function () {
     expect(await cmap('runtime.config.totem.interface.0.mcastport')).to.equal(`${port}\n`);
     configure(1, '');
     await cluster.command(1, 'cfg', 'reload');
-    expect(await cmap('config.reload_error_message')).to.contain('the configuration in use stays');
+    expect(await cmap('config.reload_error_message')).to.contain('the configuration is unchanged');
 
     for (const [letter, line] of [
       ['c', /loaded key/],

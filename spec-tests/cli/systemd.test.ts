@@ -114,6 +114,6 @@ describe('cli: what systemd is told', () => {
     systemd.ready();
     systemd.status('x');
     systemd.stopping();
-    expect(logged).to.deep.equal(['warning: systemd cannot be told "READY=1": no such socket']);
+    expect(logged).to.deep.equal(['warning: Cannot notify systemd of "READY=1": no such socket']);
   });
 });

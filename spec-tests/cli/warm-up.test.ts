@@ -9,7 +9,7 @@ import { WarmUp } from '../../core/daemon/warm-up/warm-up.js';
 const handles = (): string[] =>
   process.getActiveResourcesInfo().filter((name) => name !== 'Timeout' && !name.startsWith('FSReq'));
 
-describe('rehearsal of the daemon', () => {
+describe('JIT warm-up of the daemon', () => {
   let parent: string;
   let directory: string;
 

@@ -106,7 +106,7 @@ describe('processes of service engines', () => {
     await one.next('ended');
     const text = textOf(one.events);
     expect(text).to.have.length.below(5 << 20);
-    expect(text).to.match(/\d+ bytes more are left out/);
+    expect(text).to.match(/\d+ more bytes were dropped/);
   });
 
   it('are watched, whoever started them', async () => {

@@ -165,7 +165,7 @@ describe('cmap on a Chorale and on a Corosync node', function () {
       );
       const mark = chorale.output.count;
       chorale.exec('corosync-cmapctl', '-s', 'totem.join', 'u32', '7');
-      await chorale.output.find(/totem\.join.*must be.*the ring goes on as before/, mark, chorale.name);
+      await chorale.output.find(/totem\.join.*must be.*the previous values remain in use/, mark, chorale.name);
       for (const daemon of [corosync, chorale]) daemon.exec('corosync-cfgtool', '-R');
       await lab.oneRing();
       expect(inUse(chorale), 'the file again').to.deep.equal(inUse(corosync));

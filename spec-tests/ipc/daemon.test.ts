@@ -164,15 +164,19 @@ describe('daemon', () => {
     writeFileSync(path('plain.js'), PLAIN);
     writeFileSync(path('package.json'), '{ "type": "module" }');
     expect(await control.load('./plain.js')).to.equal('service plain (id 50) loaded: plain 1.0.0 serves');
-    expect(await refused(control.load('./plain.js'))).to.match(/runs already.*: chorale plugin restart plain --fresh$/);
+    expect(await refused(control.load('./plain.js'))).to.match(
+      /is already loaded.*: chorale plugin restart plain --fresh$/,
+    );
     writeFileSync(path('other.js'), PLAIN);
-    expect(await refused(control.load('./other.js'))).to.match(/runs already, from .*plain\.js.*plugin unload plain/);
+    expect(await refused(control.load('./other.js'))).to.match(
+      /is already loaded, from .*plain\.js.*plugin unload plain/,
+    );
     expect(await control.restart('plain')).to.equal('service plain restarted: it serves');
     expect(await control.unload('plain')).to.equal('service plain unloaded');
     expect(await names()).to.deep.equal(before);
-    expect(await refused(control.unload('cpg'))).to.match(/belongs to Chorale itself/);
+    expect(await refused(control.unload('cpg'))).to.match(/is built in/);
     expect(await refused(control.unload('gone'))).to.match(/this node has no service "gone"/);
-    expect(await refused(control.restart('cpg', true))).to.match(/belongs to Chorale itself: restart the daemon/);
+    expect(await refused(control.restart('cpg', true))).to.match(/is built in: restart the daemon/);
     expect(((await control.dump()) as { clients: number }).clients).to.equal(1);
 
     await formed(1, 2);
@@ -313,7 +317,7 @@ describe('daemon', () => {
     const failing = PLAIN.replace('messages: []', "messages: [], start() { throw new Error('at start'); }");
     writeFileSync(file, failing.replace('1.0.0', '2.0.0'));
     expect(await refused(control.restart('plain', true))).to.match(
-      /plain 2\.0\.0 of service plain failed in start: at start\. .*plain 1\.0\.0 is back: it serves/,
+      /plain 2\.0\.0 of service plain failed in start: at start\. .*plain 1\.0\.0 is restored: it serves/,
     );
     writeFileSync(file, PLAIN.replace('1.0.0', '3.0.0'));
     expect(await control.restart('plain', true)).to.equal('service plain restarted: plain 3.0.0 serves');

@@ -36,9 +36,9 @@ describe('recordings of version 0.1.0', () => {
       '2 Ring 1.9 is being formed. Members: 1 2',
       '1 Ring 1.9 is being formed. Members: 1 2',
       '1 Process N connects',
-      '1 Process N ends its connection',
-      '2 The node is told to leave',
-      '1 The node is told to leave',
+      '1 Process N disconnects',
+      '2 The node is asked to leave',
+      '1 The node is asked to leave',
     ]);
   });
 
@@ -50,7 +50,7 @@ describe('recordings of version 0.1.0', () => {
     const told = lines.filter((line) => line.includes('-- told: '));
     // The replay may differ at any input before the first ring.
     expect(told.find((line) => line.includes('Ring '))).to.match(/\[TOTEM\] Ring 1\.5 is being formed/);
-    expect(told.at(-1)).to.match(/\[MAIN\] The node is told to leave$/);
+    expect(told.at(-1)).to.match(/\[MAIN\] The node is asked to leave$/);
   });
 
   it('are read up to a time', async () => {

@@ -128,7 +128,7 @@ describe('a recording', () => {
       try {
         recording = parseRecording(copy(length), 'FILE');
       } catch (error) {
-        expect((error as Error).message).to.match(/no recording|cut off at its beginning/);
+        expect((error as Error).message).to.match(/not a flight recording|cut off at its beginning/);
         continue;
       }
       expect(recording.stop).to.equal('cut off');
@@ -181,11 +181,11 @@ describe('a recording', () => {
   });
 
   it('is not any other file', () => {
-    expect(refusal(new Uint8Array(0))).to.match(/FILE is no recording of a flight recorder/);
-    expect(refusal(Uint8Array.from({ length: 5000 }, (_, i) => i & 0xff))).to.match(/is no recording/);
+    expect(refusal(new Uint8Array(0))).to.match(/FILE is not a flight recording/);
+    expect(refusal(Uint8Array.from({ length: 5000 }, (_, i) => i & 0xff))).to.match(/is not a flight recording/);
     expect(refusal(copy(MAGIC.length))).to.match(/nothing of it can be replayed/);
     expect(() => readRecording(path('missing'))).to.throw(RecordingError, /cannot be read: ENOENT/);
-    expect(() => readRecording(directory)).to.throw(RecordingError, /no regular file/);
+    expect(() => readRecording(directory)).to.throw(RecordingError, /not a regular file/);
   });
 
   it('is bounded: it ends in good order when it has all its bytes, and the node goes on', async () => {
@@ -198,7 +198,7 @@ describe('a recording', () => {
       void connection.request(requestMessage(0, LONG));
       await cluster.clock.advance(50);
     }
-    expect(cluster.stops.join()).to.match(/has stopped \(full\): it has all of its 200000 bytes/);
+    expect(cluster.stops.join()).to.match(/has stopped \(full\): the file has reached its limit of 200000 bytes/);
     cluster.close();
     expect(statSync(cluster.file(1)).size).to.be.at.most(200_000);
     expect(cluster.node(1).dump()['recorder']).to.include({ state: 'full' });
@@ -223,8 +223,8 @@ describe('a recording', () => {
   it('never takes the place of what is no file', () => {
     symlinkSync('/dev/null', path('link'));
     const open = (name: string) => (): BlockFile => new BlockFile(name, 1e6, () => undefined);
-    expect(open(path('link'))).to.throw(/is there already and is no regular file/);
-    expect(open('/dev/null')).to.throw(/is there already and is no regular file/);
+    expect(open(path('link'))).to.throw(/exists and is not a regular file/);
+    expect(open('/dev/null')).to.throw(/exists and is not a regular file/);
   });
 });
 

@@ -170,7 +170,9 @@ describe('the files of zero-copy buffers', () => {
     const elsewhere = '/dev/shm/other-abcdef';
     writeFileSync(elsewhere, 'x');
     for (const where of ['/etc/passwd', elsewhere, `/dev/shm/../dev/shm/${name}`, `${path}/`, '', 'x']) {
-      expect(() => files.map({ path: where, length: 100, uid }), where).to.throw('is not where the library makes such');
+      expect(() => files.map({ path: where, length: 100, uid }), where).to.throw(
+        'is not the path of a zero-copy buffer',
+      );
       files.remove({ path: where, uid });
     }
     expect(existsSync(elsewhere) && existsSync(path)).to.equal(true);
@@ -187,10 +189,10 @@ describe('the files of zero-copy buffers', () => {
     writeFileSync(`${path}.other`, new Uint8Array(4096));
     rmSync(path);
     linkSync(`${path}.other`, path);
-    expect(map).to.throw('is no file of its own');
+    expect(map).to.throw('is not a regular file with a single link');
     rmSync(path);
     symlinkSync(`${path}.other`, path);
-    expect(map).to.throw('is no file of its own');
+    expect(map).to.throw('is not a regular file with a single link');
     expect(statSync(`${path}.other`).size).to.equal(4096);
     rmSync(path);
     expect(map).to.throw('ENOENT');

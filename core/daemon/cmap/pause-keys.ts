@@ -69,7 +69,7 @@ export class PauseKeys {
     watch.log.log(
       'warning',
       `this process was not scheduled (@${timestamp}) for ${delayMs.toFixed(4)} ms (threshold is ${thresholdMs.toFixed(4)} ms): ` +
-        'give it priority, or a longer totem.token',
+        'raise its priority, or increase totem.token',
     );
     const published = this.pauses.length;
     this.pauses = [{ timestamp, delayMs }, ...this.pauses].slice(0, MAX_PAUSES);

@@ -27,7 +27,7 @@ export function trackTunables({ map, log, config, retuned }: Tunables): void {
       retuned(retune(config(), (path): CmapEntry | undefined => entryOf(map, path)));
     } catch (thrown) {
       if (!(thrown instanceof ConfigError)) throw thrown;
-      for (const line of thrown.message.split('\n')) log.log('error', `${line}; the ring goes on as before`);
+      for (const line of thrown.message.split('\n')) log.log('error', `${line}; the previous values remain in use`);
     }
   });
 }

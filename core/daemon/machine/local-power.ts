@@ -15,7 +15,9 @@ export class LocalPower implements Power {
     const file = openSync(device, constants.O_WRONLY);
     if (fstatSync(file).isCharacterDevice()) return new DeviceWatchdog(file, this.log);
     closeSync(file);
-    throw new Error('it is no device: name a watchdog like /dev/watchdog, and load its kernel module');
+    throw new Error(
+      'it is not a character device: specify a watchdog such as /dev/watchdog, and load its kernel module',
+    );
   }
 
   restartMachine(): void {

@@ -38,7 +38,7 @@ export class MachineStore implements Store {
   }
 
   save(key: string, bytes: Uint8Array): void {
-    if (key.startsWith(PREFIX)) throw new Error(`"${key}" is a reading of the machine and cannot be saved`);
+    if (key.startsWith(PREFIX)) throw new Error(`"${key}" is a read-only machine key and cannot be saved`);
     this.files.save(key, bytes);
   }
 

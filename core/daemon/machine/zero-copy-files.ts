@@ -23,7 +23,7 @@ export class ZeroCopyFiles implements ZeroCopyMemory {
   }
 
   map({ path, length, uid }: ZeroCopyFile): ZeroCopyMapping {
-    if (!isBuffer(path)) throw new Error(`${JSON.stringify(path)} is not where the library makes such files`);
+    if (!isBuffer(path)) throw new Error(`${JSON.stringify(path)} is not the path of a zero-copy buffer`);
     check(path, length, uid, lstatSync(path));
     // The addon checks again: the client may have replaced the file meanwhile.
     const memory = new this.native.SharedMemory(path, length, { owner: uid });
@@ -60,7 +60,7 @@ function isBuffer(path: string): boolean {
 }
 
 function check(path: string, length: number, uid: number, stat: Stats): void {
-  if (!stat.isFile() || stat.nlink !== 1) throw new Error(`${path} is no file of its own`);
+  if (!stat.isFile() || stat.nlink !== 1) throw new Error(`${path} is not a regular file with a single link`);
   if (stat.uid !== uid) throw new Error(`${path} belongs to user ${stat.uid}, the client is ${uid}`);
   if (stat.size < length) throw new Error(`${path} has ${stat.size} bytes, not ${length}`);
 }

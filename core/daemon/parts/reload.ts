@@ -77,13 +77,12 @@ class Reloader implements Part {
       const { config, changes, notApplied } = reloadConfig(daemon.config, read ?? (await this.read()));
       await reloadParts(daemon.parts, config, () => access.command('reloadParsed', null, () => progress.parsed()));
       for (const line of notApplied) daemon.log.log('warning', line);
-      const waiting =
-        notApplied.length > 0 ? `; ${notApplied.length} wait for a restart of the node (see the log)` : '';
+      const waiting = notApplied.length > 0 ? `; ${notApplied.length} require a restart of the node (see the log)` : '';
       this.outcome = `configuration reloaded from ${config.file}: ${changes.length} keys changed${waiting}`;
       daemon.log.log('notice', this.outcome);
       finish(CsErrorCode.OK);
     } catch (error) {
-      this.outcome = `the configuration in use stays: ${messageOf(error)}`;
+      this.outcome = `reload failed, the configuration is unchanged: ${messageOf(error)}`;
       daemon.log.log('error', this.outcome);
       finish(CsErrorCode.ERR_INVALID_PARAM, this.outcome);
     }

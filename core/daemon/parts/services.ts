@@ -35,7 +35,7 @@ export const effectsPart = definePart('effects', (daemon): Part & { readonly eff
       },
       dumpFlightData: () => {
         const where = daemon.config.system.flightRecorder?.file ?? 'off: name a file in system.flight_recorder';
-        log.log('notice', `flight data was asked for; the flight recorder is ${where}`);
+        log.log('notice', `flight data was requested; the flight recorder is ${where}`);
         flightData.keep();
       },
       reform: () => out(() => daemon.node.reform()),

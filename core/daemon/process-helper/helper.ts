@@ -81,7 +81,7 @@ export class ProcessHelper {
     this.child = undefined;
     const listeners = [...this.listeners.values()];
     this.listeners.clear();
-    for (const listener of listeners) abort(listener, 'the process that starts programs has died');
+    for (const listener of listeners) abort(listener, 'the process helper has died');
   }
 }
 

@@ -27,7 +27,7 @@ export class OutputLimit {
   begin(): void {
     this.since = this.now();
     this.room = MAX_BYTES_PER_SECOND;
-    if (this.dropped > 0) this.pass(new TextEncoder().encode(`\n(${this.dropped} bytes more are left out)\n`));
+    if (this.dropped > 0) this.pass(new TextEncoder().encode(`\n(${this.dropped} more bytes were dropped)\n`));
     this.dropped = 0;
   }
 }

@@ -74,7 +74,7 @@ export class Subreaper {
     const control = (this.child.stdio as ChildProcess['stdio'] | undefined)?.[3];
     if (!control) {
       this.hasEnded = true;
-      throw new Error('the process that starts programs has too many open files');
+      throw new Error('the process helper has too many open files');
     }
     this.control = control as Socket;
     this.control.on('error', () => undefined).write(request);

@@ -71,7 +71,7 @@ export class DaemonLifecycle {
   private async leave(): Promise<DaemonEnd> {
     const late: DaemonEnd = {
       exitCode: DaemonExit.OK,
-      reason: `Leaving took longer than ${LEAVE_DEADLINE_MS} ms; the other nodes will see a failure`,
+      reason: `Graceful shutdown took longer than ${LEAVE_DEADLINE_MS} ms; the other nodes will see a failure`,
     };
     const failed = (error: unknown): DaemonEnd => ({ exitCode: DaemonExit.FATAL, reason: messageOf(error) });
     const left = this.daemon.leave().then(() => this.daemon.ended, failed);
@@ -91,7 +91,7 @@ export class DaemonLifecycle {
       await this.daemon.reload();
     } catch (error) {
       for (const line of messageOf(error).split('\n')) this.log.log('error', line);
-      this.log.log('error', 'The configuration stays as it was: correct the file and reload again');
+      this.log.log('error', 'The configuration is unchanged: correct the file and reload again');
     }
     await this.logging.reopen();
     this.systemd.reloaded();

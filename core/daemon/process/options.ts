@@ -66,7 +66,7 @@ export function readDaemonArguments(
     program.parse(args, { from: 'user' });
     const { join, node, key, multicast } = program.opts<Flags>();
     if (join === undefined && (node ?? key ?? multicast) !== undefined) {
-      program.error('error: --node, --key and --multicast are for --join; a configuration says them itself');
+      program.error('error: --node, --key and --multicast are for --join; otherwise set them in the configuration');
     }
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
@@ -102,16 +102,16 @@ function variablesOf({ join, node, key, multicast }: Flags): Variables {
 
 export function daemonProgram(): Command {
   return new Command('choraled')
-    .description('Runs a node of a cluster, as its configuration says. Without -f it goes to the background.')
+    .description('Runs a cluster node. Without -f it runs in the background.')
     .option('-f, --foreground', 'stay in the foreground')
     .option('-c, --config <file>', 'corosync.conf or cluster.conf, or ldap://HOST/BASE', DEFAULT_CONFIG_FILE)
     .option(
       '-t, --check-config',
-      'check the configuration and what a start needs of this host, print all that is wrong, and exit',
+      'check the configuration and the prerequisites on this host, print all problems, and exit',
     )
     .option('-i, --instance <name>', 'run as this node of the nodelist, where several nodes share a host')
     .option('-l, --lock-file <file>', 'write the pid to this file too, and lock it')
-    .option('-p, --plain-priority', 'run without real-time priority, whatever the configuration says')
+    .option('-p, --plain-priority', 'run without real-time priority, regardless of the configuration')
     .addOption(
       new Option('--join <cluster>', 'join the cluster of this name without a configuration').conflicts('config'),
     )
@@ -121,7 +121,7 @@ export function daemonProgram(): Command {
     .option('-v, --version', 'print version and features, and exit')
     .option('--with-stdin', 'leave the ring when standard input ends (with -f; for tests and supervisors)')
     .addOption(new Option(BACKGROUND_FLAG).hideHelp())
-    .helpOption('-h, --help', 'print this, and exit')
+    .helpOption('-h, --help', 'print this help and exit')
     .allowExcessArguments(false)
     .showHelpAfterError('(choraled -h lists the options)')
     .exitOverride()
@@ -129,11 +129,11 @@ export function daemonProgram(): Command {
       'after',
       [
         '',
-        'Signals: SIGTERM, SIGINT, SIGQUIT  leave the ring politely and end',
-        '         SIGHUP                    read the configuration again and reopen the log files',
+        'Signals: SIGTERM, SIGINT, SIGQUIT  leave the ring gracefully and exit',
+        '         SIGHUP                    reload the configuration and reopen the log files',
         '         SIGUSR2                   write the state to the log',
         '',
-        'Exit codes are those of corosync: 0 normal end, 8 configuration, 16 state directory, 17 pid file,',
+        'Exit codes are those of corosync: 0 success, 8 configuration, 16 state directory, 17 pid file,',
         '18 already running, 20 service engine, ...; docs/reference/errors.md has them all.',
       ].join('\n'),
     );

@@ -52,7 +52,7 @@ function setRoundRobin(system: SystemConfig, native: PriorityCalls, log: Logger,
   }
   log.log(
     'warning',
-    `Could not set SCHED_RR at priority ${max}: ${failure}. A busy machine can delay the token past its time-out: ` +
+    `Could not set SCHED_RR at priority ${max}: ${failure}. A busy machine can delay the token past its timeout: ` +
       `${remedy(group)}; or set "system { sched_rr: no }" to do without`,
   );
   return false;
@@ -66,7 +66,7 @@ function setNice(value: number, native: PriorityCalls, log: Logger): void {
     log.log(
       'warning',
       `Could not set nice value ${value}: ${messageOf(error)}. Run as root, or with CAP_SYS_NICE or LimitNICE=-20, ` +
-        'or take "priority" out of the system section',
+        'or remove "priority" from the system section',
     );
   }
 }
@@ -93,7 +93,7 @@ function lockMemory(native: PriorityCalls, log: Logger): void {
 function remedy({ withoutRealTime }: OwnGroup): string {
   return withoutRealTime === undefined
     ? 'run as root, or with CAP_SYS_NICE or LimitRTPRIO=99'
-    : `the control group of this process has no real time, write microseconds a second to ${withoutRealTime} (200000, say), ` +
+    : `the control group of this process has no real-time runtime, write microseconds per second to ${withoutRealTime} (for example 200000), ` +
         'or allow "system { move_to_root_cgroup: auto }" and run as root';
 }
 

@@ -70,20 +70,20 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   }
   if (system.schedRr && roleOf(config).isLatencyCritical && !mayHaveRealTimePriority()) {
     warnings.push(
-      'this user gets no real-time priority, and a busy machine can delay the token past its time-out: run the daemon as root, or ' +
+      'this user gets no real-time priority, and a busy machine can delay the token past its timeout: run the daemon as root, or ' +
         'with CAP_SYS_NICE or LimitRTPRIO=99; or set "system { sched_rr: no }"',
     );
   }
   const { http } = system;
   if (http?.tokenFile !== undefined && http.tls === undefined && !isLoopback(http.host)) {
     warnings.push(
-      'system.http: the token is sent unencrypted, and who listens on the way has it: name a certificate in http_cert_file and http_key_file',
+      'system.http: the token is sent unencrypted, so anyone on the network path can read it: set a certificate in http_cert_file and http_key_file',
     );
   }
   const frameBytes = slotBytesFor(totem.netMtu) * DEFAULT_SLOTS + LARGE_FRAME_BYTES * DEFAULT_LARGE_SLOTS;
   if (totem.transport === 'iba' && !mayLockMemory(frameBytes)) {
     warnings.push(
-      `this user may not lock the ${frameBytes >> 20} MiB of memory that an RDMA card works on, without which the node does not start: run ` +
+      `this user may not lock the ${frameBytes >> 20} MiB of memory to register with the RDMA device, without which the node does not start: run ` +
         'the daemon as root, or with CAP_IPC_LOCK or LimitMEMLOCK=infinity',
     );
   }
@@ -144,7 +144,7 @@ export function stateDirectoryError(stateDir: string, cause: unknown): StartErro
   return new StartError(
     DaemonExit.STATE_DIRECTORY,
     `the state directory ${stateDir} cannot be used: ${messageOf(cause)}. ` +
-      'Make it, writable for the daemon, or set system.state_dir to one that is.',
+      'Create it, writable by the daemon, or set system.state_dir to one that is.',
     { cause },
   );
 }
@@ -155,7 +155,7 @@ function instanceName(config: ClusterConfig, { instance }: Call): void {
   throw new StartError(
     DaemonExit.CONFIGURATION,
     `${file}: no node of the nodelist has the name "${instance}" that -i gives (${namesOf(nodes)}): correct it, or write "name: ${instance}" ` +
-      'into the section of the node that this is.',
+      'into the section of this node.',
   );
 }
 
@@ -169,7 +169,7 @@ function logFiles({ logging }: ClusterConfig): void {
       writableFile(file);
     } catch (error) {
       problems.push(
-        `the log file ${file} cannot be written: ${messageOf(error)}; make its directory, writable for the daemon, or correct logging.logfile`,
+        `the log file ${file} cannot be written: ${messageOf(error)}; create its directory, writable by the daemon, or correct logging.logfile`,
       );
     }
   }
@@ -243,6 +243,6 @@ function writableFile(path: string): void {
 }
 
 function writableDirectory(path: string): void {
-  if (!statSync(path).isDirectory()) throw new Error(`${path} is no directory`);
+  if (!statSync(path).isDirectory()) throw new Error(`${path} is not a directory`);
   accessSync(path, W_OK | X_OK);
 }

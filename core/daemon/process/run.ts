@@ -126,12 +126,9 @@ class DaemonProcess {
     try {
       await warmUp.run();
       const { messages, milliseconds } = warmUp;
-      log.log('debug', `Rehearsed with ${messages} messages in ${Math.round(milliseconds)} ms`);
+      log.log('debug', `JIT warm-up sent ${messages} messages in ${Math.round(milliseconds)} ms`);
     } catch (error) {
-      log.log(
-        'warning',
-        `This node is slow for its first thousands of messages, because its rehearsal failed: ${messageOf(error)}`,
-      );
+      log.log('warning', `JIT warm-up failed, so the first few thousand messages will be slow: ${messageOf(error)}`);
     }
     return warmUp;
   }
@@ -162,7 +159,7 @@ class DaemonProcess {
     try {
       writeRecords(join(this.config.system.stateDir, BLACKBOX_FILE), this.recent.after(0));
     } catch (error) {
-      this.logging!.loggerOf('MAIN').log('warning', `The last log lines could not be kept: ${messageOf(error)}`);
+      this.logging!.loggerOf('MAIN').log('warning', `Cannot write the blackbox file: ${messageOf(error)}`);
     }
   }
 }

@@ -87,7 +87,7 @@ export class Systemd {
           this.retry = setTimeout(() => this.sendWaiting(), RETRY_MS).unref();
           return;
         }
-        if (!this.failed) this.log.log('warning', `systemd cannot be told "${state}": ${messageOf(error)}`);
+        if (!this.failed) this.log.log('warning', `Cannot notify systemd of "${state}": ${messageOf(error)}`);
         this.failed = true;
       }
     }

@@ -150,7 +150,7 @@ export class ReplayedDaemon {
 
 function cannotCompose(error: unknown): never {
   if (error instanceof RecordingError) throw error;
-  throw new RecordingError(`the recorded node cannot be put together: ${messageOf(error)}`, { cause: error });
+  throw new RecordingError(`the recorded node cannot be rebuilt: ${messageOf(error)}`, { cause: error });
 }
 
 function configOf(recording: Recording): ClusterConfig {
@@ -163,5 +163,5 @@ function configOf(recording: Recording): ClusterConfig {
     Array.isArray(config.entries) &&
     config.logging.subsystems instanceof Map;
   if (good) return config;
-  throw new RecordingError('the recording is not one of choraled: replay it with the program that made it');
+  throw new RecordingError('the recording was not made by choraled: replay it with the program that made it');
 }

@@ -31,8 +31,8 @@ import type { Role } from './role.js';
 const PLOAD_DONE = 99;
 
 const UNENCRYPTED_NOTICE =
-  'The ring is not encrypted: who reaches its network can read and forge messages. "secauth: on" with "transport: knet", and a key ' +
-  'on every node ("chorale keygen"), close it';
+  'The ring is not encrypted: anyone on its network can read and forge messages. Set "secauth: on" with "transport: knet", and install a key ' +
+  'on every node ("chorale keygen")';
 
 const servicesPart = definePart(
   'ring services',
@@ -80,7 +80,7 @@ function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
       ...(provider === 'corosync_votequorum' ? [votequorumPlugin()] : []),
       ploadPlugin(undefined, (result) => {
         daemon.log.log('notice', result);
-        effects.shutdown(PLOAD_DONE, 'the load is over, which ends every daemon that took part in it');
+        effects.shutdown(PLOAD_DONE, 'the pload run has finished, which stops every participating daemon');
       }),
       monPlugin(),
       wdPlugin(),
@@ -102,10 +102,10 @@ function clusterMap(daemon: Composition): Plugin[] {
   const others = daemon.configured.map(({ request }) => request.plugin.service);
   const other = others.find(({ id }) => id === CLUSTER_MAP_SERVICE_ID);
   if (other !== undefined) {
-    const text = `service ${other.name} has id ${other.id}, by which nodes share cmap's keys under "cluster."`;
+    const text = `service ${other.name} has id ${other.id}, which the cluster map needs to share the cmap keys under "cluster."`;
     daemon.log.log(
       'warning',
-      `${text}: these are this node's own now. Give it another id, or say system.cluster_map: no`,
+      `${text}: these keys are now local to this node. Give it another id, or set system.cluster_map: no`,
     );
     return [];
   }

@@ -53,7 +53,7 @@ describe("libqb's server and clients that break its protocol", () => {
     it(`${what} ends the connection`, async () => {
       spoil();
       bad.ring();
-      await cutOff(/damaged the shared memory/);
+      await cutOff(/corrupted the shared memory/);
     });
   }
 
@@ -151,7 +151,7 @@ describe("libqb's server and clients that break its protocol", () => {
     header(bad.responses)[HeaderWord.SEMAPHORE] = 0x7fffffff;
     header(bad.requests)[HeaderWord.SEMAPHORE] = 0x7fffffff;
     bad.poller.send(bad.socket, Uint8Array.of(0));
-    await cutOff(/damaged the shared memory/);
+    await cutOff(/corrupted the shared memory/);
   });
 
   it('changed sizes and pointers of its own are not looked at', async () => {
