@@ -50,21 +50,21 @@ export {
 
 /** Longest SaAmfHealthcheckKeyT. */
 export const SA_AMF_HEALTHCHECK_KEY_MAX = 32;
-/** The variable that holds the name of a component for its processes. */
+/** The environment variable that passes a component's name to its processes. */
 const NAME_VARIABLE = 'SA_AMF_COMPONENT_NAME';
 
 /** SaAmfCSIDescriptorT. */
 export interface CsiDescriptor {
   readonly csiFlags: CsiFlags;
-  /** Undefined with TARGET_ALL: all that the component has. */
+  /** Undefined with TARGET_ALL, which means all CSIs of the component. */
   readonly csiName: string | undefined;
-  /** Of ACTIVE: who was active before, or still is. Of STANDBY: who is active. */
+  /** For ACTIVE: the component that was, or still is, active. For STANDBY: the active component. */
   readonly activeCompName: string;
-  /** Of ACTIVE. */
+  /** Only for ACTIVE. */
   readonly transitionDescriptor: Transition | undefined;
-  /** Of STANDBY: 1 takes over first. */
+  /** Only for STANDBY: rank 1 takes over first. */
   readonly standbyRank: number;
-  /** Each name with each of its values. */
+  /** One entry for each value of each attribute. */
   readonly csiAttr: readonly { readonly name: string; readonly value: string }[];
 }
 
@@ -77,7 +77,7 @@ export interface ProtectionGroupNotification {
 /** SaAmfProtectionGroupNotificationBufferT. */
 export type ProtectionGroupBuffer = TrackBuffer<ProtectionGroupNotification>;
 
-/** SaAmfCallbacksT. Whatever has an invocation is answered with `response`. */
+/** SaAmfCallbacksT. A callback with an invocation must be answered with `response`. */
 export interface AmfCallbacks {
   healthcheck(invocation: bigint, compName: string, healthcheckKey: string): void;
   componentTerminate(invocation: bigint, compName: string): void;
@@ -91,15 +91,15 @@ export interface AmfCallbacks {
   ): void;
   proxiedComponentInstantiate(invocation: bigint, proxiedCompName: string): void;
   proxiedComponentCleanup(invocation: bigint, proxiedCompName: string): void;
-  /** Chorale's own: something has changed, or has gone wrong. See `follow`. */
+  /** A Chorale extension: reports a state change or an error. See `follow`. */
   changed(severity: string, text: string): void;
 }
 
-/** The Availability Management Framework's library, B.01.01: `initialize` gives handles. */
+/** The Availability Management Framework's library, B.01.01. `initialize` returns a handle. */
 export class AmfLibrary extends AisLibrary<AmfCallbacks, Amf> {
   /**
-   * For a daemon on this host: `{ instance: 'a' }` or `{ path }`, as with `connect`; without options the usual one. `componentName`: what
-   * AMF has started this process as, if it was AMF.
+   * `options` selects a daemon on this host, as for `connect`: `{ instance: 'a' }`, `{ path }`, or the default one. `componentName` is
+   * the component that AMF started this process as, if any.
    */
   constructor(options: LibraryOptions = {}, componentName: string | undefined = process.env[NAME_VARIABLE]) {
     super(
@@ -116,7 +116,7 @@ interface Followed {
 
 /** A handle of the framework's library (SaAmfHandleT). Methods reject with an SaError. */
 export class Amf extends AisHandle<AmfCallbacks> {
-  /** By work. */
+  /** By CSI. */
   private readonly groups = new Map<string, Followed>();
 
   constructor(
@@ -129,7 +129,7 @@ export class Amf extends AisHandle<AmfCallbacks> {
     this.onNotice(change, ({ severity, text }) => this.queue(() => this.callbacks.changed?.(severity, text)));
   }
 
-  /** saAmfComponentNameGet: what AMF has started this process as. Throws ERR_NOT_EXIST if it has not. */
+  /** saAmfComponentNameGet. Throws ERR_NOT_EXIST if AMF did not start this process. */
   componentNameGet(): string {
     this.check();
     if (this.componentName !== undefined) return this.componentName;
@@ -137,8 +137,8 @@ export class Amf extends AisHandle<AmfCallbacks> {
   }
 
   /**
-   * saAmfComponentRegister: this process is the component, or its proxy. ERR_INIT without the callbacks that it needs; ERR_TRY_AGAIN
-   * when it is not expected yet.
+   * saAmfComponentRegister: registers this process as the component, or as its proxy. ERR_INIT if a required callback is missing;
+   * ERR_TRY_AGAIN if AMF does not expect the component yet.
    */
   async componentRegister(compName: SaName, proxyCompName?: SaName | null): Promise<void> {
     const request = this.registration(compName, proxyCompName);
@@ -180,7 +180,7 @@ export class Amf extends AisHandle<AmfCallbacks> {
     await this.call(Operations.healthcheckStop, healthCheck(compName, healthcheckKey));
   }
 
-  /** saAmfPmStart: has the end of a process, and of its descendants to this depth (-1: all), count as an error of the component. */
+  /** saAmfPmStart: treats the exit of a process, or of its descendants to this depth (-1: all), as an error of the component. */
   async pmStart(
     compName: SaName,
     processId: number,
@@ -207,26 +207,26 @@ export class Amf extends AisHandle<AmfCallbacks> {
     await this.call(Operations.pmStop, { ...request, qualifier: stopQualifier });
   }
 
-  /** saAmfResponse: answers a callback. When it resolves, what was answered is in effect on this node. */
+  /** saAmfResponse: answers a callback. Resolves when the response has taken effect on this node. */
   async response(invocation: bigint, error: Result): Promise<void> {
     const answer = answerOf(invocation, error);
     const isOfNode = answer.invocation >= FIRST_OWN_INVOCATION;
     await this.call(isOfNode ? Operations.healthcheckAnswer : Operations.respond, answer);
   }
 
-  /** saAmfCSIQuiescingComplete: what was accepted before `csiSet` with QUIESCING is done. */
+  /** saAmfCSIQuiescingComplete: the requests accepted before `csiSet` with QUIESCING are finished. */
   async csiQuiescingComplete(invocation: bigint, error: Result): Promise<void> {
     await this.call(Operations.quiescingComplete, answerOf(invocation, error));
   }
 
-  /** saAmfHAStateGet: the state that a component has accepted for a piece of work. */
+  /** saAmfHAStateGet: the HA state that a component has accepted for a CSI. */
   async haStateGet(compName: SaName, csiName: SaName): Promise<HaState> {
     const request = { component: nameOfComponent(compName), work: nameOfComponent(csiName) };
     const { ha } = await this.call(Operations.haStateGet, request);
     return ha as HaState;
   }
 
-  /** saAmfProtectionGroupTrack: the components that have a piece of work, and how that changes. As `clusterTrack` of CLM. */
+  /** saAmfProtectionGroupTrack: tracks the components that a CSI is assigned to. Works like CLM's `clusterTrack`. */
   async protectionGroupTrack(
     csiName: SaName,
     trackFlags: number,
@@ -253,12 +253,12 @@ export class Amf extends AisHandle<AmfCallbacks> {
     const work = nameOfComponent(csiName);
     this.check();
     if (!this.groups.delete(work)) {
-      throw new SaError('ERR_NOT_EXIST', `${work} is not followed; protectionGroupTrack with CHANGES begins that`);
+      throw new SaError('ERR_NOT_EXIST', `${work} is not tracked; call protectionGroupTrack with CHANGES first`);
     }
     await this.call(Operations.trackStop, { work, changes: false });
   }
 
-  /** saAmfComponentErrorReport. The time is for people; AMF acts at once. */
+  /** saAmfComponentErrorReport. The time is informational; AMF acts at once. */
   async componentErrorReport(
     erroneousComponent: SaName,
     errorDetectionTime: SaTime,
@@ -270,14 +270,14 @@ export class Amf extends AisHandle<AmfCallbacks> {
     await this.call(Operations.errorReport, { component, recovery, cause: '' });
   }
 
-  /** saAmfComponentErrorClear: what was wrong with it has been dealt with. */
+  /** saAmfComponentErrorClear: reports that the component has been repaired. */
   async componentErrorClear(compName: SaName): Promise<void> {
     await this.call(Operations.errorClear, { component: nameOfComponent(compName) });
   }
 
   // For operators
 
-  /** Locks, unlocks, restarts ... Resolves when it has begun; `isDone` tells when it has come about. */
+  /** Starts an administrative operation (lock, unlock, restart ...). Poll `isDone` for its completion. */
   async administer(operation: AdminOperation, name: string): Promise<void> {
     await this.call(Operations.administer, { operation, name });
   }
@@ -286,19 +286,19 @@ export class Amf extends AisHandle<AmfCallbacks> {
     return (await this.call(Operations.progress, { operation, name })).done;
   }
 
-  /** All that AMF keeps up, with its states. Without a configuration it has no applications. */
+  /** All entities with their states. Without a configuration there are no applications. */
   async tree(): Promise<Partial<AmfTree>> {
     return JSON.parse((await this.call(Operations.tree, {})).json) as Partial<AmfTree>;
   }
 
-  /** Has the cluster keep up what a text says, in any of the formats. `preview`: only tells what would happen. */
+  /** Loads a configuration, in any format, into the cluster. With `preview`, only returns the plan. */
   async load(text: string, file: string, { preview = false } = {}): Promise<readonly string[]> {
-    // A wrong text is refused here, and costs the daemons no time.
+    // Reject an invalid configuration here, so that it costs the daemons no time.
     configurationOf(text, file);
     return (await this.call(preview ? Operations.preview : Operations.configure, { file, text })).lines;
   }
 
-  /** Has the callback `changed` told all that happens from now on. */
+  /** Subscribes the `changed` callback to all further changes. */
   async follow(): Promise<void> {
     this.needed('changed');
     await this.call(Operations.follow, {});
@@ -345,18 +345,18 @@ export class Amf extends AisHandle<AmfCallbacks> {
   }
 }
 
-/** How a component answers: SA_AIS_OK or SA_AIS_ERR_FAILED_OPERATION. */
+/** A component's response: SA_AIS_OK or SA_AIS_ERR_FAILED_OPERATION. */
 export type Result = 'OK' | 'ERR_FAILED_OPERATION';
 
 function isOk(result: Result): boolean {
   if (result === 'OK' || result === 'ERR_FAILED_OPERATION') return result === 'OK';
-  throw invalid(`"${String(result)}" is no answer: give 'OK' or 'ERR_FAILED_OPERATION'`);
+  throw invalid(`"${String(result)}" is not a valid response: use 'OK' or 'ERR_FAILED_OPERATION'`);
 }
 
 function answerOf(invocation: bigint, error: Result): { readonly invocation: number; readonly ok: boolean } {
   const ok = isOk(error);
   if (typeof invocation !== 'bigint' || invocation < 1n || invocation > BigInt(Number.MAX_SAFE_INTEGER)) {
-    throw invalid(`${String(invocation)} is no invocation: give that of the callback`);
+    throw invalid(`${String(invocation)} is not a valid invocation: use the one passed to the callback`);
   }
   return { invocation: Number(invocation), ok };
 }
@@ -381,12 +381,12 @@ function recoveryOf(recovery: RecommendedRecovery): number {
 function errorsOf(errors: number): number {
   const all = PmErrors.ZERO_EXIT | PmErrors.NON_ZERO_EXIT | PmErrors.ABNORMAL_END;
   if (Number.isInteger(errors) && errors > 0 && errors <= all) return errors;
-  throw invalid('give the errors to look for: ZERO_EXIT, NON_ZERO_EXIT, ABNORMAL_END, or several of them');
+  throw invalid('give the errors to monitor: ZERO_EXIT, NON_ZERO_EXIT, ABNORMAL_END, or several of them');
 }
 
 function oneOf(what: string, values: Readonly<Record<string, number>>, value: number): void {
   if (Object.values(values).includes(value)) return;
-  throw invalid(`${String(value)} is no ${what}: give ${Object.keys(values).join(', ')}`);
+  throw invalid(`${String(value)} is not a valid ${what}: use ${Object.keys(values).join(', ')}`);
 }
 
 function invalid(what: string): SaError {

@@ -3,30 +3,30 @@ import type { LibraryOptions } from 'chorale/sdk/library';
 import { AmfLibrary, CsiFlags, HaState } from './client.js';
 import type { Amf, CsiDescriptor, Result } from './client.js';
 
-/** A piece of work (CSI) that a component has. */
+/** A component service instance (CSI) assigned to a component. */
 export interface Work {
   readonly name: string;
-  /** What the configuration says of it: each name with its values. */
+  /** The configured attributes, by name. */
   readonly attributes: Readonly<Record<string, readonly string[]>>;
 }
 
-/** What a component does about its work. What is awaited has to be in effect then; a rejection says that it cannot be. */
+/** A component's handlers for its CSIs. A returned promise must resolve once the change is in effect; a rejection reports failure. */
 export interface ComponentWork {
-  /** Does it from now on. */
+  /** Starts serving the CSI. */
   active(work: Work): unknown;
-  /** Is ready to do it at once. */
+  /** Prepares to take the CSI over at once. */
   standby?(work: Work): unknown;
-  /** Does not do it any more: somebody else may begin when this is over. */
+  /** Stops serving the CSI. Another component may become active when this returns. */
   release(work: Work): unknown;
-  /** Finishes what it has begun of it, and takes no more. Missing: `release` is all. */
+  /** Quiesces: finishes the requests in progress and accepts no more. Defaults to `release`. */
   finish?(work: Work): unknown;
-  /** Before the process ends. */
+  /** Called before the process exits. */
   stop?(): unknown;
 }
 
 /**
- * Runs this process as the component that AMF has started it as: a few functions in the place of the specification's callbacks. Resolves
- * when it is registered; the handle is for all else, as health checks.
+ * Runs this process as the component that AMF started it as, with a few handlers in place of the specification's callbacks. Resolves
+ * once it is registered, with a handle for other calls such as health checks.
  */
 export async function runComponent(work: ComponentWork, options: LibraryOptions = {}): Promise<Amf> {
   const component = new Component(work);
@@ -63,7 +63,7 @@ class Component {
     },
   };
 
-  /** The work that a callback is about; what is new is remembered. */
+  /** The CSIs that a callback applies to. A new CSI is recorded. */
   private concerned({ csiFlags, csiName, csiAttr }: CsiDescriptor): Work[] {
     if (csiName === undefined) return [...this.works.values()];
     if (csiFlags === CsiFlags.ADD_ONE) {
@@ -81,7 +81,7 @@ class Component {
     else await this.does.release(work);
   }
 
-  /** It is said that the work is being finished, and again when it is. */
+  /** Responds at once, and reports again when quiescing is complete. */
   private finish(invocation: bigint, works: readonly Work[]): void {
     const { does, amf } = this;
     void this.answer(invocation, [], () => undefined).then(async () => {

@@ -36,7 +36,7 @@ import { planOf } from './reconfiguration.js';
 import { AmfState } from './replicated-state.js';
 import type { Callback, ConfigurationText } from './messages.proto.js';
 
-/** What changes which programs run. */
+/** Operations that change which programs run. */
 const COMMANDS: readonly number[] = [Operations.configure.id, Operations.administer.id];
 /** 1: configurations are parsed on a worker thread before they are used, and the rules that ask `hasOlderMembers` apply. */
 const GENERATION = 1;
@@ -44,9 +44,9 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /**
- * The availability management framework. What is replicated is the model: who has which work, and what each component has to do next.
- * The node of a component does it, and tells all how it went. A node runs components only while it is quorate; when that is over it
- * ends them at once, before others may start them.
+ * The Availability Management Framework. The replicated state is the model: the SI assignments, and the next action of each component.
+ * A component's node carries that action out and multicasts the result. A node runs components only while it is quorate; when it loses
+ * quorum it kills them at once, before other nodes may start them.
  */
 export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly files: Files;
@@ -85,7 +85,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return this.state.model === undefined ? [] : healthOf(this.state.model, this.crashLoops);
   }
 
-  /** Others may be going on without this node. */
+  /** The other nodes may be forming a ring without this one. */
   ringLeft(): void {
     this.duty.gate.check();
   }
@@ -99,10 +99,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     super.stop();
   }
 
-  /** Programs run with the daemon's rights: who has fewer may not say what runs. */
+  /** Components run with the daemon's privileges, so a less privileged user must not control what runs. */
   protected override allow({ uid }: Client, operation: number): void {
     if (!COMMANDS.includes(operation) || uid === 0 || uid === this.machineView.userId()) return;
-    throw new SaError('ERR_ACCESS', 'this is for root, and for the user that the daemon runs as');
+    throw new SaError('ERR_ACCESS', 'this operation requires root or the user that the daemon runs as');
   }
 
   protected override announcement(): Uint8Array {
@@ -121,7 +121,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     stage.load(decoder.decode(record), this.effectsOf(stage));
   }
 
-  /** The quorate side goes on. The nodes of the others have ended what they ran, and are new ones. */
+  /** The quorate partition's state wins. Nodes of the other partitions have killed their components, and join as new. */
   protected override merge([first]: readonly Branch<AmfState>[]): AmfState {
     const { state, nodes } = first!;
     for (const node of state.serving.keys()) if (!nodes.includes(node)) state.serving.delete(node);
@@ -182,7 +182,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.change(Operations.errorClear, ({ component }) => this.model.cleared(this.componentOf(component)));
   }
 
-  /** What nodes tell of themselves. */
+  /** Operations that only nodes send. */
   private serveNodes(): void {
     this.fromNodes(Operations.serving, ({ on, life }, { node, owner }) => {
       const { serving } = this.state;
@@ -243,7 +243,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     });
   }
 
-  /** What the client's own node knows. */
+  /** Operations that the client's own node answers. */
   private serveHere(): void {
     this.serveLocal(Operations.healthcheckStart, (request, { owner }) => {
       checkRecovery(request.recovery);
@@ -289,7 +289,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       return { ha };
     });
     this.serveLocal(Operations.track, ({ work, changes }, { owner }) => {
-      if (!this.model.cluster.works.has(work)) throw new SaError('ERR_NOT_EXIST', `AMF knows no work ${work}`);
+      if (!this.model.cluster.works.has(work)) throw new SaError('ERR_NOT_EXIST', `AMF has no CSI ${work}`);
       const group = protectionGroupOf(this.model, work);
       if (changes) this.groups.follow(owner, group);
       return group;
@@ -300,7 +300,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     });
   }
 
-  /** Serves an operation that changes the model. Its client is answered before anybody is asked for what follows. */
+  /** Serves an operation that changes the model. The client gets its reply before any resulting callback is sent. */
   private change<Q>(operation: Operation<Q, Nothing>, handle: (request: Q, context: OrderedContext) => void): void {
     this.serve(operation, (request, context) => {
       handle(request, context);
@@ -326,7 +326,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   private componentOf(name: string): Component {
     const component = this.model.cluster.components.get(name);
-    if (component === undefined) throw new SaError('ERR_NOT_EXIST', `AMF knows no component ${name}`);
+    if (component === undefined) throw new SaError('ERR_NOT_EXIST', `AMF has no component ${name}`);
     return component;
   }
 
@@ -346,7 +346,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.membersChanged(undefined);
   }
 
-  /** `client`: undefined for a node's own file, which counts only where nobody has given one. */
+  /** `client` is undefined for a node's own file, which applies only while the cluster has no configuration. */
   private loaded(client: ReplyTo | undefined, result: ClusterConfiguration | SaError): void {
     const plan = this.loading.find((one) => isSameCall(one, client))?.plan;
     this.loading = this.loading.filter((one) => !isSameCall(one, client));
@@ -389,14 +389,14 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     });
   }
 
-  /** Gives the cluster this node's configuration if it has none. */
+  /** Proposes this node's configuration if the cluster has none. */
   private offerInitial(): void {
     if (this.state.configuration !== undefined) this.initial = undefined;
     if (this.initial !== undefined) this.command(Operations.configure, this.initial);
   }
 
   private cannotStart(problem: string): void {
-    this.log.log('error', `${problem}. AMF keeps nothing up; correct this, then: chorale amf load`);
+    this.log.log('error', `${problem}. AMF runs no applications; correct this, then: chorale amf load`);
   }
 
   private refuseWith(to: ReplyTo, { spec, advice }: SaError): void {
@@ -408,7 +408,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       workers: this.context.capability<Workers>('workers'),
       proposals: () => this.state.proposals,
       members: () => [...this.participants.keys()],
-      // Ahead of the turn that puts it to use, which is long enough without the plan.
+      // Compute the plan now: the event loop turn that applies the configuration is long enough without it.
       parsed: ({ client }, configuration) => {
         for (const call of this.loading) if (isSameCall(call, client)) call.plan = this.planFor(configuration);
       },
@@ -417,7 +417,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     });
   }
 
-  /** `fresh`: a node that runs nothing, whatever is known of it. */
+  /** `fresh` is a node that runs nothing, whatever the model records for it. */
   private membersChanged(fresh: number | undefined): void {
     this.state.model?.members(this.servingNodes, (node) => node === fresh);
     this.settle();
@@ -427,7 +427,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return new Map([...this.state.serving].map(([node, { name }]) => [node, name]));
   }
 
-  /** Has all follow from what has happened, and this node do its part. */
+  /** Brings the model to a fixed point, then carries out this node's part. */
   private settle(): void {
     const { state } = this;
     const effects = this.effectsOf(state);
@@ -483,27 +483,27 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 }
 
-/** Whether an operation is of a node itself, and not of a client. */
+/** Whether an operation comes from a node and not from a client. */
 function isOfNode({ owner }: OrderedContext): boolean {
   return owner.endsWith('.0');
 }
 
 function assertOfNode(context: OrderedContext): void {
-  if (!isOfNode(context)) throw new SaError('ERR_BAD_OPERATION', 'nodes alone say this');
+  if (!isOfNode(context)) throw new SaError('ERR_BAD_OPERATION', 'only nodes may send this operation');
 }
 
 function isSameCall(one: ReplyTo, other: ReplyTo | undefined): boolean {
   return one.owner === other?.owner && one.call === other.call;
 }
 
-/** Of a client. */
+/** Validates a recovery that a client recommends. */
 function checkRecovery(recovery: number): void {
   if (recovery >= RecommendedRecovery.NO_RECOMMENDATION && recovery <= RecommendedRecovery.CLUSTER_RESET) return;
-  throw new SaError('ERR_INVALID_PARAM', `${recovery} is no recommended recovery; 1 to 7 are`);
+  throw new SaError('ERR_INVALID_PARAM', `${recovery} is not a valid recommended recovery: use 1 to 7`);
 }
 
 function notAsked(invocation: number): SaError {
-  return new SaError('ERR_INVALID_PARAM', `nothing that was asked with number ${invocation} waits for this answer`);
+  return new SaError('ERR_INVALID_PARAM', `no callback with invocation ${invocation} expects this response`);
 }
 
 const NO_CALLBACK: Callback = {

@@ -3,7 +3,7 @@ import { isFailed } from './model/life-cycle.js';
 import type { CrashLoops } from './node/crash-loops.js';
 import { AssignmentState } from './states.js';
 
-/** What status and metrics show of an application. */
+/** An application's figures for status and metrics. */
 export interface ApplicationHealth {
   readonly name: string;
   readonly instances: number;

@@ -11,7 +11,7 @@ const MAX_PENDING = 8;
 /** A configuration that has been delivered, and that the members are still parsing. Part of the replicated state. */
 export interface Proposal extends ConfigurationText {
   readonly id: number;
-  /** Missing: it is a node's own file, which counts only while the cluster has no configuration. */
+  /** Missing for a node's own file, which applies only while the cluster has no configuration. */
   readonly client?: ReplyTo;
   /** The members that have parsed it. */
   checkedBy: number[];
@@ -21,7 +21,7 @@ export interface LoaderDependencies {
   readonly workers: Workers;
   proposals(): Proposal[];
   members(): readonly number[];
-  /** This node has parsed it, and the others may still be at it. */
+  /** This node has parsed the proposal; other members may still be parsing. */
   parsed(proposal: Proposal, configuration: ClusterConfiguration): void;
   /** Multicasts the result of this node's check. */
   announce(checked: Checked): void;

@@ -1,14 +1,14 @@
 // Made from messages.proto by "chorale proto". Change that file and run it again, not this one.
 import protobuf from 'protobufjs/minimal.js';
 
-/** A component registers, or does not want to be registered any more. */
+/** Registers or unregisters a component. */
 export interface Registration {
   component: string;
-  /** Of a proxied component: who speaks for it. */
+  /** For a proxied component: its proxy. */
   proxy: string;
   /** The component that the process was started as; empty: AMF did not start it. */
   process: string;
-  /** As in openais: each piece of work has a callback of its own, which names it. */
+  /** As in openais: each CSI gets its own callback, which names it. */
   namedWork: boolean;
 }
 
@@ -52,7 +52,7 @@ function readRegistration(reader: protobuf.Reader, length: number): Registration
   return message;
 }
 
-/** A component has answered a callback, or finished what it accepted. */
+/** A component has responded to a callback, or has finished quiescing. */
 export interface Answer {
   invocation: number;
   ok: boolean;
@@ -93,7 +93,7 @@ export interface ErrorReport {
   /** SaAmfRecommendedRecoveryT. */
   recovery: number;
   cause: string;
-  /** The life of the component that it happened in; missing: the present one. */
+  /** The incarnation of the component that failed; missing: the current one. */
   life?: number;
 }
 
@@ -232,7 +232,7 @@ function readProgress(reader: protobuf.Reader, length: number): Progress {
 
 /** A configuration in any of its formats. */
 export interface ConfigurationText {
-  /** For errors. */
+  /** For error messages. */
   file: string;
   text: string;
 }
@@ -272,7 +272,7 @@ export interface Checked {
   id: number;
   /** Empty: it can be used. */
   problem: string;
-  /** The problem is the node's, and not the file's. */
+  /** The cause is on the node, not in the file. */
   isTemporary: boolean;
 }
 
@@ -311,7 +311,7 @@ function readChecked(reader: protobuf.Reader, length: number): Checked {
   return message;
 }
 
-/** What will happen, a line each. */
+/** The planned changes, one per line. */
 export interface Plan {
   lines: string[];
 }
@@ -341,10 +341,10 @@ function readPlan(reader: protobuf.Reader, length: number): Plan {
   return message;
 }
 
-/** A node may run components, or may not any more. */
+/** A node starts or stops being eligible to run components. */
 export interface Serving {
   on: boolean;
-  /** Each time that it begins with nothing has its own. */
+  /** Changes each time the node starts over with nothing running. */
   life: number;
 }
 
@@ -378,7 +378,7 @@ function readServing(reader: protobuf.Reader, length: number): Serving {
   return message;
 }
 
-/** What a node has done since it told the last time. */
+/** A node's results since its previous report. */
 export interface Reports {
   reports: Report[];
 }
@@ -408,13 +408,13 @@ function readReports(reader: protobuf.Reader, length: number): Reports {
   return message;
 }
 
-/** A node has carried out an order, or has not. */
+/** The result of an order. */
 export interface Report {
   component: string;
   order: number;
   ok: boolean;
   cause: string;
-  /** Of a start that was backing off: it never began, and is no longer wanted. */
+  /** A start that was backing off never began, and is no longer wanted. */
   cancelled: boolean;
 }
 
@@ -470,7 +470,7 @@ export interface HealthCheck {
   invocation: number;
   /** SaAmfRecommendedRecoveryT. */
   recovery: number;
-  /** Of a confirmation: all is well. */
+  /** In a confirmation: the component is healthy. */
   ok: boolean;
 }
 
@@ -648,7 +648,7 @@ function readStateReply(reader: protobuf.Reader, length: number): StateReply {
 
 export interface TrackRequest {
   work: string;
-  /** Changes are wanted from now on. */
+  /** Subscribes to changes. */
   changes: boolean;
 }
 
@@ -723,7 +723,7 @@ function readMember(reader: protobuf.Reader, length: number): Member {
   return message;
 }
 
-/** Notice 2, and the answer to "track": who has a piece of work. */
+/** Notice 2, and the reply to "track": the components that a CSI is assigned to. */
 export interface ProtectionGroup {
   work: string;
   members: Member[];
@@ -824,24 +824,24 @@ function readAttribute(reader: protobuf.Reader, length: number): Attribute {
   return message;
 }
 
-/** Notice 1: a component is asked for something. */
+/** Notice 1: a callback to a component. */
 export interface Callback {
   /** See CallbackKind. */
   kind: number;
   invocation: number;
   component: string;
-  /** Of a health check. */
+  /** The health check key. */
   key: Uint8Array;
   /** SaAmfHAStateT. */
   ha: number;
   /** SaAmfCSIFlagsT. */
   flags: number;
-  /** Empty: all. */
+  /** The CSI; empty: all CSIs. */
   work: string;
   attributes: Attribute[];
   /** SaAmfCSITransitionDescriptorT. */
   transition: number;
-  /** Who is, or was, active. */
+  /** The current or previous active component. */
   active: string;
   rank: number;
 }
@@ -921,7 +921,7 @@ function readCallback(reader: protobuf.Reader, length: number): Callback {
   return message;
 }
 
-/** Notice 3, to those who follow: a line of the log. */
+/** Notice 3, to subscribers: a log line. */
 export interface Change {
   severity: string;
   text: string;

@@ -15,7 +15,7 @@ export const monitoring: PluginMonitoring<AmfEngine> = {
   },
   metrics: [
     metric('gauge', 'instances', 'Service instances of an application', (it) => it.instances),
-    metric('gauge', 'instances_assigned', 'Service instances that have an active unit', (it) => it.assignedInstances),
+    metric('gauge', 'instances_assigned', 'Service instances that have an active SU', (it) => it.assignedInstances),
     metric(
       'counter',
       'component_failures_total',

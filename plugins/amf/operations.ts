@@ -24,7 +24,7 @@ import {
 
 export const SERVICE = { id: SERVICE_IDS.amf, name: 'amf' } as const;
 
-/** What a client may ask, and what nodes tell each other. */
+/** The requests of clients, and the messages between nodes. */
 export const Operations = {
   register: ordered(0, Registration, Nothing),
   unregister: ordered(1, Registration, Nothing),
@@ -34,7 +34,7 @@ export const Operations = {
   errorClear: ordered(5, ComponentName, Nothing),
   administer: ordered(6, AdminRequest, Nothing),
   configure: ordered(7, ConfigurationText, Plan),
-  // Of nodes alone.
+  // Sent only by nodes.
   serving: ordered(8, Serving, Nothing),
   reported: ordered(9, Reports, Nothing),
   failed: ordered(10, ErrorReport, Nothing),
@@ -53,7 +53,7 @@ export const Operations = {
   progress: local(22, AdminRequest, Progress),
   preview: local(23, ConfigurationText, Plan),
   follow: local(24, Nothing, Nothing),
-  // Of nodes alone, from generation 1 on.
+  // Sent only by nodes, from generation 1 on.
   checked: ordered(25, Checked, Nothing),
 } as const;
 
@@ -61,7 +61,6 @@ export const callback = notice(1, Callback);
 export const protectionGroup = notice(2, ProtectionGroup);
 export const change = notice(3, Change);
 
-/** What a callback is about. */
 export const CallbackKind = {
   HEALTHCHECK: 1,
   TERMINATE: 2,
@@ -72,5 +71,5 @@ export const CallbackKind = {
 } as const;
 export type CallbackKind = (typeof CallbackKind)[keyof typeof CallbackKind];
 
-/** Invocations from here on are of health checks: the client's own node has made them, and takes their answers. */
+/** Invocations from this value on belong to health checks, which the client's own node issues and handles. */
 export const FIRST_OWN_INVOCATION = 2 ** 48;

@@ -1,6 +1,6 @@
 const SERVING = ['UNLOCK', 'LOCK', 'SHUTDOWN'];
 const INSTANTIATION = ['LOCK_INSTANTIATION', 'UNLOCK_INSTANTIATION'];
-/** By how the name of a thing begins: what can be done to it. */
+/** The available operations, by the prefix of an entity's name. */
 const OPERATIONS = {
   safNode: [...SERVING, ...INSTANTIATION, 'REPAIRED'],
   safApp: [...SERVING, ...INSTANTIATION],
@@ -19,7 +19,7 @@ export default function draw(amf, page) {
   ({ el, state, plain, mayOperate } = page);
   const title = el('h2', {}, 'Applications');
   const { applications = [], nodes = [] } = amf;
-  if (applications.length === 0) return [title, el('p', {}, 'AMF is loaded and keeps nothing up yet.')];
+  if (applications.length === 0) return [title, el('p', {}, 'AMF is loaded and has no applications yet.')];
   const item = (thing, how, ...inside) =>
     el(
       'li',

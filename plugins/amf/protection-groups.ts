@@ -4,9 +4,9 @@ import type { ProtectionGroup } from './messages.proto.js';
 import type { AmfModel } from './model/index.js';
 import { HaState } from './states.js';
 
-/** Who follows which protection groups on this node. */
+/** Protection group tracking for this node's clients. */
 export class ProtectionGroups {
-  /** By work: its followers, and what they were told last. */
+  /** By CSI: the tracking clients, and the last notification sent. */
   private readonly followed = new Map<string, { readonly owners: Set<OwnerId>; shown: string }>();
 
   constructor(private readonly tell: (owner: OwnerId, group: ProtectionGroup) => void) {}
@@ -19,7 +19,7 @@ export class ProtectionGroups {
 
   unfollow(owner: OwnerId, work: string): void {
     const known = this.followed.get(work);
-    if (!known?.owners.delete(owner)) throw new SaError('ERR_NOT_EXIST', `${work} is not followed`);
+    if (!known?.owners.delete(owner)) throw new SaError('ERR_NOT_EXIST', `${work} is not tracked`);
     if (known.owners.size === 0) this.followed.delete(work);
   }
 
@@ -28,7 +28,7 @@ export class ProtectionGroups {
       if (owners.delete(owner) && owners.size === 0) this.followed.delete(work);
   }
 
-  /** Something may have changed. */
+  /** Notifies the clients of groups that have changed. */
   look(model: AmfModel): void {
     for (const [work, followed] of this.followed) {
       const group = protectionGroupOf(model, work);
@@ -40,7 +40,7 @@ export class ProtectionGroups {
   }
 }
 
-/** The components that have a piece of work. Who works on it has rank 0. */
+/** The components that a CSI is assigned to. Active ones have rank 0. */
 export function protectionGroupOf({ cluster }: AmfModel, work: string): ProtectionGroup {
   const instance = cluster.works.get(work);
   const components = instance?.group.units.flatMap((unit) => unit.components) ?? [];

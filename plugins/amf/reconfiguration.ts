@@ -11,7 +11,7 @@ import { isFailed } from './model/life-cycle.js';
 import type { AmfModel } from './model/index.js';
 import { HaState, Presence } from './states.js';
 
-/** What a component cannot take over while it runs. */
+/** Settings whose change requires a restart of the component. */
 const OF_ITS_LIFE = [
   'name',
   'category',
@@ -26,18 +26,18 @@ const OF_ITS_LIFE = [
   'proxyWork',
 ] as const satisfies readonly (keyof ComponentConfiguration)[];
 
-/** What is to be done before the next configuration can be used, and how far it can be used by now. */
+/** The part of the next configuration that can be applied now, and what the rest waits for. */
 export interface Step {
   readonly configuration: ClusterConfiguration;
-  /** Names of units and instances that have to be empty first. */
+  /** The SUs and SIs that must be drained first. */
   readonly leaving: ReadonlySet<string>;
-  /** Names of units that begin anew, whatever they went through before. */
+  /** The SUs whose state is reset. */
   readonly renewed: ReadonlySet<string>;
 }
 
 /**
- * Goes from one configuration to the next while the applications run: what can change at once does, units that have to be restarted
- * are, one after the other in each group and those that only stand by first, and what is not wanted any more ends in good order.
+ * Changes the configuration while the applications run. Settings that need no restart apply at once. SUs that need one restart one at
+ * a time in each SG, standbys first. Removed entities shut down gracefully.
  */
 export class Reconfiguration {
   private readonly leaving = new Set<string>();
@@ -77,7 +77,7 @@ export class Reconfiguration {
   private group(before: GroupConfiguration | undefined, next: GroupConfiguration | undefined): GroupConfiguration[] {
     if (before === undefined) return [next!];
     const group = this.groups.get(before)!;
-    // Another model gives work by other rules: nobody may have any in between.
+    // Another redundancy model assigns by other rules, so the SG must be drained first.
     const isOther = next !== undefined && next.model !== before.model;
     const isEmpty = group.units.every(isIdle);
     if (isOther && isEmpty) return [next];
@@ -106,7 +106,7 @@ export class Reconfiguration {
     return [next];
   }
 
-  /** One unit that has to be restarted at a time, when all others are well. */
+  /** Picks one SU at a time to restart, when the SG is stable. */
   private restartNext(group: Group, pairs: readonly Pair<UnitConfiguration>[]): void {
     const changed = pairs.flatMap(([before, next]) =>
       before !== undefined && next !== undefined && !hasSameLife(before, next)
@@ -136,7 +136,7 @@ export class Reconfiguration {
   }
 }
 
-/** What a new configuration will do, for people. */
+/** Describes the effects of a new configuration for the operator. */
 export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   const { configuration } = model.cluster;
   const lines: string[] = [];
@@ -160,7 +160,7 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
     const known = units.get(name);
     if (known === undefined) lines.push(`${name} is new`);
     else if (!hasSameLife(known, unit)) {
-      lines.push(`${name} is restarted with its new settings, when the others of its group are well`);
+      lines.push(`${name} is restarted with its new settings, when its SG is stable`);
       ending.add(name);
     }
   }
@@ -173,7 +173,7 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   for (const [name, instance] of later) {
     const known = instances.get(name);
     if (known === undefined) lines.push(`${name} is new`);
-    else if (!sameText(known.work, instance.work)) lines.push(`${name} is taken away for a moment, and given anew`);
+    else if (!sameText(known.work, instance.work)) lines.push(`${name} is briefly unassigned, then reassigned`);
   }
   for (const name of instances.keys()) if (!later.has(name)) lines.push(`${name} ends`);
   const moving = [...model.cluster.instances.values()].filter(
@@ -181,15 +181,13 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   );
   if (moving.length > 0) lines.push(`${moving.length} instance${moving.length === 1 ? '' : 's'} will move`);
   if (lines.length > 0) return lines;
-  return [
-    sameText(configuration, next) ? 'nothing changes' : 'settings change; nothing is restarted, and no work moves',
-  ];
+  return [sameText(configuration, next) ? 'nothing changes' : 'settings change; nothing is restarted, and no SI moves'];
 }
 
-/** Something as it is, and as it will be; undefined: not there. */
+/** An entity in the current and the next configuration; undefined if it is absent. */
 type Pair<T> = readonly [before: T | undefined, next: T | undefined];
 
-/** Things of both configurations by their names: those of the next one first, in its order. */
+/** Pairs the entities of both configurations by name: those of the next one first, in its order. */
 function pairsOf<T extends { readonly name: string }>(before: readonly T[], next: readonly T[] = []): Pair<T>[] {
   const unpaired = new Map(before.map((one) => [one.name, one]));
   const pairs = next.map((one): Pair<T> => [unpaired.get(one.name), one]);
@@ -219,7 +217,7 @@ function hasSameLife(before: UnitConfiguration, next: UnitConfiguration): boolea
   );
 }
 
-/** It has no work, and nothing of it runs. */
+/** The SU has no assignments and no running components. */
 function isIdle({ assignments, components }: Unit): boolean {
   return (
     assignments.length === 0 &&

@@ -6,25 +6,24 @@ import { Reconfiguration, sameText } from './reconfiguration.js';
 
 /** A node that may run components. */
 export interface Serving {
-  /** Of its engine. */
+  /** The run id of its engine. */
   readonly run: number;
-  /** Each time that the node begins with nothing has its own. */
+  /** Changes each time the node starts over with nothing running. */
   readonly life: number;
   readonly name: string;
 }
 
-/** What all nodes know of AMF. */
+/** AMF's replicated state. */
 export class AmfState {
-  /** The configuration in use; undefined: nobody has given one. */
+  /** The configuration in use; undefined until one is loaded. */
   configuration: ClusterConfiguration | undefined;
-  /** The one that takes its place, as far as that has to wait. */
+  /** The target configuration of a reconfiguration in progress. */
   next: ClusterConfiguration | undefined;
   /** Configurations that the members are parsing, the oldest first. */
   proposals: Proposal[] = [];
   model: AmfModel | undefined;
-  /** Nodes that may run components. */
   serving = new Map<number, Serving>();
-  /** Of orders, calls and times. */
+  /** The last id given to an order, call or timer. */
   lastId = 0;
 
   configure(configuration: ClusterConfiguration, effects: Effects): void {
@@ -37,7 +36,7 @@ export class AmfState {
     this.model.restore((name) => states.get(name));
   }
 
-  /** Goes towards the next configuration as far as it can be by now. True: something has changed. */
+  /** Applies as much of the next configuration as is possible now. Returns whether anything changed. */
   reconfigure(effects: Effects): boolean {
     if (this.next === undefined || this.model === undefined) return false;
     const { configuration, leaving, renewed } = new Reconfiguration(this.model, this.next).step();
@@ -60,13 +59,12 @@ export class AmfState {
     return changed;
   }
 
-  /** All of it as plain data. */
   toJSON(): object {
     const { configuration, next, proposals, serving, lastId, model } = this;
     return { configuration, next, proposals, serving: [...serving], lastId, states: model?.states };
   }
 
-  /** Takes over what `toJSON` gave elsewhere. */
+  /** Loads the output of another node's `toJSON`. */
   load(text: string, effects: Effects): void {
     const {
       configuration,

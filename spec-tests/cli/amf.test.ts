@@ -32,7 +32,7 @@ describe('cli: chorale amf', function () {
     });
 
   it('says what to do where nothing is configured', async () => {
-    expect((await amf()).stdout).to.match(/keeps nothing up: write amf\.conf .*chorale amf load FILE/);
+    expect((await amf()).stdout).to.match(/has no applications: write amf\.conf .*chorale amf load FILE/);
   });
 
   it('loads what is kept up, and shows it', async () => {
@@ -51,7 +51,7 @@ describe('cli: chorale amf', function () {
     const closed = new Promise((resolve) => watch.once('close', resolve));
     const { stdout, code } = await amf('lock', 'shop/n1');
     expect(code).to.equal(0);
-    expect(stdout).to.match(/lets go of safSi=shop,safApp=shop/);
+    expect(stdout).to.match(/is quiesced for safSi=shop,safApp=shop/);
     expect(stdout.trim().split('\n').at(-1)).to.equal('safSu=n1,safSg=shop,safApp=shop is locked');
     // The watch reports only changes after its own start, which may be later than this one.
     await eventually('a change in the watch', async () => {

@@ -22,42 +22,37 @@ import { watchAmf } from './watch.js';
 const NAME = 'as "safSu=a,safSg=web,safApp=shop", or the end of its path: "web/a" or "a"';
 
 const OPERATIONS = [
-  ['lock', AdminOperation.LOCK, 'take work away at once, and give none', 'is locked'],
-  ['unlock', AdminOperation.UNLOCK, 'give work again', 'is unlocked'],
-  ['shutdown', AdminOperation.SHUTDOWN, 'have accepted work finished, then lock', 'is shut down'],
-  ['lock-instantiation', AdminOperation.LOCK_INSTANTIATION, 'end the programs of what is locked', 'has ended'],
-  ['unlock-instantiation', AdminOperation.UNLOCK_INSTANTIATION, 'start them again', 'runs again'],
-  ['restart', AdminOperation.RESTART, 'end a component, or all of a unit, and start it again', 'is restarted'],
+  ['lock', AdminOperation.LOCK, 'remove all assignments at once', 'is locked'],
+  ['unlock', AdminOperation.UNLOCK, 'allow assignments again', 'is unlocked'],
+  ['shutdown', AdminOperation.SHUTDOWN, 'quiesce gracefully, then lock', 'is shut down'],
+  ['lock-instantiation', AdminOperation.LOCK_INSTANTIATION, 'terminate the components of a locked entity', 'has ended'],
   [
-    'swap',
-    AdminOperation.SI_SWAP,
-    'have active and standby of an instance exchange their roles',
-    'has changed places',
-    'safSi=',
+    'unlock-instantiation',
+    AdminOperation.UNLOCK_INSTANTIATION,
+    'start the components of a locked entity again',
+    'runs again',
   ],
-  ['adjust', AdminOperation.SG_ADJUST, 'give the work of a group to its best units again', 'is adjusted', 'safSg='],
-  ['repaired', AdminOperation.REPAIRED, 'use a unit or node again that has failed', 'is used again'],
+  ['restart', AdminOperation.RESTART, 'restart a component, or all components of an SU', 'is restarted'],
+  ['swap', AdminOperation.SI_SWAP, 'swap the active and standby SUs of an SI', 'is swapped', 'safSi='],
+  ['adjust', AdminOperation.SG_ADJUST, 'reassign the SIs of an SG to its best-ranked SUs', 'is adjusted', 'safSg='],
+  ['repaired', AdminOperation.REPAIRED, 're-enable a failed SU or node', 'is used again'],
 ] as const;
 
-/** Commands about the availability management framework. */
 const amfFamily: CommandFamily = (program, context) => {
   const amf = program
     .command('amf')
-    .summary('applications that are kept up')
+    .summary('highly available applications (AMF)')
     .description(
-      'Shows and commands what the service chorale/amf keeps up: applications, their units on the nodes, and who does which work.',
+      'Shows and administers the applications of chorale/amf: their service groups (SG), service units (SU) and service instances (SI).',
     );
   withExamples(amf, [
     [
-      'Take a machine out of use, and put it back:',
+      'Take a node out of service, and put it back:',
       ['chorale amf lock safAmfNode=n2', 'chorale amf unlock safAmfNode=n2'],
     ],
+    ['Preview a changed file, then load it:', ['chorale amf load --preview amf.json', 'chorale amf load amf.json']],
     [
-      'What a changed file will do, and then do it:',
-      ['chorale amf load --preview amf.json', 'chorale amf load amf.json'],
-    ],
-    [
-      'Have an editor know the configuration: name the schema in its first line, "$schema": "amf.schema.json":',
+      'For completion in an editor, name the schema in its first line, "$schema": "amf.schema.json":',
       ['chorale amf schema >amf.schema.json'],
     ],
   ]);
@@ -72,19 +67,21 @@ function addShowing(amf: Command, { io, daemon }: CommandContext): void {
   withJson(
     amf
       .command('status', { isDefault: true })
-      .summary('applications, units and their work (also without "status")')
-      .description('Shows applications, their units on the nodes, and who does which work.'),
+      .summary('applications, SUs and SI assignments (the default)')
+      .description(
+        'Shows the applications, their service units (SU) and the assignments of their service instances (SI).',
+      ),
   ).action(async (json: JsonOption) => {
     const tree = await withService(daemon(), openAmf, ({ amf }) => amf.tree());
     show(io, json, tree, () => treeLines(tree, io.style).join('\n'));
   });
   withJson(amf.command('watch'), 'one JSON object a change')
-    .summary('the same live, or each change as it happens')
+    .summary('live status, or each change as it happens')
     .description(
       'On a terminal: the tree, live, with the last changes below it. Elsewhere, or with --plain, a line for each change. Until Ctrl-C.',
     )
     .option('--plain', 'a line for each change, also on a terminal')
-    .addOption(countOption('end after so many changes'))
+    .addOption(countOption('exit after this many changes'))
     .action((options: JsonOption & CountOption & { readonly plain?: true }) =>
       followService(daemon(), openAmf, (open) => watchAmf(open, options, io)),
     );
@@ -111,13 +108,13 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
   withJson(
     amf
       .command('load')
-      .summary('change what is kept up, while it runs')
+      .summary('change the configuration at run time')
       .description(
-        'Has the cluster keep up what a file says: openais\'s amf.conf, JSON, or a corosync.conf with a section "amf". Units that have to be ' +
-          'restarted are, one after the other. Each node should have the same file where AMF looks at its start.',
+        'Loads a configuration into the cluster: openais\'s amf.conf, JSON, or a corosync.conf with a section "amf". SUs that need a restart ' +
+          'restart one at a time. Also install the file on each node, where AMF reads it at startup.',
       )
       .argument('<file>', 'the configuration')
-      .option('--preview', 'only say what would happen'),
+      .option('--preview', 'only show the planned changes'),
   ).action(async (file: string, { preview, json }: JsonOption & { readonly preview?: true }) => {
     const text = await readText(file);
     const lines = await withService(daemon(), openAmf, ({ amf }) =>
@@ -128,8 +125,8 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
   withJson(
     amf
       .command('check')
-      .summary('is a configuration right? (without a daemon)')
-      .description('Reads a configuration and says what is wrong with it, and where.')
+      .summary('validate a configuration (needs no daemon)')
+      .description('Validates a configuration and reports an error with its line number.')
       .argument('<file>', 'openais\'s amf.conf, JSON, or a corosync.conf with a section "amf"'),
   ).action(async (file: string, json: JsonOption) => {
     const { applications, nodes } = checked(await readText(file), file);

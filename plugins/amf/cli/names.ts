@@ -1,7 +1,7 @@
 import { CommandError, CommandExit } from 'chorale/sdk/cli';
 import type { AmfTree } from '../index.js';
 
-/** Distinguished names of everything. */
+/** The distinguished names of all entities. */
 export function namesOf({ name, nodes = [], applications = [] }: Partial<AmfTree>): string[] {
   const inside = applications.flatMap(({ name: application, groups, instances }) => [
     application,
@@ -28,7 +28,7 @@ export function shortOf(name: string): string {
   return pathOf(name).split('/').at(-1)!;
 }
 
-/** The thing that a person means. `kind` begins the names that are possible. Throws where there is none, or several. */
+/** Resolves a full or abbreviated name among those with the prefix `kind`. Throws if it is unknown or ambiguous. */
 export function entityOf(tree: Partial<AmfTree>, text: string, kind = ''): string {
   const names = namesOf(tree).filter((name) => name.startsWith(kind));
   if (names.includes(text)) return text;

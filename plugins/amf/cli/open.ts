@@ -3,15 +3,15 @@ import type { ConnectOptions } from 'chorale/sdk/library';
 import { AmfLibrary } from '../index.js';
 import type { Amf } from '../index.js';
 
-/** A connection to the framework, with what it tells of changes. */
+/** A connection to AMF, with its change notifications. */
 export interface OpenAmf {
   readonly amf: Amf;
-  /** Calls this for each change from now on. */
+  /** Subscribes to changes. */
   follow(changed: (severity: string, text: string) => void): Promise<void>;
   close(): void;
 }
 
-/** Rejects with a CsError, as the other services of the commands. */
+/** Rejects with a CsError, like the other services that commands use. */
 export async function openAmf(where: ConnectOptions): Promise<OpenAmf> {
   let listener: (severity: string, text: string) => void = () => undefined;
   const changed = (severity: string, text: string): void => listener(severity, text);
@@ -36,7 +36,7 @@ export async function openAmf(where: ConnectOptions): Promise<OpenAmf> {
   };
 }
 
-/** Both kinds of errors have the same numbers. */
+/** SaError and CsError share their codes. */
 async function asCsError<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;

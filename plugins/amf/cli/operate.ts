@@ -3,7 +3,7 @@ import type { OpenAmf } from './open.js';
 
 const LOOK_MS = 50;
 
-/** Does an operation, and waits until it has come about; `say` is told what happens meanwhile. */
+/** Starts an administrative operation and waits for it to complete. Changes in the meantime are passed to `print`. */
 export async function operate(
   { amf, follow }: OpenAmf,
   operation: AdminOperation,

@@ -7,13 +7,17 @@ type Application = AmfTree['applications'][number];
 type Unit = Application['groups'][number]['units'][number];
 type Instance = Application['instances'][number];
 
-/** The framework's tree for people: what is not as it should be stands out. */
+/** Formats the AMF tree for a terminal, highlighting abnormal states. */
 export function treeLines({ applications = [], nodes = [], started }: Partial<AmfTree>, style: Style): string[] {
   if (applications.length === 0) {
-    return ['AMF keeps nothing up: write amf.conf beside corosync.conf, or give a file with "chorale amf load FILE"'];
+    return [
+      'AMF has no applications: write amf.conf beside corosync.conf, or give a file with "chorale amf load FILE"',
+    ];
   }
   const away = nodes.filter(({ isUp }) => !isUp).map(({ name }) => shortOf(name));
-  const waits = started ? [] : [style.yellow('work is given when all nodes have come, or the start-up time is over')];
+  const waits = started
+    ? []
+    : [style.yellow('SIs are assigned when all nodes have joined, or the startup timeout expires')];
   return [
     ...(away.length === nodes.length
       ? [style.red('nothing runs: no node is quorate, see "chorale quorum status"')]

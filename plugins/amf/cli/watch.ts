@@ -9,7 +9,7 @@ interface Change {
   readonly text: string;
 }
 
-/** Changes below the tree, and how often it is looked at when nobody tells of one. */
+/** Number of changes shown below the tree. */
 const LAST_CHANGES = 12;
 const LOOK_MS = 1000;
 

@@ -3,7 +3,7 @@ import type { EntityClass } from './directives.js';
 import { AmfConfigurationError } from './tree.js';
 import type { Entry } from './tree.js';
 
-/** Longest line that openais reads whole; it takes the rest for another one. */
+/** openais splits a longer line in two. */
 const LONGEST_LINE = 254;
 
 const THING = /^(\w+)\s*=\s*(\S+)\s*\{$/;
@@ -15,7 +15,7 @@ interface Open {
   readonly classes: readonly EntityClass[];
   readonly of: EntityClass | undefined;
   readonly line: number;
-  /** Of a list: its lines. */
+  /** Set for a list block: its lines. */
   readonly list?: string[];
 }
 
@@ -63,7 +63,7 @@ export function readAmfConf(text: string, file: string): Entry[] {
       return;
     }
     const [, setting, value] = SETTING.exec(item) ?? [];
-    if (setting === undefined) throw bad(`"${item.slice(0, 40)}" is no setting: write attribute = value`);
+    if (setting === undefined) throw bad(`"${item.slice(0, 40)}" is not a setting: write attribute = value`);
     add(inside, setting, value!.trim(), line, () => bad(unknown(setting, inside)));
   });
   const left = open.at(-1)!;
@@ -76,13 +76,13 @@ export function readAmfConf(text: string, file: string): Entry[] {
 function add(inside: Open, setting: string, value: string, line: number, problem: () => Error): void {
   const command = setting.endsWith(ARGUMENTS) ? keyOf(setting.slice(0, -ARGUMENTS.length), inside) : undefined;
   if (command !== undefined) {
-    // Arguments stand beside their command, before or after it.
+    // Arguments may come before or after their command.
     inside.entries.push({ key: `${command}${ARGUMENTS}`, line, value });
     return;
   }
   const key = keyOf(setting, inside);
   if (key === undefined) throw problem();
-  // A kind of work names its attributes one by one.
+  // A CS type lists its attributes one per line.
   const same = setting === 'safAmfCSAttrName' ? inside.entries.find((entry) => entry.key === key) : undefined;
   if (same !== undefined) (same.value as string[]).push(value);
   else inside.entries.push({ key, line, value: setting === 'safAmfCSAttrName' ? [value] : value });

@@ -7,14 +7,14 @@ import type { ClusterConfiguration } from './types.js';
 type Thing = Record<string, unknown>;
 
 const NAME = /^[^\s,={}/\\]{1,100}$/;
-/** Longest time, some 24 days: what Node's timers bear. */
+/** The limit of Node's timers, about 24 days. */
 const LONGEST_MS = 2 ** 31 - 1;
-/** Settings that are used here, or that nothing follows: openais's own example counts wrongly. */
+/** Settings that only the builder uses, or that are ignored: the counts in openais's own example are wrong. */
 const WITHOUT_EFFECT = new Set(['clmCluster', 'external', 'works', 'path', 'commandTimeout', 'callbackTimeout']);
 
-/** Makes the configuration of entries. `strict`: what openais's format must have has to be there. */
+/** Builds the configuration from entries. With `strict`, the settings that openais requires must be present. */
 export class Builder {
-  /** The units of a group's `nodes` share their components, which are built once. */
+  /** The SUs generated from an SG's `nodes` share their components, which are built once. */
   private readonly components = new Map<Entry, Thing>();
 
   constructor(
@@ -31,10 +31,10 @@ export class Builder {
     if (!NAME.test(name)) {
       throw this.bad(
         line,
-        `"${name}" is no name for ${of.name}: up to 100 characters, no blanks and none of , = { } / \\`,
+        `"${name}" is not a valid ${of.name} name: up to 100 characters, no spaces and none of , = { } / \\`,
       );
     }
-    // A plain value is that of the first setting.
+    // A bare value is shorthand for the first setting.
     const [first] = of.directives;
     const entries =
       entry.entries ??
@@ -77,7 +77,8 @@ export class Builder {
       .filter((entry) => entry.key === key && entry.name === undefined)
       .map((entry) => (entry.entries !== undefined && kind === 'pairs' ? { ...entry, value: linesOf(entry) } : entry));
     const block = found.find(({ value }) => value === undefined);
-    if (block !== undefined) throw this.bad(block.line, `${key} of ${of.name} "${name}" is one value, and no settings`);
+    if (block !== undefined)
+      throw this.bad(block.line, `${key} of ${of.name} "${name}" must be a single value, not a block`);
     if (found.length > 1) throw this.bad(found[1]!.line, `${key} is given twice: keep one`);
     if (found.length === 0) {
       if (!this.strict || !required) return initial;
@@ -131,12 +132,12 @@ export class Builder {
       lines.map((pair) => {
         const at = pair.indexOf('=');
         if (at > 0) return [pair.slice(0, at).trim(), pair.slice(at + 1).trim()];
-        throw this.bad(line, `"${pair}" is no variable: write NAME=value`);
+        throw this.bad(line, `"${pair}" is not a variable: write NAME=value`);
       }),
     );
   }
 
-  /** Puts arguments behind their commands, and directories before them. */
+  /** Appends arguments to their commands, and prefixes relative commands with `path`. */
   private commands(component: Thing, entries: readonly Entry[], path: string): void {
     for (const key of ['instantiate', 'terminate', 'cleanup']) {
       const rest = entries.find((entry) => entry.key === `${key}${ARGUMENTS}`);
@@ -161,7 +162,7 @@ export class Builder {
     const keys = [...of.directives.map((one) => one.key), ...of.children.map((one) => one.name)];
     if (keys.includes(key.replace(ARGUMENTS, ''))) return;
     const plural = of.children.find((child) => child.plural === key);
-    if (plural !== undefined) throw this.bad(line, `${key} has names, each with its settings`);
+    if (plural !== undefined) throw this.bad(line, `${key} must map names to their settings`);
     const all = [...of.directives.map((one) => one.key), ...of.children.map((one) => one.plural)];
     throw this.bad(line, `${of.name} has no setting "${key}"; it has ${all.join(', ')}`);
   }
@@ -171,7 +172,7 @@ export class Builder {
   }
 }
 
-/** Variables that are written as settings. */
+/** Environment variables that are written as settings. */
 function linesOf({ entries = [] }: Entry): string[] {
   return entries.map(({ key, value }) => `${key}=${String(value)}`);
 }

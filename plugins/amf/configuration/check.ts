@@ -10,10 +10,10 @@ import { CLUSTER } from './directives.js';
 import { levelsOf } from './levels.js';
 import { MAX_COMPONENTS, MAX_EXPANDED_BYTES, expandedSize, tooManyComponents } from './limits.js';
 
-/** What is wrong with a thing of the configuration: its names from the outside in, and the problem. */
+/** Throws a configuration error. `names` is the path of the entity, outermost first. */
 export type Complaint = (names: readonly string[], problem: string) => never;
 
-/** Fills in what things tell of each other, and refuses what does not fit together. */
+/** Resolves references between entities, and rejects inconsistent ones. */
 export function checked(cluster: ClusterConfiguration, complain: Complaint): ClusterConfiguration {
   const units = cluster.applications.flatMap(({ groups }) => groups.flatMap((group) => group.units));
   const count = units.reduce((sum, { components }) => sum + components.length, 0);
@@ -25,7 +25,7 @@ export function checked(cluster: ClusterConfiguration, complain: Complaint): Clu
   }
   const applications = cluster.applications.map((one) => withGroups(one, complain));
   const given = cluster.nodes.map((node) => ({ ...node, host: node.host || node.name }));
-  // Without nodes the units name those of the cluster.
+  // If no nodes are configured, the SUs' node names define them.
   const nodes = given.length > 0 ? given : [...new Set(units.map(({ node }) => node))].filter(Boolean).map(plainNode);
   const known = new Set(nodes.map(({ name }) => name));
   for (const { name, groups } of applications) {
@@ -52,7 +52,8 @@ function withGroups(application: ApplicationConfiguration, complain: Complaint):
   const instances = application.instances.map((instance) => {
     const only = groups.length === 1 ? groups[0]!.name : '';
     const group = instance.group || only;
-    if (group === '') complain([name, instance.name], 'there are several groups: say which one does it');
+    if (group === '')
+      complain([name, instance.name], 'there are several groups: set "group" to the SG that protects this SI');
     const index = indexes.get(group) ?? complain([name, instance.name], `there is no group "${group}"`);
     index.instances++;
     const work = instance.work.map((one) => ({ ...one, type: one.type || one.name }));
@@ -63,19 +64,19 @@ function withGroups(application: ApplicationConfiguration, complain: Complaint):
   checkDependencies(
     instances,
     ({ dependencies }) => dependencies.map((one) => one.name),
-    (other) => `it depends on "${other}", which there is not`,
+    (other) => `it depends on "${other}", which does not exist`,
     (instance, problem) => complain([name, instance], problem),
   );
   for (const index of indexes.values()) checkGroup(name, index, complain);
   return { name, groups, instances };
 }
 
-/** What the checks of instances look up in their group. */
+/** The data of an SG that the checks of its SIs need. */
 interface GroupIndex {
   readonly group: GroupConfiguration;
-  /** By unit: the types of work that it can do. */
+  /** By SU: the CS types that it supports. */
   readonly units: ReadonlyMap<string, ReadonlySet<string>>;
-  /** Types that all units were found to have. */
+  /** CS types already known to be supported by all SUs. */
   readonly commonTypes: Set<string>;
   instances: number;
 }
@@ -97,13 +98,13 @@ function checkInstance(
   checkDependencies(
     work,
     ({ dependencies }) => dependencies,
-    (other) => `there is no work "${other}"`,
+    (other) => `there is no CSI "${other}"`,
     (name, problem) => complain([...names, name], problem),
   );
   for (const { name, type } of work) {
     if (commonTypes.has(type)) continue;
     for (const [unit, types] of units) {
-      if (!types.has(type)) complain([...names, name], `unit "${unit}" has no component for work of type "${type}"`);
+      if (!types.has(type)) complain([...names, name], `unit "${unit}" has no component for CSIs of type "${type}"`);
     }
     commonTypes.add(type);
   }
@@ -127,7 +128,7 @@ function checkGroup(application: string, { group, instances }: GroupIndex, compl
   const { name, model, active, maxActive, units } = group;
   const needed = Math.ceil(instances / Math.max(1, maxActive));
   if (model === 'nplusm' && active < needed) {
-    complain([application, name], `${instances} instances need ${needed} active units, and it has ${active}`);
+    complain([application, name], `${instances} SIs need ${needed} active SUs, and it has ${active}`);
   }
   for (const unit of units) checkComponents([application, name], group, unit, complain);
 }

@@ -1,25 +1,25 @@
 import { CAPABILITIES, CATEGORIES, MODELS, RECOVERIES, UNLIMITED } from './types.js';
 
-/** What a value may be. `words`: a command line. `pairs`: `NAME=value`. */
+/** The type of a value. `words`: a command line. `pairs`: `NAME=value`. */
 export type Kind = 'text' | 'milliseconds' | 'count' | 'flag' | 'words' | 'list' | 'pairs' | readonly string[];
 
-/** One setting of a class of things: its name in the plain format, in openais's amf.conf, and what it is without one. */
+/** A setting of an entity class: its name in the plain format, its name in openais's amf.conf, and its default. */
 export interface Directive {
   readonly key: string;
   readonly amf?: string;
   readonly kind: Kind;
   readonly initial: unknown;
-  /** openais's format must have it. */
+  /** Required in openais's format. */
   readonly required?: true;
-  /** Other words for values. */
+  /** Alternative spellings of values. */
   readonly synonyms?: Readonly<Record<string, string>>;
-  /** For people, in the schema. */
+  /** The description in the schema. */
   readonly text: string;
 }
 
-/** A class of things that have names, with what stands inside. */
+/** A class of named entities, with its settings and child classes. */
 export interface EntityClass {
-  /** As a section, and in the plain format with an `s`: `component`, `components`. */
+  /** The section name, such as `component`. The plain format uses the plural. */
   readonly name: string;
   readonly plural: string;
   readonly amf: string;
@@ -45,7 +45,7 @@ const HEALTH_CHECK: EntityClass = {
   amf: 'safHealthcheckKey',
   directives: [
     row('period', 'saAmfHealthcheckPeriod', 'milliseconds', 10_000, 'time from one check to the next'),
-    row('maxDuration', 'saAmfHealthcheckMaxDuration', 'milliseconds', 5000, 'longest time for an answer'),
+    row('maxDuration', 'saAmfHealthcheckMaxDuration', 'milliseconds', 5000, 'timeout for the response'),
   ],
   children: [],
 };
@@ -68,94 +68,79 @@ const COMPONENT: EntityClass = {
       'saAmfCompCapability',
       CAPABILITIES,
       'x_active_or_y_standby',
-      'roles that it can have at a time',
+      'HA states that it can hold at the same time',
       {
         ...must,
         synonyms: { one_active: '1_active', x_active_and_y_standbys: 'x_active_and_y_standby' },
       },
     ),
-    row(
-      'maxActive',
-      'saAmfCompNumMaxActiveCsi',
-      'count',
-      UNLIMITED,
-      'most pieces of work that it does at a time',
-      must,
-    ),
-    row(
-      'maxStandby',
-      'saAmfCompNumMaxStandbyCsi',
-      'count',
-      UNLIMITED,
-      'most pieces of work that it stands by for',
-      must,
-    ),
-    row('types', 'saAmfCompCsTypes', 'list', [], 'kinds of work that it can do; its own name if none is given'),
-    row('recovery', 'saAmfCompRecoveryOnError', RECOVERIES, 'component_restart', 'what follows an error', {
+    row('maxActive', 'saAmfCompNumMaxActiveCsi', 'count', UNLIMITED, 'maximum number of active CSIs', must),
+    row('maxStandby', 'saAmfCompNumMaxStandbyCsi', 'count', UNLIMITED, 'maximum number of standby CSIs', must),
+    row('types', 'saAmfCompCsTypes', 'list', [], 'supported CS types; defaults to its own name'),
+    row('recovery', 'saAmfCompRecoveryOnError', RECOVERIES, 'component_restart', 'recovery after an error', {
       ...must,
       synonyms: { no_recomondation: 'no_recommendation' },
     }),
-    row('disableRestart', 'saAmfCompDisableRestart', 'flag', false, 'it cannot be restarted: others take over'),
+    row('disableRestart', 'saAmfCompDisableRestart', 'flag', false, 'fail over instead of restarting it'),
     row('level', 'saAmfCompInstantiationLevel', 'count', 0, 'components of a lower level are started first'),
-    row('command', undefined, 'words', [], 'a program that is the component, for as long as it runs'),
+    row('command', undefined, 'words', [], 'foreground program that is the component'),
     row('instantiate', 'saAmfCompInstantiateCmd', 'words', [], 'command that starts it'),
-    row('terminate', 'saAmfCompTerminateCmd', 'words', [], 'command that ends it; SIGTERM without one'),
-    row(
-      'cleanup',
-      'saAmfCompCleanupCmd',
-      'words',
-      [],
-      'command that removes what is left of it when its processes have been killed',
-    ),
-    row('environment', 'saAmfCompCmdEnv', 'pairs', {}, 'variables of its commands'),
+    row('terminate', 'saAmfCompTerminateCmd', 'words', [], 'command that stops it; SIGTERM without one'),
+    row('cleanup', 'saAmfCompCleanupCmd', 'words', [], 'command that cleans up after its processes have been killed'),
+    row('environment', 'saAmfCompCmdEnv', 'pairs', {}, 'environment variables of its commands'),
     row(
       'directory',
       undefined,
       'text',
       '',
-      "working directory of its commands, from the folder of the node's configuration",
+      "working directory of its commands, relative to the directory of the node's configuration",
     ),
-    row('user', undefined, 'text', '', 'who its commands run as: user or user:group, as names or numbers'),
-    row('openFiles', undefined, 'count', 0, 'most files that it may have open; 0: as the daemon'),
-    row(
-      'commandTimeout',
-      'saAmfCompDefaultClcCliTimeout',
-      'milliseconds',
-      10_000,
-      'for commands without one of their own',
-      must,
-    ),
+    row('user', undefined, 'text', '', 'account that runs its commands: user or user:group, as names or numbers'),
+    row('openFiles', undefined, 'count', 0, 'limit on open files; 0: the same as the daemon'),
+    row('commandTimeout', 'saAmfCompDefaultClcCliTimeout', 'milliseconds', 10_000, 'default timeout of commands', must),
     row(
       'callbackTimeout',
       'saAmfCompDefaultCallbackTimeOut',
       'milliseconds',
       10_000,
-      'for callbacks without one of their own',
+      'default timeout of callbacks',
       must,
     ),
-    row('instantiateTimeout', 'saAmfCompInstantiateTimeout', 'milliseconds', undefined, 'until it has to be there'),
-    row('terminateTimeout', 'saAmfCompTerminateTimeout', 'milliseconds', undefined, 'until it has to be gone'),
-    row('cleanupTimeout', 'saAmfCompCleanupTimeout', 'milliseconds', undefined, 'until nothing may be left of it'),
+    row('instantiateTimeout', 'saAmfCompInstantiateTimeout', 'milliseconds', undefined, 'timeout of instantiation'),
+    row('terminateTimeout', 'saAmfCompTerminateTimeout', 'milliseconds', undefined, 'timeout of termination'),
+    row('cleanupTimeout', 'saAmfCompCleanupTimeout', 'milliseconds', undefined, 'timeout of cleanup'),
     row(
       'terminateCallbackTimeout',
       'saAmfCompTerminateCallbackTimeout',
       'milliseconds',
       undefined,
-      'for the answer to Terminate',
+      'timeout of the response to Terminate',
     ),
-    row('setTimeout', 'saAmfCompCSISetCallbackTimeout', 'milliseconds', undefined, 'for the answer to CSISet'),
-    row('removeTimeout', 'saAmfCompCSIRmvCallbackTimeout', 'milliseconds', undefined, 'for the answer to CSIRemove'),
-    row('quiescingTimeout', 'saAmfCompQuiescingCompleteTimeout', 'milliseconds', undefined, 'to finish accepted work'),
-    row('attempts', 'saAmfCompNumMaxInstantiateWithoutDelay', 'count', 2, 'attempts to start it, one after the other'),
+    row('setTimeout', 'saAmfCompCSISetCallbackTimeout', 'milliseconds', undefined, 'timeout of the response to CSISet'),
+    row(
+      'removeTimeout',
+      'saAmfCompCSIRmvCallbackTimeout',
+      'milliseconds',
+      undefined,
+      'timeout of the response to CSIRemove',
+    ),
+    row('quiescingTimeout', 'saAmfCompQuiescingCompleteTimeout', 'milliseconds', undefined, 'timeout of quiescing'),
+    row('attempts', 'saAmfCompNumMaxInstantiateWithoutDelay', 'count', 2, 'start attempts without a delay'),
     row(
       'delayedAttempts',
       'saAmfCompNumMaxInstantiateWithDelay',
       'count',
       0,
-      'further attempts, with a pause before each',
+      'further attempts, with a delay before each',
     ),
-    row('attemptDelay', 'saAmfCompDelayBetweenInstantiateAttempts', 'milliseconds', 1000, 'that pause'),
-    row('proxyWork', 'saAmfCompProxyCsi', 'text', '', 'of a proxied component: the work of its proxy'),
+    row(
+      'attemptDelay',
+      'saAmfCompDelayBetweenInstantiateAttempts',
+      'milliseconds',
+      1000,
+      'delay before each delayed attempt',
+    ),
+    row('proxyWork', 'saAmfCompProxyCsi', 'text', '', 'for a proxied component: the CSI of its proxy'),
     PATH,
   ],
   children: [HEALTH_CHECK],
@@ -166,9 +151,9 @@ const UNIT: EntityClass = {
   plural: 'units',
   amf: 'safSu',
   directives: [
-    row('node', 'saAmfSUHostedByNode', 'text', '', 'where it runs', must),
+    row('node', 'saAmfSUHostedByNode', 'text', '', 'node that hosts the SU', must),
     row('rank', 'saAmfSURank', 'count', 0, '1 is the best; without one the order counts'),
-    row('failover', 'saAmfSUFailover', 'flag', false, 'when one component fails over, all are ended at once'),
+    row('failover', 'saAmfSUFailover', 'flag', false, 'when one component fails over, the whole SU does'),
     row('components', 'saAmfSUNumComponents', 'count', UNLIMITED, 'how many components it has', must),
     row('external', 'saAmfSUIsExternal', 'flag', false, 'it is outside of the cluster'),
     PATH,
@@ -181,34 +166,53 @@ const GROUP: EntityClass = {
   plural: 'groups',
   amf: 'safSg',
   directives: [
-    row('model', 'saAmfSGRedundancyModel', MODELS, '2n', 'how units stand in for each other', must),
-    row('active', 'saAmfSGNumPrefActiveSUs', 'count', 1, 'units that work (nplusm)'),
-    row('standby', 'saAmfSGNumPrefStandbySUs', 'count', 1, 'units that stand by (nplusm)'),
-    row('inService', 'saAmfSGNumPrefInserviceSUs', 'count', UNLIMITED, 'units that are started at all, the best first'),
-    row('assigned', 'saAmfSGNumPrefAssignedSUs', 'count', UNLIMITED, 'units that have work (nway, nwayactive)'),
-    row('maxActive', 'saAmfSGMaxActiveSIsperSUs', 'count', UNLIMITED, 'most instances that a unit works on'),
-    row('maxStandby', 'saAmfSGMaxStandbySIsperSUs', 'count', UNLIMITED, 'most instances that a unit stands by for'),
+    row('model', 'saAmfSGRedundancyModel', MODELS, '2n', 'redundancy model', must),
+    row('active', 'saAmfSGNumPrefActiveSUs', 'count', 1, 'preferred number of active SUs (nplusm)'),
+    row('standby', 'saAmfSGNumPrefStandbySUs', 'count', 1, 'preferred number of standby SUs (nplusm)'),
     row(
-      'restartMax',
-      'saAmfSGCompRestartMax',
+      'inService',
+      'saAmfSGNumPrefInserviceSUs',
       'count',
-      2,
-      'restarts of components before their unit is restarted',
+      UNLIMITED,
+      'number of SUs that are started, best rank first',
+    ),
+    row(
+      'assigned',
+      'saAmfSGNumPrefAssignedSUs',
+      'count',
+      UNLIMITED,
+      'number of SUs with assignments (nway, nwayactive)',
+    ),
+    row('maxActive', 'saAmfSGMaxActiveSIsperSUs', 'count', UNLIMITED, 'maximum number of active SIs per SU'),
+    row('maxStandby', 'saAmfSGMaxStandbySIsperSUs', 'count', UNLIMITED, 'maximum number of standby SIs per SU'),
+    row('restartMax', 'saAmfSGCompRestartMax', 'count', 2, 'restarts of components before their SU is restarted', must),
+    row(
+      'restartProbation',
+      'saAmfSGCompRestartProb',
+      'milliseconds',
+      60_000,
+      'period in which those restarts are counted',
       must,
     ),
-    row('restartProbation', 'saAmfSGCompRestartProb', 'milliseconds', 60_000, 'time in which they count', must),
-    row('unitRestartMax', 'saAmfSGSuRestartMax', 'count', 1, 'restarts of a unit before others take over', must),
-    row('unitRestartProbation', 'saAmfSGSuRestartProb', 'milliseconds', 300_000, 'time in which they count', must),
-    row('autoAdjust', 'saAmfSGAutoAdjust', 'flag', false, 'work goes back to the best units'),
+    row('unitRestartMax', 'saAmfSGSuRestartMax', 'count', 1, 'restarts of an SU before it fails over', must),
+    row(
+      'unitRestartProbation',
+      'saAmfSGSuRestartProb',
+      'milliseconds',
+      300_000,
+      'period in which those restarts are counted',
+      must,
+    ),
+    row('autoAdjust', 'saAmfSGAutoAdjust', 'flag', false, 'SIs move back to the best-ranked SUs'),
     row(
       'adjustProbation',
       'saAmfSGAutoAdjustProb',
       'milliseconds',
       10_000,
-      'how long they have to be well before',
+      'time that those SUs must be in service first',
       must,
     ),
-    row('autoRepair', 'saAmfSGAutoRepair', 'flag', true, 'units that failed are started again'),
+    row('autoRepair', 'saAmfSGAutoRepair', 'flag', true, 'failed SUs are started again'),
     PATH,
   ],
   children: [UNIT],
@@ -219,25 +223,33 @@ const INSTANCE: EntityClass = {
   plural: 'instances',
   amf: 'safSi',
   directives: [
-    row('group', 'saAmfSIProtectedbySG', 'text', '', 'who does it; needed where there are several groups'),
+    row('group', 'saAmfSIProtectedbySG', 'text', '', 'SG that protects the SI; required if there are several'),
     row('rank', 'saAmfSIRank', 'count', 0, '1 is the most important, 0 the least'),
-    row('active', 'saAmfSIPrefActiveAssignments', 'count', 1, 'units that do it (nwayactive)'),
-    row('standby', 'saAmfSIPrefStandbyAssignments', 'count', 1, 'units that stand by for it (nway)'),
-    row('works', 'saAmfSINumCSIs', 'count', UNLIMITED, 'how many pieces of work it has', must),
+    row('active', 'saAmfSIPrefActiveAssignments', 'count', 1, 'number of active SUs (nwayactive)'),
+    row('standby', 'saAmfSIPrefStandbyAssignments', 'count', 1, 'number of standby SUs (nway)'),
+    row('works', 'saAmfSINumCSIs', 'count', UNLIMITED, 'number of CSIs', must),
   ],
   children: [
     {
       name: 'preferred',
       plural: 'preferred',
       amf: 'safRankedSu',
-      directives: [row('rank', 'saAmfRank', 'count', 0, '1: the unit that does it first')],
+      directives: [row('rank', 'saAmfRank', 'count', 0, '1: the most preferred SU')],
       children: [],
     },
     {
       name: 'dependency',
       plural: 'dependencies',
       amf: 'safDepend',
-      directives: [row('tolerance', 'saAmfToleranceTime', 'milliseconds', 0, 'how long it can do without')],
+      directives: [
+        row(
+          'tolerance',
+          'saAmfToleranceTime',
+          'milliseconds',
+          0,
+          'time that the SI stays assigned without this dependency',
+        ),
+      ],
       children: [],
     },
     {
@@ -245,15 +257,15 @@ const INSTANCE: EntityClass = {
       plural: 'work',
       amf: 'safCsi',
       directives: [
-        row('type', 'saAmfCSTypeName', 'text', '', 'kind of work; its own name if none is given', must),
-        row('dependencies', 'saAmfCsiDependencies', 'list', [], 'work that is begun before'),
+        row('type', 'saAmfCSTypeName', 'text', '', 'CS type; defaults to its own name', must),
+        row('dependencies', 'saAmfCsiDependencies', 'list', [], 'CSIs that are assigned first'),
       ],
       children: [
         {
           name: 'attribute',
           plural: 'attributes',
           amf: 'safCSIAttr',
-          directives: [row('values', undefined, 'list', [], 'what the component is told')],
+          directives: [row('values', undefined, 'list', [], 'values passed to the component')],
           children: [],
         },
       ],
@@ -284,36 +296,36 @@ const NODE: EntityClass = {
   plural: 'nodes',
   amf: 'safAmfNode',
   directives: [
-    row('host', 'saAmfNodeClmNode', 'text', '', 'name of the cluster node that it is; its own if none is given', must),
-    row('failoverProbation', 'saAmfNodeSuFailOverProb', 'milliseconds', 600_000, 'time in which failovers count', must),
+    row('host', 'saAmfNodeClmNode', 'text', '', 'name of the cluster node; defaults to its own name', must),
     row(
-      'failoverMax',
-      'saAmfNodeSuFailoverMax',
-      'count',
-      2,
-      'failovers of units before the whole node fails over',
+      'failoverProbation',
+      'saAmfNodeSuFailOverProb',
+      'milliseconds',
+      600_000,
+      'period in which failovers are counted',
       must,
     ),
+    row('failoverMax', 'saAmfNodeSuFailoverMax', 'count', 2, 'SU failovers before the whole node fails over', must),
     row('autoRepair', 'saAmfNodeAutoRepair', 'flag', true, 'a node that failed over is used again'),
     row(
       'rebootOnTerminationFailure',
       'saAmfNodeRebootOnTerminationFailure',
       'flag',
       false,
-      'restart it when something cannot be ended',
+      'reboot the node when a component cannot be terminated',
     ),
     row(
       'rebootOnInstantiationFailure',
       'saAmfNodeRebootOnInstantiationFailure',
       'flag',
       false,
-      'restart it when something cannot be started',
+      'reboot the node when a component cannot be instantiated',
     ),
   ],
   children: [],
 };
 
-/** The whole configuration, row by row: what every reader, the schema and the defaults are made of. */
+/** The root of the directive table, from which the readers, the schema and the defaults are derived. */
 export const CLUSTER: EntityClass = {
   name: 'cluster',
   plural: 'clusters',
@@ -324,7 +336,7 @@ export const CLUSTER: EntityClass = {
       'saAmfClusterStartupTimeout',
       'milliseconds',
       10_000,
-      'how long nodes that are away are waited for',
+      'time to wait for missing nodes at startup',
       must,
     ),
     row(
@@ -332,12 +344,12 @@ export const CLUSTER: EntityClass = {
       undefined,
       'milliseconds',
       0,
-      'how long the work of a node that is lost waits, where it may not know at once that it is cut off',
+      'delay before the SIs of a lost node fail over, so that it can detect its isolation first',
     ),
     row('clmCluster', 'saAmfClusterClmCluster', 'text', '', 'without effect'),
   ],
   children: [NODE, APPLICATION],
 };
 
-/** What openais writes beside a command: its arguments. */
+/** The suffix of the openais setting that holds a command's arguments. */
 export const ARGUMENTS = 'Argv';

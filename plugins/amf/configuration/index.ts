@@ -13,8 +13,8 @@ export { AmfConfigurationError } from './tree.js';
 export type * from './types.js';
 
 /**
- * Reads what AMF keeps up: JSON, openais's amf.conf, or the section `amf` of a corosync.conf. Throws an AmfConfigurationError that
- * names the line.
+ * Parses an AMF configuration: JSON, openais's amf.conf, or the `amf` section of a corosync.conf. Throws an AmfConfigurationError with
+ * the line number.
  */
 export function readConfiguration(text: string, file: string): ClusterConfiguration {
   const { length } = new TextEncoder().encode(text);
@@ -45,7 +45,7 @@ function parse(plain: string, file: string): ClusterConfiguration {
   const isJson = /^\s*(\/[/*]|\{)/.test(plain);
   const entries = isJson ? readJson(plain, file) : readSections(plain, file);
   if (entries === undefined) {
-    const what = 'nothing here is for AMF: give JSON, a section "amf { ... }", or safAmfCluster = NAME { ... }';
+    const what = 'no AMF configuration found: give JSON, a section "amf { ... }", or safAmfCluster = NAME { ... }';
     throw new AmfConfigurationError(file, 1, what);
   }
   const name = entries.find(({ key }) => key === 'name');
@@ -70,7 +70,7 @@ function made(
   });
 }
 
-/** The line of the thing with these names, or of the last of them that has one. */
+/** The line of the entity with this path, or of its nearest ancestor that is in the file. */
 function placeOf(entries: readonly Entry[], names: readonly string[]): number | undefined {
   const [first, ...rest] = names;
   const found = entries.find(({ name }) => name === first);

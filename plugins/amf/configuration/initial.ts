@@ -1,13 +1,13 @@
 import type { Files, PluginSettings } from 'chorale/sdk/engine';
 import { readConfiguration } from './index.js';
 
-/** Variables that name the file, as openais's code and its manual have them. */
+/** Environment variables that name the file: openais's code uses one, its manual the other. */
 const VARIABLES = ['COROSYNC_AMF_CONFIG_FILE', 'OPENAIS_AMF_CONFIG_FILE'];
-/** Beside the node's configuration. */
+/** Searched in the directory of the node's configuration. */
 const USUAL = ['amf.json', 'amf.conf'];
 const SECTION = /^[ \t]*amf[ \t]*\{/m;
 
-/** What this node would have AMF keep up; undefined: nothing. Throws an Error that names the file that cannot be read. */
+/** Reads this node's AMF configuration, if it has one. Throws an Error that names an unreadable file. */
 export function readInitial(
   files: Files,
   settings: PluginSettings,
@@ -27,7 +27,7 @@ export function readInitial(
   return undefined;
 }
 
-/** What is wrong with it, for a person. */
+/** Error messages for this node's AMF configuration. */
 export function problemsOfInitial(files: Files, settings: PluginSettings): readonly string[] {
   try {
     const found = readInitial(files, settings);

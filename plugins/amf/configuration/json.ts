@@ -3,7 +3,7 @@ import type { Node, ParseError } from 'jsonc-parser';
 import { AmfConfigurationError } from './tree.js';
 import type { Entry, Value } from './tree.js';
 
-/** Reads the plain format: JSON, in which comments may stand. */
+/** Reads the plain format: JSON with comments. */
 export function readJson(text: string, file: string): Entry[] {
   const lineAt = lineCounter(text);
   const errors: ParseError[] = [];
@@ -14,7 +14,7 @@ export function readJson(text: string, file: string): Entry[] {
       .replace(/([A-Z])/g, ' $1')
       .toLowerCase()
       .trim();
-    throw new AmfConfigurationError(file, lineAt(error.offset), `this is no JSON: ${what}`);
+    throw new AmfConfigurationError(file, lineAt(error.offset), `invalid JSON: ${what}`);
   }
   const entriesOf = (object: Node): Entry[] =>
     (object.children ?? []).map((property) => {
@@ -28,7 +28,7 @@ export function readJson(text: string, file: string): Entry[] {
     if (node.type === 'array') {
       return (node.children ?? []).map((item) => {
         if (item.type === 'string' || item.type === 'number') return String(item.value);
-        throw new AmfConfigurationError(file, line, `${key} is a list of texts`);
+        throw new AmfConfigurationError(file, line, `${key} must be a list of strings`);
       });
     }
     if (node.type === 'null')

@@ -1,10 +1,9 @@
-/** Something that others of its kind can depend on. */
 interface Named {
   readonly name: string;
 }
 
 /**
- * By name: the length of the longest chain of dependencies below each thing. `cyclic` is one that depends on itself; the levels are
+ * By name: the length of the longest dependency chain below each entity. `cyclic` names an entity in a cycle; the levels are
  * incomplete then. Every dependency must name one of `all`. Chains can be thousands long, so there is no recursion.
  */
 export function levelsOf<T extends Named>(

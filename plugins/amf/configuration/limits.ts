@@ -1,17 +1,17 @@
-/** What one request to the daemon holds, with room for the file's name. */
+/** Fits one request to the daemon, with room for the file name. */
 export const MAX_FILE_BYTES = 1_040_000;
 
 /** Ten times a large cluster's. Every node goes through all components after each event, on the ring's event loop. */
 export const MAX_COMPONENTS = 5000;
 
-/** Of the configuration with all defaults, and a copy of each component for each of its nodes: every node that joins is sent it. */
+/** Limits the configuration with all defaults and a copy of each component per node, because it is sent to every joining node. */
 export const MAX_EXPANDED_BYTES = 16_000_000;
 
 export function tooManyComponents(count: number): string {
-  return `there are ${count} components on all nodes; ${MAX_COMPONENTS} are the most`;
+  return `there are ${count} components on all nodes; the limit is ${MAX_COMPONENTS}`;
 }
 
-/** About the length of a value as JSON. An object that occurs many times is measured once. */
+/** The approximate length of a value as JSON. A shared object is measured once. */
 export function expandedSize(value: unknown, known = new Map<object, number>()): number {
   if (typeof value !== 'object' || value === null) return String(value).length + 2;
   let size = known.get(value);

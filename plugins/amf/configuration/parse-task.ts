@@ -3,7 +3,7 @@ import type { ConfigurationText } from '../messages.proto.js';
 import { AmfConfigurationError, readConfiguration } from './index.js';
 import type { ClusterConfiguration } from './types.js';
 
-/** `problem` says where the text is wrong. */
+/** `problem` includes the file and line. */
 export type Parsed = { readonly configuration: ClusterConfiguration } | { readonly problem: string };
 
 /** Parses and checks a configuration, which takes up to a second. */

@@ -2,7 +2,7 @@ import { SaError } from 'chorale/sdk/library';
 import { AmfConfigurationError, readConfiguration } from './index.js';
 import type { ClusterConfiguration } from './types.js';
 
-/** Throws an SaError that says where the text is wrong. */
+/** Throws an SaError with the file and line. */
 export function configurationOf(text: string, file: string): ClusterConfiguration {
   try {
     return readConfiguration(text, file);

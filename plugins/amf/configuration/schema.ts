@@ -7,11 +7,11 @@ type Schema = Readonly<Record<string, unknown>>;
 const NUMBER = { type: 'integer', minimum: 0 };
 const LIST = { type: 'array', items: { type: ['string', 'number'] } };
 
-/** The JSON Schema of the plain format: editors complete and check a configuration with it. */
+/** The JSON Schema of the plain format, for completion and validation in editors. */
 export function configurationSchema(): object {
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
-    title: 'What the availability management framework keeps up',
+    title: 'Availability Management Framework configuration',
     ...schemaOf(CLUSTER),
   };
 }
@@ -26,7 +26,7 @@ function schemaOf(of: EntityClass): Schema {
   return { type: 'object', properties, additionalProperties: false };
 }
 
-/** Things by their names. One whose first setting is all that is said of it may be that value. */
+/** Entities by name. An entity that has only its first setting may be written as that value. */
 function thingsSchema(of: EntityClass): Schema {
   const [first] = of.directives;
   const plain = first === undefined || of.children.length > 0 ? [] : [settingSchema(first)];
@@ -35,7 +35,7 @@ function thingsSchema(of: EntityClass): Schema {
   return { type: 'object', description, additionalProperties: plain.length > 0 ? { anyOf: [whole, ...plain] } : whole };
 }
 
-/** What a small configuration may say where a large one has a level more. */
+/** Shorthands with which a small configuration omits a level. */
 function shortForms(of: EntityClass): (readonly [string, Schema])[] {
   if (of.name === 'cluster')
     return [

@@ -4,7 +4,7 @@ import type { Entry } from './tree.js';
 const SECTION = /^(\w+)\s*\{$/;
 const SETTING = /^(\w+)\s*:\s*(.*)$/;
 
-/** Reads the section `amf` of a file in the format of corosync.conf; the others are somebody else's. Undefined: it has none. */
+/** Reads the `amf` section of a file in corosync.conf format and ignores the others. Returns undefined if there is none. */
 export function readSections(text: string, file: string): Entry[] | undefined {
   const top: Entry[] = [];
   const open: { key: string; line: number; entries: Entry[] }[] = [{ key: '', line: 0, entries: top }];
@@ -27,7 +27,7 @@ export function readSections(text: string, file: string): Entry[] | undefined {
     } else if (isOurs && open.length > 1) {
       const [, key, value] = SETTING.exec(item) ?? [];
       if (key === undefined) {
-        throw new AmfConfigurationError(file, line, `"${item.slice(0, 40)}" is no setting: write key: value`);
+        throw new AmfConfigurationError(file, line, `"${item.slice(0, 40)}" is not a setting: write key: value`);
       }
       open.at(-1)!.entries.push({ key, line, value: value! });
     }

@@ -8,13 +8,12 @@ const APPLICATION = CLUSTER.children.find(({ name }) => name === 'application')!
 const GROUP = APPLICATION.children.find(({ name }) => name === 'group')!;
 
 /**
- * Entries of the plain formats as full ones: `components { a { } }` is a list of things, and what a small configuration leaves out is
- * filled in. An application with components of its own is one group, a group with `nodes` has a unit on each, and a group whose
- * work nobody names does the one that its components are for.
+ * Expands the shorthands of the plain formats. `components { a { } }` is a list of entities. An application with its own components is
+ * one SG, an SG with `nodes` has an SU on each, and an application without SIs gets one for each SG.
  */
 export function inFull(entries: readonly Entry[], file: string): Entry[] {
   const short = named(entries, CLUSTER);
-  // Counted before they are copied: a small file can name millions.
+  // Count before copying: a small file can expand to millions.
   const count = componentsIn(short.filter(({ key }) => key === 'application'));
   if (count > MAX_COMPONENTS) {
     const { name, line } = short.find(({ key }) => key === 'application')!;
@@ -23,7 +22,7 @@ export function inFull(entries: readonly Entry[], file: string): Entry[] {
   return short.map((entry) => (entry.key === 'application' ? application(entry) : entry));
 }
 
-/** How many components there will be on all nodes. */
+/** The number of components on all nodes after expansion. */
 function componentsIn(entries: readonly Entry[]): number {
   const copies = listOf(entries.find(({ key }) => key === 'nodes')?.value ?? 'one').length;
   const countOf = ({ key, entries: inner = [] }: Entry): number => {
@@ -37,7 +36,7 @@ function listOf(value: Value): readonly string[] {
   return typeof value === 'object' ? value : wordsOf(String(value).replaceAll(',', ' '));
 }
 
-/** `plural { NAME { } }` as one entry for each NAME, here and further down. */
+/** Expands `plural { NAME { } }` into one entry per NAME, recursively. */
 function named(entries: readonly Entry[], of: EntityClass): Entry[] {
   return entries.flatMap((entry) => {
     const child = of.children.find(({ name, plural }) => entry.key === plural || entry.key === name);
@@ -52,7 +51,7 @@ function named(entries: readonly Entry[], of: EntityClass): Entry[] {
   });
 }
 
-/** Where components may stand besides in units. */
+/** Allows components directly in SGs and applications. */
 function withShortForms(of: EntityClass): EntityClass {
   const [unit] = GROUP.children;
   if (of === GROUP) return { ...of, children: [...of.children, ...unit!.children] };
@@ -85,7 +84,7 @@ function group(entry: Entry): Entry {
   return { ...entry, entries: [...entries.filter((one) => one !== nodes && one.key !== 'component'), ...units] };
 }
 
-/** The work of a group that names none: one piece for each component. Where several units may work, all do. */
+/** The default SI of an SG, with one CSI per component. In the N-way active model it is assigned to all SUs. */
 function instance({ name, line, entries = [] }: Entry): Entry {
   const first = entries.find(({ key }) => key === 'unit');
   const work = (first?.entries ?? [])

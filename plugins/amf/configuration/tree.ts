@@ -1,4 +1,4 @@
-/** A configuration that cannot be used; the message says where, and what would be right. */
+/** An invalid configuration. The message gives the location and the remedy. */
 export class AmfConfigurationError extends Error {
   override name = 'AmfConfigurationError';
 
@@ -11,11 +11,11 @@ export class AmfConfigurationError extends Error {
   }
 }
 
-/** What all formats are read into: settings with values, and things with names that have settings. */
+/** The common result of all readers: a setting with a value, or a named entity with entries. */
 export interface Entry {
   readonly key: string;
   readonly line: number;
-  /** Of a thing. */
+  /** Set for an entity. */
   readonly name?: string;
   readonly value?: Value;
   /** A string in JSON is one value; the other formats have no arrays, and separate values by spaces. */
@@ -25,7 +25,7 @@ export interface Entry {
 
 export type Value = string | number | boolean | readonly string[];
 
-/** The words of a line; openais knows no quotes. */
+/** Splits at white space; openais has no quoting. */
 export function wordsOf(text: string): string[] {
   return text.split(/\s+/).filter(Boolean);
 }

@@ -1,4 +1,4 @@
-/** A number that no limit reaches: what is not limited. */
+/** The value of a limit that is not set. */
 export const UNLIMITED = 1_000_000_000;
 
 export const MODELS = ['2n', 'nplusm', 'nway', 'nwayactive', 'noredundancy'] as const;
@@ -31,7 +31,7 @@ export const RECOVERIES = [
 ] as const;
 export type Recovery = (typeof RECOVERIES)[number];
 
-/** Everything that AMF is told to keep up. Times are in milliseconds, ranks begin with 1 for the best; 0 is none. */
+/** The whole AMF configuration. Times are in milliseconds. Rank 1 is the best, and 0 means unranked. */
 export interface ClusterConfiguration {
   readonly name: string;
   readonly startupTimeout: number;
@@ -42,7 +42,7 @@ export interface ClusterConfiguration {
 
 export interface NodeConfiguration {
   readonly name: string;
-  /** The name of the cluster node that it is. */
+  /** The name of the corresponding cluster node. */
   readonly host: string;
   readonly failoverMax: number;
   readonly failoverProbation: number;
@@ -90,12 +90,12 @@ export interface ComponentConfiguration {
   readonly capability: Capability;
   readonly maxActive: number;
   readonly maxStandby: number;
-  /** Kinds of work that it can do. */
+  /** The CS types that it supports. */
   readonly types: readonly string[];
   readonly recovery: Recovery;
   readonly disableRestart: boolean;
   readonly level: number;
-  /** A program that is the component, for as long as it runs. The other commands start and stop one. */
+  /** A foreground program that is the component. The other commands start and stop a background one. */
   readonly command: readonly string[];
   readonly instantiate: readonly string[];
   readonly terminate: readonly string[];
@@ -115,7 +115,7 @@ export interface ComponentConfiguration {
   readonly attempts: number;
   readonly delayedAttempts: number;
   readonly attemptDelay: number;
-  /** Of a proxied component: the work that its proxy has to have. */
+  /** For a proxied component: the CSI that its proxy must hold. */
   readonly proxyWork: string;
   readonly healthChecks: readonly HealthCheckConfiguration[];
 }
@@ -137,7 +137,7 @@ export interface InstanceConfiguration {
   readonly work: readonly WorkConfiguration[];
 }
 
-/** A component service instance. */
+/** A component service instance (CSI). */
 export interface WorkConfiguration {
   readonly name: string;
   readonly type: string;

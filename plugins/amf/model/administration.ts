@@ -9,20 +9,20 @@ const { UNLOCKED, LOCKED, LOCKED_INSTANTIATION, SHUTTING_DOWN } = AdminState;
 
 type Locked = Exclude<ReturnType<typeof entityOf>, Component>;
 
-/** What an operator asks for. Throws an SaError where that cannot be. */
+/** Administrative operations. Throws an SaError for one that is not possible. */
 export class Administration {
   constructor(
     private readonly cluster: Cluster,
     private readonly lifeCycle: LifeCycle,
     private readonly recovery: Recovery,
-    /** Whether nothing is under way in a group. */
+    /** Whether no operation is in progress in an SG. */
     private readonly isStable: (group: Group, isExempt?: (unit: Unit) => boolean) => boolean,
     private readonly effects: Effects,
   ) {}
 
   begin(operation: AdminOperation, name: string): void {
     const entity = entityOf(this.cluster, name);
-    // A crash loop has no quiet moment to wait for, and a lock is how an operator ends one.
+    // An SG in a crash loop is never stable, and a lock is how an operator ends the loop.
     const overtakesStarts = isLock(operation) && !this.effects.hasOlderMembers?.();
     const isUnderWay = this.groupsOf(entity).some(
       (group) => !this.isStable(group) && !(overtakesStarts && group.units.some(isStarting)),
@@ -30,7 +30,7 @@ export class Administration {
     const endsShutdown = operation === AdminOperation.LOCK || operation === AdminOperation.UNLOCK;
     const isShuttingDown = !(entity instanceof Component) && entity.state.admin === SHUTTING_DOWN;
     if (isUnderWay && !(endsShutdown && isShuttingDown) && operation !== AdminOperation.REPAIRED) {
-      throw new SaError('ERR_TRY_AGAIN', `work of ${name} is being moved; try again when that is done`);
+      throw new SaError('ERR_TRY_AGAIN', `SIs of ${name} are being reassigned; try again when that is done`);
     }
     switch (operation) {
       case AdminOperation.RESTART:
@@ -40,7 +40,7 @@ export class Administration {
         this.swap(entity);
         return;
       case AdminOperation.SG_ADJUST:
-        if (!(entity instanceof Group)) throw unfit(name, 'is no service group');
+        if (!(entity instanceof Group)) throw unfit(name, 'is not a service group');
         entity.state.adjusts = true;
         return;
       case AdminOperation.REPAIRED:
@@ -51,11 +51,10 @@ export class Administration {
     }
   }
 
-  /** Whether it has come about. */
   isDone(operation: AdminOperation, name: string): boolean {
     const entity = entityOf(this.cluster, name);
     if (!(entity instanceof Component) && entity.state.admin === SHUTTING_DOWN) return false;
-    // A locked unit keeps starting its pre-instantiable components.
+    // A locked SU keeps starting its pre-instantiable components.
     const isExempt = (unit: Unit): boolean =>
       operation === AdminOperation.LOCK && unit.assignments.length === 0 && isStarting(unit);
     if (!this.groupsOf(entity).every((group) => this.isStable(group, isExempt))) return false;
@@ -64,7 +63,7 @@ export class Administration {
     return units.every(({ components }) => components.every((component) => !component.isRunning));
   }
 
-  /** Shutdowns whose work is finished become locks. True: something has changed. */
+  /** Turns completed shutdowns into locks. Returns whether anything changed. */
   advance(): boolean {
     let changed = false;
     for (const entity of this.cluster.administered) {
@@ -107,7 +106,7 @@ export class Administration {
   }
 
   private swap(entity: ReturnType<typeof entityOf>): void {
-    if (!(entity instanceof Instance)) throw unfit(entity.name, 'is no service instance');
+    if (!(entity instanceof Instance)) throw unfit(entity.name, 'is not a service instance');
     const { group } = entity;
     const { model } = group.configuration;
     if (model === 'nwayactive' || model === 'noredundancy') throw unfit(entity.name, 'has no standby in its model');
@@ -118,14 +117,15 @@ export class Administration {
     if (model === 'nplusm') {
       const own = group.instances.filter(({ name }) => active.state.assignments[name]?.ha === HaState.ACTIVE);
       const isTogether = own.every(({ name }) => standby.state.assignments[name]?.ha === HaState.STANDBY);
-      if (!isTogether) throw unfit(entity.name, 'is stood by for in several units with the others of its unit');
+      if (!isTogether)
+        throw unfit(entity.name, 'cannot be swapped: the SIs of its active SU have different standby SUs');
       if (standby.assignments.length > own.length)
-        throw unfit(entity.name, 'has a standby that stands by for others too');
+        throw unfit(entity.name, 'cannot be swapped: its standby SU also protects other SUs');
     }
     const isFull = (unit: Unit, ha: HaState): boolean =>
       unit.assignments.filter(([, assignment]) => assignment.ha === ha).length >= unit.room(ha);
     if (model === 'nway' && (isFull(standby, HaState.ACTIVE) || isFull(active, HaState.STANDBY))) {
-      throw unfit(entity.name, 'cannot be exchanged: one of its two units has no room for the other role');
+      throw unfit(entity.name, 'cannot be swapped: one of its two SUs has no capacity for the other HA state');
     }
     group.state.swap = {
       active: standby.name,
@@ -176,7 +176,7 @@ function unfit(name: string, why: string): SaError {
   return new SaError('ERR_BAD_OPERATION', `${name} ${why}`);
 }
 
-/** The thing with this name. Throws ERR_NOT_EXIST. */
+/** Throws ERR_NOT_EXIST for an unknown name. */
 export function entityOf(
   cluster: Cluster,
   name: string,

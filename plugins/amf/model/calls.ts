@@ -13,11 +13,11 @@ interface Change {
   readonly ha: HaState | 0;
 }
 
-/** Tells components of their work, level by level, until each has what its unit was given. */
+/** Issues CSI callbacks, in dependency order, until each component has the assignments of its SU. */
 export class Calls {
   constructor(private readonly effects: Effects) {}
 
-  /** Makes the next calls of a unit. True: something has changed. */
+  /** Issues an SU's next calls. Returns whether anything changed. */
   advance(unit: Unit): boolean {
     let changed = false;
     const { duties } = unit;
@@ -37,14 +37,14 @@ export class Calls {
     return changed;
   }
 
-  /** A component has done what a call asked for. */
+  /** A component has completed a call. */
   done(component: Component, call: Call): void {
     const { state } = component;
     state.calls = state.calls.filter((one) => one !== call);
     for (const work of call.works) accept(component, work, call.ha);
   }
 
-  /** CSISet ACTIVE starts such a component and CSIRemove ends it; its proxy is told of no other state. */
+  /** CSISet ACTIVE starts such a component and CSIRemove stops it; its proxy receives no other HA state. */
   private startOrEnd(component: Component, changes: readonly Change[]): boolean {
     let changed = false;
     for (const change of changes) {
@@ -84,7 +84,7 @@ export class Calls {
   }
 }
 
-/** What a component has to be told now. */
+/** The HA state changes that are due for a component. */
 function changesOf(component: Component, duties: readonly Duty[]): Change[] {
   const { state, unit } = component;
   const changes: Change[] = [];
@@ -92,7 +92,7 @@ function changesOf(component: Component, duties: readonly Duty[]): Change[] {
     const ha = assignment.ends ? 0 : assignment.ha;
     if (isAt(component, work, ha)) continue;
     const asked = state.calls.filter(({ works }) => works.includes(work.name));
-    // Only a shutdown is cut short.
+    // Only a pending QUIESCING call may be superseded.
     if (asked.some((call) => call.ha !== QUIESCING || ha === QUIESCING)) continue;
     if (!isDue(unit, instance, assignment, work, ha)) continue;
     if (asked.length > 0) state.calls = state.calls.filter((call) => !asked.includes(call));
@@ -101,7 +101,7 @@ function changesOf(component: Component, duties: readonly Duty[]): Change[] {
   return changes;
 }
 
-/** A component has this state for a piece of work from now on; 0: none. QUIESCING ends as QUIESCED. */
+/** Records a component's HA state for a CSI; 0 removes the CSI. QUIESCING ends as QUIESCED. */
 function accept(component: Component, work: string, ha: HaState | 0): void {
   const { state } = component;
   if (state.held[work] === ACTIVE && ha !== ACTIVE) left(component, work, true);
@@ -109,7 +109,7 @@ function accept(component: Component, work: string, ha: HaState | 0): void {
   else state.held[work] = ha === QUIESCING ? QUIESCED : ha;
 }
 
-/** Components that take no callbacks work while they run. */
+/** A component without callbacks is active exactly while it runs. */
 function follow(component: Component, changes: readonly Change[]): boolean {
   const { state, isRunning } = component;
   let changed = false;
@@ -121,7 +121,7 @@ function follow(component: Component, changes: readonly Change[]): boolean {
   return changed;
 }
 
-/** What a component is told of the others. */
+/** The CSI descriptor's fields about other components. */
 function description(component: Component, { work, assignment, ha }: Change, isNew: boolean): Partial<Call> {
   const others = component.unit.group.units.flatMap(({ components }) => components).filter((one) => one !== component);
   const active = others.find(({ state }) => state.held[work.name] === ACTIVE);

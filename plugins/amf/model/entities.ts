@@ -22,7 +22,7 @@ import type {
 
 const { UNLOCKED, LOCKED_INSTANTIATION, SHUTTING_DOWN } = AdminState;
 
-/** What an operator may lock. `above`: what holds for it too. */
+/** An entity that can be locked. It also inherits the administrative state of those `above`. */
 interface Administered {
   readonly name: string;
   readonly state: AdminRecord;
@@ -35,10 +35,10 @@ function someAbove(of: Administered, holds: (admin: AdminState) => boolean): boo
 
 const unlocked = (): AdminRecord => ({ admin: UNLOCKED });
 
-/** All that AMF keeps up, with its states. Names are distinguished names: `safComp=C,safSu=U,safSg=G,safApp=A`. */
+/** The root of all AMF entities and their states. Names are distinguished names: `safComp=C,safSu=U,safSg=G,safApp=A`. */
 export class Cluster implements Administered {
   readonly state: AdminRecord & {
-    /** All nodes have come, or were waited for long enough. */
+    /** All nodes have joined, or the startup timeout has expired. */
     started?: true;
   } = unlocked();
   readonly above = [];
@@ -49,9 +49,9 @@ export class Cluster implements Administered {
   readonly applications: readonly Application[];
   readonly components = new Map<string, Component>();
   readonly instances = new Map<string, Instance>();
-  /** By the name of a piece of work. */
+  /** The SI of each CSI, by CSI name. */
   readonly works = new Map<string, Instance>();
-  /** Everything but components: what can be locked. */
+  /** The entities that can be locked: all but components. */
   readonly administered: readonly (Cluster | AmfNode | Application | Group | Unit | Instance)[];
   private readonly allGroups: readonly Group[];
   private readonly allUnits: readonly Unit[];
@@ -83,7 +83,6 @@ export class Cluster implements Administered {
     return this.allUnits;
   }
 
-  /** Everything that has a state. */
   all(): readonly (Cluster | AmfNode | Application | Group | Unit | Component | Instance)[] {
     return [...this.administered, ...this.components.values()];
   }
@@ -134,9 +133,9 @@ export class Group implements Administered {
   readonly name: string;
   state: GroupRecord = { admin: UNLOCKED };
   readonly above: readonly Administered[];
-  /** The best first. */
+  /** The SUs, best rank first. */
   readonly units: readonly Unit[];
-  /** The most important first. */
+  /** The SIs, most important first. */
   readonly instances: Instance[] = [];
 
   constructor(
@@ -151,7 +150,7 @@ export class Group implements Administered {
   }
 }
 
-/** A rank as something to sort by: none is behind all. */
+/** The sort key of a rank. Unranked entities come last. */
 function orderOf(rank: number, place: number): number {
   return (rank === 0 ? 2 ** 31 : rank) * 2 ** 20 + place;
 }
@@ -162,9 +161,9 @@ export class Unit implements Administered {
   state: UnitRecord = { admin: UNLOCKED, restarts: 0, unitRestarts: 0, assignments: {} };
   readonly above: readonly Administered[];
   readonly node: AmfNode;
-  /** By level: the first to be started first. */
+  /** In order of instantiation level. */
   readonly components: readonly Component[];
-  /** Not all of them have the same level. */
+  /** The components have different instantiation levels. */
   readonly hasLevels: boolean;
   private readonly byName: ReadonlyMap<string, Component>;
   private required: readonly Component[] | undefined;
@@ -186,12 +185,11 @@ export class Unit implements Administered {
     this.byName = new Map(components.map((component) => [component.configuration.name, component]));
   }
 
-  /** Its component of this name. */
   component(name: string): Component {
     return this.byName.get(name)!;
   }
 
-  /** What each of its components has been given, by the component's name. */
+  /** The CSI assignments, by component name. */
   get duties(): ReadonlyMap<string, readonly Duty[]> {
     const duties = new Map<string, Duty[]>();
     for (const instance of this.group.instances) {
@@ -207,7 +205,7 @@ export class Unit implements Administered {
     return duties;
   }
 
-  /** Neither it nor anything above it is locked or shutting down. */
+  /** Neither the SU nor any entity above it is locked or shutting down. */
   get isUnlocked(): boolean {
     return !this.state.leaves && !someAbove(this, (admin) => admin !== UNLOCKED);
   }
@@ -228,7 +226,7 @@ export class Unit implements Administered {
     const all = this.required.map(({ state }) => state.presence);
     const { INSTANTIATION_FAILED, TERMINATION_FAILED, RESTARTING, INSTANTIATING, TERMINATING, INSTANTIATED } = Presence;
     const worst = [TERMINATION_FAILED, INSTANTIATION_FAILED, TERMINATING, INSTANTIATING, RESTARTING];
-    // Those that only run while they have work count when they fail.
+    // Components that run only while assigned count only when they fail.
     const failed = this.components.map(({ state }) => state.presence).find((one) => one >= INSTANTIATION_FAILED);
     const found = failed ?? worst.find((one) => all.includes(one));
     if (found !== undefined) return found;
@@ -237,13 +235,16 @@ export class Unit implements Administered {
     return all.includes(INSTANTIATED) ? INSTANTIATING : Presence.UNINSTANTIATED;
   }
 
-  /** Whether a component has to be there before the unit gets work. One whose proxy gets his here comes after that. */
+  /**
+   * Whether a component must be instantiated before the SU gets assignments. One whose proxy CSI is in this SG can only start
+   * afterwards.
+   */
   private needs({ isPreInstantiable, isProxied, configuration }: Component): boolean {
     const isProxyWork = (work: Work): boolean => work.configuration.name === configuration.proxyWork;
     return isPreInstantiable && !(isProxied && this.group.instances.some(({ works }) => works.some(isProxyWork)));
   }
 
-  /** It could be given work. */
+  /** The SU is eligible for assignments. */
   get isInService(): boolean {
     const { presence } = this;
     const isThere = presence === Presence.INSTANTIATED || presence === Presence.RESTARTING;
@@ -254,14 +255,14 @@ export class Unit implements Administered {
     return Object.entries(this.state.assignments);
   }
 
-  /** Most instances that its components can have in this state. */
+  /** The maximum number of SIs in this HA state. */
   room(ha: HaState): number {
     const { maxActive, maxStandby } = this.group.configuration;
     return ha === HaState.ACTIVE ? maxActive : maxStandby;
   }
 }
 
-/** A piece of work that a unit's component has to do something about. */
+/** A CSI assigned to a component of an SU. */
 export interface Duty {
   readonly instance: Instance;
   readonly assignment: AssignmentRecord;
@@ -279,7 +280,7 @@ export class Component {
     this.name = `safComp=${configuration.name},${unit.name}`;
   }
 
-  /** It is told of its work by callbacks. */
+  /** SA-aware: it receives its CSIs through callbacks. */
   get isAware(): boolean {
     return this.configuration.category !== 'local';
   }
@@ -288,17 +289,17 @@ export class Component {
     return this.configuration.category === 'proxied';
   }
 
-  /** Whether what it is ordered comes by a callback, to itself or to its proxy. */
+  /** Whether this kind of order is delivered as a callback, to the component or its proxy. */
   isAsked(kind: Order['kind']): boolean {
     return this.isProxied || (this.isAware && kind === 'terminate');
   }
 
-  /** It runs before it has work. */
+  /** It runs before it is assigned a CSI. */
   get isPreInstantiable(): boolean {
     return this.isAware && this.configuration.capability !== 'non_preinstantiable';
   }
 
-  /** Its proxy starts it when it is given work, without an order. */
+  /** Its proxy starts it on CSI assignment, without an order. */
   get isStartedByWork(): boolean {
     return this.isProxied && !this.isPreInstantiable;
   }
@@ -310,7 +311,7 @@ export class Component {
     return presence === Presence.INSTANTIATING || presence === Presence.RESTARTING;
   }
 
-  /** It has accepted work as the active one. */
+  /** It has accepted a CSI as active. */
   get isActive(): boolean {
     return Object.values(this.state.held).includes(HaState.ACTIVE);
   }
@@ -320,7 +321,7 @@ export class Component {
   }
 }
 
-/** A workload of a group (SI). */
+/** A service instance (SI): a workload of an SG. */
 export class Instance implements Administered {
   readonly name: string;
   readonly order: number;
@@ -328,7 +329,7 @@ export class Instance implements Administered {
   readonly above: readonly Administered[];
   readonly sponsors: Instance[] = [];
   readonly works: readonly Work[];
-  /** Some of its work depends on other work. */
+  /** Some of its CSIs depend on others. */
   readonly hasLevels: boolean;
 
   constructor(
@@ -349,7 +350,7 @@ export class Instance implements Administered {
     return !this.state.leaves && this.state.admin === UNLOCKED && this.application.state.admin === UNLOCKED;
   }
 
-  /** Who has it in this state, as far as it has been decided. */
+  /** The SUs assigned this HA state, whether or not their components have confirmed it. */
   holders(ha: HaState): Unit[] {
     return this.group.units.filter(({ state }) => {
       const assignment = state.assignments[this.name];
@@ -358,14 +359,14 @@ export class Instance implements Administered {
   }
 }
 
-/** A piece of an instance for one component (CSI). */
+/** A component service instance (CSI): the part of an SI for one component. */
 export class Work {
   readonly name: string;
 
   constructor(
     readonly instance: Instance,
     readonly configuration: WorkConfiguration,
-    /** It begins after those of lower levels. */
+    /** The CSI is assigned after those of lower levels. */
     readonly level: number,
   ) {
     this.name = `safCsi=${configuration.name},${instance.name}`;

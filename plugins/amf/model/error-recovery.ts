@@ -5,9 +5,9 @@ import type { AmfNode, Cluster, Component, Unit } from './entities.js';
 import type { LifeCycle } from './life-cycle.js';
 import { isFailed } from './life-cycle.js';
 
-/** What follows an error: the recovery that was asked for, or a stronger one when that has not helped before. */
+/** Error recovery: applies the recommended recovery, and escalates when that has not helped before. */
 export class Recovery {
-  /** How many recoveries have concerned a whole node, and so all applications. */
+  /** Counts the recoveries that affected a whole node, and so all applications. */
   nodeRecoveries = 0;
 
   constructor(
@@ -16,14 +16,13 @@ export class Recovery {
     private readonly lifeCycle: LifeCycle,
   ) {}
 
-  /** A component has an error. */
   error(component: Component, recommended: Reaction, cause: string): void {
     const { state, unit, configuration } = component;
     const { node } = unit;
     if (state.presence === Presence.UNINSTANTIATED || isFailed(component) || state.operator || state.fails) return;
     if (!node.isUp) return;
     if (state.presence === Presence.TERMINATING) {
-      // It was to end anyway.
+      // The component was terminating anyway.
       if (state.order?.kind === 'terminate') this.lifeCycle.restart(component, false);
       return;
     }
@@ -55,9 +54,9 @@ export class Recovery {
     }
   }
 
-  /** The time is over in which something counted. */
+  /** Resets an error counter at the end of its probation period. */
   forget(what: string, name: string): void {
-    // A new configuration may have removed either.
+    // A new configuration may have removed the node or SU.
     const node = what === 'node' ? this.cluster.nodes.find((one) => one.name === name) : undefined;
     if (node !== undefined) node.state.failovers = 0;
     const unit = this.cluster.units().find((one) => one.name === name);
@@ -65,15 +64,15 @@ export class Recovery {
     if (unit !== undefined && what === 'unit') unit.state.unitRestarts = 0;
   }
 
-  /** Everything on a node is ended at once, and its work goes elsewhere. */
+  /** Kills all components on a node at once, and reassigns its SIs. */
   nodeFailover(node: AmfNode): void {
-    this.effects.log('error', node, `${node.name} fails over: all that runs there is ended`);
+    this.effects.log('error', node, `${node.name} fails over: all its components are terminated`);
     this.nodeRecoveries++;
     node.state.disabled = true;
     for (const { components } of node.units) for (const component of components) this.end(component);
   }
 
-  /** Nodes whose work has gone elsewhere are used again. True: something has changed. */
+  /** Re-enables nodes whose SIs have been reassigned. Returns whether anything changed. */
   repairNodes(): boolean {
     let changed = false;
     for (const node of this.cluster.nodes) {
@@ -88,7 +87,7 @@ export class Recovery {
     return changed;
   }
 
-  /** The same for a unit. */
+  /** Re-enables an SU whose SIs have been reassigned. Returns whether it did. */
   repairUnit(unit: Unit): boolean {
     const { state, group, node } = unit;
     if (!state.disabled || node.state.disabled || !node.isUp || !group.configuration.autoRepair) return false;
@@ -97,7 +96,7 @@ export class Recovery {
     return true;
   }
 
-  /** What was wrong with a unit has been dealt with. */
+  /** Clears the failure state of an SU. */
   repaired(unit: Unit): void {
     delete unit.state.disabled;
     for (const component of unit.components) {
@@ -110,7 +109,7 @@ export class Recovery {
     }
   }
 
-  /** Restarts a component, or its whole unit when that has been tried too often. */
+  /** Restarts a component, or its whole SU after too many restarts. */
   private restart(component: Component): void {
     const { unit, state } = component;
     const { configuration } = unit.group;
@@ -143,7 +142,7 @@ export class Recovery {
     this.restartUnit(unit);
   }
 
-  /** All components of a unit are ended and started again; its work stays with it. */
+  /** Restarts all components of an SU, which keeps its assignments. */
   restartUnit(unit: Unit): void {
     for (const one of unit.components) {
       const { presence } = one.state;
@@ -157,7 +156,7 @@ export class Recovery {
     }
   }
 
-  /** The work of a unit goes elsewhere; when that has happened too often on a node, all work of the node does. */
+  /** Fails an SU over, or its whole node after too many failovers there. */
   private unitFailover(component: Component): void {
     const { unit } = component;
     const { node } = unit;
@@ -194,7 +193,7 @@ export class Recovery {
   }
 }
 
-/** Its work is elsewhere, and what failed is gone. */
+/** The SU has no assignments, and its failed components are cleaned up. */
 function isEmpty({ assignments, components }: Unit): boolean {
   return assignments.length === 0 && components.every(({ state }) => state.order === undefined && !state.fails);
 }

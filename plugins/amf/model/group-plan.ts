@@ -13,19 +13,19 @@ const { ACTIVE, STANDBY, QUIESCED, QUIESCING } = HaState;
 interface Step {
   readonly unit: Unit;
   readonly instance: Instance;
-  /** Undefined: it is taken away. */
+  /** Undefined: the assignment is removed. */
   readonly ha: HaState | undefined;
 }
 
 /**
- * Moves the work of a group to where it should be, one step after the other: who works lets go, what is in the way is taken away, the
- * next one begins, then others stand by. A step begins when all have answered to the one before. So nobody begins what another
- * one may still do, whatever fails meanwhile: the next step follows from what is true then.
+ * Moves an SG's assignments towards their placement in steps: quiesce the active SU, remove obstructing assignments, activate the next
+ * SU, assign standbys. A step begins when all components have responded to the previous one, and is derived from the state at that
+ * time. So no SU becomes active while another may still be, whatever fails in between.
  */
 export class GroupPlan {
   constructor(private readonly effects: Effects) {}
 
-  /** Begins the next step if it is time. True: something has changed. */
+  /** Begins the next step if it is due. Returns whether anything changed. */
   advance(group: Group): boolean {
     if (!group.state.begun && !this.begin(group)) return false;
     if (this.dropDead(group) || this.cutShort(group)) return true;
@@ -43,7 +43,7 @@ export class GroupPlan {
     return this.settle(group, units, placement);
   }
 
-  /** Whether work would be elsewhere if all were given anew. */
+  /** Whether assigning from scratch would make other SUs active. */
   isMisplaced(group: Group): boolean {
     const units = group.units.filter((unit) => unit.isInService);
     const best = place(group, units, group.instances.filter(canBeDone), true);
@@ -52,14 +52,14 @@ export class GroupPlan {
     );
   }
 
-  /** Whether nothing is under way, and nothing is to be done. */
+  /** Whether no order, call or retry is pending. */
   isStable(group: Group, isExempt?: (unit: Unit) => boolean): boolean {
     const isQuiet = ({ state }: Unit['components'][number]): boolean =>
       state.order === undefined && state.calls.length === 0 && !state.waits;
     return group.units.every((unit) => !unit.node.isUp || isExempt?.(unit) || unit.components.every(isQuiet));
   }
 
-  /** Work is given first when all units that are there have come up, so that the best get it. */
+  /** The first assignment waits until all SUs on live nodes are instantiated, so that the best ones get it. */
   private begin(group: Group): boolean {
     const isComing = (unit: Unit): boolean =>
       unit.node.isUp &&
@@ -69,7 +69,7 @@ export class GroupPlan {
     return true;
   }
 
-  /** Where nobody is left who could let go, work is taken away without a word. */
+  /** Removes assignments without a callback when no component is left to release them. */
   private dropDead(group: Group): boolean {
     let changed = false;
     for (const unit of group.units) {
@@ -81,7 +81,7 @@ export class GroupPlan {
             work.endsWith(`,${name}`),
           ),
         );
-      // A program that takes no callbacks works from the moment it is started, before it is known to hold anything.
+      // A program without callbacks is active from its start, before the model records that it holds a CSI.
       const isStartingOn = ({ components }: AssignmentRecord): boolean =>
         !this.effects.hasOlderMembers?.() &&
         Object.values(components).some(
@@ -95,7 +95,7 @@ export class GroupPlan {
     return changed;
   }
 
-  /** A shutdown that became a lock is not waited for. */
+  /** Stops waiting for quiescing when the shutdown has been superseded by a lock or an unlock. */
   private cutShort(group: Group): boolean {
     let changed = false;
     for (const unit of group.units) {
@@ -110,7 +110,7 @@ export class GroupPlan {
     return changed;
   }
 
-  /** Takes note of what has been done. */
+  /** Records completed removals and completed quiescing. */
   private conclude(group: Group, instances: readonly Instance[]): boolean {
     let changed = false;
     for (const unit of group.units) {
@@ -139,16 +139,16 @@ export class GroupPlan {
     if (components === undefined) return false;
     assignments[instance.name] = { ha, components, rank: ha === STANDBY ? placement.rank(unit, instance) : 0 };
     const what = {
-      [ACTIVE]: 'works on',
-      [STANDBY]: 'stands by for',
-      [QUIESCED]: 'lets go of',
-      [QUIESCING]: 'finishes',
+      [ACTIVE]: 'is assigned active for',
+      [STANDBY]: 'is assigned standby for',
+      [QUIESCED]: 'is quiesced for',
+      [QUIESCING]: 'is quiescing for',
     }[ha];
     this.effects.log('notice', unit.node, `${unit.name} ${what} ${instance.name}`);
     return true;
   }
 
-  /** Who stands by moves up in the line. It is told nothing: what it does is the same. */
+  /** Updates standby ranks. No callback is sent, because the HA state stays the same. */
   private rank(group: Group, placement: Placement): void {
     for (const unit of group.units) {
       for (const instance of group.instances) {
@@ -160,7 +160,7 @@ export class GroupPlan {
     }
   }
 
-  /** All is where it should be: units that have come meanwhile are looked at. */
+  /** The placement is reached: admits the SUs that came into service in the meantime. */
   private settle(group: Group, units: readonly Unit[], placement: Placement): boolean {
     const { state } = group;
     let changed = state.swap !== undefined || state.adjusts !== undefined;
@@ -177,7 +177,7 @@ export class GroupPlan {
   }
 }
 
-/** Its work is done somewhere, and cannot be taken from there. */
+/** The SI is active on an SU whose termination failed, so it cannot be reassigned. */
 function isBlocked(group: Group, { name }: Instance): boolean {
   return group.units.some(
     (unit) =>
@@ -186,31 +186,31 @@ function isBlocked(group: Group, { name }: Instance): boolean {
   );
 }
 
-/** A component has failed over, and is not gone yet. */
+/** A component has failed over, and its cleanup is still running. */
 function isBeingCleaned(unit: Unit): boolean {
   return unit.assignments.length > 0 && unit.components.some(({ state }) => state.fails && state.order !== undefined);
 }
 
-/** Whether somebody may work on it at all. */
+/** Whether the SI may be assigned at all. */
 function canBeDone(instance: Instance): boolean {
   return instance.isUnlocked && instance.works.length > 0 && !instance.state.unsponsored;
 }
 
-/** Whether accepted work may be finished before it is taken away. */
+/** Whether the assignment may quiesce gracefully before it is removed. */
 function isEnding(unit: Unit, instance: Instance): boolean {
   return unit.isShuttingDown || instance.state.admin === AdminState.SHUTTING_DOWN;
 }
 
 type Phase = (unit: Unit, instances: readonly Instance[], placement: Placement) => Step[];
 
-/** What is done before what. */
+/** The phases of a reassignment, in order. */
 const PHASES: readonly Phase[] = [
-  // Who works lets go.
+  // Quiesce the active SU.
   (unit, instances, placement) =>
     instances
       .filter((one) => unit.state.assignments[one.name]?.ha === ACTIVE && placement.of(unit, one) !== ACTIVE)
       .map((instance) => ({ unit, instance, ha: isEnding(unit, instance) ? QUIESCING : QUIESCED })),
-  // Standbys in the way, and what nobody takes over, go.
+  // Remove obstructing standbys, and assignments that no standby takes over.
   (unit, instances, placement) =>
     instances
       .filter((instance) => {
@@ -222,24 +222,24 @@ const PHASES: readonly Phase[] = [
         return present.ha === STANDBY || !isTakenOver;
       })
       .map((instance) => ({ unit, instance, ha: undefined })),
-  // The next one begins.
+  // Activate the next SU.
   (unit, instances, placement) =>
     instances
       .filter((one) => placement.of(unit, one) === ACTIVE && unit.state.assignments[one.name]?.ha !== ACTIVE)
       .map((instance) => ({ unit, instance, ha: ACTIVE })),
-  // Who let go is rid of it.
+  // Remove the quiesced assignment.
   (unit, instances, placement) =>
     instances
       .filter((one) => unit.state.assignments[one.name] !== undefined && placement.of(unit, one) === undefined)
       .map((instance) => ({ unit, instance, ha: undefined })),
-  // Others stand by.
+  // Assign standbys.
   (unit, instances, placement) =>
     instances
       .filter((one) => placement.of(unit, one) === STANDBY && unit.state.assignments[one.name]?.ha !== STANDBY)
       .map((instance) => ({ unit, instance, ha: STANDBY })),
 ];
 
-/** By work: the component of a unit that does it, the one with the least to do. Undefined: nobody has room. */
+/** Picks the least loaded capable component for each CSI. Returns undefined if a CSI fits nowhere. */
 function componentsFor(unit: Unit, instance: Instance): Record<string, string> | undefined {
   const load = new Map<string, number>();
   for (const [, { components }] of unit.assignments) {

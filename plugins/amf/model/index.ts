@@ -13,14 +13,14 @@ import { Recovery } from './error-recovery.js';
 import type { Call, Order } from './records.js';
 import { isSettled } from './work-state.js';
 
-/** More rounds than any change takes: what goes on for ever is a mistake of this program. */
+/** More rounds than any change needs; exceeding it is a bug. */
 const MOST_ROUNDS = 10_000;
-/** These only reset a counter of errors, from which nothing follows. */
+/** These timers only reset an error counter, which triggers nothing. */
 const COUNTER_TIMERS = ['node', 'unit', 'restarts'];
 
 /**
- * What AMF keeps up, and what happens to it. It is the same on every node: it changes by ordered events alone, and after each it
- * settles: whatever has to be done next stands in the records of the components concerned, and their nodes do it.
+ * The AMF entities and their state machine. The model is the same on every node because only ordered events change it. After each
+ * event it settles: the next actions are written to the components' records, and their nodes carry them out.
  */
 export class AmfModel {
   readonly cluster: Cluster;
@@ -29,7 +29,7 @@ export class AmfModel {
   private readonly calls: Calls;
   private readonly plan: GroupPlan;
   private readonly recovery: Recovery;
-  /** The applications that events have concerned since the last `settle`. Nothing can follow in the others. */
+  /** The applications affected by events since the last `settle`. The others cannot change. */
   private touched: Set<Application> | 'all' = 'all';
 
   constructor(
@@ -50,12 +50,12 @@ export class AmfModel {
     );
   }
 
-  /** The cluster has begun to wait for its nodes. */
+  /** Starts the startup timeout. */
   start(): void {
     if (!this.cluster.state.started) this.effects.timer('start', this.cluster.configuration.startupTimeout);
   }
 
-  /** Who is there, by the names that they have; `fresh`: those that have said that nothing runs there. */
+  /** `members` maps the serving nodes' ids to their names. `fresh` selects those that have announced that they run nothing. */
   members(members: ReadonlyMap<number, string>, fresh: (member: number) => boolean): void {
     this.touched = 'all';
     const wasAlive = this.cluster.nodes.some(({ isUp }) => isUp);
@@ -70,21 +70,21 @@ export class AmfModel {
       else delete state.lingers;
       if (member === undefined) delete state.member;
       else state.member = member;
-      this.effects.log('notice', node, `${node.name} is ${member === undefined ? 'away' : 'there'}`);
+      this.effects.log('notice', node, `${node.name} is ${member === undefined ? 'down' : 'up'}`);
     }
     if (this.cluster.nodes.every(({ isUp }) => isUp)) this.cluster.state.started = true;
-    // While nobody here was quorate the others may have been, and not know yet that they are no more.
+    // While this partition was inquorate another may have been quorate, and may not have noticed its loss of quorum yet.
     const isAwake = !wasAlive && this.cluster.nodes.some(({ isUp }) => isUp);
     if (isAwake) for (const node of this.cluster.nodes) if (!node.isUp) this.linger(node);
   }
 
-  /** A unit that has nothing to do begins anew, with what it is configured to be now. */
+  /** Resets an SU without assignments, so that it starts with its current configuration. */
   renew(unit: Unit): void {
     for (const component of unit.components) this.lifeCycle.lost(component);
     unit.state = { admin: unit.state.admin, restarts: 0, unitRestarts: 0, assignments: {} };
   }
 
-  /** Nobody can say that a node has ended what it ran: others wait for as long as it may take to find out that it has to. */
+  /** A lost node may still run components: delay the takeover for as long as it may need to detect its isolation. */
   private linger(node: AmfNode): void {
     const { takeoverDelay } = this.cluster.configuration;
     if (takeoverDelay === 0) return;
@@ -92,7 +92,7 @@ export class AmfModel {
     this.effects.timer(`lingers ${node.name}`, takeoverDelay);
   }
 
-  /** What ran on a node has ended, and it begins anew. */
+  /** Resets a node whose components are gone. */
   nodeLost(node: AmfNode): void {
     const { state } = node;
     delete state.disabled;
@@ -101,7 +101,7 @@ export class AmfModel {
     for (const unit of node.units) this.renew(unit);
   }
 
-  /** An order was carried out, or not. Of one that is not awaited any more nothing follows. */
+  /** Applies the result of an order, unless the order is stale. */
   ordered(name: string, id: number, ok: boolean, cancelled = false): void {
     const component = this.cluster.components.get(name);
     const order = component?.state.order;
@@ -116,12 +116,11 @@ export class AmfModel {
     return Object.fromEntries([...this.cluster.all()].map(({ name, state }) => [name, state]));
   }
 
-  /** Goes on with the states that things of these names had elsewhere. They are kept as they are. */
+  /** Restores the states of entities by name, unchanged. */
   restore(stateOf: (name: string) => object | undefined): void {
     for (const { name, state } of this.cluster.all()) Object.assign(state, stateOf(name));
   }
 
-  /** The process of a component has told that it is there. */
   registered(component: Component, owner: string, proxy: string | undefined, namedWork = false): void {
     const { state } = component;
     this.touch(component);
@@ -131,7 +130,7 @@ export class AmfModel {
     if (state.order?.kind === 'instantiate') this.lifeCycle.done(component, state.order, true);
   }
 
-  /** The call with this invocation, and whose it is. */
+  /** The call with this invocation, and its component. */
   callOf(id: number): { readonly component: Component; readonly call: Call } | undefined {
     for (const component of this.cluster.components.values()) {
       const call = component.state.calls.find((one) => one.id === id);
@@ -141,8 +140,8 @@ export class AmfModel {
   }
 
   /**
-   * A component has answered a callback, or was late with it; QUIESCING is done with a second answer. False: nobody waits for this
-   * one.
+   * A component has responded to a callback, or has timed out. QUIESCING completes with a second response. Returns false if no such
+   * response is expected.
    */
   answered(id: number, ok: boolean, completes = false): boolean {
     const found = this.callOf(id);
@@ -164,13 +163,13 @@ export class AmfModel {
     this.touch(component);
     if (!ok) this.done(component, order, false);
     else if (order.accepted) return false;
-    // What it begins or ends itself is done when its process has come, or gone.
+    // An instantiation completes on registration, and an unproxied termination when the process exits.
     else if (order.kind === 'instantiate' || !component.isProxied) component.state.order = { ...order, accepted: true };
     else this.done(component, order, true);
     return true;
   }
 
-  /** Components are not registered any more: their processes have gone, or say so. A proxy's death is none of what it stands for. */
+  /** Unregisters the components whose handles are gone. The loss of a proxy is not an error of its proxied components. */
   unregistered(isGone: (owner: string) => boolean): void {
     for (const component of this.cluster.components.values()) {
       const { state } = component;
@@ -179,36 +178,35 @@ export class AmfModel {
       delete state.owner;
       delete state.proxy;
       if (component.isProxied) this.effects.log('notice', component.unit.node, `${component.name} has no proxy`);
-      // Who is being ended may go.
-      else if (state.order === undefined) this.error(component, 1, 'its process has gone');
+      // An exit is expected while an order is pending.
+      else if (state.order === undefined) this.error(component, 1, 'its process has exited');
     }
   }
 
-  /** A component says that it is none any more. Its process is to end; AMF starts it again if it is needed. */
+  /** A component unregisters itself. Its process must exit; AMF restarts it if it is needed. */
   unregister(component: Component): void {
     const { state } = component;
     this.touch(component);
     delete state.owner;
     delete state.proxy;
     if (component.isProxied) return;
-    if (Object.keys(state.held).length > 0) this.error(component, 3, 'it has unregistered, but had work');
+    if (Object.keys(state.held).length > 0) this.error(component, 3, 'it unregistered while it had CSIs assigned');
     else this.lifeCycle.leave(component);
   }
 
-  /** What was wrong with a component has been dealt with. */
+  /** Clears a component's error. */
   cleared(component: Component): void {
     const { unit } = component;
     this.touch(component);
     if (unit.state.disabled) this.recovery.repaired(unit);
   }
 
-  /** `life`: the one that it happened in, if that is known; an error of an earlier one counts for nothing. */
+  /** `life` is the incarnation that failed, if known. An error of an earlier incarnation is ignored. */
   error(component: Component, recommended: number, cause: string, life = component.state.life): void {
     if (life !== component.state.life) return;
     this.recover(component, RECOVERIES[recommended - 1]!, cause);
   }
 
-  /** A time that was awaited has come. */
   expired(key: string): void {
     const [what, name = ''] = [key.slice(0, key.indexOf(' ')), key.slice(key.indexOf(' ') + 1)];
     if (!COUNTER_TIMERS.includes(what) && what !== 'attempt') this.touched = 'all';
@@ -235,7 +233,7 @@ export class AmfModel {
     this.touched = 'all';
   }
 
-  /** Has everything follow from what has happened. Returns the applications in which something may have changed. */
+  /** Advances the model to a fixed point. Returns the applications that may have changed. */
   settle(): readonly Application[] {
     const { applications } = this.cluster;
     let concerned: readonly Application[] | undefined;
@@ -248,7 +246,7 @@ export class AmfModel {
       this.touched = this.advance(due);
       if (this.cluster.state.started && this.administration.advance()) this.touched = 'all';
     }
-    throw new Error('the work of AMF moves for ever');
+    throw new Error('the AMF model does not converge');
   }
 
   assignmentOf(instance: Instance): AssignmentState {
@@ -273,10 +271,10 @@ export class AmfModel {
   private failedCall(component: Component, call: Call): void {
     const { state, configuration } = component;
     state.calls = state.calls.filter((one) => one !== call);
-    // Who does not let go must not be given it again.
+    // A component that fails to quiesce must not get the CSI back.
     const mustLetGo = call.ha === HaState.QUIESCED || call.ha === HaState.QUIESCING;
     const recovery = mustLetGo ? 'component_failover' : configuration.recovery;
-    this.recover(component, recovery, `it did not do what it was told (invocation ${call.id})`);
+    this.recover(component, recovery, `a CSI callback failed or timed out (invocation ${call.id})`);
   }
 
   private done(component: Component, order: Order, ok: boolean): void {
@@ -295,7 +293,7 @@ export class AmfModel {
     if (this.touched !== 'all') this.touched.add(component.unit.group.application);
   }
 
-  /** One round. Each phase goes through all that are due before the next begins, so that ids are given as by every release. */
+  /** One round. Each phase covers all due applications before the next begins, so that every release allocates the same ids. */
   private advance(due: readonly Application[]): Set<Application> {
     const changed = new Set<Application>();
     const groups = due.flatMap((application) => application.groups);
@@ -320,7 +318,7 @@ export class AmfModel {
     return changed;
   }
 
-  /** Follows what an instance depends on. */
+  /** Tracks an SI's dependencies and their tolerance time. */
   private sponsor(instance: Instance): boolean {
     const { state, sponsors, configuration } = instance;
     const isActive = (one: Instance): boolean => one.holders(HaState.ACTIVE).some((unit) => isSettled(unit, one));
@@ -340,7 +338,7 @@ export class AmfModel {
     return true;
   }
 
-  /** Has work go back to better units when they have been well for long enough. */
+  /** Auto-adjust: moves SIs back to better SUs after the probation period. */
   private adjust(group: Group): void {
     const { state, configuration } = group;
     if (!configuration.autoAdjust || state.adjusts) return;

@@ -18,16 +18,16 @@ export function isFailed({ state }: Component): boolean {
   return state.presence === INSTANTIATION_FAILED || state.presence === TERMINATION_FAILED;
 }
 
-/** False: an operator has locked its unit, and the component is not needed to hand work over. */
+/** False if an operator has locked its SU and the component is not needed for a switchover. */
 export function mayStart({ unit, isPreInstantiable }: Component): boolean {
   return isPreInstantiable ? unit.mayBeStarted || unit.assignments.length > 0 : unit.isUnlocked;
 }
 
-/** Starts and ends components, with all the attempts and time-outs that belong to it. */
+/** Instantiates and terminates components, including retries. */
 export class LifeCycle {
   constructor(private readonly effects: Effects) {}
 
-  /** Gives the components of a unit what is to be done next. True: something has changed. */
+  /** Issues the next orders for an SU's components. Returns whether anything changed. */
   advance(unit: Unit): boolean {
     let changed = false;
     const { duties } = unit;
@@ -37,7 +37,7 @@ export class LifeCycle {
     return changed;
   }
 
-  /** Ends it by force, whatever it does; it is started again afterwards if `again`. */
+  /** Cleans a component up by force, whatever its state, and restarts it if `again`. */
   restart(component: Component, again: boolean): void {
     const { state } = component;
     this.enter(component, again ? RESTARTING : TERMINATING);
@@ -45,14 +45,14 @@ export class LifeCycle {
     this.order(component, 'cleanup');
   }
 
-  /** It ends by itself, and is waited for. */
+  /** Waits for a component that exits by itself. */
   leave(component: Component): void {
     this.enter(component, TERMINATING);
     this.order(component, 'terminate');
     component.state.order = { ...component.state.order!, accepted: true };
   }
 
-  /** An order has been carried out, or not. */
+  /** Applies the result of an order. */
   done(component: Component, order: Order, ok: boolean): void {
     const { state } = component;
     delete state.order;
@@ -76,12 +76,12 @@ export class LifeCycle {
     this.enter(component, UNINSTANTIATED);
   }
 
-  /** The pause before the next attempt is over. */
+  /** The delay before the next attempt has expired. */
   resume({ state }: Component): void {
     delete state.waits;
   }
 
-  /** Its node is gone, or was: nothing of it is left that anybody here could end. */
+  /** Resets a component whose node was lost. It is cleaned up when the node returns. */
   lost(component: Component): void {
     const { state } = component;
     delete state.order;
@@ -121,7 +121,7 @@ export class LifeCycle {
     return true;
   }
 
-  /** It is started and ended by being given work. */
+  /** For a component that its proxy starts and stops on CSI assignment. */
   private followProxy(component: Component, duties: readonly Duty[] | undefined): boolean {
     const { state } = component;
     const proxy = proxyOf(component);
@@ -129,11 +129,11 @@ export class LifeCycle {
     if (this.effects.hasOlderMembers?.()) {
       if (isThere && !component.isRunning) state.owner = proxy!.state.owner!;
     } else {
-      // It runs until its proxy has confirmed the removal of its work.
+      // The component runs until its proxy has confirmed the removal of its CSIs.
       isThere ||= component.isActive || state.calls.length > 0;
       const isOrphan = component.isRunning ? state.owner === undefined : state.proxy !== proxy?.name;
       if (isThere && isOrphan && proxy !== undefined) {
-        // Until the proxy registers it, the proxy's own handle is asked.
+        // Until the proxy registers it, callbacks go to the proxy's own handle.
         state.owner = proxy.state.owner!;
         delete state.proxy;
       }
@@ -150,7 +150,7 @@ export class LifeCycle {
     return unit.mayBeStarted && isAmongTheFirst(unit) && !unit.components.some(isFailed);
   }
 
-  /** Work has been taken from it, and components of higher levels are gone. */
+  /** Whether its CSIs have been removed, and components of higher levels have terminated. */
   private mayEnd({ unit, state, configuration, isPreInstantiable }: Component): boolean {
     if (!isPreInstantiable) return true;
     if (state.calls.length > 0 || Object.keys(state.held).length > 0) return false;
@@ -175,18 +175,18 @@ export class LifeCycle {
     if (!ok) {
       this.enter(component, TERMINATION_FAILED);
       unit.state.disabled = true;
-      const advice = `end what is left of it by hand, then: chorale amf repaired ${unit.name}`;
+      const advice = `kill its remaining processes by hand, then: chorale amf repaired ${unit.name}`;
       this.effects.log(
         'error',
         unit.node,
-        `${component.name} cannot be cleaned up: its work goes nowhere else. ${advice}`,
+        `${component.name} cannot be cleaned up: its SIs cannot fail over. ${advice}`,
       );
       if (unit.node.configuration.rebootOnTerminationFailure) unit.node.state.reboots = true;
       return;
     }
     this.gone(component);
     if (presence !== INSTANTIATING && presence !== RESTARTING) return;
-    // It is to be started: not for the first time if attempts have failed.
+    // The component is to be started; this is a retry if attempts have failed.
     state.presence = presence;
     const { attempts, delayedAttempts, attemptDelay } = configuration;
     if (state.attempts < Math.max(1, attempts)) return;
@@ -202,7 +202,7 @@ export class LifeCycle {
     if (unit.node.configuration.rebootOnInstantiationFailure) unit.node.state.reboots = true;
   }
 
-  /** Its process is no more. */
+  /** Resets a component whose process has exited. */
   private gone(component: Component): void {
     const { state } = component;
     for (const [work, ha] of Object.entries(state.held)) if (ha === HaState.ACTIVE) left(component, work, false);
@@ -232,7 +232,7 @@ export class LifeCycle {
   }
 }
 
-/** Only so many units are started as the group wants in service, the best first. */
+/** An SG starts only its preferred number of in-service SUs, best rank first. */
 function isAmongTheFirst(unit: Unit): boolean {
   const { units, configuration } = unit.group;
   if (configuration.inService >= units.length) return true;
@@ -240,7 +240,7 @@ function isAmongTheFirst(unit: Unit): boolean {
   return able.indexOf(unit) < configuration.inService;
 }
 
-/** Who does the work of its proxy now, on its own node if there is one. */
+/** The component that is active for the proxy CSI, preferably on the same node. */
 export function proxyOf({ unit, configuration }: Component): Component | undefined {
   const isProxy = ({ state }: Component): boolean =>
     state.owner !== undefined &&

@@ -3,10 +3,10 @@ import type { Group, Instance, Unit } from './entities.js';
 
 const { ACTIVE, STANDBY } = HaState;
 
-/** Who is to have which work: what a group moves towards. */
+/** The target assignments of an SG. */
 export class Placement {
   private readonly units = new Map<Unit, Map<Instance, HaState>>();
-  /** Standbys of each instance, the first to take over first. */
+  /** The standbys of each SI, in takeover order. */
   private readonly ranks = new Map<Instance, Unit[]>();
 
   give(unit: Unit, instance: Instance, ha: HaState): void {
@@ -41,8 +41,8 @@ export class Placement {
 }
 
 /**
- * Decides who has which work, from what each has: nobody loses work without a reason. `units` can work, the best first; `instances` can
- * be done, the most important first. `adjusts`: nothing counts but what is best.
+ * Computes the target assignments from the current ones, so that no SI moves without a reason. `units` are the in-service SUs, best
+ * first; `instances` are the assignable SIs, most important first. With `adjusts`, the current assignments are ignored.
  */
 export function place(
   group: Group,
@@ -56,7 +56,7 @@ export function place(
   return placement;
 }
 
-/** What the models decide on. */
+/** The input of the redundancy models. */
 class Scene {
   constructor(
     readonly group: Group,
@@ -70,16 +70,16 @@ class Scene {
     return this.group.configuration;
   }
 
-  /** The units that exchange their roles. When one of them fails meanwhile, all goes on without. */
+  /** The SUs of an SI swap. The swap is dropped if either of them fails. */
   get swap(): Group['state']['swap'] {
     const { swap } = this.group.state;
     const isThere = (name: string | undefined): boolean => this.units.some((unit) => unit.name === name);
     return isThere(swap?.active) && isThere(swap?.standby) ? swap : undefined;
   }
 
-  /** Who has this of an instance now, the first in line first. Who gives it up does not count. */
+  /** The SUs that now hold an SI in this HA state, by rank, without those being removed. */
   holders(instance: Instance, ha: HaState): Unit[] {
-    // To adjust is to begin anew.
+    // An adjustment assigns from scratch.
     if (this.adjusts) return [];
     const rankOf = ({ state }: Unit): number => state.assignments[instance.name]!.rank;
     const holders = instance.holders(ha).filter((unit) => this.units.includes(unit));
@@ -90,13 +90,13 @@ class Scene {
     return this.instances.some((instance) => this.holders(instance, ha).includes(unit));
   }
 
-  /** Whether it had no work before, and gets none. */
+  /** Whether the SU has neither current nor target assignments. */
   isFree(unit: Unit): boolean {
     return this.placement.isFree(unit) && !this.has(unit, ACTIVE) && !this.has(unit, STANDBY);
   }
 }
 
-/** One unit works, one stands by: for everything. */
+/** 2N: one active and one standby SU for all SIs. */
 function twoN(scene: Scene): void {
   const { units, instances, placement } = scene;
   const { swap } = scene;
@@ -118,7 +118,7 @@ function twoN(scene: Scene): void {
   }
 }
 
-/** How many units work and how many stand by, of those that there are. */
+/** Divides the available SUs into active and standby ones. */
 export function nPlusMUnits(
   {
     active,
@@ -138,7 +138,7 @@ export function nPlusMUnits(
   return { active, standby };
 }
 
-/** Some units work, others stand by for them. */
+/** N+M: N active SUs share M standby SUs. */
 function nPlusM(scene: Scene): void {
   const { units, instances, placement, configuration } = scene;
   const { swap } = scene;
@@ -164,7 +164,7 @@ function nPlusM(scene: Scene): void {
   standbys(scene, wanted.standby);
 }
 
-/** Instances whose unit is gone go where they are stood by for; what is left has to go elsewhere. */
+/** Fails SIs without an active SU over to their standbys. Returns the SIs that remain. */
 function takenOver(scene: Scene, waiting: readonly Instance[]): Instance[] {
   const { placement } = scene;
   let left = [...waiting];
@@ -183,7 +183,7 @@ function takenOver(scene: Scene, waiting: readonly Instance[]): Instance[] {
   }
 }
 
-/** In order, as evenly as the numbers allow. */
+/** Distributes SIs in order, as evenly as possible. */
 function spread(instances: readonly Instance[], units: readonly Unit[], placement: Placement, ha: HaState): void {
   let next = 0;
   units.forEach((unit, place) => {
@@ -210,7 +210,7 @@ function standbys(scene: Scene, most: number): void {
     if (placement.holders(instance, STANDBY).length > 0) continue;
     const [active] = placement.holders(instance, ACTIVE);
     const free = chosen.filter((unit) => placement.hasRoom(unit, STANDBY));
-    // What works in one unit is stood by for in one unit.
+    // SIs that share an active SU also share a standby SU.
     const same = free.find((unit) =>
       served.some((other) => placement.of(active!, other) === ACTIVE && placement.of(unit, other) === STANDBY),
     );
@@ -219,7 +219,7 @@ function standbys(scene: Scene, most: number): void {
   }
 }
 
-/** Each instance has a unit that works and others that stand by, in order. */
+/** N-way: each SI has one active SU and ranked standbys. */
 function nWay(scene: Scene): void {
   const { instances, placement } = scene;
   const { swap } = scene;
@@ -232,7 +232,7 @@ function nWay(scene: Scene): void {
     if (placement.holders(instance, ACTIVE).length > 0) continue;
     const standbys = scene.holders(instance, STANDBY);
     const unit = standbys.find((one) => placement.hasRoom(one, ACTIVE));
-    // All who stood by for it are full: nobody does any more, before it is given anew.
+    // If all its standbys are full, their assignments are removed before the SI is reassigned.
     const chosen = standbys.length > 0 ? unit : next(scene, instance, ACTIVE);
     if (chosen !== undefined) placement.give(chosen, instance, ACTIVE);
   }
@@ -254,7 +254,7 @@ function nWay(scene: Scene): void {
   }
 }
 
-/** Several units work on each instance, and none stands by. */
+/** N-way active: each SI has several active SUs and no standby. */
 function nWayActive(scene: Scene): void {
   const { instances, placement } = scene;
   const shares = sharesOf(scene);
@@ -272,7 +272,7 @@ function nWayActive(scene: Scene): void {
   }
 }
 
-/** How many units work on each instance: nobody has several as long as a less important one has none. */
+/** The number of active SUs per SI. No SI gets several while a less important one has none. */
 function sharesOf({ units, instances, configuration }: Scene): Map<Instance, number> {
   const rooms = units.slice(0, configuration.assigned).map((unit) => unit.room(ACTIVE));
   let room = rooms.reduce((sum, own) => sum + own, 0);
@@ -286,7 +286,7 @@ function sharesOf({ units, instances, configuration }: Scene): Map<Instance, num
   return shares;
 }
 
-/** Each instance has a unit of its own. */
+/** No redundancy: each SI has its own SU. */
 function noRedundancy(scene: Scene): void {
   const { instances, placement, units } = scene;
   for (const instance of instances) {
@@ -300,7 +300,7 @@ function noRedundancy(scene: Scene): void {
   }
 }
 
-/** Who gets an instance that more units are wanted for: those that it prefers, then one without work, then who has the least. */
+/** Picks an additional SU for an SI: a preferred one, or else the least loaded. */
 function next(scene: Scene, instance: Instance, ha: HaState): Unit | undefined {
   const { units, placement, configuration } = scene;
   const used = units.filter((unit) => !placement.isFree(unit));
@@ -316,7 +316,7 @@ function next(scene: Scene, instance: Instance, ha: HaState): Unit | undefined {
   return preferred.find(Boolean) ?? fewest(able, (unit) => placement.count(unit, ha));
 }
 
-/** The first of those with the lowest number. */
+/** The first SU with the lowest count. */
 function fewest(units: readonly Unit[], count: (unit: Unit) => number): Unit | undefined {
   return units.reduce<Unit | undefined>(
     (best, unit) => (best === undefined || count(unit) < count(best) ? unit : best),

@@ -1,72 +1,72 @@
 import type { AdminState, CsiFlags, HaState, Presence, Transition } from '../states.js';
 
-/** What the node of a component has to do for its life. It is done when it is reported, by its number. */
+/** A life-cycle action for the component's node, which reports the result by id. */
 export interface Order {
   readonly id: number;
   readonly kind: 'instantiate' | 'terminate' | 'cleanup';
-  /** Of one that is a callback: the component has said that it goes about it. */
+  /** For an order delivered as a callback: the component has acknowledged it. */
   readonly accepted?: true;
 }
 
-/** A callback about work that a component has not answered yet, or not finished. */
+/** A CSI callback that a component has not yet answered or completed. */
 export interface Call {
-  /** Its invocation. */
+  /** The invocation. */
   readonly id: number;
   readonly flags: CsiFlags;
-  /** 0: the work is taken away. */
+  /** 0: the CSIs are removed. */
   readonly ha: HaState | 0;
-  /** The work that changes. */
+  /** The affected CSIs. */
   readonly works: readonly string[];
   readonly transition?: Transition;
-  /** Of ACTIVE: who did it before. Of STANDBY: who does it. */
+  /** For ACTIVE: the previous active component. For STANDBY: the current one. */
   readonly active?: string;
   readonly rank?: number;
-  /** QUIESCING: it has said that it goes about it. */
+  /** For QUIESCING: the component has acknowledged it. */
   readonly accepted?: true;
 }
 
 export interface ComponentRecord {
   presence: Presence;
   order?: Order;
-  /** Attempts to start it that failed, one after the other. */
+  /** Consecutive failed start attempts. */
   attempts: number;
-  /** A pause before the next attempt. */
+  /** The next attempt is delayed. */
   waits?: true;
-  /** Something may be left of an earlier life. */
+  /** An earlier incarnation may have left something to clean up. */
   unclean?: true;
-  /** An operator restarts it: errors count for nothing. */
+  /** An operator is restarting it, so errors are ignored. */
   operator?: true;
-  /** It failed and is ended; what it did goes elsewhere. */
+  /** It failed and is being cleaned up; its CSIs fail over. */
   fails?: true;
-  /** The order that started it: tells one life from the next. */
+  /** The id of the order that started it, which identifies the incarnation. */
   life?: number;
   /** The library handle that registered it, and its proxy if it has one. */
   owner?: string;
   proxy?: string;
-  /** The library handle that has asked for one callback for each piece of work; it counts while it is the owner. */
+  /** The library handle that asked for one callback per CSI. It applies while that handle is the owner. */
   namedFor?: string;
-  /** By work: the state that it has accepted. */
+  /** By CSI: the accepted HA state. */
   held: Record<string, HaState>;
   calls: Call[];
 }
 
 export interface AssignmentRecord {
   ha: HaState;
-  /** It is taken away. */
+  /** The assignment is being removed. */
   ends?: true;
-  /** By work: the component that does it. */
+  /** By CSI: the assigned component. */
   components: Readonly<Record<string, string>>;
-  /** Of a standby: 1 for the first that takes over. */
+  /** For a standby: rank 1 takes over first. */
   rank: number;
 }
 
 export interface UnitRecord {
   admin: AdminState;
-  /** A failure that is not repaired. */
+  /** The SU has failed and is not repaired. */
   disabled?: true;
-  /** It has to be empty before the configuration changes. */
+  /** The SU must be drained before the configuration changes. */
   leaves?: true;
-  /** It may be given work: it was well when its group began its present step. */
+  /** The SU may get assignments: it was in service when its SG began the current step. */
   admitted?: true;
   restarts: number;
   unitRestarts: number;
@@ -75,35 +75,35 @@ export interface UnitRecord {
 
 export interface GroupRecord {
   admin: AdminState;
-  /** It has been given work since the cluster started. */
+  /** The SG has begun assigning SIs since the cluster started. */
   begun?: true;
-  /** Two units that exchange their roles: who works then, and who stands by. For one instance where not all go together. */
+  /** An SI swap: the new active and standby SUs. `instance` is set if only one SI is swapped. */
   swap?: { readonly active: string; readonly standby: string; readonly instance?: string };
-  /** Work goes back to the best units: now, or when they have been well for long enough. */
+  /** SIs move back to the best SUs: now, or after the probation period. */
   adjusts?: true;
   adjustsSoon?: true;
 }
 
 export interface InstanceRecord {
   admin: AdminState;
-  /** Nobody may have it any more before the configuration changes. */
+  /** The SI must be unassigned before the configuration changes. */
   leaves?: true;
-  /** By work: who was active last, and whether it was quiesced. */
+  /** By CSI: the last active component, and whether it was quiesced. */
   former: Record<string, { readonly component: string; readonly quiesced: boolean }>;
-  /** What it depends on is away: still borne, or for too long. */
+  /** A dependency is unassigned: within the tolerance time, or beyond it. */
   tolerates?: true;
   unsponsored?: true;
 }
 
 export interface NodeRecord {
   admin: AdminState;
-  /** The cluster node that it is now; missing: away. */
+  /** The cluster node id; missing while the node is down. */
   member?: number;
   disabled?: true;
   failovers: number;
-  /** It is to be restarted. */
+  /** The node must be rebooted. */
   reboots?: true;
-  /** It is away, and may not know yet that it has to end what it runs. */
+  /** The node is lost, and may not have detected yet that it must kill its components. */
   lingers?: true;
 }
 
@@ -111,7 +111,6 @@ export interface AdminRecord {
   admin: AdminState;
 }
 
-/** A record without this key. */
 export function without<T>(record: Readonly<Record<string, T>>, key: string): Record<string, T> {
   return Object.fromEntries(Object.entries(record).filter(([one]) => one !== key));
 }

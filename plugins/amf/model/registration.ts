@@ -3,12 +3,12 @@ import { SaError } from 'chorale/sdk/library';
 import { Presence } from '../states.js';
 import type { Cluster, Component } from './entities.js';
 
-/** A component that says that its process is there, or that a proxy speaks for it. */
+/** A request to register a component, directly or through its proxy. */
 export interface Registration {
   readonly component: string;
   /** Empty: none. */
   readonly proxy: string;
-  /** The component that the process was started as; empty: it was started by somebody else. */
+  /** The component that the process was started as; empty if AMF did not start it. */
   readonly process: string;
 }
 
@@ -20,7 +20,7 @@ export function registrable(
   hasOlderMembers: boolean,
 ): Component {
   const component = cluster.components.get(name);
-  if (component === undefined) throw new SaError('ERR_INVALID_PARAM', `AMF knows no component ${name}`);
+  if (component === undefined) throw new SaError('ERR_INVALID_PARAM', `AMF has no component ${name}`);
   const { state } = component;
   if (!component.isAware) throw new SaError('ERR_BAD_OPERATION', `${name} takes no callbacks: its category is local`);
   if (component.isProxied) checkProxy(cluster, name, proxy, owner, process === proxy && !hasOlderMembers);
@@ -28,7 +28,7 @@ export function registrable(
   else if (process !== '' && process !== name) {
     throw new SaError('ERR_BAD_OPERATION', `this process was started as ${process}, not as ${name}`);
   }
-  // It has no start to wait for, and its work may have reached the proxy's own handle already.
+  // It has no start to wait for, and its CSIs may have reached the proxy's own handle already.
   if (component.isStartedByWork && state.proxy !== proxy && !hasOlderMembers) return component;
   if (state.owner !== undefined) throw new SaError('ERR_EXIST', `${name} is registered already`);
   const hasLostProxy = component.isProxied && component.isRunning;
@@ -43,7 +43,7 @@ export function registrable(
 /** The component that this library handle has registered. Throws an SaError. */
 export function registered(cluster: Cluster, { component: name, proxy }: Registration, owner: string): Component {
   const component = cluster.components.get(name);
-  if (component === undefined) throw new SaError('ERR_INVALID_PARAM', `AMF knows no component ${name}`);
+  if (component === undefined) throw new SaError('ERR_INVALID_PARAM', `AMF has no component ${name}`);
   const { state } = component;
   if (state.owner === undefined) throw new SaError('ERR_NOT_EXIST', `${name} is not registered`);
   if (state.owner !== owner) {
@@ -54,7 +54,7 @@ export function registered(cluster: Cluster, { component: name, proxy }: Registr
   }
   const stillProxied = [...cluster.components.values()].find((one) => one.state.proxy === name);
   if (stillProxied !== undefined) {
-    throw new SaError('ERR_BAD_OPERATION', `${name} still speaks for ${stillProxied.name}: unregister that first`);
+    throw new SaError('ERR_BAD_OPERATION', `${name} is still the proxy of ${stillProxied.name}: unregister that first`);
   }
   return component;
 }

@@ -2,11 +2,11 @@ import { AdminState, AssignmentState, HaState, Presence, nameOf } from '../state
 import type { AssignmentState as Assignment } from '../states.js';
 import type { AmfNode, Application, Cluster, Group, Instance, Unit } from './entities.js';
 
-/** What operators are shown of AMF. States have the specification's names. */
+/** AMF's status for operators. States have the specification's names. */
 export interface AmfTree {
   readonly name: string;
   readonly admin: string;
-  /** Work is given: all nodes have come, or were waited for. */
+  /** SIs are being assigned: all nodes have joined, or the startup timeout has expired. */
   readonly started: boolean;
   readonly nodes: readonly ReturnType<typeof nodeTree>[];
   readonly applications: readonly ReturnType<typeof applicationTree>[];

@@ -4,7 +4,7 @@ import type { AssignmentRecord } from './records.js';
 
 const { ACTIVE, STANDBY, QUIESCED, QUIESCING } = HaState;
 
-/** Who was active for a piece of work, for the one that comes after it. */
+/** Records the last active component of a CSI, for its successor's CSI descriptor. */
 export function left(component: Component, work: string, quiesced: boolean): void {
   const instance = component.unit.group.instances.find(({ works }) => works.some(({ name }) => name === work));
   if (instance !== undefined) instance.state.former[work] = { component: component.name, quiesced };
@@ -15,7 +15,7 @@ export function isAt({ state }: Component, { name }: Work, ha: HaState | 0): boo
   return (state.held[name] ?? 0) === (ha === QUIESCING ? QUIESCED : ha);
 }
 
-/** Work begins after that which it depends on, and ends before it. */
+/** A CSI is assigned after its dependencies, and removed before them. */
 export function isDue(
   unit: Unit,
   { works, hasLevels }: Instance,
@@ -32,7 +32,7 @@ export function isDue(
   });
 }
 
-/** Whether all of a unit's components have what it was given of an instance. */
+/** Whether all components of an SU have accepted its assignment of an SI. */
 export function isSettled(unit: Unit, instance: Instance): boolean {
   const assignment = unit.state.assignments[instance.name];
   if (assignment === undefined) return true;
@@ -40,14 +40,14 @@ export function isSettled(unit: Unit, instance: Instance): boolean {
   return instance.works.every((work) => {
     const component = unit.component(assignment.components[work.name]!);
     if (isAt(component, work, ha)) return true;
-    // Who is gone has let go, and needs not be told.
+    // A terminated component has released its CSIs and needs no callback.
     const letsGo = ha === 0 || ha === QUIESCED || ha === QUIESCING || !unit.isInService;
     const { order, presence } = component.state;
     return letsGo && !component.isRunning && order === undefined && presence !== Presence.TERMINATION_FAILED;
   });
 }
 
-/** Whether a component that only runs while it works has to run now. */
+/** Whether a non-pre-instantiable component has to run now. */
 export function isNeeded({ unit, state }: Component, duties: readonly Duty[] = []): boolean {
   return duties.some(({ instance, assignment, work }) => {
     const ha = assignment.ends ? 0 : assignment.ha;

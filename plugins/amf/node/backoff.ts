@@ -12,12 +12,12 @@ export interface BackoffDependencies {
   readonly crashLoops: CrashLoops;
   hasOlderMembers(): boolean;
   report(report: Report): void;
-  /** The delay of a component's start is over: `admits` has to be asked again. */
+  /** The delay of a component's start has expired: call `admits` again. */
   due(component: Component): void;
 }
 
 interface Start {
-  /** Of its order, or of the call that starts a proxied component. */
+  /** The id of the order, or of the call that starts a proxied component. */
   readonly id: number;
   state: 'waiting' | 'admitted' | 'refused';
   timer?: Timer;
@@ -38,7 +38,7 @@ export class Backoff {
     if (start.state !== 'waiting') return start.state === 'admitted';
     if (start.timer?.running) {
       const canCancel = !component.isStartedByWork && !this.dependencies.hasOlderMembers();
-      if (canCancel && !mayStart(component)) return this.refuse(component, start, 'its unit is locked', true);
+      if (canCancel && !mayStart(component)) return this.refuse(component, start, 'its SU is locked', true);
       if (!holdsUpLock(component)) return false;
       start.timer.stop();
     }
@@ -83,7 +83,7 @@ export class Backoff {
   }
 }
 
-/** Locked work is taken from a unit only when no start is outstanding there. */
+/** A lock removes an SU's assignments only when no start is outstanding there. */
 function holdsUpLock({ unit }: Component): boolean {
   return unit.group.instances.some((instance) => {
     const assignment = unit.state.assignments[instance.name];

@@ -7,13 +7,13 @@ import { CallbackKind } from '../operations.js';
 import { CsiFlags, HaState } from '../states.js';
 import type { Backoff } from './backoff.js';
 
-/** Something that a program on this node has to answer. */
+/** A callback that a program on this node has to answer. */
 interface Question {
   readonly id: number;
   readonly owner: OwnerId;
-  /** It has said that it goes about it. */
+  /** The program has acknowledged it. */
   readonly accepted: boolean;
-  /** Milliseconds for the present answer. */
+  /** The timeout of the next response, in milliseconds. */
   readonly limit: number;
   readonly callback: () => Partial<Callback>;
 }
@@ -24,7 +24,7 @@ interface Asked {
   accepted: boolean;
 }
 
-/** Asks the programs of this node, once each, and notices who does not answer in time. */
+/** Sends each callback once to the programs on this node, and reports timeouts. */
 export class Callbacks {
   /** By component and invocation. */
   private readonly asked = new Map<string, Map<number, Asked>>();
@@ -76,7 +76,7 @@ export class Callbacks {
       known.accepted = accepted;
       return known;
     }
-    // A proxy that takes over is asked anew.
+    // A proxy that takes over gets the callback again.
     known?.timer.stop();
     const timer = this.clock.timer(() => this.late(id));
     timer.start(limit);
@@ -106,7 +106,7 @@ function callQuestion(component: Component, call: Call, owner: OwnerId): Questio
 }
 
 function workCallback(component: Component, { flags, ha, works, transition, active, rank }: Call): Partial<Callback> {
-  // What concerns all work names none.
+  // TARGET_ALL names no CSI.
   const work = flags === CsiFlags.TARGET_ALL ? '' : works[0]!;
   const instance = component.unit.group.instances.find((one) => one.works.some(({ name }) => name === work));
   return {
@@ -122,7 +122,7 @@ function workCallback(component: Component, { flags, ha, works, transition, acti
   };
 }
 
-/** Each name with each of its values. */
+/** One entry for each value of each attribute. */
 function attributesOf(instance: Instance | undefined, name: string): Callback['attributes'] {
   const work = instance?.works.find((one) => one.name === name);
   return (work?.configuration.attributes ?? []).flatMap((one) =>

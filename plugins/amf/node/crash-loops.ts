@@ -1,12 +1,12 @@
 import type { Clock } from 'chorale/sdk/engine';
 import type { Component } from '../model/entities.js';
 
-/** A component that fails sooner after its start has not really come up. */
+/** A failure within this time of the start counts as an early failure. */
 const MIN_UPTIME_MS = 10_000;
-/** The delay of a start, by the number of such failures in a row. After the last one the component is given up. */
+/** The delay of a start, by the number of consecutive early failures. After the last one the component is given up. */
 const DELAYS_MS = [0, 0, 0, 250, 500, 1000, 2000, 4000, 8000];
 export const MAX_DELAY_MS = DELAYS_MS.at(-1)!;
-/** So many failures, each this soon after the previous one, are reported as a crash loop. */
+/** This many failures, each within the interval of the previous one, are reported as a crash loop. */
 const MIN_LOOP_FAILURES = 3;
 const LOOP_INTERVAL_MS = 60_000;
 
@@ -52,7 +52,7 @@ export class CrashLoops {
     return recentFailures >= MIN_LOOP_FAILURES && this.clock.now() - failedAt < LOOP_INTERVAL_MS;
   }
 
-  /** Its next start is that of a repaired or reconfigured component. */
+  /** Called when a component is repaired or reconfigured. */
   reset({ name }: Component): void {
     this.histories.delete(name);
   }

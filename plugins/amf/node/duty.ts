@@ -14,7 +14,6 @@ import { Supervisor } from './supervisor.js';
 /** Components with an order or a call that are handled in one turn of the event loop. */
 const MAX_BUSY_PER_TURN = 100;
 
-/** What a node's duty needs of its engine. */
 export interface DutySurroundings {
   readonly nodeId: number;
   readonly clock: Clock;
@@ -22,19 +21,19 @@ export interface DutySurroundings {
   readonly quorum: QuorumView;
   readonly processes: Processes;
   readonly crashLoops: CrashLoops;
-  /** Missing: a node that is to be restarted ends what it runs, and begins anew. */
+  /** Without it, a node that must reboot kills its components and starts over instead. */
   readonly power: Power | undefined;
-  /** Of the node's configuration. */
+  /** The directory of the node's configuration. */
   readonly folder: string;
-  /** All nodes know that this one may run components. */
+  /** The cluster has recorded that this node may run components. */
   isServing(): boolean;
-  /** The services of this node have been synchronized with the others'. */
+  /** This node has completed service synchronization. */
   isMember(): boolean;
   isSynchronizing(): boolean;
   hasOlderMembers(): boolean;
   isLocal(owner: OwnerId): boolean;
   ask(owner: OwnerId, callback: Partial<Callback>): void;
-  // What all nodes are told, in order.
+  // These multicast ordered messages.
   serve(on: boolean, life: number): void;
   report(reports: Report[]): void;
   failed(report: ErrorReport): void;
@@ -42,8 +41,8 @@ export interface DutySurroundings {
 }
 
 /**
- * What a node does for the components that it has: only while it is quorate, and all know that it is there. As soon as that is over it
- * ends them, before others may start them.
+ * Runs this node's components, but only while the node is quorate and the cluster has recorded it as serving. As soon as that ends it
+ * kills them, before other nodes may start them.
  */
 export class NodeDuty {
   readonly healthChecks: HealthChecks;
@@ -101,7 +100,7 @@ export class NodeDuty {
     });
   }
 
-  /** Does what the model says, if it may. */
+  /** Carries out the model's orders and calls, if this node may run components. */
   look(cluster: Cluster, changed: readonly Application[]): void {
     const isNew = cluster !== this.cluster;
     if (isNew) this.pending.clear();

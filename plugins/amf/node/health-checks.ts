@@ -10,16 +10,15 @@ interface Check {
   readonly request: HealthCheck;
   readonly configuration: HealthCheckConfiguration;
   readonly timer: Timer;
-  /** Of the callback that is not answered. */
+  /** The invocation of the unanswered callback. */
   invocation?: number;
   /** When the last callback was made. */
   askedAt: number;
 }
 
-/** What the checks need of their surroundings. */
 export interface HealthCheckEffects {
   readonly clock: Clock;
-  /** Everybody waits for the cluster: what is late is late for that. */
+  /** Clients are blocked by synchronization, so a late response is not their fault. */
   isWaiting(): boolean;
   ask(owner: OwnerId, callback: Partial<Callback>): void;
   failed(component: string, recovery: number, cause: string): void;
@@ -34,7 +33,7 @@ export class HealthChecks {
 
   start(owner: OwnerId, request: HealthCheck, configuration: HealthCheckConfiguration): void {
     const key = keyOf(request);
-    if (this.checks.has(key)) throw new SaError('ERR_EXIST', 'this health check goes on already; stop it first');
+    if (this.checks.has(key)) throw new SaError('ERR_EXIST', 'this health check is already running; stop it first');
     const { clock } = this.effects;
     const timer = clock.timer(() => this.due(check));
     const check: Check = { owner, request, configuration, timer, askedAt: clock.now() };
@@ -46,20 +45,19 @@ export class HealthChecks {
     const check = this.checks.get(keyOf(request));
     if (check?.request.invocation !== HealthCheckInvocation.COMPONENT_INVOKED) throw unknownCheck();
     if (request.ok) check.timer.start(check.configuration.period);
-    else this.fail(check, 'it says that it is not well');
+    else this.fail(check, 'it reported a failed health check');
   }
 
   answer(invocation: number, ok: boolean): void {
     const check = [...this.checks.values()].find((one) => one.invocation === invocation);
-    // Of a check that was stopped nothing follows.
+    // A response to a stopped check is ignored.
     if (check === undefined) {
-      if (invocation > this.lastInvocation)
-        throw new SaError('ERR_INVALID_PARAM', 'nothing was asked with this number');
+      if (invocation > this.lastInvocation) throw new SaError('ERR_INVALID_PARAM', 'no callback has this invocation');
       return;
     }
     delete check.invocation;
     if (!ok) {
-      this.fail(check, 'it answers that it is not well');
+      this.fail(check, 'it failed a health check');
       return;
     }
     const { clock } = this.effects;
@@ -72,7 +70,6 @@ export class HealthChecks {
     this.remove(check);
   }
 
-  /** Those of programs that are gone end. */
   ownersGone(isGone: (owner: OwnerId) => boolean): void {
     for (const check of this.checks.values()) if (isGone(check.owner)) this.remove(check);
   }
@@ -85,7 +82,7 @@ export class HealthChecks {
       return;
     }
     if (request.invocation === HealthCheckInvocation.COMPONENT_INVOKED) {
-      this.fail(check, `it said nothing of its health for ${configuration.period} ms`);
+      this.fail(check, `it did not confirm a health check within ${configuration.period} ms`);
     } else if (check.invocation !== undefined) {
       delete check.invocation;
       this.fail(check, `it did not answer a health check within ${configuration.maxDuration} ms`);
@@ -98,7 +95,7 @@ export class HealthChecks {
     }
   }
 
-  /** It goes on: the recovery may leave the program alive. */
+  /** The check continues, because the recovery may leave the program running. */
   private fail({ request, timer, configuration }: Check, cause: string): void {
     timer.start(configuration.period);
     this.effects.failed(request.component, request.recovery, cause);
@@ -115,5 +112,5 @@ function keyOf({ component, key }: HealthCheck): string {
 }
 
 function unknownCheck(): SaError {
-  return new SaError('ERR_NOT_EXIST', 'no such health check goes on; healthcheckStart begins one');
+  return new SaError('ERR_NOT_EXIST', 'this health check is not running; call healthcheckStart first');
 }

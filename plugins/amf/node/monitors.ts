@@ -12,7 +12,7 @@ interface Watch {
   stop(): void;
 }
 
-/** Passive monitoring: the ends of processes that components name. */
+/** Passive monitoring: watches for the exit of processes that components name. */
 export class Monitors {
   private watches: Watch[] = [];
 
@@ -36,14 +36,14 @@ export class Monitors {
   stop({ component, pid, errors, qualifier }: Monitor): void {
     const isAll = qualifier === PmStopQualifier.ALL_PROCESSES;
     const own = this.watches.filter((one) => one.component === component && (isAll || one.pid === pid));
-    if (own.length === 0) throw new SaError('ERR_NOT_EXIST', 'nothing of this is monitored');
+    if (own.length === 0) throw new SaError('ERR_NOT_EXIST', 'no matching process is monitored');
     for (const one of own) {
       one.errors &= isAll ? 0 : ~errors;
       if (one.errors === 0) this.remove(one);
     }
   }
 
-  /** A life of a component is over, and what was watched for it. */
+  /** Removes a component's watches when it is cleaned up. */
   forget(component: string): void {
     for (const one of this.watches) if (one.component === component) this.remove(one);
   }
@@ -52,7 +52,7 @@ export class Monitors {
     if (pid === watch.pid) this.remove(watch);
     const { ZERO_EXIT, NON_ZERO_EXIT, ABNORMAL_END } = PmErrors;
     const known = signal !== undefined ? ABNORMAL_END : exitCode === 0 ? ZERO_EXIT : NON_ZERO_EXIT;
-    // How a process ended that the node did not start is not known: it counts as whatever was asked for.
+    // The exit status of a process that this node did not start is unknown, so it matches any requested error.
     const kind = exitCode === undefined && signal === undefined ? watch.errors : known;
     if ((watch.errors & kind) === 0) return;
     const how = signal ?? (exitCode === undefined ? '' : `exit code ${exitCode}`);

@@ -1,10 +1,10 @@
 import type { Clock, Timer } from 'chorale/sdk/engine';
 import type { Report } from '../messages.proto.js';
 
-/** When hundreds of components start, what becomes of them is told so often; a single one waits for nothing. */
+/** The batching interval, for when hundreds of components start. A single report is not delayed. */
 const PAUSE_MS = 10;
 
-/** What a node tells the others of its work: the first report at once, those that follow soon together. */
+/** Multicasts the results of orders: the first at once, those that follow closely in batches. */
 export class Reports {
   private waiting: Report[] = [];
   private readonly pause: Timer;

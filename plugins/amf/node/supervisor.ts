@@ -6,27 +6,26 @@ import type { Order } from '../model/records.js';
 import { HaState } from '../states.js';
 import type { Backoff } from './backoff.js';
 
-/** What a supervisor needs of its node. */
 export interface SupervisorEffects {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
   readonly processes: Processes;
   readonly backoff: Backoff;
-  /** Of the node's configuration. */
+  /** The directory of the node's configuration. */
   readonly folder: string;
-  /** Tells all nodes how an order went. */
+  /** Multicasts the result of an order. */
   report(component: string, order: number, ok: boolean, cause: string): void;
-  /** Tells all nodes that a component has ended, in the life that began with this order. */
+  /** Multicasts that a component has exited. `life` is the order that started it. */
   failed(component: string, life: number, cause: string): void;
-  /** Nothing of a component's life is left. */
+  /** Called when a component is cleaned up. */
   forget(component: string): void;
 }
 
-/** Carries out what is ordered for the components of its node. Each order is begun once. */
+/** Carries out the orders for this node's components, each once. */
 export class Supervisor {
   private readonly programs: ProgramSupervisor;
-  /** By component: the order that was begun last. */
+  /** By component: the last order that was started. */
   private readonly begun = new Map<string, number>();
   /** Components that were started here, and not yet terminated or cleaned up. */
   private readonly used = new Set<string>();
@@ -47,7 +46,7 @@ export class Supervisor {
     this.carryOut(component, order);
   }
 
-  /** Ends everything at once: another node may do it soon. */
+  /** Kills all components at once, because another node may take over soon. */
   stop(gone: () => void): void {
     this.begun.clear();
     this.programs.killAll(gone);
@@ -56,7 +55,7 @@ export class Supervisor {
   private carryOut(component: Component, { id, kind }: Order): void {
     const { name, isAware } = component;
     const done: ActionDone = (ok, cause = '') => {
-      // A program may end long after it was started.
+      // A program may exit long after its start order completed.
       if (component.state.order?.id !== id) return false;
       if (!ok) this.effects.log.log('warning', `${name}: ${kind} has failed: ${cause}`);
       if (ok && kind !== 'instantiate') this.used.delete(name);
@@ -76,7 +75,10 @@ export class Supervisor {
   }
 }
 
-/** Whether an order is carried out here, and not by who is asked: also when he has agreed and let go of his handle. */
+/**
+ * Whether the supervisor carries an order out instead of a callback. That includes a component that acknowledged it and closed its
+ * handle.
+ */
 function isOurs(component: Component, { kind }: Order): boolean {
   if (!component.isAsked(kind)) return true;
   if (component.state.owner !== undefined) return false;
@@ -105,7 +107,7 @@ function programOf(component: Component, folder: string): SupervisedProgram {
   };
 }
 
-/** Programs that take no callbacks read what their work is from their environment: the first value of each attribute. */
+/** Programs without callbacks get their CSI attributes as environment variables: the first value of each. */
 function variablesOf({ isAware, unit, configuration }: Component): Record<string, string> {
   if (isAware) return {};
   const works = unit.group.instances.flatMap((instance) => {

@@ -35,7 +35,7 @@ describe('AMF: another configuration while applications run', () => {
     const at = await AmfCluster.of();
     const [one, other] = [at.process('C1'), at.process('C1', 'U2')];
     const changes = { component: { cleanupTimeout: 100 }, group: { restartMax: 7 } };
-    expect(await load(at, changes)).to.deep.equal(['settings change; nothing is restarted, and no work moves']);
+    expect(await load(at, changes)).to.deep.equal(['settings change; nothing is restarted, and no SI moves']);
     await at.quiet();
     expect([at.process('C1'), at.process('C1', 'U2')]).to.deep.equal([one, other]);
   });

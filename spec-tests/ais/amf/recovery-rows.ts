@@ -144,7 +144,7 @@ function escalationRows(table: ConformanceTable): void {
   const both = 'CLEANUP c1, CLEANUP d1';
   const c1 = 'CLEANUP c1';
   const takesOver = (world: World): boolean =>
-    world.log.some((line) => line.includes('U2') && line.includes('works on'));
+    world.log.some((line) => line.includes('U2') && line.includes('is assigned active for'));
 
   table.row(['AMF-ESC-01', 'AMF-ESC-02', 'AMF-ESC-03'], 'component, unit, and then another unit', () => {
     const world = group();

@@ -88,11 +88,11 @@ amf {
   it('says where it is wrong, and what would be right', () => {
     for (const [text, expected] of [
       ['{ "applications": {\n"a": { "nodes": ["x"], "model": "3n" } } }', /^amf:2: model is "3n"; give 2n, nplusm/],
-      ['{\n"applications": }', /^amf:2: this is no JSON/],
+      ['{\n"applications": }', /^amf:2: invalid JSON/],
       ['{ "startupTimeout": -1 }', /^amf:1: startupTimeout is "-1"; give milliseconds/],
-      ['{ "startupTimeout": { "ms": 1 } }', /^amf:1: startupTimeout of cluster .* is one value/],
+      ['{ "startupTimeout": { "ms": 1 } }', /^amf:1: startupTimeout of cluster .* must be a single value/],
       ['amf {\n application {\n', /^amf:\d: .*has no end/],
-      ['', /^amf:1: nothing here is for AMF/],
+      ['', /^amf:1: no AMF configuration found/],
     ] as const) {
       expect(complaint(text), text).to.match(expected);
     }
@@ -104,7 +104,7 @@ amf {
     const of = (count: number): string =>
       JSON.stringify({ applications: { a: { nodes: ['x', 'y'], components: components(count) } } });
     expect(complaint(of(2500))).to.equal('none');
-    expect(complaint(of(2501))).to.match(/there are 5002 components on all nodes; 5000 are the most/);
+    expect(complaint(of(2501))).to.match(/there are 5002 components on all nodes; the limit is 5000/);
   });
 
   it('has a schema that names what is read, and its defaults', () => {
