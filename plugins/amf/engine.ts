@@ -72,7 +72,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.serveComponents();
     this.serveNodes();
     this.serveOperators();
-    this.serveHere();
+    this.serveLocalOperations();
   }
 
   dump(): unknown {
@@ -244,7 +244,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   /** Operations that the client's own node answers. */
-  private serveHere(): void {
+  private serveLocalOperations(): void {
     this.serveLocal(Operations.healthcheckStart, (request, { owner }) => {
       checkRecovery(request.recovery);
       const { configuration, state, isProxied, name } = this.componentOf(request.component);
@@ -438,8 +438,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     }
     const { model } = state;
     if (model === undefined) return;
-    this.groups.look(model);
-    this.duty.look(model.cluster, changed);
+    this.groups.update(model);
+    this.duty.update(model.cluster, changed);
   }
 
   private newDuty(): NodeDuty {
@@ -471,15 +471,15 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       hasOlderMembers: () => this.generation === 0,
       nextId: () => ++state.lastId,
       timer: (key, milliseconds) => this.expiries.start(key, milliseconds, ++state.lastId),
-      log: (severity, node, text) => this.say(severity, node, text),
+      log: (severity, node, text) => this.publish(severity, node, text),
       failed: (component) => this.crashLoops.failed(component),
     };
   }
 
-  private say(severity: Severity, node: AmfNode | undefined, text: string): void {
+  private publish(severity: Severity, node: AmfNode | undefined, text: string): void {
     for (const follower of this.followers) this.notify(follower, change, { severity, text });
-    const teller = node?.state.member ?? [...this.participants.keys()][0];
-    if (teller === this.nodeId) this.log.log(severity, text);
+    const loggingNode = node?.state.member ?? [...this.participants.keys()][0];
+    if (loggingNode === this.nodeId) this.log.log(severity, text);
   }
 }
 

@@ -9,7 +9,7 @@ export class ProtectionGroups {
   /** By CSI: the tracking clients, and the last notification sent. */
   private readonly followed = new Map<string, { readonly owners: Set<OwnerId>; shown: string }>();
 
-  constructor(private readonly tell: (owner: OwnerId, group: ProtectionGroup) => void) {}
+  constructor(private readonly notify: (owner: OwnerId, group: ProtectionGroup) => void) {}
 
   follow(owner: OwnerId, group: ProtectionGroup): void {
     const known = this.followed.get(group.work);
@@ -29,13 +29,13 @@ export class ProtectionGroups {
   }
 
   /** Notifies the clients of groups that have changed. */
-  look(model: AmfModel): void {
+  update(model: AmfModel): void {
     for (const [work, followed] of this.followed) {
       const group = protectionGroupOf(model, work);
       const text = JSON.stringify(group);
       if (text === followed.shown) continue;
       followed.shown = text;
-      for (const owner of followed.owners) this.tell(owner, group);
+      for (const owner of followed.owners) this.notify(owner, group);
     }
   }
 }

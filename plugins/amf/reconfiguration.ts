@@ -12,7 +12,7 @@ import type { AmfModel } from './model/index.js';
 import { HaState, Presence } from './states.js';
 
 /** Settings whose change requires a restart of the component. */
-const OF_ITS_LIFE = [
+const RESTART_SETTINGS = [
   'name',
   'category',
   'capability',
@@ -100,7 +100,7 @@ export class Reconfiguration {
       this.leaving.add(unit.name);
       return [before];
     }
-    if (hasSameLife(before, next)) return [next];
+    if (canKeepRunning(before, next)) return [next];
     if (!isIdle(unit)) return [before];
     this.renewed.add(unit.name);
     return [next];
@@ -109,7 +109,7 @@ export class Reconfiguration {
   /** Picks one SU at a time to restart, when the SG is stable. */
   private restartNext(group: Group, pairs: readonly Pair<UnitConfiguration>[]): void {
     const changed = pairs.flatMap(([before, next]) =>
-      before !== undefined && next !== undefined && !hasSameLife(before, next)
+      before !== undefined && next !== undefined && !canKeepRunning(before, next)
         ? [this.units.get(before)!].filter((unit) => !isIdle(unit))
         : [],
     );
@@ -128,9 +128,9 @@ export class Reconfiguration {
   ): InstanceConfiguration[] {
     if (before === undefined) return [next!];
     const instance = this.model.cluster.instances.get(`safSi=${before.name},safApp=${application}`)!;
-    const isSame = next !== undefined && next.group === before.group && sameText(next.work, before.work);
+    const isSame = next !== undefined && next.group === before.group && isSameJson(next.work, before.work);
     if (isSame) return [next];
-    if (hasNobody(instance)) return next === undefined ? [] : [next];
+    if (isUnassigned(instance)) return next === undefined ? [] : [next];
     this.leaving.add(instance.name);
     return [before];
   }
@@ -159,7 +159,7 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   for (const [name, unit] of after) {
     const known = units.get(name);
     if (known === undefined) lines.push(`${name} is new`);
-    else if (!hasSameLife(known, unit)) {
+    else if (!canKeepRunning(known, unit)) {
       lines.push(`${name} is restarted with its new settings, when its SG is stable`);
       ending.add(name);
     }
@@ -173,7 +173,7 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   for (const [name, instance] of later) {
     const known = instances.get(name);
     if (known === undefined) lines.push(`${name} is new`);
-    else if (!sameText(known.work, instance.work)) lines.push(`${name} is briefly unassigned, then reassigned`);
+    else if (!isSameJson(known.work, instance.work)) lines.push(`${name} is briefly unassigned, then reassigned`);
   }
   for (const name of instances.keys()) if (!later.has(name)) lines.push(`${name} ends`);
   const moving = [...model.cluster.instances.values()].filter(
@@ -181,7 +181,9 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   );
   if (moving.length > 0) lines.push(`${moving.length} instance${moving.length === 1 ? '' : 's'} will move`);
   if (lines.length > 0) return lines;
-  return [sameText(configuration, next) ? 'nothing changes' : 'settings change; nothing is restarted, and no SI moves'];
+  return [
+    isSameJson(configuration, next) ? 'nothing changes' : 'settings change; nothing is restarted, and no SI moves',
+  ];
 }
 
 /** An entity in the current and the next configuration; undefined if it is absent. */
@@ -197,23 +199,23 @@ function pairsOf<T extends { readonly name: string }>(before: readonly T[], next
 }
 
 /** Whether two values are the same as JSON, in which the order of keys counts. Parts that both share are not read. */
-export function sameText(one: unknown, other: unknown): boolean {
+export function isSameJson(one: unknown, other: unknown): boolean {
   if (one === other) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
   if (Array.isArray(one) && Array.isArray(other)) {
-    return one.length === other.length && one.every((item, at) => sameText(item, other[at]));
+    return one.length === other.length && one.every((item, at) => isSameJson(item, other[at]));
   }
   const keys = Object.keys(other);
   let at = 0;
-  for (const key in one) if (key !== keys[at++] || !sameText(one[key as never], other[key as never])) return false;
+  for (const key in one) if (key !== keys[at++] || !isSameJson(one[key as never], other[key as never])) return false;
   return at === keys.length;
 }
 
-function hasSameLife(before: UnitConfiguration, next: UnitConfiguration): boolean {
+function canKeepRunning(before: UnitConfiguration, next: UnitConfiguration): boolean {
   if (before === next) return true;
   if (before.node !== next.node || before.components.length !== next.components.length) return false;
   return before.components.every((one, at) =>
-    OF_ITS_LIFE.every((key) => sameText(one[key], next.components[at]![key])),
+    RESTART_SETTINGS.every((key) => isSameJson(one[key], next.components[at]![key])),
   );
 }
 
@@ -227,6 +229,6 @@ function isIdle({ assignments, components }: Unit): boolean {
   );
 }
 
-function hasNobody({ group, name }: Instance): boolean {
+function isUnassigned({ group, name }: Instance): boolean {
   return group.units.every(({ state }) => state.assignments[name] === undefined);
 }

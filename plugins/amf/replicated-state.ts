@@ -2,7 +2,7 @@ import type { ClusterConfiguration } from './configuration/types.js';
 import type { Proposal } from './loader.js';
 import type { Effects } from './model/effects.js';
 import { AmfModel } from './model/index.js';
-import { Reconfiguration, sameText } from './reconfiguration.js';
+import { Reconfiguration, isSameJson } from './reconfiguration.js';
 
 /** A node that may run components. */
 export interface Serving {
@@ -40,7 +40,7 @@ export class AmfState {
   reconfigure(effects: Effects): boolean {
     if (this.next === undefined || this.model === undefined) return false;
     const { configuration, leaving, renewed } = new Reconfiguration(this.model, this.next).step();
-    const isOther = !sameText(configuration, this.configuration);
+    const isOther = !isSameJson(configuration, this.configuration);
     if (isOther) {
       this.configure(configuration, effects);
       for (const unit of this.model.cluster.units()) if (renewed.has(unit.name)) this.model.renew(unit);
@@ -52,7 +52,7 @@ export class AmfState {
       if (leaving.has(name)) state.leaves = true;
       else delete state.leaves;
     }
-    if (leaving.size === 0 && sameText(configuration, this.next)) {
+    if (leaving.size === 0 && isSameJson(configuration, this.next)) {
       this.next = undefined;
       effects.log('notice', undefined, 'the new configuration is in use');
     }

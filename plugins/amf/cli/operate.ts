@@ -1,16 +1,16 @@
 import type { AdminOperation } from '../index.js';
 import type { OpenAmf } from './open.js';
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** Starts an administrative operation and waits for it to complete. Changes in the meantime are passed to `print`. */
 export async function operate(
   { amf, follow }: OpenAmf,
   operation: AdminOperation,
   name: string,
-  say: (line: string) => void,
+  print: (line: string) => void,
 ): Promise<void> {
-  await follow((_severity, text) => say(text));
+  await follow((_severity, text) => print(text));
   await amf.administer(operation, name);
-  while (!(await amf.isDone(operation, name))) await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+  while (!(await amf.isDone(operation, name))) await new Promise((resolve) => setTimeout(resolve, POLL_MS));
 }

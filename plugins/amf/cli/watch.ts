@@ -11,7 +11,7 @@ interface Change {
 
 /** Number of changes shown below the tree. */
 const LAST_CHANGES = 12;
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** Shows the tree live, or each change as a line. Ends with Ctrl-C, after the changes that were asked for, or with the daemon. */
 export async function watchAmf(
@@ -40,7 +40,7 @@ export async function watchAmf(
       const tree = await open.amf.tree();
       screen?.draw([head, '', ...treeLines(tree, io.style), '', ...changes.slice(-LAST_CHANGES).map(lineOf)]);
       await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, LOOK_MS);
+        const timer = setTimeout(resolve, POLL_MS);
         wake = () => {
           clearTimeout(timer);
           resolve();

@@ -4,9 +4,9 @@ import { AmfConfigurationError } from './tree.js';
 import type { Entry } from './tree.js';
 
 /** openais splits a longer line in two. */
-const LONGEST_LINE = 254;
+const MAX_LINE_LENGTH = 254;
 
-const THING = /^(\w+)\s*=\s*(\S+)\s*\{$/;
+const ENTITY = /^(\w+)\s*=\s*(\S+)\s*\{$/;
 const LIST = /^(\w+)\s*\{$/;
 const SETTING = /^(\w+)\s*=\s*(.*)$/;
 
@@ -30,7 +30,7 @@ export function readAmfConf(text: string, file: string): Entry[] {
     const item = raw.trim();
     const inside = open.at(-1)!;
     if (item === '' || item.startsWith('#')) return;
-    if (raw.length > LONGEST_LINE) throw bad(`a line has at most ${LONGEST_LINE} characters: shorten this one`);
+    if (raw.length > MAX_LINE_LENGTH) throw bad(`a line has at most ${MAX_LINE_LENGTH} characters: shorten this one`);
     if (item === '}') {
       if (open.length === 1) throw bad('this } closes nothing: remove it, or add the block that it belongs to');
       open.pop();
@@ -40,7 +40,7 @@ export function readAmfConf(text: string, file: string): Entry[] {
       inside.list.push(item.replace(/^saAmfCSIDependency\s*=\s*/, ''));
       return;
     }
-    const [, className, name] = THING.exec(item) ?? [];
+    const [, className, name] = ENTITY.exec(item) ?? [];
     if (className !== undefined) {
       const of = inside.classes.find(({ amf }) => amf === className);
       if (of === undefined) throw bad(unknown(className, inside));

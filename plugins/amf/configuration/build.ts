@@ -4,18 +4,18 @@ import { AmfConfigurationError, quotedWordsOf, wordsOf } from './tree.js';
 import type { Entry, Value } from './tree.js';
 import type { ClusterConfiguration } from './types.js';
 
-type Thing = Record<string, unknown>;
+type Entity = Record<string, unknown>;
 
 const NAME = /^[^\s,={}/\\]{1,100}$/;
 /** The limit of Node's timers, about 24 days. */
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 /** Settings that only the builder uses, or that are ignored: the counts in openais's own example are wrong. */
 const WITHOUT_EFFECT = new Set(['clmCluster', 'external', 'works', 'path', 'commandTimeout', 'callbackTimeout']);
 
 /** Builds the configuration from entries. With `strict`, the settings that openais requires must be present. */
 export class Builder {
   /** The SUs generated from an SG's `nodes` share their components, which are built once. */
-  private readonly components = new Map<Entry, Thing>();
+  private readonly components = new Map<Entry, Entity>();
 
   constructor(
     private readonly file: string,
@@ -23,10 +23,10 @@ export class Builder {
   ) {}
 
   cluster(name: string, line: number, entries: readonly Entry[]): ClusterConfiguration {
-    return this.thing(CLUSTER, { key: 'cluster', name, line, entries }, '') as unknown as ClusterConfiguration;
+    return this.entity(CLUSTER, { key: 'cluster', name, line, entries }, '') as unknown as ClusterConfiguration;
   }
 
-  private thing(of: EntityClass, entry: Entry, path: string): Thing {
+  private entity(of: EntityClass, entry: Entry, path: string): Entity {
     const { line, name = '' } = entry;
     if (!NAME.test(name)) {
       throw this.bad(
@@ -39,28 +39,28 @@ export class Builder {
     const entries =
       entry.entries ??
       (entry.value === undefined ? [] : [{ key: first!.key, line, value: entry.value, isJson: entry.isJson === true }]);
-    const thing: Thing = { name };
+    const entity: Entity = { name };
     const own = entries.find(({ key }) => key === 'path');
     const commandPath = own === undefined ? path : String(own.value);
     const given = new Set(entries.map(({ key }) => key));
     for (const directive of of.directives) {
       const isDefault = !given.has(directive.key) && !(this.strict && directive.required);
-      thing[directive.key] = isDefault ? directive.initial : this.setting(of, directive, entries, name, line);
+      entity[directive.key] = isDefault ? directive.initial : this.setting(of, directive, entries, name, line);
     }
     for (const child of of.children) {
-      const things = entries.filter(
+      const entities = entries.filter(
         ({ key, entries: inner, name: own }) => key === child.name && (inner ?? own) !== undefined,
       );
       const names = new Set<string | undefined>();
-      const twice = things.find((one) => names.size === names.add(one.name).size);
+      const twice = entities.find((one) => names.size === names.add(one.name).size);
       if (twice !== undefined)
         throw this.bad(twice.line, `${of.name} "${name}" has two ${child.plural} "${twice.name}"`);
-      thing[child.plural] = things.map((one) => this.components.get(one) ?? this.thing(child, one, commandPath));
+      entity[child.plural] = entities.map((one) => this.components.get(one) ?? this.entity(child, one, commandPath));
     }
     for (const { key, line: at } of entries) this.known(of, key, at);
-    if (of.name === 'component') this.commands(thing, entries, commandPath);
-    const used: Thing = {};
-    for (const key in thing) if (!WITHOUT_EFFECT.has(key)) used[key] = thing[key];
+    if (of.name === 'component') this.commands(entity, entries, commandPath);
+    const used: Entity = {};
+    for (const key in entity) if (!WITHOUT_EFFECT.has(key)) used[key] = entity[key];
     if (of.name === 'component') this.components.set(entry, used);
     return used;
   }
@@ -113,10 +113,10 @@ export class Builder {
         if (/^(false|0|no|off)$/i.test(text)) return false;
         throw this.bad(line, `${label} is "${text}"; give true or false`);
       default: {
-        const most = kind === 'milliseconds' ? LONGEST_MS : 1_000_000_000;
-        if (/^\d{1,10}$/.test(text) && Number(text) <= most) return Number(text);
+        const max = kind === 'milliseconds' ? MAX_TIMEOUT_MS : 1_000_000_000;
+        if (/^\d{1,10}$/.test(text) && Number(text) <= max) return Number(text);
         const what = kind === 'milliseconds' ? 'milliseconds' : 'a number';
-        throw this.bad(line, `${label} is "${text}"; give ${what} from 0 to ${most}`);
+        throw this.bad(line, `${label} is "${text}"; give ${what} from 0 to ${max}`);
       }
     }
   }
@@ -138,7 +138,7 @@ export class Builder {
   }
 
   /** Appends arguments to their commands, and prefixes relative commands with `path`. */
-  private commands(component: Thing, entries: readonly Entry[], path: string): void {
+  private commands(component: Entity, entries: readonly Entry[], path: string): void {
     for (const key of ['instantiate', 'terminate', 'cleanup']) {
       const rest = entries.find((entry) => entry.key === `${key}${ARGUMENTS}`);
       const words = component[key] as string[];

@@ -11,19 +11,19 @@ import { levelsOf } from './levels.js';
 import { MAX_COMPONENTS, MAX_EXPANDED_BYTES, expandedSize, tooManyComponents } from './limits.js';
 
 /** Throws a configuration error. `names` is the path of the entity, outermost first. */
-export type Complaint = (names: readonly string[], problem: string) => never;
+export type Reject = (names: readonly string[], problem: string) => never;
 
 /** Resolves references between entities, and rejects inconsistent ones. */
-export function checked(cluster: ClusterConfiguration, complain: Complaint): ClusterConfiguration {
+export function checked(cluster: ClusterConfiguration, reject: Reject): ClusterConfiguration {
   const units = cluster.applications.flatMap(({ groups }) => groups.flatMap((group) => group.units));
   const count = units.reduce((sum, { components }) => sum + components.length, 0);
-  if (count > MAX_COMPONENTS) complain([cluster.applications[0]!.name], tooManyComponents(count));
+  if (count > MAX_COMPONENTS) reject([cluster.applications[0]!.name], tooManyComponents(count));
   const size = expandedSize(cluster);
   if (size > MAX_EXPANDED_BYTES) {
     const what = `with its defaults, and each component once for each node, it has ${size} bytes`;
-    complain([cluster.name], `${what}, and the limit is ${MAX_EXPANDED_BYTES}: move long settings into files`);
+    reject([cluster.name], `${what}, and the limit is ${MAX_EXPANDED_BYTES}: move long settings into files`);
   }
-  const applications = cluster.applications.map((one) => withGroups(one, complain));
+  const applications = cluster.applications.map((one) => withGroups(one, reject));
   const given = cluster.nodes.map((node) => ({ ...node, host: node.host || node.name }));
   // If no nodes are configured, the SUs' node names define them.
   const nodes = given.length > 0 ? given : [...new Set(units.map(({ node }) => node))].filter(Boolean).map(plainNode);
@@ -33,7 +33,7 @@ export function checked(cluster: ClusterConfiguration, complain: Complaint): Clu
       for (const unit of group.units) {
         if (known.has(unit.node)) continue;
         const what = unit.node === '' ? 'it has no node' : `there is no node "${unit.node}"`;
-        complain([name, group.name, unit.name], `${what}; there are ${[...known].join(', ') || 'none'}`);
+        reject([name, group.name, unit.name], `${what}; there are ${[...known].join(', ') || 'none'}`);
       }
     }
   }
@@ -46,28 +46,28 @@ function plainNode(name: string): NodeConfiguration {
   return { ...settings, name, host: name } as unknown as NodeConfiguration;
 }
 
-function withGroups(application: ApplicationConfiguration, complain: Complaint): ApplicationConfiguration {
+function withGroups(application: ApplicationConfiguration, reject: Reject): ApplicationConfiguration {
   const { name, groups } = application;
   const indexes = new Map(groups.map((group) => [group.name, indexOf(group)]));
   const instances = application.instances.map((instance) => {
     const only = groups.length === 1 ? groups[0]!.name : '';
     const group = instance.group || only;
     if (group === '')
-      complain([name, instance.name], 'there are several groups: set "group" to the SG that protects this SI');
-    const index = indexes.get(group) ?? complain([name, instance.name], `there is no group "${group}"`);
+      reject([name, instance.name], 'there are several groups: set "group" to the SG that protects this SI');
+    const index = indexes.get(group) ?? reject([name, instance.name], `there is no group "${group}"`);
     index.instances++;
     const work = instance.work.map((one) => ({ ...one, type: one.type || one.name }));
     const full = { ...instance, group, work };
-    checkInstance([name, instance.name], full, index, complain);
+    checkInstance([name, instance.name], full, index, reject);
     return full;
   });
   checkDependencies(
     instances,
     ({ dependencies }) => dependencies.map((one) => one.name),
     (other) => `it depends on "${other}", which does not exist`,
-    (instance, problem) => complain([name, instance], problem),
+    (instance, problem) => reject([name, instance], problem),
   );
-  for (const index of indexes.values()) checkGroup(name, index, complain);
+  for (const index of indexes.values()) checkGroup(name, index, reject);
   return { name, groups, instances };
 }
 
@@ -92,19 +92,19 @@ function checkInstance(
   names: readonly string[],
   { preferred, work }: InstanceConfiguration,
   { units, commonTypes }: GroupIndex,
-  complain: Complaint,
+  reject: Reject,
 ): void {
-  for (const { name } of preferred) if (!units.has(name)) complain(names, `its group has no unit "${name}"`);
+  for (const { name } of preferred) if (!units.has(name)) reject(names, `its group has no unit "${name}"`);
   checkDependencies(
     work,
     ({ dependencies }) => dependencies,
     (other) => `there is no CSI "${other}"`,
-    (name, problem) => complain([...names, name], problem),
+    (name, problem) => reject([...names, name], problem),
   );
   for (const { name, type } of work) {
     if (commonTypes.has(type)) continue;
     for (const [unit, types] of units) {
-      if (!types.has(type)) complain([...names, name], `unit "${unit}" has no component for CSIs of type "${type}"`);
+      if (!types.has(type)) reject([...names, name], `unit "${unit}" has no component for CSIs of type "${type}"`);
     }
     commonTypes.add(type);
   }
@@ -114,41 +114,41 @@ function checkDependencies<T extends { readonly name: string }>(
   all: readonly T[],
   dependenciesOf: (one: T) => readonly string[],
   missing: (other: string) => string,
-  complain: (name: string, problem: string) => never,
+  reject: (name: string, problem: string) => never,
 ): void {
   const names = new Set(all.map(({ name }) => name));
   for (const one of all) {
-    for (const other of dependenciesOf(one)) if (!names.has(other)) complain(one.name, missing(other));
+    for (const other of dependenciesOf(one)) if (!names.has(other)) reject(one.name, missing(other));
   }
   const { cyclic } = levelsOf(all, dependenciesOf);
-  if (cyclic !== undefined) complain(cyclic, 'it depends on itself');
+  if (cyclic !== undefined) reject(cyclic, 'it depends on itself');
 }
 
-function checkGroup(application: string, { group, instances }: GroupIndex, complain: Complaint): void {
+function checkGroup(application: string, { group, instances }: GroupIndex, reject: Reject): void {
   const { name, model, active, maxActive, units } = group;
   const needed = Math.ceil(instances / Math.max(1, maxActive));
   if (model === 'nplusm' && active < needed) {
-    complain([application, name], `${instances} SIs need ${needed} active SUs, and it has ${active}`);
+    reject([application, name], `${instances} SIs need ${needed} active SUs, and it has ${active}`);
   }
-  for (const unit of units) checkComponents([application, name], group, unit, complain);
+  for (const unit of units) checkComponents([application, name], group, unit, reject);
 }
 
 function checkComponents(
   names: readonly string[],
   { model }: GroupConfiguration,
   unit: UnitConfiguration,
-  complain: Complaint,
+  reject: Reject,
 ): void {
   for (const component of unit.components) {
     const { name, category, command, instantiate, capability } = component;
     const own = [...names, unit.name, name];
     if (category !== 'proxied' && command.length + instantiate.length === 0) {
-      complain(own, 'nothing starts it: give a command, or instantiate');
+      reject(own, 'nothing starts it: give a command, or instantiate');
     }
-    if (command.length > 0 && instantiate.length > 0) complain(own, 'it has a command and instantiate: keep one');
+    if (command.length > 0 && instantiate.length > 0) reject(own, 'it has a command and instantiate: keep one');
     const isSaAware = category === 'sa_aware' || category === 'proxy';
     if (isSaAware && model === 'nway' && capability !== 'x_active_and_y_standby') {
-      complain(own, `in the model nway it needs the capability x_active_and_y_standby, not ${capability}`);
+      reject(own, `in the model nway it needs the capability x_active_and_y_standby, not ${capability}`);
     }
   }
 }

@@ -4,7 +4,7 @@ import { checked } from './check.js';
 import { readJson } from './json.js';
 import { MAX_FILE_BYTES } from './limits.js';
 import { readSections } from './sections.js';
-import { inFull } from './short-forms.js';
+import { expandShorthands } from './short-forms.js';
 import { AmfConfigurationError } from './tree.js';
 import type { Entry } from './tree.js';
 import type { ClusterConfiguration } from './types.js';
@@ -49,7 +49,7 @@ function parse(plain: string, file: string): ClusterConfiguration {
     throw new AmfConfigurationError(file, 1, what);
   }
   const name = entries.find(({ key }) => key === 'name');
-  const rest = inFull(
+  const rest = expandShorthands(
     entries.filter((entry) => entry !== name),
     file,
   );

@@ -4,7 +4,7 @@ import { readConfiguration } from './index.js';
 /** Environment variables that name the file: openais's code uses one, its manual the other. */
 const VARIABLES = ['COROSYNC_AMF_CONFIG_FILE', 'OPENAIS_AMF_CONFIG_FILE'];
 /** Searched in the directory of the node's configuration. */
-const USUAL = ['amf.json', 'amf.conf'];
+const DEFAULT_FILES = ['amf.json', 'amf.conf'];
 const SECTION = /^[ \t]*amf[ \t]*\{/m;
 
 /** Reads this node's AMF configuration, if it has one. Throws an Error that names an unreadable file. */
@@ -14,7 +14,7 @@ export function readInitial(
 ): { readonly file: string; readonly text: string } | undefined {
   const named = settings['config'] ?? VARIABLES.map((name) => files.variable(name)).find(Boolean);
   try {
-    for (const file of named === undefined ? USUAL : [named]) {
+    for (const file of named === undefined ? DEFAULT_FILES : [named]) {
       const text = files.read(file);
       if (text !== undefined) return { file, text };
     }
@@ -22,7 +22,9 @@ export function readInitial(
     const own = files.configuration === '' ? undefined : files.read(files.configuration);
     if (own !== undefined && SECTION.test(own)) return { file: files.configuration, text: own };
   } catch (error) {
-    throw new Error(`${named ?? USUAL.join(' or ')} cannot be read: ${(error as Error).message}`, { cause: error });
+    throw new Error(`${named ?? DEFAULT_FILES.join(' or ')} cannot be read: ${(error as Error).message}`, {
+      cause: error,
+    });
   }
   return undefined;
 }

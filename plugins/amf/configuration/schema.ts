@@ -20,14 +20,14 @@ function schemaOf(of: EntityClass): Schema {
   const own = of.directives.filter(({ key }) => !of.children.some(({ plural }) => plural === key));
   const properties = Object.fromEntries([
     ...own.map((directive) => [directive.key, settingSchema(directive)]),
-    ...of.children.map((child) => [child.plural, thingsSchema(child)]),
+    ...of.children.map((child) => [child.plural, entitiesSchema(child)]),
     ...shortForms(of),
   ]);
   return { type: 'object', properties, additionalProperties: false };
 }
 
 /** Entities by name. An entity that has only its first setting may be written as that value. */
-function thingsSchema(of: EntityClass): Schema {
+function entitiesSchema(of: EntityClass): Schema {
   const [first] = of.directives;
   const plain = first === undefined || of.children.length > 0 ? [] : [settingSchema(first)];
   const whole = schemaOf(of);
@@ -47,7 +47,7 @@ function shortForms(of: EntityClass): (readonly [string, Schema])[] {
   const component = group.children[0]!.children[0]!;
   const nodes = { ...LIST, description: 'a unit on each of these, instead of units' };
   const settings = of === group ? [] : group.directives.map((one) => [one.key, settingSchema(one)] as const);
-  return [...settings, ['nodes', nodes], [component.plural, thingsSchema(component)]];
+  return [...settings, ['nodes', nodes], [component.plural, entitiesSchema(component)]];
 }
 
 function settingSchema({ kind, initial, text, amf }: Directive): Schema {

@@ -11,7 +11,7 @@ const GROUP = APPLICATION.children.find(({ name }) => name === 'group')!;
  * Expands the shorthands of the plain formats. `components { a { } }` is a list of entities. An application with its own components is
  * one SG, an SG with `nodes` has an SU on each, and an application without SIs gets one for each SG.
  */
-export function inFull(entries: readonly Entry[], file: string): Entry[] {
+export function expandShorthands(entries: readonly Entry[], file: string): Entry[] {
   const short = named(entries, CLUSTER);
   // Count before copying: a small file can expand to millions.
   const count = componentsIn(short.filter(({ key }) => key === 'application'));
@@ -41,12 +41,12 @@ function named(entries: readonly Entry[], of: EntityClass): Entry[] {
   return entries.flatMap((entry) => {
     const child = of.children.find(({ name, plural }) => entry.key === plural || entry.key === name);
     if (child === undefined || (entry.entries === undefined && entry.name === undefined)) return [entry];
-    const things =
+    const entities =
       entry.name !== undefined ? [entry] : entry.entries!.map(({ key, ...rest }) => ({ ...rest, key, name: key }));
-    return things.map((thing) => ({
-      ...thing,
+    return entities.map((entity) => ({
+      ...entity,
       key: child.name,
-      ...(thing.entries && { entries: named(thing.entries, withShortForms(child)) }),
+      ...(entity.entries && { entries: named(entity.entries, withShortForms(child)) }),
     }));
   });
 }

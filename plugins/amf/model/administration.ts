@@ -40,7 +40,7 @@ export class Administration {
         this.swap(entity);
         return;
       case AdminOperation.SG_ADJUST:
-        if (!(entity instanceof Group)) throw unfit(name, 'is not a service group');
+        if (!(entity instanceof Group)) throw badOperation(name, 'is not a service group');
         entity.state.adjusts = true;
         return;
       case AdminOperation.REPAIRED:
@@ -80,25 +80,25 @@ export class Administration {
   }
 
   private lock(entity: ReturnType<typeof entityOf>, operation: AdminOperation): void {
-    if (entity instanceof Component) throw unfit(entity.name, 'is a component: lock its service unit');
+    if (entity instanceof Component) throw badOperation(entity.name, 'is a component: lock its service unit');
     const { admin } = entity.state;
     const [from, to] = TRANSITIONS[operation as keyof typeof TRANSITIONS];
     if (admin === to) return;
     if (!from.includes(admin)) {
-      throw unfit(
+      throw badOperation(
         entity.name,
         `is ${WORDS[admin]}; ${operation === AdminOperation.UNLOCK ? 'unlock its instantiation' : 'lock it'} first`,
       );
     }
     if (entity instanceof Instance && to === LOCKED_INSTANTIATION)
-      throw unfit(entity.name, 'has nothing to instantiate');
+      throw badOperation(entity.name, 'has nothing to instantiate');
     (entity as Locked).state.admin = to;
   }
 
   private restart(entity: ReturnType<typeof entityOf>): void {
     const components = entity instanceof Component ? [entity] : unitsOf(entity).flatMap((unit) => unit.components);
     const running = components.filter((one) => one.isRunning);
-    if (entity instanceof Instance || running.length === 0) throw unfit(entity.name, 'does not run');
+    if (entity instanceof Instance || running.length === 0) throw badOperation(entity.name, 'does not run');
     for (const component of running) {
       component.state.operator = true;
       this.lifeCycle.restart(component, true);
@@ -106,26 +106,27 @@ export class Administration {
   }
 
   private swap(entity: ReturnType<typeof entityOf>): void {
-    if (!(entity instanceof Instance)) throw unfit(entity.name, 'is not a service instance');
+    if (!(entity instanceof Instance)) throw badOperation(entity.name, 'is not a service instance');
     const { group } = entity;
     const { model } = group.configuration;
-    if (model === 'nwayactive' || model === 'noredundancy') throw unfit(entity.name, 'has no standby in its model');
+    if (model === 'nwayactive' || model === 'noredundancy')
+      throw badOperation(entity.name, 'has no standby in its model');
     const [active] = entity.holders(HaState.ACTIVE);
     const rankOf = (unit: Unit): number => unit.state.assignments[entity.name]!.rank;
     const [standby] = entity.holders(HaState.STANDBY).sort((a, b) => rankOf(a) - rankOf(b));
-    if (active === undefined || standby === undefined) throw unfit(entity.name, 'has no standby');
+    if (active === undefined || standby === undefined) throw badOperation(entity.name, 'has no standby');
     if (model === 'nplusm') {
       const own = group.instances.filter(({ name }) => active.state.assignments[name]?.ha === HaState.ACTIVE);
       const isTogether = own.every(({ name }) => standby.state.assignments[name]?.ha === HaState.STANDBY);
       if (!isTogether)
-        throw unfit(entity.name, 'cannot be swapped: the SIs of its active SU have different standby SUs');
+        throw badOperation(entity.name, 'cannot be swapped: the SIs of its active SU have different standby SUs');
       if (standby.assignments.length > own.length)
-        throw unfit(entity.name, 'cannot be swapped: its standby SU also protects other SUs');
+        throw badOperation(entity.name, 'cannot be swapped: its standby SU also protects other SUs');
     }
     const isFull = (unit: Unit, ha: HaState): boolean =>
       unit.assignments.filter(([, assignment]) => assignment.ha === ha).length >= unit.room(ha);
     if (model === 'nway' && (isFull(standby, HaState.ACTIVE) || isFull(active, HaState.STANDBY))) {
-      throw unfit(entity.name, 'cannot be swapped: one of its two SUs has no capacity for the other HA state');
+      throw badOperation(entity.name, 'cannot be swapped: one of its two SUs has no capacity for the other HA state');
     }
     group.state.swap = {
       active: standby.name,
@@ -137,7 +138,7 @@ export class Administration {
   private repaired(entity: ReturnType<typeof entityOf>): void {
     const units = entity instanceof Component ? [entity.unit] : unitsOf(entity);
     const isBroken = units.some(({ state }) => state.disabled) || (entity instanceof AmfNode && entity.state.disabled);
-    if (!isBroken) throw unfit(entity.name, 'is not disabled');
+    if (!isBroken) throw badOperation(entity.name, 'is not disabled');
     if (entity instanceof AmfNode) delete entity.state.disabled;
     for (const unit of units) this.recovery.repaired(unit);
   }
@@ -172,7 +173,7 @@ function isStarting({ components }: Unit): boolean {
   return components.some((component) => component.isStarting);
 }
 
-function unfit(name: string, why: string): SaError {
+function badOperation(name: string, why: string): SaError {
   return new SaError('ERR_BAD_OPERATION', `${name} ${why}`);
 }
 

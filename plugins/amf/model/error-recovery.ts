@@ -113,9 +113,9 @@ export class Recovery {
   private restart(component: Component): void {
     const { unit, state } = component;
     const { configuration } = unit.group;
-    const isLettingGo = Object.values(state.held).some((ha) => ha === HaState.QUIESCED || ha === HaState.QUIESCING);
+    const isQuiesced = Object.values(state.held).some((ha) => ha === HaState.QUIESCED || ha === HaState.QUIESCING);
     const finishes = state.calls.some(({ ha }) => ha === HaState.QUIESCED || ha === HaState.QUIESCING);
-    if (component.configuration.disableRestart || isLettingGo || finishes) {
+    if (component.configuration.disableRestart || isQuiesced || finishes) {
       this.unitFailover(component);
       return;
     }

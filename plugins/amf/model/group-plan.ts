@@ -34,7 +34,7 @@ export class GroupPlan {
     if (!instances.every((instance) => group.units.every((unit) => isSettled(unit, instance)))) return false;
     if (this.conclude(group, instances)) return true;
     const units = group.units.filter((unit) => unit.isInService && unit.state.admitted);
-    const placement = place(group, units, instances.filter(canBeDone));
+    const placement = place(group, units, instances.filter(isAssignable));
     for (const phase of PHASES) {
       const steps = group.units.flatMap((unit) => phase(unit, instances, placement));
       const possible = steps.filter((step) => this.take(step, placement));
@@ -46,7 +46,7 @@ export class GroupPlan {
   /** Whether assigning from scratch would make other SUs active. */
   isMisplaced(group: Group): boolean {
     const units = group.units.filter((unit) => unit.isInService);
-    const best = place(group, units, group.instances.filter(canBeDone), true);
+    const best = place(group, units, group.instances.filter(isAssignable), true);
     return units.some((unit) =>
       group.instances.some((one) => best.of(unit, one) === ACTIVE && unit.state.assignments[one.name]?.ha !== ACTIVE),
     );
@@ -103,7 +103,7 @@ export class GroupPlan {
         if (assignment.ha !== QUIESCING) continue;
         const instance = group.instances.find((one) => one.name === name)!;
         if (isEnding(unit, instance)) continue;
-        assignment.ha = unit.isInService && canBeDone(instance) ? ACTIVE : QUIESCED;
+        assignment.ha = unit.isInService && isAssignable(instance) ? ACTIVE : QUIESCED;
         changed = true;
       }
     }
@@ -192,7 +192,7 @@ function isBeingCleaned(unit: Unit): boolean {
 }
 
 /** Whether the SI may be assigned at all. */
-function canBeDone(instance: Instance): boolean {
+function isAssignable(instance: Instance): boolean {
   return instance.isUnlocked && instance.works.length > 0 && !instance.state.unsponsored;
 }
 

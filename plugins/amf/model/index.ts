@@ -14,7 +14,7 @@ import type { Call, Order } from './records.js';
 import { isSettled } from './work-state.js';
 
 /** More rounds than any change needs; exceeding it is a bug. */
-const MOST_ROUNDS = 10_000;
+const MAX_ROUNDS = 10_000;
 /** These timers only reset an error counter, which triggers nothing. */
 const COUNTER_TIMERS = ['node', 'unit', 'restarts'];
 
@@ -237,7 +237,7 @@ export class AmfModel {
   settle(): readonly Application[] {
     const { applications } = this.cluster;
     let concerned: readonly Application[] | undefined;
-    for (let round = 0; round < MOST_ROUNDS; round++) {
+    for (let round = 0; round < MAX_ROUNDS; round++) {
       if (this.recovery.repairNodes()) this.touched = 'all';
       const { touched } = this;
       const due = touched === 'all' ? applications : applications.filter((one) => touched.has(one));
@@ -272,8 +272,8 @@ export class AmfModel {
     const { state, configuration } = component;
     state.calls = state.calls.filter((one) => one !== call);
     // A component that fails to quiesce must not get the CSI back.
-    const mustLetGo = call.ha === HaState.QUIESCED || call.ha === HaState.QUIESCING;
-    const recovery = mustLetGo ? 'component_failover' : configuration.recovery;
+    const mustRelease = call.ha === HaState.QUIESCED || call.ha === HaState.QUIESCING;
+    const recovery = mustRelease ? 'component_failover' : configuration.recovery;
     this.recover(component, recovery, `a CSI callback failed or timed out (invocation ${call.id})`);
   }
 

@@ -115,7 +115,8 @@ export class LifeCycle {
       this.enter(component, UNINSTANTIATED);
       return true;
     }
-    if (!this.lowerAreThere(component) || (component.isProxied && proxyOf(component) === undefined)) return false;
+    if (!this.areLowerLevelsRunning(component) || (component.isProxied && proxyOf(component) === undefined))
+      return false;
     if (state.presence !== RESTARTING) this.enter(component, INSTANTIATING);
     this.order(component, 'instantiate');
     return true;
@@ -147,7 +148,7 @@ export class LifeCycle {
     const { unit } = component;
     if (!component.isPreInstantiable) return isNeeded(component, duties);
     if (unit.assignments.length > 0) return true;
-    return unit.mayBeStarted && isAmongTheFirst(unit) && !unit.components.some(isFailed);
+    return unit.mayBeStarted && isPreferredInService(unit) && !unit.components.some(isFailed);
   }
 
   /** Whether its CSIs have been removed, and components of higher levels have terminated. */
@@ -160,7 +161,7 @@ export class LifeCycle {
     return unit.components.every((other) => !isHigher(other) || !other.isPreInstantiable || isGone(other));
   }
 
-  private lowerAreThere({ unit, configuration }: Component): boolean {
+  private areLowerLevelsRunning({ unit, configuration }: Component): boolean {
     if (!unit.hasLevels) return true;
     const { duties } = unit;
     const isWanted = (other: Component): boolean => this.isWanted(other, duties.get(other.configuration.name));
@@ -233,7 +234,7 @@ export class LifeCycle {
 }
 
 /** An SG starts only its preferred number of in-service SUs, best rank first. */
-function isAmongTheFirst(unit: Unit): boolean {
+function isPreferredInService(unit: Unit): boolean {
   const { units, configuration } = unit.group;
   if (configuration.inService >= units.length) return true;
   const able = units.filter((one) => one.mayBeStarted && !one.state.disabled && !one.node.state.disabled);

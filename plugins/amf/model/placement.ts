@@ -42,7 +42,7 @@ export class Placement {
 
 /**
  * Computes the target assignments from the current ones, so that no SI moves without a reason. `units` are the in-service SUs, best
- * first; `instances` are the assignable SIs, most important first. With `adjusts`, the current assignments are ignored.
+ * first; `instances` are the assignable SIs, max important first. With `adjusts`, the current assignments are ignored.
  */
 export function place(
   group: Group,
@@ -52,12 +52,12 @@ export function place(
 ): Placement {
   const placement = new Placement();
   const place = { '2n': twoN, nplusm: nPlusM, nway: nWay, nwayactive: nWayActive, noredundancy: noRedundancy };
-  place[group.configuration.model](new Scene(group, units, instances, placement, adjusts));
+  place[group.configuration.model](new PlacementInput(group, units, instances, placement, adjusts));
   return placement;
 }
 
 /** The input of the redundancy models. */
-class Scene {
+class PlacementInput {
   constructor(
     readonly group: Group,
     readonly units: readonly Unit[],
@@ -97,20 +97,20 @@ class Scene {
 }
 
 /** 2N: one active and one standby SU for all SIs. */
-function twoN(scene: Scene): void {
-  const { units, instances, placement } = scene;
-  const { swap } = scene;
+function twoN(input: PlacementInput): void {
+  const { units, instances, placement } = input;
+  const { swap } = input;
   const active =
     units.find(({ name }) => name === swap?.active) ??
-    units.find((unit) => scene.has(unit, ACTIVE)) ??
-    units.find((unit) => scene.has(unit, STANDBY)) ??
-    units.find((unit) => scene.isFree(unit));
+    units.find((unit) => input.has(unit, ACTIVE)) ??
+    units.find((unit) => input.has(unit, STANDBY)) ??
+    units.find((unit) => input.isFree(unit));
   if (active === undefined) return;
   const others = units.filter((unit) => unit !== active);
   const standby =
     others.find(({ name }) => name === swap?.standby) ??
-    others.find((unit) => scene.has(unit, STANDBY)) ??
-    others.find((unit) => scene.isFree(unit));
+    others.find((unit) => input.has(unit, STANDBY)) ??
+    others.find((unit) => input.isFree(unit));
   for (const instance of instances.slice(0, active.room(ACTIVE))) placement.give(active, instance, ACTIVE);
   if (standby === undefined) return;
   for (const instance of instances.slice(0, Math.min(active.room(ACTIVE), standby.room(STANDBY)))) {
@@ -129,30 +129,30 @@ export function nPlusMUnits(
   units: number,
   instances: number,
 ): { readonly active: number; readonly standby: number } {
-  const leastActive = Math.ceil(instances / Math.max(1, maxActive));
-  const leastStandby = Math.ceil(instances / Math.max(1, maxStandby));
-  if (units < leastActive) return { active: units, standby: 0 };
-  if (units < leastActive + leastStandby) return { active: leastActive, standby: units - leastActive };
-  if (units < active + leastStandby) return { active: units - leastStandby, standby: leastStandby };
+  const minActive = Math.ceil(instances / Math.max(1, maxActive));
+  const minStandby = Math.ceil(instances / Math.max(1, maxStandby));
+  if (units < minActive) return { active: units, standby: 0 };
+  if (units < minActive + minStandby) return { active: minActive, standby: units - minActive };
+  if (units < active + minStandby) return { active: units - minStandby, standby: minStandby };
   if (units < active + standby) return { active, standby: units - active };
   return { active, standby };
 }
 
 /** N+M: N active SUs share M standby SUs. */
-function nPlusM(scene: Scene): void {
-  const { units, instances, placement, configuration } = scene;
-  const { swap } = scene;
+function nPlusM(input: PlacementInput): void {
+  const { units, instances, placement, configuration } = input;
+  const { swap } = input;
   const wanted = nPlusMUnits(configuration, units.length, instances.length);
   const waiting: Instance[] = [];
   for (const instance of instances) {
-    const holder = scene.holders(instance, ACTIVE)[0];
+    const holder = input.holders(instance, ACTIVE)[0];
     const active = holder?.name === swap?.standby ? units.find(({ name }) => name === swap?.active) : holder;
     if (active === undefined) waiting.push(instance);
     else placement.give(active, instance, ACTIVE);
   }
-  const orphans = takenOver(scene, waiting);
+  const orphans = takenOver(input, waiting);
   const working = (): Unit[] => units.filter((unit) => placement.count(unit, ACTIVE) > 0);
-  const fresh = units.filter((unit) => scene.isFree(unit)).slice(0, Math.max(0, wanted.active - working().length));
+  const fresh = units.filter((unit) => input.isFree(unit)).slice(0, Math.max(0, wanted.active - working().length));
   const isStart = working().length === 0;
   if (isStart) spread(orphans, fresh, placement, ACTIVE);
   for (const instance of orphans) {
@@ -161,16 +161,16 @@ function nPlusM(scene: Scene): void {
     const unit = fewest(able, (one) => placement.count(one, ACTIVE));
     if (unit !== undefined) placement.give(unit, instance, ACTIVE);
   }
-  standbys(scene, wanted.standby);
+  standbys(input, wanted.standby);
 }
 
 /** Fails SIs without an active SU over to their standbys. Returns the SIs that remain. */
-function takenOver(scene: Scene, waiting: readonly Instance[]): Instance[] {
-  const { placement } = scene;
+function takenOver(input: PlacementInput, waiting: readonly Instance[]): Instance[] {
+  const { placement } = input;
   let left = [...waiting];
   for (;;) {
     const standbyOf = (instance: Instance): Unit | undefined =>
-      scene.holders(instance, STANDBY).find((unit) => placement.count(unit, ACTIVE) === 0);
+      input.holders(instance, STANDBY).find((unit) => placement.count(unit, ACTIVE) === 0);
     const candidates = [...new Set(left.map(standbyOf))].filter((unit) => unit !== undefined);
     if (candidates.length === 0) return left;
     const own = (unit: Unit): number => left.filter((instance) => standbyOf(instance) === unit).length;
@@ -193,15 +193,15 @@ function spread(instances: readonly Instance[], units: readonly Unit[], placemen
   });
 }
 
-function standbys(scene: Scene, most: number): void {
-  const { units, instances, placement } = scene;
-  const { swap } = scene;
+function standbys(input: PlacementInput, max: number): void {
+  const { units, instances, placement } = input;
+  const { swap } = input;
   const able = units.filter((unit) => placement.count(unit, ACTIVE) === 0);
-  const had = able.filter((unit) => unit.name === swap?.standby || scene.has(unit, STANDBY));
-  const chosen = [...had, ...able.filter((unit) => !had.includes(unit))].slice(0, most);
+  const had = able.filter((unit) => unit.name === swap?.standby || input.has(unit, STANDBY));
+  const chosen = [...had, ...able.filter((unit) => !had.includes(unit))].slice(0, max);
   const served = instances.filter((instance) => placement.holders(instance, ACTIVE).length > 0);
   for (const instance of served) {
-    const [unit] = scene.holders(instance, STANDBY);
+    const [unit] = input.holders(instance, STANDBY);
     if (unit !== undefined && chosen.includes(unit) && placement.hasRoom(unit, STANDBY)) {
       placement.give(unit, instance, STANDBY);
     }
@@ -220,34 +220,34 @@ function standbys(scene: Scene, most: number): void {
 }
 
 /** N-way: each SI has one active SU and ranked standbys. */
-function nWay(scene: Scene): void {
-  const { instances, placement } = scene;
-  const { swap } = scene;
+function nWay(input: PlacementInput): void {
+  const { instances, placement } = input;
+  const { swap } = input;
   for (const instance of instances) {
-    const swapped = swap?.instance === instance.name ? scene.units.find(({ name }) => name === swap.active) : undefined;
-    const active = swapped ?? scene.holders(instance, ACTIVE)[0];
+    const swapped = swap?.instance === instance.name ? input.units.find(({ name }) => name === swap.active) : undefined;
+    const active = swapped ?? input.holders(instance, ACTIVE)[0];
     if (active !== undefined) placement.give(active, instance, ACTIVE);
   }
   for (const instance of instances) {
     if (placement.holders(instance, ACTIVE).length > 0) continue;
-    const standbys = scene.holders(instance, STANDBY);
+    const standbys = input.holders(instance, STANDBY);
     const unit = standbys.find((one) => placement.hasRoom(one, ACTIVE));
     // If all its standbys are full, their assignments are removed before the SI is reassigned.
-    const chosen = standbys.length > 0 ? unit : next(scene, instance, ACTIVE);
+    const chosen = standbys.length > 0 ? unit : next(input, instance, ACTIVE);
     if (chosen !== undefined) placement.give(chosen, instance, ACTIVE);
   }
   for (const instance of instances) {
     if (placement.holders(instance, ACTIVE).length === 0) continue;
     const able = (unit: Unit): boolean =>
       placement.of(unit, instance) === undefined && placement.hasRoom(unit, STANDBY);
-    const swapped = swap?.instance === instance.name ? scene.units.filter(({ name }) => name === swap.standby) : [];
-    const kept = [...new Set([...swapped, ...scene.holders(instance, STANDBY)])].filter(able);
+    const swapped = swap?.instance === instance.name ? input.units.filter(({ name }) => name === swap.standby) : [];
+    const kept = [...new Set([...swapped, ...input.holders(instance, STANDBY)])].filter(able);
     for (const unit of kept.slice(0, instance.configuration.standby)) placement.give(unit, instance, STANDBY);
   }
   for (const instance of instances) {
     if (placement.holders(instance, ACTIVE).length === 0) continue;
     while (placement.holders(instance, STANDBY).length < instance.configuration.standby) {
-      const unit = next(scene, instance, STANDBY);
+      const unit = next(input, instance, STANDBY);
       if (unit === undefined) break;
       placement.give(unit, instance, STANDBY);
     }
@@ -255,17 +255,17 @@ function nWay(scene: Scene): void {
 }
 
 /** N-way active: each SI has several active SUs and no standby. */
-function nWayActive(scene: Scene): void {
-  const { instances, placement } = scene;
-  const shares = sharesOf(scene);
+function nWayActive(input: PlacementInput): void {
+  const { instances, placement } = input;
+  const shares = sharesOf(input);
   for (const instance of instances) {
-    for (const unit of scene.holders(instance, ACTIVE).slice(0, shares.get(instance))) {
+    for (const unit of input.holders(instance, ACTIVE).slice(0, shares.get(instance))) {
       placement.give(unit, instance, ACTIVE);
     }
   }
   for (const instance of instances) {
     while (placement.holders(instance, ACTIVE).length < shares.get(instance)!) {
-      const unit = next(scene, instance, ACTIVE);
+      const unit = next(input, instance, ACTIVE);
       if (unit === undefined) break;
       placement.give(unit, instance, ACTIVE);
     }
@@ -273,7 +273,7 @@ function nWayActive(scene: Scene): void {
 }
 
 /** The number of active SUs per SI. No SI gets several while a less important one has none. */
-function sharesOf({ units, instances, configuration }: Scene): Map<Instance, number> {
+function sharesOf({ units, instances, configuration }: PlacementInput): Map<Instance, number> {
   const rooms = units.slice(0, configuration.assigned).map((unit) => unit.room(ACTIVE));
   let room = rooms.reduce((sum, own) => sum + own, 0);
   const shares = new Map<Instance, number>();
@@ -287,22 +287,22 @@ function sharesOf({ units, instances, configuration }: Scene): Map<Instance, num
 }
 
 /** No redundancy: each SI has its own SU. */
-function noRedundancy(scene: Scene): void {
-  const { instances, placement, units } = scene;
+function noRedundancy(input: PlacementInput): void {
+  const { instances, placement, units } = input;
   for (const instance of instances) {
-    const [active] = scene.holders(instance, ACTIVE);
+    const [active] = input.holders(instance, ACTIVE);
     if (active !== undefined) placement.give(active, instance, ACTIVE);
   }
   for (const instance of instances) {
     if (placement.holders(instance, ACTIVE).length > 0) continue;
-    const unit = units.find((one) => scene.isFree(one));
+    const unit = units.find((one) => input.isFree(one));
     if (unit !== undefined) placement.give(unit, instance, ACTIVE);
   }
 }
 
 /** Picks an additional SU for an SI: a preferred one, or else the least loaded. */
-function next(scene: Scene, instance: Instance, ha: HaState): Unit | undefined {
-  const { units, placement, configuration } = scene;
+function next(input: PlacementInput, instance: Instance, ha: HaState): Unit | undefined {
+  const { units, placement, configuration } = input;
   const used = units.filter((unit) => !placement.isFree(unit));
   const able = units.filter(
     (unit) =>

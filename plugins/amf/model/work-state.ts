@@ -41,9 +41,9 @@ export function isSettled(unit: Unit, instance: Instance): boolean {
     const component = unit.component(assignment.components[work.name]!);
     if (isAt(component, work, ha)) return true;
     // A terminated component has released its CSIs and needs no callback.
-    const letsGo = ha === 0 || ha === QUIESCED || ha === QUIESCING || !unit.isInService;
+    const releases = ha === 0 || ha === QUIESCED || ha === QUIESCING || !unit.isInService;
     const { order, presence } = component.state;
-    return letsGo && !component.isRunning && order === undefined && presence !== Presence.TERMINATION_FAILED;
+    return releases && !component.isRunning && order === undefined && presence !== Presence.TERMINATION_FAILED;
   });
 }
 

@@ -48,7 +48,7 @@ export class Backoff {
   }
 
   /** A component that was given up starts without a delay when it is repaired. */
-  look(component: Component): void {
+  update(component: Component): void {
     if (component.state.presence === Presence.INSTANTIATION_FAILED) this.dependencies.crashLoops.reset(component);
   }
 

@@ -8,7 +8,7 @@ import { CsiFlags, HaState } from '../states.js';
 import type { Backoff } from './backoff.js';
 
 /** A callback that a program on this node has to answer. */
-interface Question {
+interface PendingCallback {
   readonly id: number;
   readonly owner: OwnerId;
   /** The program has acknowledged it. */
@@ -33,12 +33,12 @@ export class Callbacks {
     private readonly clock: Clock,
     private readonly backoff: Backoff,
     private readonly isLocal: (owner: OwnerId) => boolean,
-    private readonly tell: (owner: OwnerId, callback: Partial<Callback>) => void,
+    private readonly notify: (owner: OwnerId, callback: Partial<Callback>) => void,
     private readonly late: (invocation: number) => void,
   ) {}
 
-  look(component: Component): void {
-    const questions = this.questionsFor(component);
+  update(component: Component): void {
+    const questions = this.pendingFor(component);
     const before = this.asked.get(component.name);
     if (before === undefined && questions.length === 0) return;
     const open = new Map(questions.map((question) => [question.id, this.ask(question, before?.get(question.id))]));
@@ -52,25 +52,25 @@ export class Callbacks {
     this.asked.clear();
   }
 
-  private questionsFor(component: Component): Question[] {
+  private pendingFor(component: Component): PendingCallback[] {
     const { state } = component;
     const { order } = state;
-    const questions: Question[] = [];
+    const questions: PendingCallback[] = [];
     if (order !== undefined && component.isAsked(order.kind)) {
       const owner = state.owner ?? (component.isProxied ? proxyOf(component)?.state.owner : undefined);
       const isHere = owner !== undefined && this.isLocal(owner);
       if (isHere && (order.kind !== 'instantiate' || this.backoff.admits(component, order.id)))
-        questions.push(orderQuestion(component, order, owner));
+        questions.push(pendingOrder(component, order, owner));
     }
     if (state.calls.length === 0 || state.owner === undefined || !this.isLocal(state.owner)) return questions;
     const [first] = state.calls as [Call];
     const isStart = component.isStartedByWork && first.ha === HaState.ACTIVE && !component.isActive;
     if (isStart && !this.backoff.admits(component, first.id)) return questions;
-    for (const call of state.calls) questions.push(callQuestion(component, call, state.owner));
+    for (const call of state.calls) questions.push(pendingCall(component, call, state.owner));
     return questions;
   }
 
-  private ask({ id, owner, accepted, limit, callback }: Question, known: Asked | undefined): Asked {
+  private ask({ id, owner, accepted, limit, callback }: PendingCallback, known: Asked | undefined): Asked {
     if (known?.owner === owner) {
       if (accepted !== known.accepted) known.timer.start(limit);
       known.accepted = accepted;
@@ -80,12 +80,12 @@ export class Callbacks {
     known?.timer.stop();
     const timer = this.clock.timer(() => this.late(id));
     timer.start(limit);
-    this.tell(owner, { invocation: id, ...callback() });
+    this.notify(owner, { invocation: id, ...callback() });
     return { owner, timer, accepted };
   }
 }
 
-function orderQuestion(component: Component, { id, kind, ...order }: Order, owner: OwnerId): Question {
+function pendingOrder(component: Component, { id, kind, ...order }: Order, owner: OwnerId): PendingCallback {
   const accepted = order.accepted !== undefined;
   const { name, configuration } = component;
   const { instantiateTimeout, terminateTimeout, cleanupTimeout, terminateCallbackTimeout } = configuration;
@@ -98,7 +98,7 @@ function orderQuestion(component: Component, { id, kind, ...order }: Order, owne
   return { id, owner, accepted, limit, callback: () => ({ kind: what, component: name }) };
 }
 
-function callQuestion(component: Component, call: Call, owner: OwnerId): Question {
+function pendingCall(component: Component, call: Call, owner: OwnerId): PendingCallback {
   const { setTimeout, removeTimeout, quiescingTimeout } = component.configuration;
   const accepted = call.accepted !== undefined;
   const limit = accepted ? quiescingTimeout : call.ha === 0 ? removeTimeout : setTimeout;

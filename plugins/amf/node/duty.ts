@@ -14,7 +14,7 @@ import { Supervisor } from './supervisor.js';
 /** Components with an order or a call that are handled in one turn of the event loop. */
 const MAX_BUSY_PER_TURN = 100;
 
-export interface DutySurroundings {
+export interface DutyDependencies {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
@@ -56,17 +56,17 @@ export class NodeDuty {
   private readonly pending = new Set<Component>();
   private readonly nextTurn: Timer;
 
-  constructor(private readonly surroundings: DutySurroundings) {
-    const { clock, processes } = surroundings;
+  constructor(private readonly dependencies: DutyDependencies) {
+    const { clock, processes } = dependencies;
     const failed = (component: string, recovery: number, cause: string, life?: number): void =>
-      surroundings.failed({ component, recovery, cause, ...(life !== undefined && { life }) });
+      dependencies.failed({ component, recovery, cause, ...(life !== undefined && { life }) });
     this.monitors = new Monitors(processes, failed);
-    const isWaiting = (): boolean => surroundings.isSynchronizing();
-    const ask: DutySurroundings['ask'] = (owner, callback) => surroundings.ask(owner, callback);
+    const isWaiting = (): boolean => dependencies.isSynchronizing();
+    const ask: DutyDependencies['ask'] = (owner, callback) => dependencies.ask(owner, callback);
     this.healthChecks = new HealthChecks({ clock, isWaiting, ask, failed });
-    const reports = new Reports(clock, (all) => surroundings.report(all));
+    const reports = new Reports(clock, (all) => dependencies.report(all));
     this.backoff = new Backoff({
-      ...surroundings,
+      ...dependencies,
       report: (report) => reports.add(report),
       due: ({ name }) => {
         const component = this.cluster!.components.get(name);
@@ -76,7 +76,7 @@ export class NodeDuty {
     });
     this.nextTurn = clock.timer(() => this.handlePending());
     this.supervisor = new Supervisor({
-      ...surroundings,
+      ...dependencies,
       backoff: this.backoff,
       report: (component, order, ok, cause) => reports.add({ component, order, ok, cause, cancelled: false }),
       failed: (component, life, cause) => failed(component, RecommendedRecovery.NO_RECOMMENDATION, cause, life),
@@ -85,13 +85,13 @@ export class NodeDuty {
     this.callbacks = new Callbacks(
       clock,
       this.backoff,
-      (owner) => surroundings.isLocal(owner),
+      (owner) => dependencies.isLocal(owner),
       ask,
-      (invocation) => surroundings.late(invocation),
+      (invocation) => dependencies.late(invocation),
     );
     this.gate = new QuorumGate({
-      ...surroundings,
-      announce: surroundings.serve,
+      ...dependencies,
+      announce: dependencies.serve,
       killAll: (gone) => {
         this.callbacks.clear();
         this.backoff.clear();
@@ -101,7 +101,7 @@ export class NodeDuty {
   }
 
   /** Carries out the model's orders and calls, if this node may run components. */
-  look(cluster: Cluster, changed: readonly Application[]): void {
+  update(cluster: Cluster, changed: readonly Application[]): void {
     const isNew = cluster !== this.cluster;
     if (isNew) this.pending.clear();
     this.cluster = cluster;
@@ -111,7 +111,7 @@ export class NodeDuty {
     }
     if (!this.gate.isOpen) return;
     if (!this.nextTurn.running) this.handlePending();
-    const { power, nodeId } = this.surroundings;
+    const { power, nodeId } = this.dependencies;
     if (!cluster.nodes.some(({ state }) => state.member === nodeId && state.reboots)) return;
     power?.restartMachine();
     this.gate.close(power !== undefined);
@@ -128,9 +128,9 @@ export class NodeDuty {
       const { order, calls } = component.state;
       if ((order !== undefined || calls.length > 0) && ++busy > MAX_BUSY_PER_TURN) return this.nextTurn.start(1);
       this.pending.delete(component);
-      this.backoff.look(component);
-      this.callbacks.look(component);
-      this.supervisor.look(component);
+      this.backoff.update(component);
+      this.callbacks.update(component);
+      this.supervisor.update(component);
     }
   }
 }

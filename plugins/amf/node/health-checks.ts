@@ -16,7 +16,7 @@ interface Check {
   askedAt: number;
 }
 
-export interface HealthCheckEffects {
+export interface HealthCheckDependencies {
   readonly clock: Clock;
   /** Clients are blocked by synchronization, so a late response is not their fault. */
   isWaiting(): boolean;
@@ -29,12 +29,12 @@ export class HealthChecks {
   private readonly checks = new Map<string, Check>();
   private lastInvocation = FIRST_OWN_INVOCATION;
 
-  constructor(private readonly effects: HealthCheckEffects) {}
+  constructor(private readonly dependencies: HealthCheckDependencies) {}
 
   start(owner: OwnerId, request: HealthCheck, configuration: HealthCheckConfiguration): void {
     const key = keyOf(request);
     if (this.checks.has(key)) throw new SaError('ERR_EXIST', 'this health check is already running; stop it first');
-    const { clock } = this.effects;
+    const { clock } = this.dependencies;
     const timer = clock.timer(() => this.due(check));
     const check: Check = { owner, request, configuration, timer, askedAt: clock.now() };
     this.checks.set(key, check);
@@ -60,7 +60,7 @@ export class HealthChecks {
       this.fail(check, 'it failed a health check');
       return;
     }
-    const { clock } = this.effects;
+    const { clock } = this.dependencies;
     check.timer.start(Math.max(0, check.askedAt + check.configuration.period - clock.now()));
   }
 
@@ -75,9 +75,9 @@ export class HealthChecks {
   }
 
   private due(check: Check): void {
-    const { clock } = this.effects;
+    const { clock } = this.dependencies;
     const { request, configuration, timer } = check;
-    if (this.effects.isWaiting()) {
+    if (this.dependencies.isWaiting()) {
       timer.start(configuration.period);
       return;
     }
@@ -91,14 +91,19 @@ export class HealthChecks {
       check.invocation = ++this.lastInvocation;
       check.askedAt = clock.now();
       timer.start(configuration.maxDuration);
-      this.effects.ask(check.owner, { kind: CallbackKind.HEALTHCHECK, invocation: check.invocation, component, key });
+      this.dependencies.ask(check.owner, {
+        kind: CallbackKind.HEALTHCHECK,
+        invocation: check.invocation,
+        component,
+        key,
+      });
     }
   }
 
   /** The check continues, because the recovery may leave the program running. */
   private fail({ request, timer, configuration }: Check, cause: string): void {
     timer.start(configuration.period);
-    this.effects.failed(request.component, request.recovery, cause);
+    this.dependencies.failed(request.component, request.recovery, cause);
   }
 
   private remove({ request, timer }: Check): void {

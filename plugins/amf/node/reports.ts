@@ -2,7 +2,7 @@ import type { Clock, Timer } from 'chorale/sdk/engine';
 import type { Report } from '../messages.proto.js';
 
 /** The batching interval, for when hundreds of components start. A single report is not delayed. */
-const PAUSE_MS = 10;
+const BATCH_MS = 10;
 
 /** Multicasts the results of orders: the first at once, those that follow closely in batches. */
 export class Reports {
@@ -26,6 +26,6 @@ export class Reports {
   private flush(): void {
     this.send(this.waiting);
     this.waiting = [];
-    this.pause.start(PAUSE_MS);
+    this.pause.start(BATCH_MS);
   }
 }

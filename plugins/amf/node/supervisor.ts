@@ -6,7 +6,7 @@ import type { Order } from '../model/records.js';
 import { HaState } from '../states.js';
 import type { Backoff } from './backoff.js';
 
-export interface SupervisorEffects {
+export interface SupervisorDependencies {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
@@ -30,18 +30,18 @@ export class Supervisor {
   /** Components that were started here, and not yet terminated or cleaned up. */
   private readonly used = new Set<string>();
 
-  constructor(private readonly effects: SupervisorEffects) {
-    const { processes, clock, log } = effects;
+  constructor(private readonly dependencies: SupervisorDependencies) {
+    const { processes, clock, log } = dependencies;
     this.programs = new ProgramSupervisor(processes, clock, log, (component, life, cause) =>
-      effects.failed(component, life, cause),
+      dependencies.failed(component, life, cause),
     );
   }
 
-  look(component: Component): void {
+  update(component: Component): void {
     const { order } = component.state;
-    if (order === undefined || component.unit.node.state.member !== this.effects.nodeId) return;
+    if (order === undefined || component.unit.node.state.member !== this.dependencies.nodeId) return;
     if (this.begun.get(component.name) === order.id || !isOurs(component, order)) return;
-    if (order.kind === 'instantiate' && !this.effects.backoff.admits(component, order.id)) return;
+    if (order.kind === 'instantiate' && !this.dependencies.backoff.admits(component, order.id)) return;
     this.begun.set(component.name, order.id);
     this.carryOut(component, order);
   }
@@ -57,17 +57,17 @@ export class Supervisor {
     const done: ActionDone = (ok, cause = '') => {
       // A program may exit long after its start order completed.
       if (component.state.order?.id !== id) return false;
-      if (!ok) this.effects.log.log('warning', `${name}: ${kind} has failed: ${cause}`);
+      if (!ok) this.dependencies.log.log('warning', `${name}: ${kind} has failed: ${cause}`);
       if (ok && kind !== 'instantiate') this.used.delete(name);
-      this.effects.report(name, id, ok, cause);
+      this.dependencies.report(name, id, ok, cause);
       return true;
     };
-    const program = programOf(component, this.effects.folder);
+    const program = programOf(component, this.dependencies.folder);
     if (kind === 'instantiate') {
       this.used.add(name);
       this.programs.start(program, id, done);
     } else if (kind === 'cleanup') {
-      this.effects.forget(name);
+      this.dependencies.forget(name);
       const isPrecaution = !this.used.has(name) && !component.isProxied;
       this.programs.cleanup(program, isPrecaution, done);
     } else if (isAware) this.programs.awaitExit(program, done);
