@@ -9,21 +9,21 @@ import { History } from './history.js';
 import type { ReadElement, WriteElement } from './messages.proto.js';
 import { Section } from './section.js';
 
-/** One handle that a checkpoint is opened with. */
+/** An open handle of a checkpoint. */
 export interface Open {
   readonly owner: OwnerId;
-  /** The client's number. */
+  /** The client's number for the handle. */
   readonly handle: number;
   /** OpenFlags. */
   readonly flags: number;
 }
 
-/** Names a handle in the cluster. */
+/** The cluster-wide key of a handle. */
 export function openKey(owner: OwnerId, handle: number): string {
   return `${owner}/${handle}`;
 }
 
-/** An element of a vector is wrong. */
+/** An error in one element of an I/O vector. */
 export class ElementError extends Error {
   constructor(
     readonly error: SaErrorName,
@@ -34,32 +34,31 @@ export class ElementError extends Error {
   }
 }
 
-const NO_SECTION = 'there is no section of this id (any more)';
+const NO_SECTION = 'there is no section with this id';
 
 /** The default section's id. */
 export const DEFAULT_ID = '';
 
-/** A checkpoint: its sections and who has it open. Methods throw before they change anything. */
+/** A checkpoint with its sections and open handles. A method that throws has changed nothing. */
 export class Checkpoint {
   /** By `openKey`. */
   opens = new Map<string, Open>();
-  /** By id, in the order of their creation. */
+  /** By id, in creation order. */
   readonly sections = new Map<string, Section>();
   unlinked = false;
   retentionDuration: SaTime;
-  /** What clients have changed. */
   readonly history = new History();
-  /** Ids that were generated so far. */
+  /** The counter behind generated section ids. */
   generated = 0;
-  /** Of a collocated one: the node, and the run of its engine, as an OwnerId. */
+  /** For a collocated checkpoint: the node and engine run of the active replica, in OwnerId form. */
   active: string | undefined;
-  /** Bytes of all sections. */
+  /** Total size of all sections. */
   bytes = 0;
-  /** How many bytes more all checkpoints together may get. */
+  /** The bytes still available under the limit for all checkpoints. */
   room = (): number => Infinity;
 
   constructor(
-    /** Never used again, in the whole cluster. */
+    /** Unique in the cluster and never reused. */
     readonly id: string,
     readonly name: string,
     private created: CreationAttributes,
@@ -67,12 +66,12 @@ export class Checkpoint {
     this.retentionDuration = created.retentionDuration;
   }
 
-  /** With the present retention duration. */
+  /** With the current retention duration. */
   get attributes(): CreationAttributes {
     return { ...this.created, retentionDuration: this.retentionDuration };
   }
 
-  /** Members that know no such thing hold it to its checkpointSize. */
+  /** Members that do not support `anyTotal` enforce checkpointSize, so all must. */
   forgetAnyTotal(): void {
     if (this.created.anyTotal === true) this.created = { ...this.created, anyTotal: false };
   }
@@ -90,29 +89,32 @@ export class Checkpoint {
     return this.created.maxSections === 1;
   }
 
-  /** Throws ERR_NOT_EXIST while a collocated one with an asynchronous update option has no active replica. */
+  /** Throws ERR_NOT_EXIST while a collocated checkpoint with an asynchronous update option has no active replica. */
   checkActive(): void {
     if (!this.isCollocated || this.writesAll || this.active !== undefined) return;
-    throw new SaError('ERR_NOT_EXIST', 'no replica is active; a process that has it open for writing sets it');
+    throw new SaError('ERR_NOT_EXIST', 'no replica is active; call activeReplicaSet on a handle opened with WRITE');
   }
 
-  /** A section by its id. Throws ERR_NOT_EXIST. */
+  /** Throws ERR_NOT_EXIST. */
   section(id: string): Section {
     const section = this.sections.get(id);
     if (section === undefined) throw new SaError('ERR_NOT_EXIST', NO_SECTION);
     return section;
   }
 
-  /** A new section. Throws ERR_EXIST, ERR_NO_SPACE, ERR_INVALID_PARAM. */
+  /** Throws ERR_EXIST, ERR_NO_SPACE, ERR_INVALID_PARAM. */
   createSection(wanted: string, data: Uint8Array, expiration: SaTime, time: SaTime): Section {
     const { maxSections, maxSectionIdSize } = this.created;
-    if (this.hasOneSection) throw new SaError('ERR_EXIST', 'the checkpoint has its one section, the default one');
+    if (this.hasOneSection)
+      throw new SaError('ERR_EXIST', 'a checkpoint with maxSections 1 has only the default section');
     if (wanted.length > maxSectionIdSize) {
       throw invalid(`the section id has ${wanted.length} bytes, longer than maxSectionIdSize, ${maxSectionIdSize}`);
     }
     this.checkSize(data);
-    if (this.sections.has(wanted)) throw new SaError('ERR_EXIST', 'there is a section of this id; overwrite that one');
-    if (this.sections.size >= maxSections) throw noSpace(`there are maxSections, ${maxSections}; delete some`);
+    if (this.sections.has(wanted))
+      throw new SaError('ERR_EXIST', 'a section with this id exists; overwrite it instead');
+    if (this.sections.size >= maxSections)
+      throw noSpace(`the checkpoint has reached maxSections, ${maxSections}; delete some`);
     this.checkRoom(this.bytes + data.length);
     const section = new Section(wanted === DEFAULT_ID ? this.generateId() : wanted, expiration);
     section.overwrite(data);
@@ -126,13 +128,12 @@ export class Checkpoint {
     this.sections.delete(section.id);
   }
 
-  /** A section is there from now on. */
   add(section: Section): void {
     this.sections.set(section.id, section);
     this.bytes += section.size;
   }
 
-  /** Takes in what other sides of a partition have made, also beyond its limits: their data are not lost for that. */
+  /** Adds sections created in other partitions. The limits are not enforced, so that the merge loses no data. */
   unite(ring: string, sections: readonly Section[]): void {
     this.history.changed(ring, 0);
     for (const section of sections) {
@@ -141,7 +142,7 @@ export class Checkpoint {
     }
   }
 
-  /** All elements or none. Throws ElementError. */
+  /** Writes all elements or none. Throws ElementError. */
   write(elements: readonly WriteElement[], time: SaTime): void {
     const { maxSectionSize } = this.created;
     const sizes = new Map<Section, number>();
@@ -153,7 +154,7 @@ export class Checkpoint {
         throw new ElementError(
           'ERR_INVALID_PARAM',
           index,
-          `it would end behind maxSectionSize, ${maxSectionSize} bytes`,
+          `the write would end past maxSectionSize, ${maxSectionSize} bytes`,
         );
       }
       const size = sizes.get(section) ?? section.size;
@@ -183,23 +184,27 @@ export class Checkpoint {
     this.bytes = total;
   }
 
-  /** What each element reads, in place. Throws ElementError. */
+  /** Returns views of the sections' data, not copies. Throws ElementError. */
   read(elements: readonly ReadElement[]): Uint8Array[] {
     const { maxSectionSize } = this.created;
     return elements.map(({ id, offset, size }, index) => {
       const section = this.sections.get(idKey(id));
       if (section === undefined) throw new ElementError('ERR_NOT_EXIST', index, NO_SECTION);
       if (offset > section.size) {
-        throw new ElementError('ERR_INVALID_PARAM', index, `it begins behind the section's end, ${section.size} bytes`);
+        throw new ElementError(
+          'ERR_INVALID_PARAM',
+          index,
+          `the offset is past the section's end, ${section.size} bytes`,
+        );
       }
       if (size !== undefined && size > maxSectionSize) {
-        throw new ElementError('ERR_INVALID_PARAM', index, `it is longer than maxSectionSize, ${maxSectionSize} bytes`);
+        throw new ElementError('ERR_INVALID_PARAM', index, `dataSize exceeds maxSectionSize, ${maxSectionSize} bytes`);
       }
       return section.data.subarray(offset, size === undefined ? section.size : offset + size);
     });
   }
 
-  /** Ids of the sections that an iteration shows. */
+  /** The ids of the sections that an iteration returns. */
   chosen(chosen: SectionsChosen, time: SaTime): string[] {
     const isChosen = ({ expiration }: Section): boolean => {
       if (chosen === SectionsChosen.FOREVER) return expiration === SA_TIME_END;
@@ -210,7 +215,7 @@ export class Checkpoint {
     return [...this.sections.values()].filter(isChosen).map(({ id }) => id);
   }
 
-  /** For people and tests. */
+  /** A summary for state dumps and tests. */
   describe(): unknown {
     const { sections, bytes, unlinked } = this;
     const { count: changes = 0, node: changedBy = 0 } = this.history.last ?? {};
@@ -218,7 +223,7 @@ export class Checkpoint {
     return { open: this.opens.size, sections: sections.size, bytes, changes, changedBy, unlinked, ...active };
   }
 
-  /** Whether it may have so many bytes. */
+  /** Whether the checkpoint may grow to `total` bytes. */
   private hasRoom(total: number): boolean {
     return total <= this.bytes || (total <= this.mostBytes && total - this.bytes <= this.room());
   }
@@ -229,7 +234,7 @@ export class Checkpoint {
 
   private noRoom(total: number): string {
     const most = this.mostBytes;
-    if (total <= most) return 'all checkpoints of the cluster together have no more room; delete some';
+    if (total <= most) return 'the total size limit for all checkpoints is reached; delete some';
     return `the sections would have ${total} bytes, more than checkpointSize, ${most}`;
   }
 
@@ -242,7 +247,7 @@ export class Checkpoint {
     if (length > maxSectionSize) throw invalid(`${length} bytes are more than maxSectionSize, ${maxSectionSize}`);
   }
 
-  /** The next number that is no id here, as bytes, as short as it can be. */
+  /** The next unused counter value, in as few bytes as possible. */
   private generateId(): string {
     for (;;) {
       let id = '';
@@ -250,7 +255,7 @@ export class Checkpoint {
         id = String.fromCharCode(rest % 256) + id;
       }
       if (id.length > this.created.maxSectionIdSize) {
-        // Those that were deleted are free again, if there are others than the longest.
+        // Wraps around to reuse the ids of deleted sections, unless all ids are in use.
         if (this.sections.size >= 256 ** this.created.maxSectionIdSize - 1) throw noSpace('all ids are in use');
         this.generated = 0;
       } else if (!this.sections.has(id)) return id;
@@ -258,9 +263,9 @@ export class Checkpoint {
   }
 }
 
-/** A section id's bytes as a key: one character a byte. Throws ERR_INVALID_PARAM for more than an id can have. */
+/** A section id as a key, one character per byte. Throws ERR_INVALID_PARAM if it is too long. */
 export function idKey(bytes: Uint8Array): string {
-  if (bytes.length > MAX_ID_BYTES) throw invalid(`a section id of ${bytes.length} bytes`);
+  if (bytes.length > MAX_ID_BYTES) throw invalid(`a section id of ${bytes.length} bytes is too long`);
   return String.fromCharCode(...bytes);
 }
 

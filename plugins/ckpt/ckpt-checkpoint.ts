@@ -11,37 +11,37 @@ import type { ReadVectorElement, SectionId, WriteVectorInput } from './vectors.j
 
 /** SaCkptCheckpointDescriptorT. */
 export interface CheckpointStatus {
-  /** With the present retention duration. */
+  /** With the current retention duration. */
   readonly checkpointCreationAttributes: CreationAttributes;
   readonly numberOfSections: number;
-  /** Bytes of all sections. */
+  /** Total size of all sections in bytes. */
   readonly memoryUsed: number;
 }
 
 /** SaCkptSectionCreationAttributesT. */
 export interface SectionCreationAttributes {
-  /** SA_CKPT_GENERATED_SECTION_ID: the service chooses. */
+  /** With SA_CKPT_GENERATED_SECTION_ID, the service generates the id. */
   readonly sectionId: SectionId;
-  /** An absolute time; SA_TIME_END, never, if not given. */
+  /** An absolute time. Defaults to SA_TIME_END (never). */
   readonly expirationTime?: SaTime;
 }
 
 /** A checkpoint that a library handle has open (SaCkptCheckpointHandleT). Methods reject with an SaError. */
 export class CkptCheckpoint {
-  /** @internal Those that go on. */
+  /** @internal The open iterations. */
   readonly iterations = new Set<CkptSectionIteration>();
   private open = true;
   private id = 0n;
 
   constructor(
     private readonly ckpt: Ckpt,
-    /** @internal Its number at the service. */
+    /** @internal Identifies the checkpoint handle to the service. */
     readonly number: number,
     private readonly openFlags: number,
     private readonly creationFlags: number,
   ) {}
 
-  /** Its number among all handles of the library. */
+  /** The handle value, unique within the library. */
   get handle(): bigint {
     return this.id;
   }
@@ -50,7 +50,7 @@ export class CkptCheckpoint {
     return this.open;
   }
 
-  /** saCkptCheckpointClose: iterations end too. ERR_BAD_HANDLE. */
+  /** saCkptCheckpointClose: also finalizes the iterations. ERR_BAD_HANDLE. */
   async close(): Promise<void> {
     this.check();
     this.open = false;
@@ -62,20 +62,20 @@ export class CkptCheckpoint {
     if (this.open) await this.close();
   }
 
-  /** saCkptCheckpointRetentionDurationSet, for all. ERR_INVALID_PARAM; ERR_BAD_OPERATION once it is unlinked. */
+  /** saCkptCheckpointRetentionDurationSet: applies cluster-wide. ERR_INVALID_PARAM; ERR_BAD_OPERATION once the checkpoint is unlinked. */
   async retentionDurationSet(retentionDuration: SaTime): Promise<void> {
     checkRetention(retentionDuration);
     this.check();
     await this.ckpt.request(Operations.retentionSet, { handle: this.number, duration: retentionDuration });
   }
 
-  /** saCkptActiveReplicaSet: this node's. ERR_ACCESS without WRITE; ERR_BAD_OPERATION. */
+  /** saCkptActiveReplicaSet: makes the local replica active. ERR_ACCESS without WRITE; ERR_BAD_OPERATION. */
   async activeReplicaSet(): Promise<void> {
     this.check(OpenFlags.WRITE);
     await this.ckpt.request(Operations.activeSet, { handle: this.number });
   }
 
-  /** saCkptCheckpointStatusGet. ERR_NOT_EXIST without an active replica, like all that follow. */
+  /** saCkptCheckpointStatusGet. This and all following calls fail with ERR_NOT_EXIST without an active replica. */
   async statusGet(): Promise<CheckpointStatus> {
     this.check();
     const { attributes, sections, memoryUsed } = await this.ckpt.request(Operations.status, { handle: this.number });
@@ -84,12 +84,12 @@ export class CkptCheckpoint {
   }
 
   /**
-   * saCkptSectionCreate: gives the section's id. ERR_INVALID_PARAM, ERR_ACCESS, ERR_EXIST (also for any section of a
-   * checkpoint with maxSections 1), ERR_NO_SPACE. One whose expiration time is over is gone at once.
+   * saCkptSectionCreate: returns the section id. ERR_INVALID_PARAM, ERR_ACCESS, ERR_EXIST (always, if maxSections is 1), ERR_NO_SPACE.
+   * A section whose expiration time has passed is deleted at once.
    */
   async sectionCreate(attributes: SectionCreationAttributes, initialData?: Bytes | null): Promise<Uint8Array> {
     if (typeof attributes !== 'object' || attributes === null) {
-      throw new SaError('ERR_INVALID_PARAM', 'give the section creation attributes');
+      throw new SaError('ERR_INVALID_PARAM', 'section creation attributes are required');
     }
     const { sectionId, expirationTime = SA_TIME_END } = attributes;
     const id = sectionIdBytes(sectionId);
@@ -115,13 +115,13 @@ export class CkptCheckpoint {
     await this.ckpt.request(Operations.expirationSet, { handle: this.number, id, expiration: expirationTime });
   }
 
-  /** saCkptSectionIterationInitialize. `expirationTime` counts for LEQ and GEQ. ERR_INVALID_PARAM. */
+  /** saCkptSectionIterationInitialize. `expirationTime` applies to LEQ and GEQ. ERR_INVALID_PARAM. */
   async sectionIterationInitialize(
     sectionsChosen: SectionsChosen,
     expirationTime: SaTime = SA_TIME_END,
   ): Promise<CkptSectionIteration> {
     if (!Object.values<number>(SectionsChosen).includes(sectionsChosen)) {
-      throw new SaError('ERR_INVALID_PARAM', `${String(sectionsChosen)} is no choice of sections, see SectionsChosen`);
+      throw new SaError('ERR_INVALID_PARAM', `${String(sectionsChosen)} is not a SectionsChosen value`);
     }
     checkExpiration(expirationTime);
     this.check();
@@ -135,8 +135,8 @@ export class CkptCheckpoint {
   }
 
   /**
-   * saCkptCheckpointWrite: all elements or none. With a CkptVectorError, which has the erroneousVectorIndex: ERR_INVALID_PARAM,
-   * ERR_NOT_EXIST, ERR_NO_SPACE. ERR_ACCESS without WRITE.
+   * saCkptCheckpointWrite: writes all elements or none. ERR_INVALID_PARAM, ERR_NOT_EXIST and ERR_NO_SPACE are a CkptVectorError, which
+   * has the erroneousVectorIndex. ERR_ACCESS without WRITE.
    */
   async write(ioVector: readonly WriteVectorInput[]): Promise<void> {
     const elements = writeElements(ioVector);
@@ -148,7 +148,7 @@ export class CkptCheckpoint {
     if (error !== SaErrorCode.OK) throw new CkptVectorError(error, element, cause);
   }
 
-  /** saCkptSectionOverwrite: the section's new content. ERR_INVALID_PARAM, ERR_ACCESS, ERR_NOT_EXIST, ERR_NO_SPACE. */
+  /** saCkptSectionOverwrite: replaces the section's content. ERR_INVALID_PARAM, ERR_ACCESS, ERR_NOT_EXIST, ERR_NO_SPACE. */
   async sectionOverwrite(sectionId: SectionId, content: Bytes): Promise<void> {
     const id = sectionIdBytes(sectionId);
     const data = toBytes(content, 'the data of a section', SaError);
@@ -159,9 +159,9 @@ export class CkptCheckpoint {
   }
 
   /**
-   * saCkptCheckpointRead: the bytes that each element read, in its own buffer if it has one; their length is the readSize. With
-   * a CkptVectorError: ERR_INVALID_PARAM for an offset behind the end or a dataSize above maxSectionSize, ERR_NOT_EXIST.
-   * ERR_ACCESS without READ.
+   * saCkptCheckpointRead: returns each element's data, in its own buffer if it has one; the length is the readSize. As a
+   * CkptVectorError: ERR_INVALID_PARAM for an offset past the end or a dataSize above maxSectionSize, ERR_NOT_EXIST. ERR_ACCESS
+   * without READ.
    */
   async read(ioVector: readonly ReadVectorElement[]): Promise<Uint8Array[]> {
     const elements = readElements(ioVector);
@@ -184,13 +184,16 @@ export class CkptCheckpoint {
     });
   }
 
-  /** saCkptCheckpointSynchronize: all replicas have what was written before. ERR_BAD_OPERATION with WR_ALL_REPLICAS; ERR_ACCESS, ERR_TIMEOUT. */
+  /**
+   * saCkptCheckpointSynchronize: resolves when all replicas have all earlier writes. ERR_BAD_OPERATION with WR_ALL_REPLICAS;
+   * ERR_ACCESS, ERR_TIMEOUT.
+   */
   async synchronize(timeout: SaTime): Promise<void> {
     this.checkSynchronize();
     await this.ckpt.request(Operations.synchronize, { handle: this.number }, 0, { timeout });
   }
 
-  /** saCkptCheckpointSynchronizeAsync. Throws the same, and ERR_INIT without the callback. */
+  /** saCkptCheckpointSynchronizeAsync. Throws the errors of `synchronize`, and ERR_INIT without the callback. */
   synchronizeAsync(invocation: bigint): void {
     this.check();
     this.ckpt.synchronizeAsync(this, invocation);
@@ -208,7 +211,7 @@ export class CkptCheckpoint {
     this.id = handle;
   }
 
-  /** @internal The library handle is finalized, or the service is gone. */
+  /** @internal Called when the library handle is finalized or the service is lost. */
   ended(): void {
     this.open = false;
   }
@@ -217,7 +220,7 @@ export class CkptCheckpoint {
     return (this.creationFlags & CreationFlags.WR_ALL_REPLICAS) !== 0;
   }
 
-  /** Fetches what a long read's reply had no room for. */
+  /** Fetches the data that did not fit in the reply to a large read. */
   private async rest(first: Uint8Array, sizes: readonly number[], rest: number): Promise<Uint8Array> {
     const whole = new Uint8Array(sizes.reduce((sum, size) => sum + size, 0));
     whole.set(first);
@@ -230,7 +233,7 @@ export class CkptCheckpoint {
     return whole;
   }
 
-  /** Throws ERR_BAD_HANDLE once it is closed, ERR_ACCESS if it was not opened with `needed`. */
+  /** Throws ERR_BAD_HANDLE if the checkpoint is closed, ERR_ACCESS if it was not opened with the flags `needed`. */
   private check(needed = 0): void {
     if (!this.open) throw badHandle('checkpoint');
     if ((this.openFlags & needed) === needed) return;
@@ -240,5 +243,5 @@ export class CkptCheckpoint {
 
 function checkExpiration(time: SaTime): void {
   if (isTime(time) && time >= 0n) return;
-  throw new SaError('ERR_INVALID_PARAM', 'give an absolute time in nanoseconds, a bigint from 0n to SA_TIME_END');
+  throw new SaError('ERR_INVALID_PARAM', 'the expiration time must be in nanoseconds, a bigint from 0n to SA_TIME_END');
 }

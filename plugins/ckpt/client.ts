@@ -31,16 +31,16 @@ export interface CkptCallbacks {
   checkpointOpen(invocation: bigint, checkpoint: CkptCheckpoint | undefined, error: SaError | undefined): void;
   /** saCkptCheckpointSynchronizeCallback. */
   checkpointSynchronize(invocation: bigint, error: SaError | undefined): void;
-  /** Chorale's own: partitions met, and the checkpoint has the content of another side now. */
+  /** A Chorale extension: a partition merge replaced the checkpoint's content with that of another partition. */
   contentReplaced(checkpoint: CkptCheckpoint): void;
 }
 
 const CHECKPOINT = new HandleType<CkptCheckpoint>('checkpoint');
 const ITERATION = new HandleType<CkptSectionIteration>('section iteration');
 
-/** The Checkpoint library, B.01.01: `initialize` gives handles. */
+/** The Checkpoint Service library, B.01.01. `initialize` returns handles. */
 export class CkptLibrary extends AisLibrary<CkptCallbacks, Ckpt> {
-  /** For a daemon on this host: `{ instance: 'a' }` or `{ path }`, as with `connect`; without options the usual one. */
+  /** Selects a local daemon by `{ instance: 'a' }` or `{ path }`, like `connect`; without options, the default daemon. */
   constructor(options: LibraryOptions = {}) {
     super(
       { service: SERVICE.name, versions: [B_01_01], create: (session) => new Ckpt(session) },
@@ -65,9 +65,8 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
   }
 
   /**
-   * saCkptCheckpointOpen. Attributes go with OpenFlags.CREATE, and only with that. ERR_BAD_FLAGS, ERR_INVALID_PARAM;
-   * ERR_NOT_EXIST without CREATE, ERR_EXIST if there is one with other attributes (the retention duration may differ);
-   * ERR_NO_SPACE, ERR_TIMEOUT.
+   * saCkptCheckpointOpen. Pass attributes if and only if OpenFlags.CREATE is set. ERR_BAD_FLAGS, ERR_INVALID_PARAM; ERR_NOT_EXIST
+   * without CREATE; ERR_EXIST if the checkpoint has other attributes (the retention duration may differ); ERR_NO_SPACE, ERR_TIMEOUT.
    */
   async checkpointOpen(
     name: SaName,
@@ -87,7 +86,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     return checkpoint!;
   }
 
-  /** saCkptCheckpointOpenAsync: the checkpoint comes by the callback. Throws what is wrong with the arguments, ERR_INIT without the callback. */
+  /** saCkptCheckpointOpenAsync: the callback receives the checkpoint. Throws for invalid arguments, and ERR_INIT without the callback. */
   checkpointOpenAsync(
     invocation: bigint,
     name: SaName,
@@ -102,7 +101,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     });
   }
 
-  /** saCkptCheckpointUnlink: the name is free; who has the checkpoint open keeps it. ERR_INVALID_PARAM, ERR_NOT_EXIST. */
+  /** saCkptCheckpointUnlink: frees the name; open handles remain valid. ERR_INVALID_PARAM, ERR_NOT_EXIST. */
   async checkpointUnlink(name: SaName): Promise<void> {
     await this.call(Operations.unlink, { name: checkedName(name) });
   }
@@ -119,7 +118,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     return this.handles.get(ITERATION, handle);
   }
 
-  /** @internal A request about a checkpoint; one of `bytes` that are too many for one message goes in parts. */
+  /** @internal Sends a request, in parts if its size `bytes` exceeds one message. */
   async request<Q, R>(operation: Operation<Q, R>, request: Q, bytes = 0, options?: CallOptions<R>): Promise<R> {
     if (bytes <= PART_BYTES) return this.call(operation, request, options);
     const body = operation.request.encode(request);
@@ -140,7 +139,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     });
   }
 
-  /** @internal Its handle is gone at once; the service is told. */
+  /** @internal Invalidates the handle at once, then informs the service. */
   async closeCheckpoint(checkpoint: CkptCheckpoint): Promise<void> {
     this.check();
     this.opened.delete(checkpoint.number);
@@ -158,7 +157,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     this.closed(iteration.handle);
   }
 
-  /** @internal Numbers what it asks for at the service. */
+  /** @internal The next number for a handle, iteration or transfer. */
   number(): number {
     return (this.lastNumber = (this.lastNumber + 1) >>> 0);
   }
@@ -168,7 +167,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     checkOpenFlags(flags);
     const isCreate = (flags & OpenFlags.CREATE) !== 0;
     if (isCreate !== (typeof attributes === 'object' && attributes !== null)) {
-      throw new SaError('ERR_INVALID_PARAM', 'give creation attributes with CREATE, and null without it');
+      throw new SaError('ERR_INVALID_PARAM', 'pass creation attributes with CREATE, and null without it');
     }
     if (attributes !== null) checkAttributes(attributes);
     this.check();
@@ -190,6 +189,6 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
 
 function checkedName(name: SaName): Uint8Array {
   const bytes = nameBytes(name);
-  if (bytes.length === 0) throw new SaError('ERR_INVALID_PARAM', 'the name of a checkpoint has a byte at least');
+  if (bytes.length === 0) throw new SaError('ERR_INVALID_PARAM', 'the checkpoint name must not be empty');
   return bytes;
 }

@@ -32,14 +32,14 @@ import { CheckpointSpace } from './space.js';
 
 type Handler<Q, R> = (request: Q, context: OrderedContext) => R | typeof LATER;
 
-/** The checkpoint service: the clients' requests to one space of checkpoints that is the same on all nodes. */
+/** The Checkpoint Service engine: applies client requests to the replicated checkpoints. */
 export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
-  /** What only this node knows: reads and iterations of its own clients. */
+  /** Not replicated: the reads and iterations of local clients. */
   private readonly reads = new LocalReads();
-  /** What a request that came in parts is done with, by operation. */
+  /** Handlers for reassembled requests, by operation. */
   private readonly long = new Map<number, (body: Uint8Array, context: OrderedContext) => Uint8Array>();
   private readonly loaders = new WeakMap<CheckpointSpace, RecordLoader>();
-  /** Of a merge that is not finished. */
+  /** The result of a merge that is still in progress. */
   private merged: Omit<MergedSpace, 'space'> = NOTHING_MERGED;
 
   constructor(context: PluginContext) {
@@ -55,12 +55,13 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     this.serve(Operations.whole, ({ transfer, operation }, to) => {
       const body = this.state.transfers.take(to.owner, transfer);
       const handle = this.long.get(operation);
-      if (body === undefined || handle === undefined) throw new SaError('ERR_INVALID_PARAM', 'there are no such parts');
+      if (body === undefined || handle === undefined)
+        throw new SaError('ERR_INVALID_PARAM', 'unknown transfer or operation');
       return { reply: handle(body, to) };
     });
   }
 
-  /** By name, with the id where it is unlinked: who has it open, and how much is in it. */
+  /** The open count and size of each checkpoint, by name; an unlinked one also shows its id. */
   dump(most = Infinity): unknown {
     const { checkpoints } = this.state;
     return Object.fromEntries(
@@ -71,7 +72,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     );
   }
 
-  /** What is delivered from now on of the old ring, only those who came along are sure to have. */
+  /** From here on, only the surviving members are guaranteed to deliver the old ring's remaining messages. */
   configurationChanged({ kind, members }: Configuration): void {
     if (kind === 'transitional') this.state.ring += `|${members.join()}`;
   }
@@ -107,7 +108,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     if (this.generation < UNITES) this.state.forgetMade();
     if (this.generation < ANY_TOTAL) this.state.forgetAnyTotal();
     if (merged) {
-      // What the sides awaited may be of contents that are gone.
+      // The partitions' timers may refer to content that the merge discarded.
       const times = this.state.times(this.machine.epochNs(), (key) => this.expiries.remaining(key));
       this.expiries.clear();
       for (const { key, delayMs, stamp } of times) this.expiries.start(key, delayMs, stamp);
@@ -143,7 +144,8 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     this.serve(Operations.retentionSet, ({ handle, duration }, { owner, node }) => {
       const checkpoint = this.state.at(owner, handle);
       checkRetention(duration);
-      if (checkpoint.unlinked) throw new SaError('ERR_BAD_OPERATION', 'it is unlinked: it ends with its last close');
+      if (checkpoint.unlinked)
+        throw new SaError('ERR_BAD_OPERATION', 'the checkpoint is unlinked and is deleted at its last close');
       checkpoint.retentionDuration = duration;
       checkpoint.history.changed(this.state.ring, node);
       return {};
@@ -151,7 +153,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     this.serve(Operations.activeSet, ({ handle }, { owner }) => {
       const checkpoint = this.state.at(owner, handle, OpenFlags.WRITE);
       if (!checkpoint.isCollocated || checkpoint.writesAll) {
-        throw new SaError('ERR_BAD_OPERATION', 'only a collocated one with an asynchronous update option has it');
+        throw new SaError(
+          'ERR_BAD_OPERATION',
+          'only a collocated checkpoint with an asynchronous update option has an active replica',
+        );
       }
       checkpoint.active = `${nodeOfOwner(owner)}.${runOfOwner(owner).toString(16)}.active`;
       return {};
@@ -161,10 +166,11 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       const { attributes, sections, bytes } = checkpoint;
       return { attributes: toWire(attributes), sections: sections.size, memoryUsed: bytes };
     });
-    // It is done when it is delivered: so is all that was sent before it, on every member.
+    // Safe delivery of this request implies that every member has all earlier writes.
     this.serve(Operations.synchronize, ({ handle }, { owner }) => {
       const { writesAll } = this.activeAt(owner, handle, OpenFlags.WRITE);
-      if (writesAll) throw new SaError('ERR_BAD_OPERATION', 'its writes return when all replicas have them');
+      if (writesAll)
+        throw new SaError('ERR_BAD_OPERATION', 'with WR_ALL_REPLICAS a write returns when all replicas have it');
       return {};
     });
   }
@@ -172,7 +178,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   private serveSections(): void {
     this.serveLong(Operations.sectionCreate, ({ handle, id, expiration, data }, { owner, node, time }) => {
       const checkpoint = this.activeAt(owner, handle, OpenFlags.WRITE);
-      if (!isTime(expiration)) throw new SaError('ERR_INVALID_PARAM', 'give an expiration time');
+      if (!isTime(expiration)) throw new SaError('ERR_INVALID_PARAM', 'invalid expiration time');
       const section = checkpoint.createSection(idKey(id), data, expiration, time);
       checkpoint.history.changed(this.state.ring, node);
       if (this.generation >= UNITES) section.made = checkpoint.history.last!.count;
@@ -216,7 +222,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
 
   private serveReads(): void {
     this.serveLong(Operations.read, ({ handle, elements }, { owner }) => {
-      // Only the reader's node has to look.
+      // Only the reader's node performs the read.
       if (!this.isLocal(owner)) return LATER;
       const reply = { sizes: [] as number[], data: new Uint8Array(0), rest: 0 };
       const failure = elementwise(() => {
@@ -232,7 +238,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     this.serve(Operations.iterate, ({ handle, iteration, chosen, time }, { owner }) => {
       const checkpoint = this.activeAt(owner, handle);
       if (!Object.values<number>(SectionsChosen).includes(chosen)) {
-        throw new SaError('ERR_INVALID_PARAM', `${chosen} is no choice of sections`);
+        throw new SaError('ERR_INVALID_PARAM', `${chosen} is not a SectionsChosen value`);
       }
       if (this.isLocal(owner)) {
         this.reads.iterate(owner, iteration, handle, checkpoint.chosen(chosen as SectionsChosen, time));
@@ -256,14 +262,14 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     });
   }
 
-  /** The client's checkpoint, if it can be used now. */
+  /** The client's checkpoint. Throws if it needs an active replica and has none. */
   private activeAt(owner: OwnerId, handle: number, needed = 0): Checkpoint {
     const checkpoint = this.state.at(owner, handle, needed);
     checkpoint.checkActive();
     return checkpoint;
   }
 
-  /** An operation whose request may also come in parts. */
+  /** Serves an operation whose request may also arrive in parts. */
   private serveLong<Q, R>(operation: Operation<Q, R>, handle: Handler<Q, R>): void {
     this.serve(operation, handle);
     this.long.set(operation.id, (body, context) => {
@@ -271,8 +277,8 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       try {
         request = operation.request.decode(body);
       } catch {
-        // The parts were whole messages, so that only the client can be told.
-        throw new SaError('ERR_INVALID_PARAM', 'the parts make no such request');
+        // Each part was a valid message, so the error goes to the client only.
+        throw new SaError('ERR_INVALID_PARAM', 'the reassembled request is malformed');
       }
       const reply = handle(request, context);
       return reply === LATER ? new Uint8Array(0) : operation.reply.encode(reply);
@@ -282,7 +288,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
 
 const NOTHING_MERGED: Omit<MergedSpace, 'space'> = { replaced: [], united: [] };
 
-/** Does something with a vector, and tells which element was wrong if one was. */
+/** Runs a vector operation and reports the failing element, if any. */
 function elementwise(work: () => void): WriteReply {
   try {
     work();
@@ -295,5 +301,5 @@ function elementwise(work: () => void): WriteReply {
 
 function checkNotDefault(id: Uint8Array): void {
   if (id.length > 0) return;
-  throw new SaError('ERR_INVALID_PARAM', 'the default section stays for ever; name another one');
+  throw new SaError('ERR_INVALID_PARAM', 'the default section cannot be deleted or expire');
 }

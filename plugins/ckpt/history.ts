@@ -1,20 +1,20 @@
-/** The changes of one ring: how many the content had by its end, and whose node made the last. */
+/** The changes made in one ring: the content's total change count at its end, and the node that made the last. */
 export interface Change {
   readonly ring: string;
   readonly count: number;
   readonly node: number;
 }
 
-/** Rings that are remembered; a side that was away for more counts as one that has changed the content too. */
+/** Rings remembered. A partition that was separated for more rings counts as having changed the content too. */
 const RINGS = 16;
 
 /**
- * Which changes a content has seen, as far as it takes to tell, when partitions meet, whether one content came of another one
- * or both were changed apart. All members of a ring (and of its transitional configuration) see its changes in one order, so a
- * ring and a count name a content.
+ * A checkpoint's change history, with enough detail for a merge to decide whether one content descends from another or they have
+ * diverged. All members of a ring (and of its transitional configuration) apply changes in the same order, so a ring and a count
+ * identify a content.
  */
 export class History implements Iterable<Change> {
-  /** The last one is of the present content. */
+  /** The last entry describes the current content. */
   private readonly changes: Change[] = [];
 
   get last(): Change | undefined {
@@ -25,7 +25,7 @@ export class History implements Iterable<Change> {
     return this.changes[Symbol.iterator]();
   }
 
-  /** A client of this node has changed the content, in this ring. */
+  /** Records a change made in `ring` by a client of `node`. */
   changed(ring: string, node: number): void {
     const { last } = this;
     if (last?.ring === ring) this.changes.pop();
@@ -42,14 +42,14 @@ export class History implements Iterable<Change> {
     return mine?.ring === last?.ring && mine?.count === last?.count && mine?.node === last?.node;
   }
 
-  /** Whether this content came of the other one, or is it. */
+  /** Whether this content equals the other one or descends from it. */
   includes({ last }: History): boolean {
     if (last === undefined) return true;
     const mine = this.changes.find(({ ring }) => ring === last.ring);
     return mine !== undefined && (mine.count > last.count || (mine.count === last.count && mine.node === last.node));
   }
 
-  /** How many changes both contents have seen, as far as the rings tell that are remembered. */
+  /** The number of changes common to both contents, according to the remembered rings. */
   shared(other: History): number {
     const counts = this.changes.flatMap(({ ring, count }) => {
       const there = other.changes.find((change) => change.ring === ring);
@@ -58,7 +58,7 @@ export class History implements Iterable<Change> {
     return Math.max(0, ...counts);
   }
 
-  /** The other content is given up for this one: who still has it, has an older one. */
+  /** Records that this content supersedes the other, so that remaining copies of the other count as older. */
   replaces({ last }: History): void {
     const mine = this.changes.pop();
     if (mine === undefined || last === undefined) return;

@@ -2,7 +2,7 @@ import { SaError } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 import { PART_BYTES } from './operations.js';
 
-/** An iteration: ids of sections that it has not shown yet, the next one last. */
+/** `ids`: the sections not yet returned, the next one last. */
 export interface Iteration {
   readonly handle: number;
   readonly ids: string[];
@@ -10,27 +10,27 @@ export interface Iteration {
 
 interface Reader {
   readonly iterations: Map<number, Iteration>;
-  /** Data of long reads, as it was when they were done, until it is fetched. */
+  /** Copies of the data of large reads, kept until the client has fetched them. */
   readonly rests: Map<number, Uint8Array>;
   bytes: number;
 }
 
-/** Most bytes that one client reads at a time, or has left to fetch: ERR_NO_RESOURCES then. */
+/** Maximum bytes that one client may read at once or have unfetched; more is ERR_NO_RESOURCES. */
 export const MAX_READ_BYTES = 256 * 1024 * 1024;
-/** Most iterations of one client: ERR_NO_RESOURCES then. */
+/** Maximum open iterations per client; more is ERR_NO_RESOURCES. */
 export const MAX_ITERATIONS = 1000;
 
-/** What one node keeps for its own clients: long reads that are on their way, and iterations. */
+/** Per-node state of local clients: large reads in progress, and iterations. */
 export class LocalReads {
   private readonly readers = new Map<OwnerId, Reader>();
   private lastRest = 0;
 
-  /** Puts parts of sections together, for one message; what is too much for it waits under the number `rest`. */
+  /** Concatenates the data for one reply. Data that does not fit is kept under the number `rest`. */
   collect(owner: OwnerId, parts: readonly Uint8Array[]): { data: Uint8Array; rest: number } {
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     const waiting = this.readers.get(owner)?.bytes ?? 0;
     if (waiting + length > MAX_READ_BYTES) {
-      throw new SaError('ERR_NO_RESOURCES', `read ${MAX_READ_BYTES} bytes at a time at most`);
+      throw new SaError('ERR_NO_RESOURCES', `a client can read at most ${MAX_READ_BYTES} bytes at a time`);
     }
     const data = new Uint8Array(length);
     let at = 0;
@@ -46,7 +46,7 @@ export class LocalReads {
     return { data: data.subarray(0, PART_BYTES), rest };
   }
 
-  /** A piece of a long read; with the last one it is forgotten. Throws ERR_NOT_EXIST. */
+  /** Returns a chunk of a large read, and frees the read with its last chunk. Throws ERR_NOT_EXIST. */
   rest(owner: OwnerId, rest: number, offset: number): Uint8Array {
     const reader = this.readers.get(owner);
     const data = reader?.rests.get(rest);
@@ -62,7 +62,7 @@ export class LocalReads {
   iterate(owner: OwnerId, iteration: number, handle: number, ids: readonly string[]): void {
     const { iterations } = this.reader(owner);
     if (iterations.size >= MAX_ITERATIONS) {
-      throw new SaError('ERR_NO_RESOURCES', `one client has ${MAX_ITERATIONS} iterations at most; finalize some`);
+      throw new SaError('ERR_NO_RESOURCES', `a client can have at most ${MAX_ITERATIONS} iterations; finalize some`);
     }
     iterations.set(iteration, { handle, ids: ids.toReversed() });
   }
@@ -78,7 +78,7 @@ export class LocalReads {
     this.readers.get(owner)?.iterations.delete(iteration);
   }
 
-  /** A checkpoint's handle was closed. */
+  /** Ends the iterations of a closed checkpoint handle. */
   closed(owner: OwnerId, handle: number): void {
     const iterations = this.readers.get(owner)?.iterations ?? new Map<number, Iteration>();
     for (const [number, iteration] of iterations) if (iteration.handle === handle) iterations.delete(number);

@@ -5,48 +5,48 @@ import type { Checkpoint } from './checkpoint.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
 
-/** An opener whose side's content another one took the place of. */
+/** An open handle whose content was replaced by that of another partition. */
 export interface ReplacedOpen {
   readonly owner: OwnerId;
   readonly handle: number;
 }
 
-/** Sections that only other sides have made: they come to the content that stays, once the new ring has a name. */
+/** Sections created only in other partitions. They are added to the kept content once the new ring id is known. */
 export interface United {
   readonly checkpoint: Checkpoint;
   readonly sections: readonly Section[];
 }
 
-/** One space from those of branches, and what became of contents that it could not keep. */
+/** The merged space, and the outcome for the contents that were not kept. */
 export interface MergedSpace {
   readonly space: CheckpointSpace;
   readonly replaced: readonly ReplacedOpen[];
   readonly united: readonly United[];
 }
 
-/** A checkpoint as one branch knows it. */
+/** One branch's copy of a checkpoint. */
 interface Version {
   readonly branch: number;
-  /** Since when its branch has been that of a quorate ring. */
+  /** Since when the branch's state has belonged to a quorate ring. */
   readonly since: number;
   readonly checkpoint: Checkpoint;
-  /** Nobody has ever changed the content. */
+  /** The content was never changed. */
   readonly isEmpty: boolean;
 }
 
-/** What the branches know of one checkpoint, or of several that become one. */
+/** All versions of one checkpoint, or of several that are merged into one. */
 interface Group {
   readonly versions: Version[];
-  /** Of those the one whose content stays. */
+  /** The version whose content is kept. */
   best: Version;
 }
 
 /**
- * Makes one space of those of partitions that meet. Of a checkpoint that several sides know, the content of the first branch
- * stays (the quorate one, then the largest, then the one with the lowest node), unless another one's came of it: a side that
- * changed nothing since they parted undoes nothing. Checkpoints of one name that were made apart become one if their
- * attributes agree; else one stays and the others are unlinked, and go on for those who have them open. Opens of all sides
- * count; of an owner's the side of his node speaks.
+ * Merges the spaces of several partitions. Of a checkpoint's versions, the content of the first branch is kept (quorate, then largest,
+ * then lowest node id), unless another version descends from it: a partition that changed nothing undoes nothing. Checkpoints created
+ * independently under one name are merged if their attributes match; otherwise one keeps the name, and the others are unlinked and
+ * remain usable through their open handles. Open handles of all partitions are kept; the branch of an owner's node is authoritative
+ * for that owner.
  */
 export function mergeSpaces(branches: readonly Branch<CheckpointSpace>[], unites = true): MergedSpace {
   const space = new CheckpointSpace();
@@ -83,13 +83,13 @@ export function mergeSpaces(branches: readonly Branch<CheckpointSpace>[], unites
   }
   for (const checkpoint of [...space.checkpoints.values()]) {
     if (checkpoint.opens.size > 0) continue;
-    // What was closed everywhere goes as at its last close; else its retention time runs on.
+    // A checkpoint closed in all partitions is deleted as at its last close; otherwise its retention timer continues.
     if (checkpoint.unlinked || checkpoint.retentionDuration === 0n) space.closed(checkpoint);
   }
   return { space, replaced, united };
 }
 
-/** All checkpoints of all branches. */
+/** Groups the checkpoints of all branches by id. */
 function groupsOf(branches: readonly Branch<CheckpointSpace>[]): Group[] {
   const groups = new Map<string, Version[]>();
   branches.forEach((branch, index) => {
@@ -100,7 +100,7 @@ function groupsOf(branches: readonly Branch<CheckpointSpace>[]): Group[] {
       groups.set(checkpoint.id, group === undefined ? [version] : [...group, version]);
     }
   });
-  // That is nearly their order in `byName`, and strings are compared quicker by themselves.
+  // This is close to the order that `byName` needs, and sorting plain strings is faster.
   const ids = [...groups.keys()].sort();
   return ids.map((id) => {
     const versions = groups.get(id)!;
@@ -108,7 +108,7 @@ function groupsOf(branches: readonly Branch<CheckpointSpace>[]): Group[] {
   });
 }
 
-/** Sections that other versions have and this one never had. */
+/** The sections that other versions have and the kept one never had. */
 function madeApart(kept: Checkpoint, versions: readonly Version[]): Section[] {
   const others = versions.filter(
     ({ checkpoint }) =>
@@ -127,7 +127,7 @@ function madeApart(kept: Checkpoint, versions: readonly Version[]): Section[] {
   return [...found.values()];
 }
 
-/** Puts those of one name together, of which one can stay: the others join it, or are unlinked. */
+/** Resolves name conflicts: one group keeps the name, and the others are merged into it or unlinked. */
 function byName(groups: Group[]): Group[] {
   const named = new Map<string, Group>();
   return groups
@@ -154,7 +154,7 @@ function isUnlinked(versions: readonly Version[]): boolean {
   return versions.some(({ checkpoint }) => checkpoint.unlinked);
 }
 
-/** Of the contents that no other one came of, the first branch's. */
+/** The first version, by `compare`, that no other version descends from. */
 function bestOf(versions: readonly Version[]): Version {
   let best: Version | undefined;
   for (const one of versions) {
@@ -164,15 +164,15 @@ function bestOf(versions: readonly Version[]): Version {
   return best!;
 }
 
-/** Whether one content came of the other and is another one. */
+/** Whether the first content descends from the second and differs from it. */
 function isNewer({ checkpoint: one }: Version, { checkpoint: other }: Version): boolean {
   if (one === other || (one.id !== other.id && other.history.last !== undefined)) return false;
   return !one.history.isSame(other.history) && one.history.includes(other.history);
 }
 
 /**
- * Those with a content first, then those of the branch whose memory reaches back further: nodes that were restarted have lost what
- * they had. Then in the branches' order.
+ * Versions with content come first, then those whose branch has the older state, because restarted nodes have lost theirs. Ties are
+ * broken by branch order.
  */
 function compare(a: Version, b: Version): number {
   return (

@@ -9,7 +9,7 @@ export interface Attributes {
   maxSections: number;
   maxSectionSize: number;
   maxSectionIdSize: number;
-  /** Sections alone have a limit, checkpointSize is none. */
+  /** Only section sizes are limited; checkpointSize is not enforced. */
   anyTotal: boolean;
 }
 
@@ -69,7 +69,7 @@ function readAttributes(reader: protobuf.Reader, length: number): Attributes {
 }
 
 export interface OpenRequest {
-  /** The client's number for the handle that this makes. */
+  /** The client's number for the new handle. */
   handle: number;
   name: Uint8Array;
   flags: number;
@@ -117,7 +117,7 @@ function readOpenRequest(reader: protobuf.Reader, length: number): OpenRequest {
 }
 
 export interface OpenReply {
-  /** Of the creation attributes: the library decides some errors by them. */
+  /** The library needs the creation flags to detect some errors itself. */
   creationFlags: number;
 }
 
@@ -146,7 +146,7 @@ function readOpenReply(reader: protobuf.Reader, length: number): OpenReply {
   return message;
 }
 
-/** Close, and others without more to say. */
+/** Used by close and other requests without further arguments. */
 export interface HandleRequest {
   handle: number;
 }
@@ -282,7 +282,7 @@ function readStatus(reader: protobuf.Reader, length: number): Status {
 
 export interface SectionCreateRequest {
   handle: number;
-  /** Empty: the service chooses. */
+  /** If empty, the service generates the id. */
   id: Uint8Array;
   expiration: bigint;
   data: Uint8Array;
@@ -602,11 +602,11 @@ function readWriteElement(reader: protobuf.Reader, length: number): WriteElement
   return message;
 }
 
-/** A SaAisErrorT, 1 for none, and the element that it is about. */
+/** An SaAisErrorT (1 is SA_AIS_OK) and the index of the failing element. */
 export interface WriteReply {
   error: number;
   element: number;
-  /** What is wrong with it, for a person. */
+  /** A human-readable cause. */
   cause?: string;
 }
 
@@ -682,7 +682,7 @@ function readReadRequest(reader: protobuf.Reader, length: number): ReadRequest {
 export interface ReadElement {
   id: Uint8Array;
   offset: number;
-  /** Missing: all there is. */
+  /** If absent, reads to the end of the section. */
   size?: number;
 }
 
@@ -723,10 +723,10 @@ function readReadElement(reader: protobuf.Reader, length: number): ReadElement {
 export interface ReadReply {
   error: number;
   element: number;
-  /** How many bytes each element has; they follow one another. */
+  /** The size of each element's data, which is concatenated in order. */
   sizes: number[];
   data: Uint8Array;
-  /** Asks for the rest of the data; 0: that was all. */
+  /** The number with which to request the remaining data; 0 if there is none. */
   rest: number;
   cause?: string;
 }
@@ -929,7 +929,7 @@ function readIterationRequest(reader: protobuf.Reader, length: number): Iteratio
   return message;
 }
 
-/** Missing: no more sections. */
+/** Without a descriptor, there are no more sections. */
 export interface NextReply {
   descriptor?: Descriptor;
 }
@@ -1004,7 +1004,7 @@ function readDescriptor(reader: protobuf.Reader, length: number): Descriptor {
   return message;
 }
 
-/** Some of a request that is too long for one message. */
+/** One part of a request that is too large for one message. */
 export interface PartRequest {
   transfer: number;
   data: Uint8Array;
@@ -1053,10 +1053,10 @@ function readPartRequest(reader: protobuf.Reader, length: number): PartRequest {
   return message;
 }
 
-/** The request whose parts came: as if it had come whole. */
+/** Executes the request reassembled from the parts. */
 export interface WholeRequest {
   transfer: number;
-  /** Its operation's id. */
+  /** The id of the request's operation. */
   operation: number;
 }
 
@@ -1119,7 +1119,7 @@ function readWholeReply(reader: protobuf.Reader, length: number): WholeReply {
   return message;
 }
 
-/** In synchronization, in this order: the space, then each checkpoint with its sections after it; then parts. */
+/** Synchronization records, in this order: the space, each checkpoint followed by its sections, then the parts. */
 export interface StateRecord {
   space?: SpaceRecord;
   checkpoint?: CheckpointRecord;
@@ -1196,7 +1196,7 @@ export interface CheckpointRecord {
   name: Uint8Array;
   attributes?: Attributes;
   unlinked: boolean;
-  /** The last rings that its content was changed in, the latest last. */
+  /** The most recent rings in which the content changed, newest last. */
   history: ChangeRecord[];
   generated: number;
   /** The node of the active replica, and its run. */
@@ -1345,7 +1345,7 @@ function readOpenRecord(reader: protobuf.Reader, length: number): OpenRecord {
   return message;
 }
 
-/** A section, or with an offset: more of the data of the one before. */
+/** A section or, with an offset, further data of the preceding one. */
 export interface SectionRecord {
   id: Uint8Array;
   expiration: bigint;
@@ -1353,7 +1353,7 @@ export interface SectionRecord {
   size: number;
   offset: number;
   data: Uint8Array;
-  /** The number of the change of the checkpoint that made it. */
+  /** The number of the checkpoint change that created the section. */
   made: number;
 }
 
@@ -1466,7 +1466,7 @@ function readPartRecord(reader: protobuf.Reader, length: number): PartRecord {
   return message;
 }
 
-/** Notice 1, to an opener: when partitions met, the content of another side took the place of his. */
+/** Notice 1, to a client with an open handle: a merge replaced the content with that of another partition. */
 export interface Replaced {
   handle: number;
 }

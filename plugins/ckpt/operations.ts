@@ -28,20 +28,20 @@ import {
 
 export const SERVICE = { id: SERVICE_IDS.ckpt, name: 'ckpt' } as const;
 
-/** The generation of the rules from which on a merge unites the sections of all sides. */
+/** The first service generation in which a merge keeps the sections of all partitions. */
 export const UNITES = 1;
 
-/** The generation from which on a checkpoint may have sections of more bytes than its checkpointSize. */
+/** The first generation in which a checkpoint's sections may exceed its checkpointSize. */
 export const ANY_TOTAL = 2;
 
-/** The generation from which on retention times that begin together get their stamps in the order of the checkpoints' ids. */
+/** The first generation in which retention timers that start together are stamped in checkpoint id order. */
 export const STAMPS_IN_ORDER = 3;
 
 const safe = { safe: true };
 
 /**
- * What a client may ask. What is `safe` has reached every replica when it is answered; reads are ordered, so that a reader
- * sees each write that was answered anywhere.
+ * A `safe` operation has reached every replica when it is answered. Reads are ordered, so that a reader sees every write that was
+ * acknowledged on any node.
  */
 export const Operations = {
   open: ordered(0, OpenRequest, OpenReply, safe),
@@ -53,14 +53,14 @@ export const Operations = {
   sectionCreate: ordered(6, SectionCreateRequest, SectionId, safe),
   sectionDelete: ordered(7, SectionRequest, Nothing, safe),
   expirationSet: ordered(8, ExpirationRequest, Nothing, safe),
-  /** Of checkpoints with WR_ALL_REPLICAS. */
+  /** For checkpoints with WR_ALL_REPLICAS. */
   write: ordered(9, WriteRequest, WriteReply, safe),
   overwrite: ordered(10, OverwriteRequest, Nothing, safe),
-  /** Of the others: answered when this node has it. */
+  /** For the other checkpoints: answered when the local replica has the data. */
   writeActive: ordered(11, WriteRequest, WriteReply),
   overwriteActive: ordered(12, OverwriteRequest, Nothing),
   read: ordered(13, ReadRequest, ReadReply),
-  /** What of a read did not fit into its reply. */
+  /** Fetches the data that did not fit in a read's reply. */
   readRest: local(14, RestRequest, Piece),
   synchronize: ordered(15, HandleRequest, Nothing, safe),
   iterate: ordered(16, IterateRequest, Nothing),
@@ -83,7 +83,7 @@ export const CreationFlags = {
 /** SaCkptCheckpointOpenFlagsT, without SA_CKPT_CHECKPOINT_. */
 export const OpenFlags = { READ: 0x1, WRITE: 0x2, CREATE: 0x4 } as const;
 
-/** SaCkptSectionStateT, without SA_CKPT_SECTION_. A write is done whole or not at all here: none is ever CORRUPTED. */
+/** SaCkptSectionStateT, without SA_CKPT_SECTION_. Writes are atomic, so a section is never CORRUPTED. */
 export const SectionState = { VALID: 1, CORRUPTED: 2 } as const;
 export type SectionState = (typeof SectionState)[keyof typeof SectionState];
 
@@ -97,10 +97,10 @@ export const SectionsChosen = {
 } as const;
 export type SectionsChosen = (typeof SectionsChosen)[keyof typeof SectionsChosen];
 
-/** SA_CKPT_DEFAULT_SECTION_ID: the one section of a checkpoint with maxSections 1. */
+/** SA_CKPT_DEFAULT_SECTION_ID: the only section of a checkpoint with maxSections 1. */
 export const SA_CKPT_DEFAULT_SECTION_ID = new Uint8Array(0);
-/** SA_CKPT_GENERATED_SECTION_ID: the service chooses. */
+/** SA_CKPT_GENERATED_SECTION_ID: the service generates the id. */
 export const SA_CKPT_GENERATED_SECTION_ID = new Uint8Array(0);
 
-/** A longer request goes in parts of this many bytes, and so does the data of a long read. */
+/** Larger requests and read results are split into parts of this size. */
 export const PART_BYTES = 128 * 1024;

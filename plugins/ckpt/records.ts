@@ -8,7 +8,7 @@ import { PART_BYTES } from './operations.js';
 import { Section } from './section.js';
 import type { CheckpointSpace } from './space.js';
 
-/** Shorter data is cheaper to copy than to compare by itself. */
+/** Shorter data is cheaper to copy than to compare separately. */
 const MIN_LAZY_BYTES = 16 * 1024;
 
 const NO_DATA = new Uint8Array(0);
@@ -21,7 +21,7 @@ export function fromWire({ flags: creationFlags, anyTotal, ...rest }: Attributes
   return { creationFlags, ...rest, ...(anyTotal && { anyTotal }) };
 }
 
-/** The space in pieces for synchronization, none much longer than PART_BYTES. */
+/** Serializes the space as synchronization records, none much larger than PART_BYTES. */
 export function* recordsOf(
   space: CheckpointSpace,
   loaderOf: (stage: CheckpointSpace) => RecordLoader,
@@ -74,7 +74,7 @@ function partOf(section: Section, offset: number): SectionRecord {
   return { id: keyBytes(id), ...about, offset, data };
 }
 
-/** Adds one record to a space, after those that came before it. Throws for what cannot be one. */
+/** Loads records into a space, in order. Throws for a malformed record. */
 export class RecordLoader {
   private checkpoint: Checkpoint | undefined;
   private section: Section | undefined;
@@ -101,8 +101,8 @@ export class RecordLoader {
   }
 
   /**
-   * Loads a part that this node's own state has too. An unchanged section shares its memory with the own one. That is safe only within
-   * one checkpoint, where a merge keeps at most one section of an id.
+   * Loads a part that this node's own state also has. An unchanged section shares its memory with the local one. That is safe only
+   * within one checkpoint, where a merge keeps at most one section per id.
    */
   reuse(part: SectionRecord, section: Section, checkpoint: Checkpoint): void {
     if (part.offset === 0 && checkpoint.id === this.checkpoint?.id) {
@@ -115,7 +115,7 @@ export class RecordLoader {
   private loadPart(part: SectionRecord): void {
     const { offset, size, data } = part;
     if (offset === 0) {
-      // As long as it will be, at once: the rest is written into it.
+      // Allocates the final size at once; later parts are written into it.
       const whole = data.length === size ? data : new Uint8Array(size);
       if (whole !== data) whole.set(data);
       return this.begin(part, whole);

@@ -11,13 +11,13 @@ export interface SectionDescriptor {
   readonly expirationTime: SaTime;
   readonly sectionSize: number;
   readonly sectionState: SectionState;
-  /** When it was created, written or overwritten last, on the clock of the node that did it. */
+  /** The time of the last create, write or overwrite, on the clock of the node that requested it. */
   readonly lastUpdate: SaTime;
 }
 
 /** An iteration over sections (SaCkptSectionIterationHandleT): `next`, or `for await`. */
 export class CkptSectionIteration implements AsyncIterable<SectionDescriptor> {
-  /** Its number among all handles of the library. */
+  /** The handle value, unique within the library. */
   readonly handle: bigint;
   private open = true;
 
@@ -30,8 +30,8 @@ export class CkptSectionIteration implements AsyncIterable<SectionDescriptor> {
   }
 
   /**
-   * saCkptSectionIterationNext: undefined is ERR_NO_SECTIONS, and stays so. ERR_BAD_HANDLE, also when the checkpoint was closed;
-   * ERR_NOT_EXIST without an active replica.
+   * saCkptSectionIterationNext: returns undefined in place of ERR_NO_SECTIONS, also on all later calls. ERR_BAD_HANDLE, also if the
+   * checkpoint was closed; ERR_NOT_EXIST without an active replica.
    */
   async next(): Promise<SectionDescriptor | undefined> {
     this.check();
@@ -50,7 +50,7 @@ export class CkptSectionIteration implements AsyncIterable<SectionDescriptor> {
     await this.ckpt.request(Operations.iterateEnd, { iteration: this.number });
   }
 
-  /** All that are left; then it is finalized. */
+  /** Yields the remaining sections, then finalizes the iteration. */
   async *[Symbol.asyncIterator](): AsyncIterator<SectionDescriptor> {
     try {
       for (let section = await this.next(); section !== undefined; section = await this.next()) yield section;
@@ -69,7 +69,7 @@ export class CkptSectionIteration implements AsyncIterable<SectionDescriptor> {
     this.ckpt.endIteration(this);
   }
 
-  /** @internal The library handle is finalized. */
+  /** @internal Called when the library handle is finalized. */
   ended(): void {
     this.open = false;
   }

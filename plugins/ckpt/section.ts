@@ -1,16 +1,16 @@
 import type { SaTime } from 'chorale/sdk/library';
 
 const EMPTY = new Uint8Array(0);
-/** The most bytes that a section takes beyond its content, to grow into. */
+/** Maximum spare capacity that a section allocates for growth. */
 const MOST_SPARE = 16 * 1024 * 1024;
 
-/** A section: bytes with an id, which is a string of one character a byte here. */
+/** A checkpoint section. Its id is held as a string with one character per byte. */
 export class Section {
-  /** When it was created, written or overwritten last. */
+  /** The time of the last create, write or overwrite. */
   lastUpdate: SaTime = 0n;
-  /** Which change of its checkpoint made it, see `History`; 0 where not all members know of this. */
+  /** The number of the checkpoint change that created the section (see `History`); 0 unless all members support UNITES. */
   made = 0;
-  /** At least `size` bytes; what is beyond may be anything. */
+  /** At least `size` bytes; the excess is undefined. */
   private bytes: Uint8Array = EMPTY;
   private length = 0;
 
@@ -23,18 +23,18 @@ export class Section {
     return this.length;
   }
 
-  /** In place: changes with the section. */
+  /** A view, not a copy. */
   get data(): Uint8Array {
     return this.bytes.subarray(0, this.length);
   }
 
-  /** Replaces the content. The bytes given are the section's from now on. */
+  /** Replaces the content and takes ownership of `data`. */
   overwrite(data: Uint8Array): void {
     this.bytes = data;
     this.length = data.length;
   }
 
-  /** Grows as far as it has to; bytes that nobody wrote are zero. */
+  /** Grows the section as needed, and fills gaps with zeros. */
   write(offset: number, data: Uint8Array): void {
     if (data.length === 0) return;
     const end = offset + data.length;

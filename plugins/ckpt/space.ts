@@ -9,34 +9,34 @@ import { OpenFlags } from './operations.js';
 import { Section } from './section.js';
 import { Transfers } from './transfers.js';
 
-/** Times that pass for all nodes at once: see Expiries of the SDK. */
+/** Timers that expire on all nodes at the same point in the message order: see the SDK's Expiries. */
 export interface Timers {
   start(key: string, delayMs: number, stamp: number): void;
   stop(key: string): void;
 }
 
-/** The most checkpoints: ERR_NO_SPACE then. */
+/** More checkpoints are refused with ERR_NO_SPACE. */
 export const MAX_CHECKPOINTS = 10_000;
 
-/** The most bytes of sections in all checkpoints: ERR_NO_SPACE then. */
+/** Maximum total size of all checkpoints; more is refused with ERR_NO_SPACE. */
 export const MAX_BYTES = 1024 * 1024 * 1024;
 
 const NO_TIMERS: Timers = { start: () => undefined, stop: () => undefined };
 
-/** All checkpoints: the state that is the same on every node. Methods throw an SaError before they change anything. */
+/** The replicated state: all checkpoints. A method that throws an SaError has changed nothing. */
 export class CheckpointSpace {
-  /** By id, in an order that all nodes have. */
+  /** By id, in the same order on all nodes. */
   readonly checkpoints = new Map<string, Checkpoint>();
-  /** Those that are not unlinked. */
+  /** By name, excluding unlinked checkpoints. */
   readonly names = new Map<string, Checkpoint>();
   /** By `openKey`. */
   readonly opens = new Map<string, { readonly open: Open; readonly checkpoint: Checkpoint }>();
   readonly transfers = new Transfers();
-  /** The ring, or transitional configuration of it, that changes are made in. */
+  /** The current ring or transitional configuration, to which changes are attributed. */
   ring = '';
-  /** Stamps of times are numbers that only grow. */
+  /** Timer stamps increase monotonically. */
   lastStamp = 0;
-  /** Nothing runs in a space that is not in use yet. */
+  /** A staged space runs no timers. */
   timers = NO_TIMERS;
 
   private readonly room = (): number =>
@@ -46,17 +46,18 @@ export class CheckpointSpace {
   open(open: Open, nameBytes: Uint8Array, attributes: CreationAttributes | undefined): Checkpoint {
     const key = openKey(open.owner, open.handle);
     checkOpenFlags(open.flags);
-    if (this.opens.has(key)) throw new SaError('ERR_INVALID_PARAM', 'a handle of this number is open');
+    if (this.opens.has(key)) throw new SaError('ERR_INVALID_PARAM', 'a handle with this number is already open');
     const name = nameKey(nameBytes);
     const isCreate = (open.flags & OpenFlags.CREATE) !== 0;
-    if (isCreate !== (attributes !== undefined)) throw new SaError('ERR_INVALID_PARAM', 'attributes go with CREATE');
+    if (isCreate !== (attributes !== undefined))
+      throw new SaError('ERR_INVALID_PARAM', 'pass creation attributes if and only if CREATE is set');
     if (attributes !== undefined) checkAttributes(attributes);
     let checkpoint = this.names.get(name);
     if (checkpoint === undefined) {
       if (attributes === undefined)
-        throw new SaError('ERR_NOT_EXIST', 'there is no checkpoint of this name; make it with CREATE');
+        throw new SaError('ERR_NOT_EXIST', 'there is no checkpoint of this name; create it with CREATE');
       if (this.checkpoints.size >= MAX_CHECKPOINTS) {
-        throw new SaError('ERR_NO_SPACE', `there are ${MAX_CHECKPOINTS} checkpoints, that is the most; unlink some`);
+        throw new SaError('ERR_NO_SPACE', `the limit of ${MAX_CHECKPOINTS} checkpoints is reached; unlink some`);
       }
       checkpoint = new Checkpoint(key, name, attributes);
       if (checkpoint.hasOneSection) checkpoint.add(new Section(DEFAULT_ID, SA_TIME_END));
@@ -64,7 +65,7 @@ export class CheckpointSpace {
     } else if (attributes !== undefined && !sameCheckpoint(checkpoint.attributes, attributes)) {
       throw new SaError(
         'ERR_EXIST',
-        'there is a checkpoint of this name with other creation attributes; give the same',
+        'there is a checkpoint of this name with other creation attributes; pass the same ones',
       );
     }
     if (checkpoint.opens.size === 0) this.timers.stop(checkpoint.id);
@@ -72,11 +73,12 @@ export class CheckpointSpace {
     return checkpoint;
   }
 
-  /** The checkpoint that a client's handle stands for. ERR_BAD_HANDLE; ERR_ACCESS if it was not opened with `needed`. */
+  /** The checkpoint of a client's handle. ERR_BAD_HANDLE; ERR_ACCESS if it was not opened with the flags `needed`. */
   at(owner: OwnerId, handle: number, needed = 0): Checkpoint {
     const opened = this.opens.get(openKey(owner, handle));
     if (opened === undefined) throw new SaError('ERR_BAD_HANDLE', 'this handle is closed');
-    if ((opened.open.flags & needed) !== needed) throw new SaError('ERR_ACCESS', 'it was not opened for this');
+    if ((opened.open.flags & needed) !== needed)
+      throw new SaError('ERR_ACCESS', 'the checkpoint was not opened with the required access');
     return opened.checkpoint;
   }
 
@@ -99,7 +101,7 @@ export class CheckpointSpace {
     this.names.delete(checkpoint.name);
   }
 
-  /** Sets when a section expires, as of `now`. One whose time has passed is gone at once. */
+  /** Sets a section's expiration time. If that is not after `now`, the section is deleted at once. */
   setExpiration(checkpoint: Checkpoint, section: Section, expiration: SaTime, now: SaTime): void {
     section.expiration = expiration;
     const key = sectionTimer(checkpoint, section.id);
@@ -115,7 +117,7 @@ export class CheckpointSpace {
     checkpoint.deleteSection(section);
   }
 
-  /** The time of something has passed. */
+  /** Handles the expiry of a section or retention timer. */
   expired(key: string): void {
     const [id, sectionId] = splitTimer(key);
     const checkpoint = this.checkpoints.get(id);
@@ -126,7 +128,7 @@ export class CheckpointSpace {
     } else if (sectionId === undefined && checkpoint.opens.size === 0) this.remove(checkpoint);
   }
 
-  /** Clients, or nodes with all theirs, are gone. `inOrder`: all members know STAMPS_IN_ORDER. */
+  /** Closes the handles of departed clients or nodes. `inOrder`: all members support STAMPS_IN_ORDER. */
   ownersGone(isGone: (owner: OwnerId) => boolean, inOrder: boolean): void {
     const touched = new Set<Checkpoint>();
     for (const [key, { open, checkpoint }] of [...this.opens]) {
@@ -134,7 +136,7 @@ export class CheckpointSpace {
       this.removeOpen(key);
       touched.add(checkpoint);
     }
-    // Stamps follow this order, and a node that joined later has the opens in another one.
+    // Stamps are assigned in this order, and a node that joined later holds the handles in a different one.
     const closed = inOrder ? [...touched].sort((a, b) => (a.id < b.id ? -1 : 1)) : touched;
     for (const checkpoint of closed) this.closed(checkpoint);
     for (const checkpoint of this.checkpoints.values()) {
@@ -143,7 +145,7 @@ export class CheckpointSpace {
     this.transfers.ownersGone(isGone);
   }
 
-  /** Members that know no such thing have no numbers of the changes that made sections. */
+  /** Members that do not support UNITES do not record which change created a section. */
   forgetMade(): void {
     for (const { sections } of this.checkpoints.values()) for (const section of sections.values()) section.made = 0;
   }
@@ -159,13 +161,13 @@ export class CheckpointSpace {
     for (const [key, open] of checkpoint.opens) this.opens.set(key, { open, checkpoint });
   }
 
-  /** `key`: its `openKey`. */
+  /** `key` is the handle's `openKey`. */
   addOpen(checkpoint: Checkpoint, key: string, open: Open): void {
     checkpoint.opens.set(key, open);
     this.opens.set(key, { open, checkpoint });
   }
 
-  /** After a close: if it was the last one, the checkpoint goes, at once or when its retention time is over. */
+  /** After the last close, deletes the checkpoint or starts its retention timer. */
   closed(checkpoint: Checkpoint): void {
     if (checkpoint.opens.size > 0) return;
     const { id, retentionDuration, unlinked } = checkpoint;
@@ -173,7 +175,7 @@ export class CheckpointSpace {
     else this.timers.start(id, toMilliseconds(retentionDuration), ++this.lastStamp);
   }
 
-  /** All that is awaited, anew. `left`: milliseconds of what was awaited until now. */
+  /** Recomputes all timers. `left` returns the remaining milliseconds of a running one. */
   times(now: SaTime, left: (key: string) => number | undefined): { key: string; delayMs: number; stamp: number }[] {
     const times: { key: string; delayMs: number; stamp: number }[] = [];
     for (const checkpoint of this.checkpoints.values()) {
@@ -209,10 +211,10 @@ export class CheckpointSpace {
 export function checkOpenFlags(flags: number): void {
   const known = OpenFlags.READ | OpenFlags.WRITE | OpenFlags.CREATE;
   if (Number.isInteger(flags) && flags > 0 && flags <= known && (flags | known) === known) return;
-  throw new SaError('ERR_BAD_FLAGS', `open flags ${String(flags)}: give READ, WRITE, CREATE, or some of them`);
+  throw new SaError('ERR_BAD_FLAGS', `open flags ${String(flags)}: set one or more of READ, WRITE and CREATE`);
 }
 
-/** A checkpoint's own timer is its id, which has no bar. */
+/** The timer key of a section. A checkpoint's own timer key is its id, which contains no `|`. */
 export function sectionTimer({ id }: Checkpoint, sectionId: string): string {
   return `${id}|${sectionId}`;
 }

@@ -1,28 +1,28 @@
 import { SaError } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 
-/** A request that comes in parts. */
+/** A request that arrives in parts. */
 export interface Transfer {
   readonly owner: OwnerId;
   readonly transfer: number;
   readonly parts: Uint8Array[];
 }
 
-/** What one client may have in parts: ERR_NO_RESOURCES then. */
+/** Maximum bytes of incomplete requests per client; more is ERR_NO_RESOURCES. */
 export const MAX_TRANSFER_BYTES = 256 * 1024 * 1024;
 
-/** Requests too long for one message, until they are whole. They are done in one go, so that nobody sees half of one. */
+/** Reassembles requests that are too large for one message. Each is applied in one step, so that no reader sees half of it. */
 export class Transfers {
   private readonly transfers = new Map<string, Transfer>();
   private readonly bytes = new Map<OwnerId, number>();
 
-  /** Throws ERR_NO_RESOURCES; the transfer is forgotten then. */
+  /** Throws ERR_NO_RESOURCES, and then discards the transfer. */
   part(owner: OwnerId, transfer: number, data: Uint8Array): void {
     const key = `${owner}/${transfer}`;
     const bytes = (this.bytes.get(owner) ?? 0) + data.length;
     if (bytes > MAX_TRANSFER_BYTES) {
       this.take(owner, transfer);
-      throw new SaError('ERR_NO_RESOURCES', `one client sends ${MAX_TRANSFER_BYTES} bytes at a time at most`);
+      throw new SaError('ERR_NO_RESOURCES', `a client can send at most ${MAX_TRANSFER_BYTES} bytes at a time`);
     }
     this.bytes.set(owner, bytes);
     const known = this.transfers.get(key);
@@ -30,7 +30,7 @@ export class Transfers {
     else known.parts.push(data);
   }
 
-  /** The whole request, which is forgotten; undefined if there is none. */
+  /** Removes and returns the reassembled request, or undefined if it is unknown. */
   take(owner: OwnerId, transfer: number): Uint8Array | undefined {
     const key = `${owner}/${transfer}`;
     const known = this.transfers.get(key);

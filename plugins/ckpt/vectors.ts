@@ -3,20 +3,20 @@ import type { Bytes } from 'chorale/sdk/library';
 import { MAX_ID_BYTES } from './attributes.js';
 import type { ReadElement, WriteElement } from './messages.proto.js';
 
-/** SaCkptSectionIdT: text, which stands for its UTF-8 bytes, or the bytes themselves. */
+/** SaCkptSectionIdT: bytes, or a string that is encoded as UTF-8. */
 export type SectionId = string | Uint8Array;
 
 /** SaCkptIOVectorElementT of a write. */
 export interface WriteVectorElement {
   readonly sectionId: SectionId;
   readonly dataBuffer: Uint8Array | null;
-  /** How much of the buffer; all of it if not given. */
+  /** Bytes to write. Defaults to the whole buffer. */
   readonly dataSize?: number;
-  /** Where in the section; 0 if not given. */
+  /** The offset in the section. Defaults to 0. */
   readonly dataOffset?: number;
 }
 
-/** What `write` accepts: an element whose data is text or any binary view. */
+/** The input of `write`: an element whose data is a string or any binary view. */
 export interface WriteVectorInput extends Omit<WriteVectorElement, 'dataBuffer'> {
   readonly dataBuffer: Bytes | null;
 }
@@ -24,19 +24,19 @@ export interface WriteVectorInput extends Omit<WriteVectorElement, 'dataBuffer'>
 /** SaCkptIOVectorElementT of a read. */
 export interface ReadVectorElement {
   readonly sectionId: SectionId;
-  /** Filled, from its beginning. Without it the library makes one. */
+  /** Filled from its start. If omitted, the library allocates a buffer. */
   readonly dataBuffer?: Uint8Array | null;
-  /** The most bytes; the buffer's length if not given, without a buffer all there are. */
+  /** Maximum bytes to read. Defaults to the buffer's length or, without a buffer, to the rest of the section. */
   readonly dataSize?: number;
-  /** Where in the section; 0 if not given. */
+  /** The offset in the section. Defaults to 0. */
   readonly dataOffset?: number;
 }
 
-/** A vector was refused: nothing was written or read. */
+/** An I/O vector was refused: nothing was written or read. */
 export class CkptVectorError extends SaError {
   constructor(
     error: number,
-    /** The position of the element that was wrong. */
+    /** The index of the failing element. */
     readonly erroneousVectorIndex: number,
     cause = ADVICE.get(error) ?? 'it was refused',
   ) {
@@ -45,17 +45,18 @@ export class CkptVectorError extends SaError {
 }
 
 const { ERR_INVALID_PARAM, ERR_NOT_EXIST, ERR_NO_SPACE } = SaErrorCode;
-/** For services that give no cause: older ones do not. */
+/** Fallback texts, because older services send no cause. */
 const ADVICE = new Map<number, string>([
-  [ERR_INVALID_PARAM, 'it is not within the sizes of the section, or not complete'],
+  [ERR_INVALID_PARAM, 'it is out of the section bounds, or incomplete'],
   [ERR_NOT_EXIST, 'there is no such section'],
-  [ERR_NO_SPACE, 'the checkpoint, or the service, would get too large'],
+  [ERR_NO_SPACE, 'the checkpoint, or the service, would exceed its size limit'],
 ]);
 
 /** The bytes of a section id. Throws ERR_INVALID_PARAM. */
 export function sectionIdBytes(id: SectionId): Uint8Array {
   const bytes = toBytes(id, 'a section id', SaError);
-  if (bytes.length > MAX_ID_BYTES) throw new SaError('ERR_INVALID_PARAM', `a section id has ${MAX_ID_BYTES} bytes`);
+  if (bytes.length > MAX_ID_BYTES)
+    throw new SaError('ERR_INVALID_PARAM', `a section id has at most ${MAX_ID_BYTES} bytes`);
   return bytes;
 }
 
@@ -85,7 +86,7 @@ export function readElements(vector: readonly ReadVectorElement[]): ReadElement[
 
 function elements<F, T>(vector: readonly F[], make: (element: F) => T | undefined): T[] {
   if (!Array.isArray(vector) || vector.length === 0) {
-    throw new SaError('ERR_INVALID_PARAM', 'give a vector of one element at least');
+    throw new SaError('ERR_INVALID_PARAM', 'the I/O vector must have at least one element');
   }
   return vector.map((element: F, index) => {
     let made: T | undefined;

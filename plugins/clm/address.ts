@@ -1,14 +1,14 @@
 import { ipBytes } from 'chorale/sdk/engine';
 import { AddressFamily } from './operations.js';
 
-/** A node's address as SaClmNodeAddressT has it. */
+/** SaClmNodeAddressT. */
 export interface NodeAddress {
   readonly family: AddressFamily;
-  /** In network byte order: 4 or 16 bytes by the family, none without an address. */
+  /** In network byte order: 4 or 16 bytes depending on the family, or empty. */
   readonly value: Uint8Array;
 }
 
-/** Reads an address from its text; what is no IP address is none. */
+/** Text that is not an IP address yields the family NONE. */
 export function parseAddress(text: string): NodeAddress {
   const value = ipBytes(text);
   if (value === undefined) return { family: AddressFamily.NONE, value: new Uint8Array(0) };

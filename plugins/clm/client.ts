@@ -29,7 +29,7 @@ export interface ClusterNode {
   readonly member: boolean;
   /** When the node started, in nanoseconds since 1970 on its own clock. */
   readonly bootTimestamp: SaTime;
-  /** Of the view in which it became a member. */
+  /** The number of the view in which the node became a member. */
   readonly initialViewNumber: bigint;
 }
 
@@ -39,17 +39,17 @@ export interface ClusterNotification {
   readonly clusterChange: ClusterChange;
 }
 
-/** SaClmClusterNotificationBufferT. Give `capacity` for a buffer of that many entries. */
+/** SaClmClusterNotificationBufferT. `capacity` limits the number of entries. */
 export interface ClusterNotificationBuffer extends TrackBuffer<ClusterNotification> {
   viewNumber: bigint;
 }
 
-/** An empty buffer for `clusterTrack`, of `capacity` entries or of as many as there are. */
+/** An empty buffer for `clusterTrack`, with `capacity` entries or unlimited. */
 export function notificationBuffer(capacity?: number): ClusterNotificationBuffer {
   return { viewNumber: 0n, numberOfItems: 0, notification: [], ...(capacity === undefined ? {} : { capacity }) };
 }
 
-/** SaClmCallbacksT. An error takes the place of what there is not. */
+/** SaClmCallbacksT. `error` is undefined for SA_AIS_OK. */
 export interface ClmCallbacks {
   /** saClmClusterNodeGetCallback. */
   clusterNodeGet(invocation: bigint, clusterNode: ClusterNode | undefined, error: SaError | undefined): void;
@@ -57,9 +57,9 @@ export interface ClmCallbacks {
   clusterTrack(buffer: ClusterNotificationBuffer, numberOfMembers: number, error: SaError | undefined): void;
 }
 
-/** The Cluster Membership library, B.01.01: `initialize` gives handles. */
+/** The Cluster Membership Service library, B.01.01. `initialize` returns handles. */
 export class ClmLibrary extends AisLibrary<ClmCallbacks, Clm> {
-  /** For a daemon on this host: `{ instance: 'a' }` or `{ path }`, as with `connect`; without options the usual one. */
+  /** Selects a local daemon by `{ instance: 'a' }` or `{ path }`, like `connect`; without options, the default daemon. */
   constructor(options: LibraryOptions = {}) {
     super(
       { service: SERVICE.name, versions: [B_01_01], create: (session) => new Clm(session) },
@@ -70,7 +70,7 @@ export class ClmLibrary extends AisLibrary<ClmCallbacks, Clm> {
 
 /** A handle of the Cluster Membership library (SaClmHandleT). Methods reject with an SaError. */
 export class Clm extends AisHandle<ClmCallbacks> {
-  /** How changes are followed. */
+  /** Undefined while the handle does not track changes. */
   private mode: TrackMode | undefined;
 
   constructor(session: Session<ClmCallbacks>) {
@@ -79,10 +79,10 @@ export class Clm extends AisHandle<ClmCallbacks> {
   }
 
   /**
-   * saClmClusterTrack. With CURRENT, the view is written to `buffer`, or comes by the callback without one. With CHANGES or
-   * CHANGES_ONLY, each later transition comes by the callback, until `clusterTrackStop`.
-   * ERR_BAD_FLAGS; ERR_INVALID_PARAM for a buffer without room; ERR_INIT if the callback it needs was not given; ERR_NO_SPACE
-   * when the buffer is too short: `numberOfItems` is what is needed, and nothing is followed.
+   * saClmClusterTrack. With CURRENT, the view is written to `buffer` or, without one, passed to the callback. With CHANGES or
+   * CHANGES_ONLY, the callback receives each later transition until `clusterTrackStop`. ERR_BAD_FLAGS; ERR_INVALID_PARAM for a buffer
+   * of no capacity; ERR_INIT if the callback is needed and missing; ERR_NO_SPACE if the buffer is too small: `numberOfItems` is the
+   * required capacity, and tracking does not start.
    */
   async clusterTrack(trackFlags: number, buffer?: ClusterNotificationBuffer | null): Promise<void> {
     const { current, mode } = readTrackFlags(trackFlags);
@@ -91,7 +91,7 @@ export class Clm extends AisHandle<ClmCallbacks> {
     this.check();
     if (mode !== undefined || (current && target === undefined)) this.needed('clusterTrack');
     const arrived = (view: View): void => {
-      // The next transition is reported if the call succeeds: it may be right behind this answer.
+      // Tracking starts here if the call succeeds, because the next transition may directly follow this reply.
       if (view.members.length <= (target?.capacity ?? Infinity)) this.mode = mode ?? this.mode;
       if (current && target === undefined) this.show(bufferOf(view), view.members.length);
     };
@@ -101,25 +101,28 @@ export class Clm extends AisHandle<ClmCallbacks> {
     target.viewNumber = BigInt(view.number);
   }
 
-  /** saClmClusterTrackStop. ERR_NOT_EXIST when this handle follows no changes. */
+  /** saClmClusterTrackStop. ERR_NOT_EXIST if this handle does not track changes. */
   async clusterTrackStop(): Promise<void> {
     this.check();
     if (this.mode === undefined) {
-      throw new SaError('ERR_NOT_EXIST', 'this handle follows no changes; clusterTrack with CHANGES begins that');
+      throw new SaError(
+        'ERR_NOT_EXIST',
+        'this handle does not track changes; start tracking with clusterTrack and CHANGES',
+      );
     }
     this.mode = undefined;
     await this.call(Operations.trackStop, {});
   }
 
   /**
-   * saClmClusterNodeGet: what is known of a member. ERR_TIMEOUT, for a timeout of 0 at once; ERR_INVALID_PARAM when `nodeId` is
-   * no member.
+   * saClmClusterNodeGet: returns a member's record. ERR_TIMEOUT, at once for a timeout of 0; ERR_INVALID_PARAM if `nodeId` is not a
+   * member.
    */
   async clusterNodeGet(nodeId: number, timeout: SaTime): Promise<ClusterNode> {
     return nodeOf(await this.call(Operations.nodeGet, { node: checkedId(nodeId) }, { timeout }), true);
   }
 
-  /** saClmClusterNodeGetAsync: the answer comes by the callback. Throws ERR_INIT without one. */
+  /** saClmClusterNodeGetAsync: the callback receives the result. Throws ERR_INIT without that callback. */
   clusterNodeGetAsync(invocation: bigint, nodeId: number): void {
     this.check();
     const callback = this.needed('clusterNodeGet');
@@ -166,5 +169,5 @@ function nodeOf({ node, about, initialView }: Member, member: boolean): ClusterN
 
 function checkedId(nodeId: number): number {
   if (Number.isInteger(nodeId) && nodeId >= 0 && nodeId <= LOCAL_NODE_ID) return nodeId;
-  throw new SaError('ERR_INVALID_PARAM', `${String(nodeId)} is no node id; give a whole number of 32 bits`);
+  throw new SaError('ERR_INVALID_PARAM', `${String(nodeId)} is not a node id; pass an unsigned 32-bit integer`);
 }

@@ -9,28 +9,28 @@ import { ClusterChange, LOCAL_NODE_ID, Operations, SERVICE, transition } from '.
 type Members = ReadonlyMap<number, Member>;
 
 interface State {
-  /** Number of the present view. */
+  /** The current view number. */
   number: number;
   /** By node id, ascending. */
   members: Members;
 }
 
-/** A branch that met others, as it was. */
+/** A branch as it was before the merge. */
 interface Side {
   readonly nodes: readonly number[];
   readonly members: Members;
 }
 
 /**
- * The membership service. Its members are the nodes that have it. Each tells of itself at every synchronization, so a node
- * becomes a member together with its record; a view is made there and is the same on all, its number higher than any that a
- * member has seen. What is replicated is the view, for the numbers in it; who follows it is known to his own node alone.
+ * The Cluster Membership Service engine. The members are the nodes that run it. Each announces itself at every synchronization, so a
+ * node becomes a member together with its record. Synchronization produces the same view on all nodes, numbered higher than any that a
+ * member has seen. The view is replicated for the sake of its numbers; trackers are local to their node.
  */
 export class ClmEngine extends ReplicatedEngine<State> {
   private readonly followers = new Set<OwnerId>();
-  /** What clients of this node were told last. */
+  /** The members last reported to local clients. */
   private shown: Members = new Map();
-  /** What was merged. */
+  /** The branches of the last merge. */
   private sides: readonly Side[] = [];
 
   constructor(context: PluginContext) {
@@ -45,7 +45,7 @@ export class ClmEngine extends ReplicatedEngine<State> {
     });
     this.serveLocal(Operations.nodeGet, ({ node }) => {
       const member = this.state.members.get(node === LOCAL_NODE_ID ? this.nodeId : node);
-      if (member === undefined) throw new SaError('ERR_INVALID_PARAM', `node ${node} is no member`);
+      if (member === undefined) throw new SaError('ERR_INVALID_PARAM', `node ${node} is not a member`);
       return member;
     });
   }
@@ -73,14 +73,14 @@ export class ClmEngine extends ReplicatedEngine<State> {
     stage.members = new Map(members.map((member) => [member.node, member]));
   }
 
-  /** Who is a member from now on follows in `activated`. */
+  /** `activated` determines the new members. */
   protected override merge(branches: readonly Branch<State>[]): State {
     this.sides = branches.map(({ nodes, state }) => ({ nodes, members: state.members }));
     return { number: Math.max(...branches.map(({ state }) => state.number)), members: new Map() };
   }
 
   protected override ownersGone(): void {
-    // Nothing of a client is replicated.
+    // No client state is replicated.
   }
 
   protected override clientGone(owner: OwnerId): void {
@@ -94,8 +94,8 @@ export class ClmEngine extends ReplicatedEngine<State> {
       run,
       about: Announcement.decode(announcement),
     }));
-    // A node that was away so shortly that its side has not seen it left and joined again, in two views. The first is the
-    // side's own.
+    // If a node was away so briefly that a partition did not notice, it is reported as left and rejoined, in two views. The first view
+    // is specific to that partition.
     const stayed = ({ nodes, members }: Side): Members =>
       new Map([...members].filter(([node, { run }]) => nodes.includes(node) && participants.get(node)?.run === run));
     const missedSome = (side: Side): boolean => {
@@ -125,7 +125,7 @@ export class ClmEngine extends ReplicatedEngine<State> {
     this.change(new Map(rest), this.nextNumber(0));
   }
 
-  /** Views have the number of their ring where that is higher: it grows over restarts of all nodes too. */
+  /** A view takes the ring sequence number if that is higher, so that view numbers grow across a restart of all nodes. */
   private nextNumber(ringSeq: number): number {
     return Math.max(this.state.number + 1, ringSeq);
   }
@@ -135,7 +135,7 @@ export class ClmEngine extends ReplicatedEngine<State> {
     return known === undefined || !sameAbout(known.about, about);
   }
 
-  /** A transition: the new view, and what it is for those who follow on this node. */
+  /** Installs a new view and notifies the local trackers. */
   private change(members: Members, number: number): void {
     this.state.number = number;
     this.state.members = members;

@@ -1,7 +1,7 @@
 // Made from messages.proto by "chorale proto". Change that file and run it again, not this one.
 import protobuf from 'protobufjs/minimal.js';
 
-/** What a node tells of itself at each synchronization. */
+/** A node's description of itself, sent at each synchronization. */
 export interface Announcement {
   /** SaClmNodeAddressFamilyT: 1 IPv4, 2 IPv6; 0 if the node has no such address. */
   family: number;
@@ -54,10 +54,10 @@ function readAnnouncement(reader: protobuf.Reader, length: number): Announcement
 
 export interface Member {
   node: number;
-  /** The life of its engine. */
+  /** Identifies the current run of the node's engine. */
   run: number;
   about?: Announcement;
-  /** Number of the view in which it became a member. */
+  /** The number of the view in which the node became a member. */
   initialView: number;
 }
 
@@ -100,7 +100,7 @@ function readMember(reader: protobuf.Reader, length: number): Member {
   return message;
 }
 
-/** A view of the membership: in synchronization, and the answer to "track". */
+/** A membership view: the synchronization record, and the reply to "track". */
 export interface View {
   number: number;
   /** By node id, ascending. */
@@ -138,7 +138,7 @@ function readView(reader: protobuf.Reader, length: number): View {
 }
 
 export interface TrackRequest {
-  /** Changes are wanted from now on. */
+  /** Also track later changes. */
   changes: boolean;
 }
 
@@ -232,10 +232,10 @@ function readChange(reader: protobuf.Reader, length: number): Change {
   return message;
 }
 
-/** Notice 1, to clients that track. */
+/** Notice 1, to tracking clients. */
 export interface Transition {
   number: number;
-  /** Present members and those that left. */
+  /** The current members and the nodes that left. */
   changes: Change[];
 }
 

@@ -3,14 +3,14 @@ import { Member, NodeRequest, TrackRequest, Transition, View } from './messages.
 
 export const SERVICE = { id: SERVICE_IDS.clm, name: 'clm' } as const;
 
-/** What a client may ask. All is answered by its own node, from the view that all nodes share. */
+/** The client's own node answers every request, from the view that all nodes share. */
 export const Operations = {
   track: local(0, TrackRequest, View),
   trackStop: local(1, Nothing, Nothing),
   nodeGet: local(2, NodeRequest, Member),
 } as const;
 
-/** What a client that tracks is told, once a transition. */
+/** Sent to tracking clients once per membership transition. */
 export const transition = notice(1, Transition);
 
 /** SA_CLM_LOCAL_NODE_ID. */

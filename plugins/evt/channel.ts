@@ -2,35 +2,35 @@ import { keyBytes, nameKey } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 import type { ChannelRecord, PublishedEvent } from './messages.proto.js';
 
-/** One open of a channel: a handle of a client. */
+/** A client's open handle of a channel. */
 export interface Open {
   readonly owner: OwnerId;
-  /** The client's number for it. */
+  /** The client's number for the handle. */
   readonly channel: number;
   /** ChannelOpenFlags. */
   readonly flags: number;
 }
 
-/** An event that stays in its channel for a time. */
+/** An event that the channel keeps for its retention time. */
 export interface Retained {
   readonly event: PublishedEvent;
   readonly bytes: number;
 }
 
-/** A channel instance. Unlinked it has no name any more, and lives as long as somebody has it open. */
+/** A channel instance. Once unlinked, it has no name and exists only while it is open. */
 export class Channel {
   unlinked = false;
   /** By `openKey`. */
   readonly opens = new Map<string, Open>();
 
-  /** `ids`: its own, and those of channels that were merged into it. `retained`: by id, in the order of publication. */
+  /** `ids`: the channel's own id and those of channels merged into it. `retained`: by event id, in publication order. */
   constructor(
     readonly name: string,
     readonly ids: bigint[],
     readonly retained = new Map<bigint, Retained>(),
   ) {}
 
-  /** Nobody can come to it any more. */
+  /** The channel is unreachable and can be deleted. */
   get unused(): boolean {
     return this.unlinked && this.opens.size === 0;
   }
@@ -48,7 +48,7 @@ export class Channel {
   }
 }
 
-/** Whether two channels retain the same, in the same order. */
+/** Whether two channels retain the same events in the same order. */
 export function retainAlike(one: Channel, other: Channel): boolean {
   if (one.retained.size !== other.retained.size) return false;
   const ids = other.retained.keys();
@@ -56,12 +56,12 @@ export function retainAlike(one: Channel, other: Channel): boolean {
   return true;
 }
 
-/** Names an open in the cluster. */
+/** The cluster-wide key of a channel handle. */
 export function openKey(owner: OwnerId, channel: number): string {
   return `${owner}/${channel}`;
 }
 
-/** What an event counts for, about. */
+/** The approximate size of an event, for the limits. */
 export function bytesOf({
   patterns,
   publisher,

@@ -45,11 +45,11 @@ export {
 export interface EvtCallbacks {
   /** saEvtChannelOpenCallback. */
   channelOpen(invocation: bigint, channel: EvtChannel | undefined, error: SaError | undefined): void;
-  /** saEvtEventDeliverCallback: `event` is good until it is freed or its channel is closed. */
+  /** saEvtEventDeliverCallback: `event` is valid until it is freed or its channel is closed. */
   eventDeliver(subscriptionId: number, event: EvtEvent, eventDataSize: number): void;
 }
 
-/** A publication that is on its way. */
+/** A publication in flight. */
 interface Publication {
   request: PublishRequest;
   resolve(reply: PublishReply): void;
@@ -58,13 +58,13 @@ interface Publication {
 
 const CHANNEL = new HandleType<EvtChannel>('event channel');
 const EVENT = new HandleType<EvtEvent>('event');
-/** A loss notice comes before every event. */
+/** A loss notice is dispatched before any event. */
 const LOSS_PRIORITY = SA_EVT_HIGHEST_PRIORITY - 1;
 const noBytes = new Uint8Array(0);
 
-/** The Event library, B.01.01: `initialize` gives handles. */
+/** The Event Service library, B.01.01. `initialize` returns handles. */
 export class EvtLibrary extends AisLibrary<EvtCallbacks, Evt> {
-  /** For a daemon on this host: `{ instance: 'a' }` or `{ path }`, as with `connect`; without options the usual one. */
+  /** Selects a local daemon by `{ instance: 'a' }` or `{ path }`, like `connect`; without options, the default daemon. */
   constructor(options: LibraryOptions = {}) {
     super(
       { service: SERVICE.name, versions: [B_01_01], create: (session) => new Evt(session) },
@@ -73,16 +73,16 @@ export class EvtLibrary extends AisLibrary<EvtCallbacks, Evt> {
   }
 }
 
-/** A handle of the Event library (SaEvtHandleT). Methods that wait reject with an SaError, the others throw it. */
+/** A handle of the Event library (SaEvtHandleT). Asynchronous methods reject with an SaError; the others throw it. */
 export class Evt extends AisHandle<EvtCallbacks> {
   private lastNumber = 0;
-  /** By the number that the service knows them by. */
+  /** By the number that identifies each to the service. */
   private readonly subscriptions = new Map<number, EvtSubscription>();
   private readonly receipts = new Receipts((taken) => {
     this.call(Operations.taken, taken).catch(() => undefined);
   });
   private readonly publications = new Set<Publication>();
-  /** Publications that cannot be sent yet, in order. */
+  /** Publications held back by back-pressure, in order. */
   private line: Publication[] = [];
 
   constructor(session: Session<EvtCallbacks>) {
@@ -102,8 +102,8 @@ export class Evt extends AisHandle<EvtCallbacks> {
   }
 
   /**
-   * saEvtChannelOpen. ERR_INVALID_PARAM for no name, ERR_BAD_FLAGS, ERR_TIMEOUT; ERR_NOT_EXIST without CREATE for a channel that
-   * is not there.
+   * saEvtChannelOpen. ERR_INVALID_PARAM for an invalid name, ERR_BAD_FLAGS, ERR_TIMEOUT; ERR_NOT_EXIST if the channel does not exist
+   * and CREATE is not set.
    */
   async channelOpen(name: SaName, openFlags: number, timeout: SaTime): Promise<EvtChannel> {
     const request = this.openRequest(name, openFlags);
@@ -119,7 +119,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     return opened!;
   }
 
-  /** saEvtChannelOpenAsync: the channel comes by the callback. Throws ERR_INIT without one. */
+  /** saEvtChannelOpenAsync: the callback receives the channel. Throws ERR_INIT without that callback. */
   channelOpenAsync(invocation: bigint, name: SaName, openFlags: number): void {
     const request = this.openRequest(name, openFlags);
     this.check();
@@ -130,7 +130,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     });
   }
 
-  /** saEvtChannelUnlink: frees the name; who has the channel open keeps it. ERR_NOT_EXIST. */
+  /** saEvtChannelUnlink: frees the name; open handles remain valid. ERR_NOT_EXIST. */
   async channelUnlink(name: SaName): Promise<void> {
     const bytes = nameBytes(name);
     await this.call(Operations.unlink, { name: bytes });
@@ -155,7 +155,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     await this.call(Operations.close, { channel: channel.number });
   }
 
-  /** @internal See EvtChannel. `subscription` counts at once. */
+  /** @internal See EvtChannel. `subscription` is registered before the reply arrives. */
   async subscribe(subscription: EvtSubscription, filters: Filter[]): Promise<void> {
     const { channel, number } = subscription;
     this.subscriptions.set(number, subscription);
@@ -179,7 +179,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     await this.call(Operations.clear, { channel: channel.number, event });
   }
 
-  /** @internal See EvtEvent. The data are copied before it returns. Publications of a handle are done in order. */
+  /** @internal See EvtEvent. The data is copied before this returns. A handle's publications keep their order. */
   publish(request: PublishRequest): Promise<PublishReply> {
     return new Promise((resolve, reject) => {
       const publication = { request, resolve, reject };
@@ -190,7 +190,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     });
   }
 
-  /** @internal Throws what it throws without the callback. */
+  /** @internal Throws ERR_INIT without the `eventDeliver` callback. */
   checkDeliver(): void {
     this.needed('eventDeliver');
   }
@@ -213,7 +213,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
   private openRequest(name: SaName, flags: number): OpenRequest {
     const bytes = nameBytes(name);
     if (!Number.isInteger(flags) || flags <= 0 || flags > 7) {
-      throw new SaError('ERR_BAD_FLAGS', 'give PUBLISHER, SUBSCRIBER or both, with CREATE if it may be made');
+      throw new SaError('ERR_BAD_FLAGS', 'set PUBLISHER, SUBSCRIBER or both, and optionally CREATE');
     }
     return { channel: this.number(), name: bytes, flags };
   }
@@ -228,7 +228,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     return channel;
   }
 
-  /** Its subscriptions are none any more. */
+  /** Removes the channel's subscriptions. */
   private ended(channel: EvtChannel): void {
     for (const [number, subscription] of this.subscriptions) {
       if (subscription.channel === channel) this.subscriptions.delete(number);
@@ -261,7 +261,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     });
   }
 
-  /** `taken` is called once, when the event is dispatched; with its channel, when it is dropped. */
+  /** `taken` is called once: without arguments when the event is dispatched, or with its channel when it is dropped. */
   private queueEvent(
     number: number,
     published: PublishedEvent,
@@ -279,7 +279,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
       taken();
       eventDeliver(id, new EvtEvent(this, channel, published), published.data.length);
     };
-    // Asked once with the answer false: it is dropped then.
+    // The event is dropped the first time this returns false.
     const valid = (): boolean => {
       const isValid = this.subscriptions.get(number) === subscription;
       if (!isValid) taken(channel);
@@ -288,7 +288,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     this.queue(run, { priority, valid });
   }
 
-  /** False: too much waits to be sent. */
+  /** Returns false under back-pressure. */
   private send(publication: Publication): boolean {
     const { request, resolve, reject } = publication;
     const settled = (): boolean => this.publications.delete(publication);
@@ -309,7 +309,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
   private async sendLine(): Promise<void> {
     while (this.line.length > 0) {
       try {
-        // Answered when the connection has room again.
+        // The reply shows that the connection accepts requests again.
         await this.call(Operations.taken, { priorities: [], losses: [], undelivered: [] });
       } catch (thrown) {
         for (const publication of this.line.splice(0)) {

@@ -8,10 +8,10 @@ import { ChannelOpenFlags, FilterType, Limits, Operations, SERVICE, delivery, lo
 import type { SubscribeRequest } from './messages.proto.js';
 import { Subscribers } from './subscribers.js';
 
-/** An event's time is never moved, so that one stamp does for all. */
+/** An event's expiry is never rescheduled, so one stamp serves all. */
 const STAMP = 1;
 
-/** The event service: channels and retained events are the same on all nodes, each node delivers to its own clients. */
+/** The Event Service engine. Channels and retained events are replicated; each node delivers to its own clients. */
 export class EvtEngine extends ReplicatedEngine<EventSpace> {
   private readonly effects: RetentionEffects = {
     retained: (id, milliseconds) => this.expiries.start(String(id), milliseconds, STAMP),
@@ -47,7 +47,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     for (const operation of [Operations.publish, Operations.retain]) {
       this.serve(operation, (request, { owner, time }) => {
         if (operation === Operations.publish && request.retention !== 0n) {
-          throw new SaError('ERR_INVALID_PARAM', 'an event that stays is published by another operation');
+          throw new SaError('ERR_INVALID_PARAM', 'an event with a retention time requires the retain operation');
         }
         const event = this.state.publish(owner, request, time);
         this.subscribers.published(this.state.channelOf(owner, request.channel), event);
@@ -58,7 +58,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
       checkFilters(request);
       const channel = this.state.opened(owner, request.channel, ChannelOpenFlags.SUBSCRIBER);
       if (this.isLocal(owner) && !this.subscribers.subscribe(owner, channel, request)) {
-        throw new SaError('ERR_EXIST', 'there is a subscription of this number');
+        throw new SaError('ERR_EXIST', 'a subscription with this number exists');
       }
       return {};
     });
@@ -79,8 +79,8 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   }
 
   /**
-   * `channels`: name, whether it was unlinked, how often each node has it open, and the ids of its retained events. `waiting`:
-   * events that clients of this node have not dispatched.
+   * `channels`: the name, unlinked flag, open count per node and retained event ids. `waiting`: the events that local clients have not
+   * dispatched.
    */
   dump(): unknown {
     const channels = [...this.state.channels].map(({ name, unlinked, opens, retained }) => {
@@ -130,5 +130,5 @@ function checkFilters({ filters }: SubscribeRequest): void {
   const isGood = filters.every(
     ({ type, pattern }) => type >= FilterType.PREFIX && type <= FilterType.PASS_ALL && pattern.length <= Limits.PATTERN,
   );
-  if (!isGood || filters.length > Limits.PATTERNS) throw new SaError('ERR_INVALID_PARAM', 'the filters cannot be');
+  if (!isGood || filters.length > Limits.PATTERNS) throw new SaError('ERR_INVALID_PARAM', 'invalid filters');
 }

@@ -5,20 +5,20 @@ import { ChannelOpenFlags, FilterType, LAST_RESERVED_EVENT_ID, Limits } from './
 import type { Filter } from './messages.proto.js';
 import { patternBytes } from './pattern.js';
 
-/** SaEvtEventFilterT: text stands for its UTF-8 bytes. PASS_ALL needs no filter. */
+/** SaEvtEventFilterT. A string is encoded as UTF-8. PASS_ALL needs no filter. */
 export interface EventFilter {
   readonly filterType: FilterType;
   readonly filter?: string | Uint8Array;
 }
 
-/** @internal A subscription, as the library knows it. */
+/** @internal The library's record of a subscription. */
 export interface EvtSubscription {
   readonly channel: EvtChannel;
-  /** The program's. */
+  /** The program's subscription id. */
   readonly id: number;
-  /** The service's; never used again by this handle. */
+  /** Identifies the subscription to the service. Never reused by this handle. */
   readonly number: number;
-  /** When the program read its last loss notice: it knows of what was lost before. */
+  /** When the program last read a loss notice, which covers all earlier losses. */
   lossReadAt: number;
 }
 
@@ -27,22 +27,22 @@ export class EvtChannel {
   private open = true;
   private id = 0n;
   private readonly subscriptions = new Map<number, EvtSubscription>();
-  /** Handles of events that were allocated on it or delivered through it. */
+  /** The handles of events allocated on this channel or delivered through it. */
   private readonly events = new Set<bigint>();
 
   constructor(
     private readonly evt: Evt,
-    /** @internal Its number at the service. */
+    /** @internal Identifies the channel handle to the service. */
     readonly number: number,
     private readonly flags: number,
   ) {}
 
-  /** Its number among all handles of the library. */
+  /** The handle value, unique within the library. */
   get handle(): bigint {
     return this.id;
   }
 
-  /** The library handle that it was opened through. */
+  /** The library handle that opened the channel. */
   get library(): Evt {
     return this.evt;
   }
@@ -51,7 +51,7 @@ export class EvtChannel {
     return this.open;
   }
 
-  /** Whether events can be published on it. */
+  /** Whether the channel was opened with PUBLISHER. */
   get isPublisher(): boolean {
     return (this.flags & ChannelOpenFlags.PUBLISHER) !== 0;
   }
@@ -74,14 +74,14 @@ export class EvtChannel {
   }
 
   /**
-   * saEvtEventSubscribe: events that all filters match come by the callback `eventDeliver`, retained ones first.
-   * Rejects with ERR_INVALID_PARAM, ERR_BAD_HANDLE, ERR_INIT without the callback, ERR_ACCESS without SUBSCRIBER, ERR_EXIST for an
-   * id that this open uses.
+   * saEvtEventSubscribe: the `eventDeliver` callback receives the events that match all filters, retained events first. Rejects with
+   * ERR_INVALID_PARAM, ERR_BAD_HANDLE, ERR_INIT without the callback, ERR_ACCESS without SUBSCRIBER, ERR_EXIST for an id already used
+   * on this channel handle.
    */
   async eventSubscribe(filters: readonly EventFilter[], subscriptionId: number): Promise<void> {
     const wanted = filtersOf(filters);
     if (!Number.isInteger(subscriptionId) || subscriptionId < 0 || subscriptionId > 0xffff_ffff) {
-      throw new SaError('ERR_INVALID_PARAM', 'give a subscription id of 32 bits');
+      throw new SaError('ERR_INVALID_PARAM', 'the subscription id must be an unsigned 32-bit integer');
     }
     this.check();
     this.evt.checkDeliver();
@@ -89,7 +89,10 @@ export class EvtChannel {
       throw new SaError('ERR_ACCESS', 'the channel was not opened with SUBSCRIBER');
     }
     if (this.subscriptions.has(subscriptionId)) {
-      throw new SaError('ERR_EXIST', `subscription ${subscriptionId} of this channel is there; choose another id`);
+      throw new SaError(
+        'ERR_EXIST',
+        `subscription ${subscriptionId} already exists on this channel; choose another id`,
+      );
     }
     const subscription = { channel: this, id: subscriptionId, number: this.evt.number(), lossReadAt: -Infinity };
     this.subscriptions.set(subscriptionId, subscription);
@@ -101,7 +104,7 @@ export class EvtChannel {
     }
   }
 
-  /** saEvtEventUnsubscribe: nothing more is delivered for the id from now on. Rejects with ERR_BAD_HANDLE, ERR_NOT_EXIST. */
+  /** saEvtEventUnsubscribe: delivery for the id stops at once. Rejects with ERR_BAD_HANDLE, ERR_NOT_EXIST. */
   async eventUnsubscribe(subscriptionId: number): Promise<void> {
     this.check();
     const subscription = this.subscriptions.get(subscriptionId);
@@ -113,12 +116,12 @@ export class EvtChannel {
   }
 
   /**
-   * saEvtEventRetentionTimeClear: the channel retains the event no longer. Rejects with ERR_INVALID_PARAM for a reserved id,
-   * ERR_BAD_HANDLE, ERR_NOT_EXIST for an event that it does not retain.
+   * saEvtEventRetentionTimeClear: the channel stops retaining the event. Rejects with ERR_INVALID_PARAM for a reserved id,
+   * ERR_BAD_HANDLE, ERR_NOT_EXIST if the event is not retained.
    */
   async eventRetentionTimeClear(eventId: bigint): Promise<void> {
     if (typeof eventId !== 'bigint' || eventId <= LAST_RESERVED_EVENT_ID || eventId >= 2n ** 64n) {
-      throw new SaError('ERR_INVALID_PARAM', `give the id of an event, a bigint above ${LAST_RESERVED_EVENT_ID}`);
+      throw new SaError('ERR_INVALID_PARAM', `the event id must be a bigint above ${LAST_RESERVED_EVENT_ID}`);
     }
     this.check();
     await this.evt.clear(this, eventId);
@@ -147,7 +150,7 @@ export class EvtChannel {
     this.evt.freed(handle);
   }
 
-  /** @internal It is closed, the library handle is finalized, or the service is gone. */
+  /** @internal Called when the channel is closed, the library handle is finalized or the service is lost. */
   finalized(): void {
     this.open = false;
     this.subscriptions.clear();
@@ -155,17 +158,17 @@ export class EvtChannel {
   }
 }
 
-/** The filters as they travel, copied. Throws ERR_INVALID_PARAM. */
+/** Copies the filters into their wire form. Throws ERR_INVALID_PARAM. */
 function filtersOf(filters: readonly EventFilter[]): Filter[] {
   if (!Array.isArray(filters) || filters.length > Limits.PATTERNS) {
-    throw new SaError('ERR_INVALID_PARAM', `give an array of filters, ${Limits.PATTERNS} at most`);
+    throw new SaError('ERR_INVALID_PARAM', `pass an array of at most ${Limits.PATTERNS} filters`);
   }
   return (filters as readonly (EventFilter | null | undefined)[]).map((one) => {
     if (typeof one !== 'object' || one === null)
-      throw new SaError('ERR_INVALID_PARAM', 'give filters with a filterType');
+      throw new SaError('ERR_INVALID_PARAM', 'each filter must be an object with a filterType');
     const { filterType, filter = '' } = one;
     const isType = Object.values(FilterType).includes(filterType);
-    if (!isType) throw new SaError('ERR_INVALID_PARAM', `${String(filterType)} is no filter type; see FilterType`);
+    if (!isType) throw new SaError('ERR_INVALID_PARAM', `${String(filterType)} is not a filter type; see FilterType`);
     return { type: filterType, pattern: patternBytes(filter) };
   });
 }

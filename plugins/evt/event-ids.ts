@@ -1,18 +1,17 @@
 import { SaError } from 'chorale/sdk/library';
 
 const LAST = 0xffff_ffff;
-/** Spreads the prefixes of one run; odd, so that none comes twice before all have come. */
+/** The step between the prefixes of one run. It is odd, so no prefix repeats before all have been used. */
 const NEXT_PREFIX = 0x9e37_79b1;
 
 /**
- * Ids for events and channels, unique in the cluster: above, a prefix that an engine's life has drawn by lot, below, a count.
- * Every node knows the last count of every prefix it has heard of. So a branch of a merge can say whether it ever had what
- * has a given id.
+ * Cluster-wide unique ids for events and channels. The upper half is a random prefix per engine run, the lower half a counter. Every
+ * node stores the highest counter of each prefix it has seen, so a merge can determine whether a branch ever had a given id.
  */
 export class EventIds {
   private readonly last = new Map<number, number>();
 
-  /** The next id for what a client of this life of an engine makes. */
+  /** The next id for an event or channel created by a client of this engine run. */
   next(run: number): bigint {
     let prefix = run >>> 0;
     while (this.last.get(prefix) === LAST) {
@@ -26,17 +25,17 @@ export class EventIds {
     return (BigInt(prefix) << 32n) | BigInt(count);
   }
 
-  /** Whether an id that this or another branch has given was heard of here. */
+  /** Whether this branch has seen an id, whichever branch issued it. */
   knows(id: bigint): boolean {
     return Number(id & 0xffff_ffffn) <= (this.last.get(Number(id >> 32n)) ?? 0);
   }
 
-  /** Has heard of this id's prefix up to `last`. */
+  /** Records that the ids of a prefix have been seen up to `last`. */
   heard(prefix: number, last: number): void {
     if (last > (this.last.get(prefix) ?? 0)) this.last.set(prefix, last);
   }
 
-  /** By prefix, the last count. */
+  /** The highest counter of each prefix. */
   entries(): IterableIterator<[number, number]> {
     return this.last.entries();
   }

@@ -7,43 +7,43 @@ import { PublishedEvent, StateRecord } from './messages.proto.js';
 import type { OpenRequest, PublishRequest } from './messages.proto.js';
 import { ChannelOpenFlags, LAST_RESERVED_EVENT_ID, Limits } from './operations.js';
 
-/** What becomes of retained events: their times are to be measured. */
+/** Lets the engine run the retention timers. */
 export interface RetentionEffects {
-  /** It is to be removed after so many milliseconds; Infinity: never. */
+  /** The event expires after `milliseconds`; Infinity means never. */
   retained(id: bigint, milliseconds: number): void;
-  /** It is gone. */
+  /** The event is no longer retained. */
   released(id: bigint, channel: Channel): void;
 }
 
 const silent: RetentionEffects = { retained: () => undefined, released: () => undefined };
 
-/** All event channels of the cluster, who has them open, and the events they retain: the same on every node. */
+/** The replicated state: all event channels, their open handles and their retained events. */
 export class EventSpace {
   effects: RetentionEffects = silent;
   readonly ids = new EventIds();
-  /** All instances, those without a name too. */
+  /** Including unlinked channels. */
   readonly channels = new Set<Channel>();
   private readonly names = new Map<string, Channel>();
   private readonly opens = new Map<string, Channel>();
-  /** Where each retained event is. */
+  /** The channel of each retained event. */
   private readonly events = new Map<bigint, Channel>();
   private retainedBytes = 0;
-  /** Of the record before: an event's channel is the last one that came, as a rule. */
+  /** A cache: an event record usually belongs to the same channel as the previous one. */
   private lastLoaded: Channel | undefined;
 
   /** Throws ERR_NOT_EXIST without CREATE, ERR_NO_RESOURCES when there are too many channels. */
   open(owner: OwnerId, { channel: handle, name, flags }: OpenRequest): void {
     const key = nameKey(name);
     if (this.opens.has(openKey(owner, handle)) || flags === 0 || flags > 7) {
-      throw new SaError('ERR_INVALID_PARAM', 'the handle is open already, or the flags cannot be');
+      throw new SaError('ERR_INVALID_PARAM', 'the handle is open already, or the flags are invalid');
     }
     let channel = this.names.get(key);
     if (channel === undefined) {
       if ((flags & ChannelOpenFlags.CREATE) === 0) {
-        throw new SaError('ERR_NOT_EXIST', 'there is no channel of this name; make it with CREATE');
+        throw new SaError('ERR_NOT_EXIST', 'there is no channel of this name; create it with CREATE');
       }
       if (this.channels.size >= Limits.CHANNELS) {
-        throw new SaError('ERR_NO_RESOURCES', `there are ${Limits.CHANNELS} channels, that is the most; unlink some`);
+        throw new SaError('ERR_NO_RESOURCES', `the limit of ${Limits.CHANNELS} channels is reached; unlink some`);
       }
       channel = new Channel(key, [this.ids.next(runOfOwner(owner))]);
       this.channels.add(channel);
@@ -59,7 +59,7 @@ export class EventSpace {
     this.closeHandle(channel, openKey(owner, handle));
   }
 
-  /** The name is free at once. Throws ERR_NOT_EXIST. */
+  /** Frees the name at once. Throws ERR_NOT_EXIST. */
   unlink(name: Uint8Array): void {
     const key = nameKey(name);
     const channel = this.names.get(key);
@@ -70,15 +70,15 @@ export class EventSpace {
   }
 
   /**
-   * The event as it is delivered; it stays, if it has a retention time. Throws ERR_BAD_HANDLE, ERR_ACCESS, ERR_NO_RESOURCES when
-   * too much is retained, ERR_INVALID_PARAM for what no library sends.
+   * Returns the event to deliver, and retains it if it has a retention time. Throws ERR_BAD_HANDLE, ERR_ACCESS, ERR_NO_RESOURCES at
+   * the retention limits, ERR_INVALID_PARAM for a request that no library sends.
    */
   publish(owner: OwnerId, request: PublishRequest, time: bigint): PublishedEvent {
     const { channel: handle, patterns, priority, retention, publisher, data } = request;
     const channel = this.opened(owner, handle, ChannelOpenFlags.PUBLISHER);
     const size = bytesOf(request);
     if (priority > 3 || retention < 0n || publisher.length > 256 || !fits(patterns) || data.length > Limits.DATA) {
-      throw new SaError('ERR_INVALID_PARAM', 'the event cannot be');
+      throw new SaError('ERR_INVALID_PARAM', 'the event has invalid attributes or too much data');
     }
     const full = channel.retained.size >= Limits.RETAINED || this.retainedBytes + size > Limits.RETAINED_BYTES;
     if (retention > 0n && full) throw new SaError('ERR_NO_RESOURCES', 'too many events are retained');
@@ -94,48 +94,46 @@ export class EventSpace {
   /** Throws ERR_BAD_HANDLE, ERR_INVALID_PARAM for a reserved id, ERR_NOT_EXIST if the channel does not retain the event. */
   clear(owner: OwnerId, handle: number, id: bigint): void {
     const channel = this.channelOf(owner, handle);
-    if (id <= LAST_RESERVED_EVENT_ID) throw new SaError('ERR_INVALID_PARAM', 'the id is a reserved one');
+    if (id <= LAST_RESERVED_EVENT_ID) throw new SaError('ERR_INVALID_PARAM', 'the event id is reserved');
     if (!channel.retained.has(id)) throw new SaError('ERR_NOT_EXIST', 'the event is not retained');
     this.release(channel, id);
   }
 
-  /** The retention time of an event is over. */
+  /** Releases an event whose retention time has expired. */
   expire(id: bigint): void {
     const channel = this.events.get(id);
     if (channel !== undefined) this.release(channel, id);
   }
 
-  /** The channel of an open, if it is one. */
   find(owner: OwnerId, handle: number): Channel | undefined {
     return this.opens.get(openKey(owner, handle));
   }
 
-  /** The channel of an open. Throws ERR_BAD_HANDLE. */
+  /** Throws ERR_BAD_HANDLE. */
   channelOf(owner: OwnerId, handle: number): Channel {
     const channel = this.find(owner, handle);
     if (channel === undefined) throw new SaError('ERR_BAD_HANDLE', 'the channel is not open');
     return channel;
   }
 
-  /** The channel of an open that has `flag`. Throws ERR_BAD_HANDLE, ERR_ACCESS. */
+  /** The channel of a handle opened with `flag`. Throws ERR_BAD_HANDLE, ERR_ACCESS. */
   opened(owner: OwnerId, handle: number, flag: number): Channel {
     const channel = this.channelOf(owner, handle);
     if ((channel.opens.get(openKey(owner, handle))!.flags & flag) === 0) {
-      throw new SaError('ERR_ACCESS', 'the channel was not opened for this');
+      throw new SaError('ERR_ACCESS', 'the channel was not opened with the required access');
     }
     return channel;
   }
 
-  /** Closes all that these owners have open. */
+  /** Closes all channel handles of these owners. */
   ownersGone(isGone: (owner: OwnerId) => boolean): void {
     for (const channel of [...this.channels]) {
       for (const [key, { owner }] of [...channel.opens]) if (isGone(owner)) this.closeHandle(channel, key);
-      // After a merge nobody may be left.
+      // A merge may have left an unlinked channel without handles.
       this.settle(channel);
     }
   }
 
-  /** Adds a whole channel. */
   add(channel: Channel): void {
     this.channels.add(channel);
     if (!channel.unlinked) this.names.set(channel.name, channel);
@@ -146,7 +144,7 @@ export class EventSpace {
     }
   }
 
-  /** As records of synchronization, each event in one of its own. */
+  /** Serializes the space as synchronization records, one per event. */
   *records(): Iterable<Uint8Array> {
     const record = (some: Partial<StateRecord>): Uint8Array =>
       StateRecord.encode({ issued: [], channels: [], retained: [], ...some });
@@ -159,7 +157,7 @@ export class EventSpace {
     }
   }
 
-  /** Adds a record of another space; a channel comes before its events. */
+  /** Loads a synchronization record. A channel precedes its events. */
   load(bytes: Uint8Array): void {
     const { issued, channels, retained } = StateRecord.decode(bytes);
     for (const { prefix, last } of issued) this.ids.heard(prefix, last);
@@ -195,7 +193,7 @@ export class EventSpace {
     this.settle(channel);
   }
 
-  /** Destroys an instance that nobody can come to. */
+  /** Deletes the channel if it is unlinked and closed. */
   private settle(channel: Channel): void {
     if (!channel.unused) return;
     for (const id of [...channel.retained.keys()]) this.release(channel, id);

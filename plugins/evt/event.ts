@@ -6,7 +6,7 @@ import type { PublishedEvent } from './messages.proto.js';
 import { Limits, SA_EVT_EVENTID_NONE, SA_EVT_HIGHEST_PRIORITY, SA_EVT_LOWEST_PRIORITY } from './operations.js';
 import { patternBytes } from './pattern.js';
 
-/** What `attributesSet` takes. Patterns and a publisher that are missing or null stay as they are. */
+/** The input of `attributesSet`. Omitted or null patterns and publisher name are left unchanged. */
 export interface EventSettings {
   readonly patterns?: readonly (string | Uint8Array)[] | null;
   /** SA_EVT_HIGHEST_PRIORITY to SA_EVT_LOWEST_PRIORITY. */
@@ -26,24 +26,24 @@ export interface EventAttributes {
   readonly eventId: bigint;
 }
 
-/** SaEvtEventPatternArrayT with memory of the caller: the patterns are copied into it. */
+/** SaEvtEventPatternArrayT in caller-supplied memory, into which the patterns are copied. */
 export interface PatternBuffer {
-  /** Patterns of the event, also with ERR_NO_SPACE. */
+  /** Set to the event's number of patterns, even with ERR_NO_SPACE. */
   patternsNumber: number;
-  /** As many as may be copied, each as long as `pattern` is; null: the library makes them. */
+  /** One entry per pattern, whose capacity is the length of `pattern`. If null, the library allocates them. */
   patterns: { readonly pattern: Uint8Array; patternSize: number }[] | null;
 }
 
-/** Memory of the caller for an event's data. */
+/** A caller-supplied buffer for an event's data. */
 export interface DataBuffer {
   readonly data: Uint8Array | null;
-  /** Bytes of the data, also with ERR_NO_SPACE. */
+  /** Set to the size of the data, even with ERR_NO_SPACE. */
   size: number;
 }
 
 const noBytes = new Uint8Array(0);
 
-/** An event (SaEvtEventHandleT): one that the program has allocated and may publish, or one that was delivered to it. */
+/** An event (SaEvtEventHandleT), either allocated by the program for publishing or delivered to it. */
 export class EvtEvent {
   private number: bigint | undefined;
   private freed = false;
@@ -67,10 +67,10 @@ export class EvtEvent {
     };
   }
 
-  /** Its number among all handles of the library. Throws ERR_BAD_HANDLE once it is freed. */
+  /** The handle value, unique within the library. Throws ERR_BAD_HANDLE once the event is freed. */
   get handle(): bigint {
     this.check();
-    // Made when it is asked for: an event that nobody frees is forgotten like any object.
+    // Allocated lazily, so that an event that is never freed can be garbage collected.
     return (this.number ??= this.channel.registerEvent(this));
   }
 
@@ -88,21 +88,24 @@ export class EvtEvent {
   /** saEvtEventAttributesSet: everything is copied. Throws ERR_INVALID_PARAM, ERR_BAD_HANDLE, ERR_ACCESS for a delivered event. */
   attributesSet(settings: EventSettings): void {
     if (typeof settings !== 'object' || (settings as EventSettings | null) === null) {
-      throw new SaError('ERR_INVALID_PARAM', 'give a priority and a retentionTime');
+      throw new SaError('ERR_INVALID_PARAM', 'pass an object with a priority and a retentionTime');
     }
     const { patterns, priority, retentionTime, publisherName } = settings;
     const isPriority =
       Number.isInteger(priority) && priority >= SA_EVT_HIGHEST_PRIORITY && priority <= SA_EVT_LOWEST_PRIORITY;
-    if (!isPriority) throw new SaError('ERR_INVALID_PARAM', 'give a priority from 0, the highest, to 3');
+    if (!isPriority) throw new SaError('ERR_INVALID_PARAM', 'the priority must be from 0 (highest) to 3');
     if (!isTime(retentionTime) || retentionTime < 0n) {
-      throw new SaError('ERR_INVALID_PARAM', 'give a retention time in nanoseconds, a bigint from 0n to SA_TIME_END');
+      throw new SaError(
+        'ERR_INVALID_PARAM',
+        'the retention time must be in nanoseconds, a bigint from 0n to SA_TIME_END',
+      );
     }
     if (patterns !== undefined && patterns !== null && !Array.isArray(patterns)) {
-      throw new SaError('ERR_INVALID_PARAM', 'give an array of patterns, or none');
+      throw new SaError('ERR_INVALID_PARAM', 'pass an array of patterns, or none');
     }
     const copies = patterns?.map(patternBytes);
     if (copies !== undefined && copies.length > Limits.PATTERNS) {
-      throw new SaError('ERR_INVALID_PARAM', `an event has ${Limits.PATTERNS} patterns at most`);
+      throw new SaError('ERR_INVALID_PARAM', `an event can have at most ${Limits.PATTERNS} patterns`);
     }
     const publisher = publisherName === undefined || publisherName === null ? undefined : nameBytes(publisherName);
     this.check();
@@ -117,8 +120,8 @@ export class EvtEvent {
   }
 
   /**
-   * saEvtEventAttributesGet: copies of all. With a buffer its patterns are filled in too; ERR_NO_SPACE if they do not fit: what
-   * fits is copied, and the sizes are set. Throws ERR_BAD_HANDLE.
+   * saEvtEventAttributesGet: returns copies. If a buffer is given, the patterns are also copied into it; if they do not fit, it copies
+   * what fits, sets the sizes and throws ERR_NO_SPACE. Throws ERR_BAD_HANDLE.
    */
   attributesGet(buffer?: PatternBuffer): EventAttributes {
     this.check();
@@ -135,13 +138,15 @@ export class EvtEvent {
   }
 
   /**
-   * saEvtEventDataGet: a copy of a delivered event's data; or its size, copied into memory of the caller. Throws ERR_INVALID_PARAM;
-   * ERR_BAD_HANDLE, also for an event that was not delivered; ERR_NO_SPACE, with the size, for a buffer that is too small or null.
+   * saEvtEventDataGet: returns a copy of a delivered event's data, or copies it into `buffer` and returns its size. Throws
+   * ERR_INVALID_PARAM; ERR_BAD_HANDLE, also for an event that was not delivered; ERR_NO_SPACE, with the size set, if the buffer is too
+   * small or null.
    */
   dataGet(): Uint8Array;
   dataGet(buffer: DataBuffer): number;
   dataGet(buffer?: DataBuffer | null): Uint8Array | number {
-    if (buffer === null) throw new SaError('ERR_INVALID_PARAM', 'give a buffer with room for the size, or none');
+    if (buffer === null)
+      throw new SaError('ERR_INVALID_PARAM', 'the buffer must not be null; pass a DataBuffer or omit it');
     this.check();
     const { data } = this;
     if (data === undefined) throw badHandle('delivered event');
@@ -149,25 +154,25 @@ export class EvtEvent {
     buffer.size = data.length;
     const target = buffer.data === null ? null : toWritableBytes(buffer.data, 'the data of the buffer', SaError);
     if (target === null || target.length < data.length) {
-      throw new SaError('ERR_NO_SPACE', `the data have ${data.length} bytes; give a buffer of this length`);
+      throw new SaError('ERR_NO_SPACE', `the data has ${data.length} bytes; pass a buffer of this length`);
     }
     target.set(data);
     return data.length;
   }
 
   /**
-   * saEvtEventPublish: a copy of the event with these data goes to all subscribers. Resolves to its id when it has its place in
-   * the order of the cluster; the event can be changed and published again. Rejects with ERR_INVALID_PARAM, ERR_TOO_BIG,
-   * ERR_BAD_HANDLE, ERR_ACCESS for a delivered event or without PUBLISHER, ERR_NO_RESOURCES when too many events are retained.
+   * saEvtEventPublish: sends a copy of the event, with this data, to all subscribers. Resolves to the event id once it is ordered in
+   * the cluster; the event can be changed and published again. Rejects with ERR_INVALID_PARAM, ERR_TOO_BIG, ERR_BAD_HANDLE, ERR_ACCESS
+   * for a delivered event or without PUBLISHER, ERR_NO_RESOURCES if too many events are retained.
    */
   async publish(eventData: Bytes | null = null, eventDataSize?: number): Promise<bigint> {
     const bytes = toBytes(eventData ?? noBytes, 'the data of an event', SaError);
     if (eventDataSize === undefined) eventDataSize = bytes.length;
     if (!Number.isInteger(eventDataSize) || eventDataSize < 0 || eventDataSize > bytes.length) {
-      throw new SaError('ERR_INVALID_PARAM', `the size is ${eventDataSize}, the data have ${bytes.length} bytes`);
+      throw new SaError('ERR_INVALID_PARAM', `the size is ${eventDataSize}, but the data has ${bytes.length} bytes`);
     }
     if (eventDataSize > Limits.DATA) {
-      throw new SaError('ERR_TOO_BIG', `${eventDataSize} bytes of data, ${Limits.DATA} are the most`);
+      throw new SaError('ERR_TOO_BIG', `${eventDataSize} bytes of data; the maximum is ${Limits.DATA}`);
     }
     this.check();
     if (this.data !== undefined) throw new SaError('ERR_ACCESS', 'a delivered event cannot be published');
@@ -201,5 +206,8 @@ function fillPatterns(buffer: PatternBuffer, patterns: readonly Uint8Array[]): v
     target.set(pattern.subarray(0, target.length));
   });
   if (!fits)
-    throw new SaError('ERR_NO_SPACE', 'the patterns do not fit; patternsNumber and patternSize say what they need');
+    throw new SaError(
+      'ERR_NO_SPACE',
+      'the patterns do not fit; patternsNumber and patternSize hold the required sizes',
+    );
 }

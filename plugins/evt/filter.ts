@@ -1,6 +1,6 @@
 import { FilterType } from './operations.js';
 
-/** SaEvtEventFilterT as it travels. */
+/** The wire form of SaEvtEventFilterT. */
 export interface PatternFilter {
   readonly type: number;
   readonly pattern: Uint8Array;
@@ -16,8 +16,8 @@ export interface Selection {
 const empty = new Uint8Array(0);
 
 /**
- * Whether every filter matches the pattern at its place. Surplus patterns do not count; a pattern that is missing is an empty
- * one. Bytes are compared, zero bytes too.
+ * Whether every filter matches the pattern at the same index. Surplus patterns are ignored, and a missing pattern counts as empty. The
+ * comparison is bytewise and includes zero bytes.
  */
 export function matches({ filters, ignoreSurplusFilters }: Selection, patterns: readonly Uint8Array[]): boolean {
   return filters.every(

@@ -6,19 +6,18 @@ import { EventSpace } from './event-space.js';
 /** The same channel in several branches. */
 interface Group {
   readonly ids: Set<bigint>;
-  /** The branch of each, and the channel as it is there. */
+  /** Each branch's copy of the channel. */
   readonly versions: { readonly branch: number; readonly channel: Channel }[];
   unlinked: boolean;
 }
 
 /**
- * Makes one space of those of partitions that meet.
+ * Merges the spaces of several partitions.
  *
- * - An instance is the same by its ids. Unlinked on one side (or destroyed there, which only an unlinked one is), it is unlinked.
- * - Then linked instances of one name, made on both sides, become one.
- * - Opens are added; of an owner's opens the branch of his node speaks.
- * - Retained events are united by id. One that a branch with the same instance has had, and has no more, was cleared there or has
- *   expired: it is gone.
+ * - Channel instances are matched by id. One that any partition has unlinked (or deleted, which implies unlinked) is unlinked.
+ * - Linked instances created independently under one name are then merged.
+ * - Open handles are combined; the branch of an owner's node is authoritative for that owner.
+ * - Retained events are combined by id. An event that a branch once had and no longer has was cleared or expired, and is dropped.
  */
 export function mergeSpaces(branches: readonly Branch<EventSpace>[]): EventSpace {
   const spaces = branches.map(({ state }) => state);
@@ -38,10 +37,10 @@ export function mergeSpaces(branches: readonly Branch<EventSpace>[]): EventSpace
   return merged;
 }
 
-/** What a channel retains from now on. */
+/** The retained events of the merged channel. */
 function unite(versions: Group['versions'], spaces: readonly EventSpace[]): Channel['retained'] {
   const [first, ...others] = versions.map(({ channel }) => channel);
-  // As a rule nothing was published while the sides were apart.
+  // Usually nothing was published during the partition.
   if (others.every((other) => retainAlike(first!, other))) return first!.retained;
   const united: Channel['retained'] = new Map();
   for (const { channel } of versions) {
@@ -61,7 +60,7 @@ function unite(versions: Group['versions'], spaces: readonly EventSpace[]): Chan
   }
 }
 
-/** Channels that share an id are one. */
+/** Groups the channels that share an id. */
 function byId(spaces: readonly EventSpace[]): Group[] {
   const groupOf = new Map<bigint, Group>();
   spaces.forEach((space, branch) => {
@@ -85,7 +84,7 @@ function isUnlinked({ ids, versions }: Group, spaces: readonly EventSpace[]): bo
   });
 }
 
-/** Linked channels of one name become one, where the first was. */
+/** Merges linked channels of the same name into the first one. */
 function byName(groups: readonly Group[]): Group[] {
   const linked = new Map<string, Group>();
   return groups.filter((group) => {

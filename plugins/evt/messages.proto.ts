@@ -2,7 +2,7 @@
 import protobuf from 'protobufjs/minimal.js';
 
 export interface OpenRequest {
-  /** The client's number for the handle that this makes. */
+  /** The client's number for the new handle. */
   channel: number;
   name: Uint8Array;
   /** SaEvtChannelOpenFlagsT. */
@@ -373,12 +373,12 @@ function readClearRequest(reader: protobuf.Reader, length: number): ClearRequest
   return message;
 }
 
-/** The client has dispatched, or dropped, what it was sent: there is room for more. */
+/** Flow control: the client has dispatched or dropped events, which reopens the window. */
 export interface Taken {
   priorities: TakenPriority[];
   /** Subscriptions whose loss notice was dispatched. */
   losses: number[];
-  /** Retained events that were dropped: their subscription had ended before the program got them. */
+  /** Retained events that were dropped because their subscription ended before they were dispatched. */
   undelivered: Undelivered[];
 }
 
@@ -462,7 +462,7 @@ function readUndelivered(reader: protobuf.Reader, length: number): Undelivered {
 export interface TakenPriority {
   priority: number;
   events: number;
-  /** Of encoded events. */
+  /** The total encoded size. */
   bytes: number;
 }
 
@@ -554,7 +554,7 @@ function readDelivery(reader: protobuf.Reader, length: number): Delivery {
 /** Notice 2, to a subscriber: events were dropped. */
 export interface Lost {
   subscription: number;
-  /** How long ago the last one was, in nanoseconds. Of a notice that follows another one: who read that since needs no more. */
+  /** Nanoseconds since the last loss. A client that has read an earlier notice since then can ignore this one. */
   age: bigint;
 }
 
@@ -666,7 +666,7 @@ function readPublishedEvent(reader: protobuf.Reader, length: number): PublishedE
   return message;
 }
 
-/** In synchronization: one of these. */
+/** A synchronization record. One field is set. */
 export interface StateRecord {
   issued: IssuedRecord[];
   channels: ChannelRecord[];
@@ -708,7 +708,7 @@ function readStateRecord(reader: protobuf.Reader, length: number): StateRecord {
   return message;
 }
 
-/** The numbers that an engine's life has given to events and channels. */
+/** The ids that one engine run has issued to events and channels. */
 export interface IssuedRecord {
   /** The upper half of the ids. */
   prefix: number;
@@ -747,7 +747,7 @@ function readIssuedRecord(reader: protobuf.Reader, length: number): IssuedRecord
 }
 
 export interface ChannelRecord {
-  /** Its own, and those of what was merged into it. */
+  /** The channel's own id and those of channels merged into it. */
   ids: bigint[];
   name: Uint8Array;
   unlinked: boolean;
@@ -844,7 +844,7 @@ function readOpenRecord(reader: protobuf.Reader, length: number): OpenRecord {
 }
 
 export interface RetainedRecord {
-  /** Of the channel. */
+  /** The channel's id. */
   channel: bigint;
   /** A PublishedEvent. */
   event: Uint8Array;

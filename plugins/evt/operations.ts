@@ -17,13 +17,13 @@ export const SERVICE = { id: SERVICE_IDS.evt, name: 'evt' } as const;
 
 const safe = { safe: true };
 
-/** What a client may ask. What stays is `safe`: once it is answered, the death of a node does not undo it. */
+/** Operations with lasting effects use safe delivery: once answered, a node failure cannot undo them. */
 export const Operations = {
   open: ordered(0, OpenRequest, Nothing, safe),
   close: ordered(1, CloseRequest, Nothing),
   unlink: ordered(2, UnlinkRequest, Nothing, safe),
   publish: ordered(3, PublishRequest, PublishReply, { inPlace: true }),
-  /** Ordered, so that what was published before anywhere is not delivered. Only the client's node keeps it. */
+  /** Ordered, so that no event published earlier on any node is delivered. Only the client's node stores the subscription. */
   subscribe: ordered(4, SubscribeRequest, Nothing),
   unsubscribe: ordered(5, UnsubscribeRequest, Nothing),
   clear: ordered(6, ClearRequest, Nothing, safe),
@@ -54,22 +54,22 @@ export const LAST_RESERVED_EVENT_ID = 1000n;
 /** The only pattern of a loss notice. */
 export const SA_EVT_LOST_EVENT = 'SA_EVT_LOST_EVENT_PATTERN';
 
-/** What one event, subscription, channel and cluster may have. */
+/** Limits per event, subscription, channel and cluster. */
 export const Limits = {
-  /** Bytes of data of an event. */
+  /** Data bytes per event. */
   DATA: 65_536,
-  /** Patterns of an event, filters of a subscription. */
+  /** Patterns per event, and filters per subscription. */
   PATTERNS: 64,
-  /** Bytes of one pattern. */
+  /** Bytes per pattern. */
   PATTERN: 4096,
-  /** Channels of the cluster. */
+  /** Channels per cluster. */
   CHANNELS: 4096,
   /** Events retained in one channel. */
   RETAINED: 10_000,
   /** Bytes of all retained events. */
   RETAINED_BYTES: 256 * 1024 * 1024,
-  /** Events that wait for one library handle, those it has not dispatched included. */
+  /** Events queued for one library handle, including those sent but not yet dispatched. */
   WAITING: 1000,
-  /** Bytes of events that wait in the daemon for one library handle. */
+  /** Bytes of events queued in the daemon for one library handle. */
   WAITING_BYTES: 16 * 1024 * 1024,
 } as const;

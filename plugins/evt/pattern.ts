@@ -5,5 +5,5 @@ import { Limits } from './operations.js';
 export function patternBytes(pattern: string | Uint8Array): Uint8Array {
   const bytes = new Uint8Array(toBytes(pattern, 'a pattern', SaError));
   if (bytes.length <= Limits.PATTERN) return bytes;
-  throw new SaError('ERR_INVALID_PARAM', `a pattern has ${bytes.length} bytes, ${Limits.PATTERN} are the most`);
+  throw new SaError('ERR_INVALID_PARAM', `a pattern has ${bytes.length} bytes; the maximum is ${Limits.PATTERN}`);
 }

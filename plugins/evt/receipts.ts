@@ -1,16 +1,16 @@
 import type { Taken, Undelivered } from './messages.proto.js';
 
-/** A quarter of what the service sends ahead of one priority: the program never waits for the service to go on. */
+/** A quarter of the service's window per priority, so that the program never waits for the window to reopen. */
 const EVENTS = 32;
 const BYTES = 128 * 1024;
 
-/** What the program has dispatched and the service does not know of yet: told in bundles, so that it costs little. */
+/** Acknowledges dispatched events to the service, in batches to keep the cost low. */
 export class Receipts {
   private readonly taken = new Map<number, { events: number; bytes: number }>();
 
   constructor(private readonly send: (taken: Taken) => void) {}
 
-  /** An event of so many encoded bytes. */
+  /** `bytes`: the event's encoded size. */
   event(priority: number, bytes: number): void {
     const of = this.taken.get(priority) ?? { events: 0, bytes: 0 };
     this.taken.set(priority, of);
@@ -19,12 +19,12 @@ export class Receipts {
     if (of.events >= EVENTS || of.bytes >= BYTES) this.flush();
   }
 
-  /** A retained event that the program did not get: at once, as another subscription may wait for it. */
+  /** Reports a dropped retained event at once, because another subscription may be waiting for it. */
   undelivered(event: Undelivered): void {
     this.flush([], [event]);
   }
 
-  /** The loss notice of a subscription: at once, as the next loss needs a notice of its own. */
+  /** Reports a dispatched loss notice at once, because the next loss needs a new notice. */
   loss(subscription: number): void {
     this.flush([subscription]);
   }

@@ -3,43 +3,43 @@ import type { Taken } from './messages.proto.js';
 import { Limits, SA_EVT_LOWEST_PRIORITY } from './operations.js';
 import type { Selection } from './filter.js';
 
-/** What a subscriber is sent at most, of one priority, before it has dispatched some of it. */
+/** The flow control window: maximum undispatched events sent to a subscriber, per priority. */
 const WINDOW_EVENTS = 128;
 const WINDOW_BYTES = 512 * 1024;
 
-/** A subscription of a client of this node. */
+/** A subscription of a local client. */
 export interface Subscription extends Selection {
-  /** The client's number for the open that it is of, and for itself. */
+  /** The client's numbers for the channel handle and for the subscription. */
   readonly channel: number;
   readonly number: number;
-  /** A loss notice is on its way. */
+  /** A loss notice was sent and not yet dispatched. */
   lossPending: boolean;
-  /** When the last event was dropped since that was sent; undefined: none was. */
+  /** The time of the last drop since that notice was sent, if any. */
   lostBehind: number | undefined;
 }
 
-/** How a subscriber is reached. */
+/** Sends notices to a subscriber. */
 export interface Outlet {
   deliver(owner: OwnerId, subscription: number, event: Uint8Array): void;
-  /** `ageMs`: since the last loss. */
+  /** `ageMs`: the time since the last loss. */
   lost(owner: OwnerId, subscription: number, ageMs: number): void;
 }
 
 interface Waiting {
   readonly subscription: Subscription;
-  /** Encodes it when it is sent. */
+  /** Encoding is deferred until the event is sent. */
   readonly encode: () => Uint8Array;
-  /** What it takes here; undefined: its channel retains it, so it takes no room, and is not dropped. */
+  /** The size counted against the limit. Undefined for an event that its channel retains: it is neither counted nor dropped. */
   readonly bytes: number | undefined;
-  /** Called when it is dropped; not for events that nobody retains. */
+  /** Called if a retained event is dropped. */
   readonly undelivered: (() => void) | undefined;
 }
 
 /** The events of one priority. */
 class Lane {
-  /** Those that the window has no room for. */
+  /** Events that do not fit in the window. */
   waiting: Waiting[] = [];
-  /** Sent, and not dispatched. */
+  /** Sent but not yet dispatched. */
   events = 0;
   bytes = 0;
 
@@ -49,9 +49,9 @@ class Lane {
 }
 
 /**
- * What one library handle is told: its events, by priority and in order. It is sent a window of each priority; the rest waits
- * here, so that a program that does not dispatch costs a bounded amount, and hinders nobody. Over the bound the newest events of
- * the lowest priority are dropped, and their subscriptions get a loss notice.
+ * The outgoing events of one library handle, in order per priority. One window per priority is sent and the rest is queued here, so a
+ * program that does not dispatch uses bounded memory and blocks no other client. Beyond the limit, the newest events of the lowest
+ * priority are dropped and their subscriptions get a loss notice.
  */
 export class Subscriber {
   /** By the client's number. */
@@ -67,12 +67,12 @@ export class Subscriber {
     private readonly clock: Pick<Clock, 'now'>,
   ) {}
 
-  /** Events that it has not dispatched, wherever they wait, without those that are retained and not sent yet. */
+  /** The number of undispatched events, queued or sent, excluding retained events not yet sent. */
   get length(): number {
     return this.waiting + this.sent;
   }
 
-  /** `undelivered`: called if it is dropped before it was sent. */
+  /** `undelivered` is called if the event is dropped before it is sent. */
   deliver(subscription: Subscription, priority: number, event: Uint8Array, undelivered?: () => void): void {
     const lane = this.lanes[priority]!;
     const isFull = this.length >= Limits.WAITING || this.waitingBytes + event.length > Limits.WAITING_BYTES;
@@ -87,7 +87,7 @@ export class Subscriber {
     this.send(lane);
   }
 
-  /** An event that its channel retains: however many there are, all are delivered, as fast as the client takes them. */
+  /** Queues an event that its channel retains. These are exempt from the limit and are sent as fast as the client takes them. */
   deliverRetained(
     subscription: Subscription,
     priority: number,
@@ -99,7 +99,7 @@ export class Subscriber {
     this.send(lane);
   }
 
-  /** The client has dispatched something. */
+  /** Handles the client's acknowledgement of dispatched events. */
   taken({ priorities, losses }: Taken): void {
     for (const { priority, events, bytes } of priorities) {
       const lane = this.lanes[priority];
@@ -116,7 +116,7 @@ export class Subscriber {
     for (const lane of this.lanes) this.send(lane);
   }
 
-  /** No event is delivered any more to these. */
+  /** Removes the matching subscriptions and their queued events. */
   drop(isDropped: (subscription: Subscription) => boolean): void {
     for (const [number, subscription] of this.subscriptions) {
       if (isDropped(subscription)) this.subscriptions.delete(number);
@@ -132,7 +132,7 @@ export class Subscriber {
     }
   }
 
-  /** Drops the newest event of the lowest priority below `priority`, until there is room. False: none is lower. */
+  /** Drops the newest events of the lowest priorities below `priority` until `bytes` fit. Returns false if that fails. */
   private makeRoom(priority: number, bytes: number): boolean {
     for (let lowest = SA_EVT_LOWEST_PRIORITY; lowest > priority; lowest--) {
       const { waiting } = this.lanes[lowest]!;
@@ -148,13 +148,13 @@ export class Subscriber {
     return false;
   }
 
-  /** One notice tells of all losses until it is dispatched. */
+  /** One notice covers all losses until it is dispatched. */
   private lose(subscription: Subscription): void {
     if (subscription.lossPending) subscription.lostBehind = this.clock.now();
     else this.tellLoss(subscription, 0);
   }
 
-  /** What was lost since the notice was sent may have been lost behind its dispatch, too: only the client can tell. */
+  /** A loss after the notice was sent may also have come after its dispatch. Only the client can determine that. */
   private lossTaken(subscription: Subscription): void {
     const { lostBehind } = subscription;
     subscription.lossPending = false;

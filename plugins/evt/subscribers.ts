@@ -7,24 +7,24 @@ import type { SubscribeRequest, Taken } from './messages.proto.js';
 import { Subscriber } from './subscriber.js';
 import type { Outlet, Subscription } from './subscriber.js';
 
-/** An open of a client of this node that subscribes. */
+/** A local client's channel handle that has subscriptions. */
 interface LocalOpen {
   readonly owner: OwnerId;
   readonly channel: number;
   readonly subscriber: Subscriber;
-  /** Its own, of those that the subscriber has. */
+  /** The subset of the subscriber's subscriptions that belongs to this handle. */
   readonly subscriptions: Set<Subscription>;
   /**
-   * Retained events that it was given, with how many of its subscriptions were: it gets none of them again, unless all were dropped
-   * before the program got one.
+   * The retained events queued for this handle, with the number of subscriptions for each. None is delivered again, unless all its
+   * copies were dropped before the program received one.
    */
   readonly had: Map<bigint, number>;
-  /** It may have had all that the channel retains and that matches: nothing was dropped since it was given that. */
+  /** Nothing was dropped since the handle was given all matching retained events. */
   isComplete: boolean;
   at: Channel;
 }
 
-/** The subscriptions of this node's clients: which event goes to whom. Other nodes do not know of them. */
+/** Routes events to the subscriptions of local clients. This state is not replicated. */
 export class Subscribers {
   private readonly subscribers = new Map<OwnerId, Subscriber>();
   private readonly opens = new Map<string, LocalOpen>();
@@ -36,12 +36,12 @@ export class Subscribers {
     private readonly clock: Pick<Clock, 'now'>,
   ) {}
 
-  /** Events that wait for clients of this node, by client. */
+  /** The number of undispatched events per local client. */
   get waiting(): ReadonlyMap<OwnerId, number> {
     return new Map([...this.subscribers].map(([owner, { length }]) => [owner, length]));
   }
 
-  /** From now on, and what the channel retains. False: there is a subscription of this number. */
+  /** Subscribes to future and retained events. Returns false if the subscription number is in use. */
   subscribe(owner: OwnerId, channel: Channel, request: SubscribeRequest): boolean {
     const { channel: handle, subscription: number, filters, ignoreSurplusFilters } = request;
     const subscriber = this.subscribers.get(owner) ?? new Subscriber(owner, this.outlet, this.clock);
@@ -74,7 +74,7 @@ export class Subscribers {
     return true;
   }
 
-  /** False: there is none of this number. */
+  /** Returns false if the subscription number is unknown. */
   unsubscribe(owner: OwnerId, number: number): boolean {
     const subscriber = this.subscribers.get(owner);
     if (subscriber?.subscriptions.has(number) !== true) return false;
@@ -82,7 +82,7 @@ export class Subscribers {
     const open = this.opens.get(openKey(owner, subscription.channel))!;
     open.subscriptions.delete(subscription);
     subscriber.drop((one) => one === subscription);
-    // What waited for it may be for another one.
+    // Its queued retained events may match another subscription.
     this.catchUp(open);
     return true;
   }
@@ -112,7 +112,7 @@ export class Subscribers {
     }
   }
 
-  /** An event was published: to every subscription that it matches. */
+  /** Delivers an event to every matching subscription. */
   published(channel: Channel, event: PublishedEvent): void {
     const opens = this.byChannel.get(channel);
     if (opens === undefined) return;
@@ -129,12 +129,12 @@ export class Subscribers {
     }
   }
 
-  /** The event is not retained any more, so it cannot come again. */
+  /** The event is no longer retained, so it cannot be delivered again. */
   released(id: bigint, channel: Channel): void {
     for (const open of this.byChannel.get(channel) ?? []) open.had.delete(id);
   }
 
-  /** The channels are other objects than before, with other events perhaps. */
+  /** Rebinds the handles after synchronization has replaced the channel objects, whose events may differ. */
   rebuild(find: (owner: OwnerId, handle: number) => Channel | undefined): void {
     this.byChannel.clear();
     const dropped = new Map<Subscriber, Set<Subscription>>();
@@ -178,7 +178,7 @@ export class Subscribers {
     if (opens?.size === 0) this.byChannel.delete(channel);
   }
 
-  /** Gives an open the retained events, of these, that match and that it has not had, each once. */
+  /** Delivers, once each, the matching events of `retained` that the handle has not had. */
   private catchUp(open: LocalOpen, retained: ReadonlyMap<bigint, Retained> = open.at.retained): void {
     const { subscriber, had } = open;
     const subscriptions = [...open.subscriptions];
@@ -194,7 +194,7 @@ export class Subscribers {
   }
 }
 
-/** What a channel retains now and did not before, and the other way round. */
+/** The retained events that a channel has gained and lost. */
 interface News {
   readonly channel: Channel;
   readonly come: ReadonlyMap<bigint, Retained>;

@@ -1,7 +1,7 @@
 import { LockMode } from './operations.js';
 import type { Resource } from './resource.js';
 
-/** What waits for what, by number: processes, and places in the lines. */
+/** A wait-for graph. Its numbered vertices are processes and positions in the lock queues. */
 class Graph {
   readonly edges: number[][] = [];
   private readonly processes = new Map<string, number>();
@@ -16,7 +16,7 @@ class Graph {
     return number;
   }
 
-  /** Processes that come to themselves again. */
+  /** The processes that lie on a cycle. */
   get inCircles(): Set<string> {
     const sizes = circleSizes(this.edges);
     return new Set([...this.processes].filter(([, number]) => sizes[number]! > 1).map(([name]) => name));
@@ -24,10 +24,11 @@ class Graph {
 }
 
 /**
- * Processes that may wait in a circle: all that do, and hardly another one. Takes as long as there are locks, where
+ * Finds the processes that may be deadlocked: all that are, and few others. Runs in time linear in the number of locks, whereas
  * `closesCycle` takes that long for each request.
  *
- * Requests that can be granted together have one place in the line. Each waits for the place before, and so for all before it.
+ * Requests that can be granted together share one queue position. Each position waits for the previous one, and so for all earlier
+ * ones.
  */
 export function inCircles(resources: Iterable<Resource>): Set<string> {
   const graph = new Graph();
@@ -52,10 +53,10 @@ export function inCircles(resources: Iterable<Resource>): Set<string> {
   return graph.inCircles;
 }
 
-/** For each number, how many can come to it and back, itself among them (Tarjan's strongly connected components). */
+/** The size of each vertex's strongly connected component (Tarjan's algorithm). */
 function circleSizes(edges: readonly (readonly number[])[]): Uint32Array {
   const sizes = new Uint32Array(edges.length);
-  /** When each was seen first, from 1 on, and the earliest that it leads back to. */
+  /** The discovery index of each vertex, starting at 1; `earliest` is its low-link. */
   const seen = new Uint32Array(edges.length);
   const earliest = new Uint32Array(edges.length);
   const followed = new Uint32Array(edges.length);

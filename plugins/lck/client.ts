@@ -31,26 +31,26 @@ export interface LckCallbacks {
   resourceOpen(invocation: bigint, resource: LckResource | undefined, error: SaError | undefined): void;
   /** saLckLockGrantCallback. ERR_NOT_EXIST: the request was unlocked while it waited. */
   lockGrant(invocation: bigint, lockStatus: LockStatus | undefined, error: SaError | undefined): void;
-  /** saLckLockWaiterCallback: somebody waits for a lock of this handle. */
+  /** saLckLockWaiterCallback: a lock of this handle blocks another request. */
   lockWaiter(waiterSignal: bigint, lockId: bigint, modeHeld: LockMode, modeRequested: LockMode): void;
   /** saLckResourceUnlockCallback. */
   resourceUnlock(invocation: bigint, error: SaError | undefined): void;
-  /** Chorale's own: the lock was taken away when partitions met, because another side holds the resource. */
+  /** A Chorale extension: the lock was stripped in a partition merge, because another partition holds a conflicting lock. */
   lockStripped(lockId: bigint): void;
 }
 
-/** What a lock call ends with. With another status than GRANTED no lock is held, and the id is void. */
+/** The result of a lock call. With any status but GRANTED, no lock is held and the id is invalid. */
 export interface LockResult {
   readonly lockId: bigint;
   readonly lockStatus: LockStatus;
 }
 
-/** A call that waits for its lock. The id is there at once: another part of the program may take the request back with it. */
+/** A pending lock call. The id is available at once, so that another part of the program can cancel the request. */
 export interface LockCall extends Promise<LockResult> {
   readonly lockId: bigint;
 }
 
-/** A lock or a request for one, as the library knows it. */
+/** The library's record of a granted lock or a pending request. */
 interface Held {
   readonly resource: LckResource;
   readonly number: number;
@@ -60,9 +60,9 @@ interface Held {
 const RESOURCE = new HandleType<LckResource>('lock resource');
 const LOCK = new HandleType<Held>('lock');
 
-/** The Lock library, B.01.01: `initialize` gives handles. */
+/** The Lock Service library, B.01.01. `initialize` returns handles. */
 export class LckLibrary extends AisLibrary<LckCallbacks, Lck> {
-  /** For a daemon on this host: `{ instance: 'a' }` or `{ path }`, as with `connect`; without options the usual one. */
+  /** Selects a local daemon by `{ instance: 'a' }` or `{ path }`, like `connect`; without options, the default daemon. */
   constructor(options: LibraryOptions = {}) {
     super(
       { service: SERVICE.name, versions: [B_01_01], create: (session) => new Lck(session) },
@@ -73,7 +73,7 @@ export class LckLibrary extends AisLibrary<LckCallbacks, Lck> {
 
 /** A handle of the Lock library (SaLckHandleT). Methods reject with an SaError. */
 export class Lck extends AisHandle<LckCallbacks> {
-  /** @internal Its requests wait also for locks of their own process, and in a circle, as those of openais's programs. */
+  /** @internal Requests also wait for locks of their own process and skip deadlock detection, as openais programs expect. */
   protected readonly patient: boolean = false;
   private lastNumber = 0;
   private readonly held = new Map<number, Held>();
@@ -96,15 +96,15 @@ export class Lck extends AisHandle<LckCallbacks> {
     });
   }
 
-  /** saLckOptionCheck: the optional features of the service, all of them (LockOptions). */
+  /** saLckOptionCheck: returns the optional features (LockOptions). All are supported. */
   async optionCheck(): Promise<number> {
     this.check();
     return LockOptions.ORPHAN_LOCKS | LockOptions.DEADLOCK_DETECTION;
   }
 
   /**
-   * saLckResourceOpen. ERR_BAD_FLAGS, ERR_INVALID_PARAM for no name; ERR_TIMEOUT; ERR_NOT_EXIST for a resource that nobody has
-   * open, without RESOURCE_CREATE.
+   * saLckResourceOpen. ERR_BAD_FLAGS, ERR_INVALID_PARAM for an invalid name; ERR_TIMEOUT; ERR_NOT_EXIST if no process has the resource
+   * open and RESOURCE_CREATE is not set.
    */
   async resourceOpen(name: SaName, resourceFlags: number, timeout: SaTime): Promise<LckResource> {
     const request = this.openRequest(name, resourceFlags);
@@ -120,7 +120,7 @@ export class Lck extends AisHandle<LckCallbacks> {
     return opened!;
   }
 
-  /** saLckResourceOpenAsync: the resource comes by the callback. Throws ERR_INIT without one. */
+  /** saLckResourceOpenAsync: the callback receives the resource. Throws ERR_INIT without that callback. */
   resourceOpenAsync(invocation: bigint, name: SaName, resourceFlags: number): void {
     const request = this.openRequest(name, resourceFlags);
     this.check();
@@ -140,8 +140,8 @@ export class Lck extends AisHandle<LckCallbacks> {
   }
 
   /**
-   * saLckResourceUnlock: gives a lock up, or takes back a request that waits. ERR_NOT_EXIST for an id that is none (any more) of
-   * this handle; ERR_TIMEOUT.
+   * saLckResourceUnlock: releases a lock or cancels a pending request. ERR_NOT_EXIST if the id is not a current lock of this handle;
+   * ERR_TIMEOUT.
    */
   async resourceUnlock(lockId: bigint, timeout: SaTime): Promise<void> {
     this.check();
@@ -178,7 +178,7 @@ export class Lck extends AisHandle<LckCallbacks> {
         return { lockId: id, lockStatus: status as LockStatus };
       } catch (thrown) {
         this.forget(held);
-        // Nothing stays in the line, and a grant that is on its way is given back.
+        // Removes the request from the queue, or releases a grant that is in flight.
         if (timeout > 0n && isTimeout(thrown)) void this.insist(Operations.unlock, { lock: number });
         throw thrown;
       }
@@ -226,7 +226,7 @@ export class Lck extends AisHandle<LckCallbacks> {
   ): { resource: number; name: Uint8Array; create: boolean; process: string } {
     const bytes = nameBytes(name);
     checkFlags(flags, ResourceOpenFlags.RESOURCE_CREATE);
-    // Deadlock detection goes by library handle: another handle of the process may be another task, which will unlock.
+    // Deadlock detection is per library handle: another handle of the process may belong to another task, which will unlock.
     const process = `${this.processId}.${this.handle.toString(16)}`;
     return { resource: this.number(), name: bytes, create: flags !== 0, process };
   }
@@ -237,7 +237,7 @@ export class Lck extends AisHandle<LckCallbacks> {
     return resource;
   }
 
-  /** A new request, with its id. Throws what is wrong with it. */
+  /** Validates a new request and assigns its id. */
   private requested(
     resource: LckResource,
     mode: LockMode,
@@ -246,10 +246,10 @@ export class Lck extends AisHandle<LckCallbacks> {
     init: () => void = () => undefined,
   ): Held {
     if (mode !== LockMode.PR && mode !== LockMode.EX) {
-      throw new SaError('ERR_INVALID_PARAM', `${String(mode)} is no lock mode: PR is 1, EX 2`);
+      throw new SaError('ERR_INVALID_PARAM', `${String(mode)} is not a lock mode: use PR (1) or EX (2)`);
     }
     if (typeof signal !== 'bigint' || signal < 0n || signal >= 2n ** 64n) {
-      throw new SaError('ERR_INVALID_PARAM', 'give a waiter signal of 64 bits, a bigint');
+      throw new SaError('ERR_INVALID_PARAM', 'the waiter signal must be an unsigned 64-bit bigint');
     }
     checkFlags(flags, LockFlags.NO_QUEUE | LockFlags.ORPHAN);
     resource.check();
@@ -266,7 +266,7 @@ export class Lck extends AisHandle<LckCallbacks> {
     if (held !== undefined && this.held.get(held.number) === held) return held;
     throw new SaError(
       'ERR_NOT_EXIST',
-      'this handle has no lock with this id; it was given up, stripped, or never granted',
+      'this handle has no lock with this id; it was released, stripped, or never granted',
     );
   }
 

@@ -2,11 +2,11 @@ import { conflict } from './resource.js';
 import type { Lock, Place, Resource } from './resource.js';
 
 /**
- * Whether the request would wait, over any resources, for a process that waits for its own one. `waitsOf` gives the requests
- * that a process has waiting.
+ * Whether the request would wait, through any chain of resources, for a process that waits for the requester. `waitsOf` returns the
+ * pending requests of a process.
  *
- * A request waits for the holders of locks it conflicts with, and for those whose requests are before it in the line. Its own
- * process is among them only as a holder: its other requests may be granted and given up while this one waits.
+ * A request waits for the holders of conflicting locks and for conflicting requests ahead of it in the queue. Its own process counts
+ * only as a holder: its other requests may be granted and released while this one waits.
  */
 export function closesCycle(
   { resource, lock: request }: Place,
@@ -20,7 +20,7 @@ export function closesCycle(
     if (before.process !== process && conflict(before.mode, request.mode)) found.add(before.process);
   }
   const lines = new Lines(found);
-  // The set grows while it is gone through.
+  // The set grows during the iteration.
   for (const next of found) {
     if (next === process) return true;
     for (const other of waitsOf(next)) lines.follow(other);
@@ -28,14 +28,14 @@ export function closesCycle(
   return false;
 }
 
-/** How far each line has been followed: what a request before has led to is not looked at again for those behind it. */
+/** Remembers how far each queue was traversed, so that no entry is visited again for a later request. */
 class Lines {
   /** By resource and mode. */
   private readonly followed = new Map<Resource, Map<number, { readonly passed: Set<Lock>; rest: Iterator<Lock> }>>();
 
   constructor(private readonly found: Set<string>) {}
 
-  /** Finds all that the request waits for. Its own process is found already. */
+  /** Adds every process that the request waits for. The request's own process is already in the set. */
   follow({ resource, lock: request }: Place): void {
     const { mode } = request;
     const modes = this.followed.get(resource) ?? new Map<number, { passed: Set<Lock>; rest: Iterator<Lock> }>();

@@ -10,12 +10,12 @@ import { Resource } from './resource.js';
 import type { Lock } from './resource.js';
 import { WaiterNotices } from './waiter-notices.js';
 
-/** The lock service: the clients' requests to one lock space that is the same on all nodes. */
+/** The Lock Service engine: applies client requests to the replicated lock space. */
 export class LckEngine extends ReplicatedEngine<LockSpace> {
   private readonly effects: LockEffects = {
     decided: (request, status) => this.reply(request, Operations.lock, { status }),
     cancelled: (request, closed) => {
-      if (closed) this.refuse(request, 'ERR_BAD_HANDLE', 'the resource was closed meanwhile');
+      if (closed) this.refuse(request, 'ERR_BAD_HANDLE', 'the resource was closed while the request was pending');
       else this.refuse(request, 'ERR_NOT_EXIST', 'the request was unlocked before it was granted');
     },
     waiting: (held, requests) => this.waiterNotices.add(held, requests),
@@ -27,7 +27,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     tell: ({ owner, lock, mode: held }, { signal, mode: requested }) =>
       this.notify(owner, waiter, { signal, lock, held, requested }),
   });
-  /** Of a merge that is not finished: the locks that were lost, and which branch a node was in. */
+  /** While a merge is in progress: the stripped locks, and the branch of each node. */
   private merged: { readonly lost: readonly Lock[]; readonly branchOf: ReadonlyMap<number, number> } | undefined;
 
   constructor(context: PluginContext) {
@@ -56,7 +56,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     });
   }
 
-  /** By resource: how often it is open, who holds it and who waits, as `NODE.RUN.CONNECTION#LOCK MODE`. */
+  /** Per resource: the open count, the holders and the waiters, as `NODE.RUN.CONNECTION#LOCK MODE`. */
   dump(most = Infinity): unknown {
     const text = ({ owner, lock, mode, orphan }: Lock): string =>
       `${owner}#${lock} ${mode === 2 ? 'EX' : 'PR'}${orphan ? ' orphan' : ''}`;
@@ -88,7 +88,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     return this.keep(yield* mergeSpacesInSteps(branches), branches);
   }
 
-  /** Remembers what `activated` needs of a merge. */
+  /** Saves the merge results that `activated` needs. */
   private keep({ space, stripped: lost }: MergedSpace, branches: readonly Branch<LockSpace>[]): LockSpace {
     const branchOf = new Map(branches.flatMap(({ nodes }, index) => nodes.map((node) => [node, index] as const)));
     this.merged = { lost, branchOf };
@@ -106,7 +106,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     if (!merged || meeting === undefined) return;
     for (const lock of meeting.lost) if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
     this.state.settleAll(this.generation >= PATIENCE);
-    // Those who wait now for a lock of another side: its holder does not know of them.
+    // A holder has not yet been notified of waiters from another partition.
     const sideOf = ({ owner }: Lock): number | undefined => meeting.branchOf.get(nodeOfOwner(owner));
     for (const { granted, queue } of this.state.resources.values()) {
       if (queue.size === 0) continue;

@@ -10,16 +10,16 @@ export class LckResource {
 
   constructor(
     private readonly lck: Lck,
-    /** @internal Its number at the service. */
+    /** @internal Identifies the resource handle to the service. */
     readonly number: number,
   ) {}
 
-  /** Its number among all handles of the library. */
+  /** The handle value, unique within the library. */
   get handle(): bigint {
     return this.id;
   }
 
-  /** The library handle that it was opened through. */
+  /** The library handle that opened the resource. */
   get library(): Lck {
     return this.lck;
   }
@@ -28,7 +28,7 @@ export class LckResource {
     return this.open;
   }
 
-  /** saLckResourceClose: gives up its locks, or leaves those with ORPHAN as orphans, and takes back its requests. ERR_BAD_HANDLE. */
+  /** saLckResourceClose: releases the locks (those with ORPHAN become orphans) and cancels pending requests. ERR_BAD_HANDLE. */
   async close(): Promise<void> {
     this.check();
     this.open = false;
@@ -40,14 +40,14 @@ export class LckResource {
   }
 
   /**
-   * saLckResourceLock. The holders in the way are told `waiterSignal`. ERR_INVALID_PARAM, ERR_BAD_FLAGS, ERR_BAD_HANDLE;
-   * ERR_TIMEOUT: nothing is left in the line; ERR_NOT_EXIST: the request was unlocked meanwhile.
+   * saLckResourceLock. Holders of blocking locks receive `waiterSignal`. ERR_INVALID_PARAM, ERR_BAD_FLAGS, ERR_BAD_HANDLE;
+   * ERR_TIMEOUT: the request is removed from the queue; ERR_NOT_EXIST: the request was unlocked while pending.
    */
   lock(lockMode: LockMode, lockFlags: number, waiterSignal: bigint, timeout: SaTime): LockCall {
     return this.lck.lock(this, lockMode, lockFlags, waiterSignal, timeout);
   }
 
-  /** saLckResourceLockAsync: the id of the lock; its status comes by the callback. Throws ERR_INIT without one. */
+  /** saLckResourceLockAsync: returns the lock id; the callback receives the status. Throws ERR_INIT without that callback. */
   lockAsync(invocation: bigint, lockMode: LockMode, lockFlags: number, waiterSignal: bigint): bigint {
     return this.lck.lockAsync(this, invocation, lockMode, lockFlags, waiterSignal);
   }
@@ -68,7 +68,7 @@ export class LckResource {
     if (!this.open) throw badHandle('lock resource');
   }
 
-  /** @internal The library handle is finalized, or the service is gone. */
+  /** @internal Called when the library handle is finalized or the service is lost. */
   finalized(): void {
     this.open = false;
   }

@@ -7,41 +7,40 @@ import { LockFlags, LockMode, LockStatus } from './operations.js';
 import { Resource, conflict, lockKey, mayBeOrphan, openKey } from './resource.js';
 import type { Lock, Place } from './resource.js';
 
-/** Locks and requests of one resource; more are refused with NO_MORE. */
+/** Maximum locks and pending requests per resource; more are refused with NO_MORE. */
 export const MAX_LOCKS = 4096;
-/** Characters that name a process. */
 const MAX_PROCESS_LENGTH = 64;
 
-/** What the lock space has others told. */
+/** Events that the lock space reports to the engine. */
 export interface LockEffects {
-  /** A request that waited is decided. */
+  /** A pending request has its final status. */
   decided(request: ReplyTo, status: LockStatus): void;
-  /** A request that waited was unlocked, or (`closed`) its resource handle was closed. */
+  /** A pending request was unlocked or, if `closed`, its resource handle was closed. */
   cancelled(request: ReplyTo, closed: boolean): void;
-  /** These requests wait, and each of `held` is in the way of those that it conflicts with. */
+  /** `requests` are pending, and each lock in `held` blocks those that conflict with it. */
   waiting(held: Iterable<Lock>, requests: Iterable<Lock>): void;
 }
 
 const silent: LockEffects = { decided: () => undefined, cancelled: () => undefined, waiting: () => undefined };
 
 /**
- * All lock resources of the cluster: a state machine that is the same on every node.
+ * All lock resources of the cluster, as a replicated state machine.
  *
- * A resource's line is first come, first served: a request is granted when no granted lock conflicts with it and nobody is
- * before it, so adjacent shared requests are granted together and none overtakes an exclusive one. Only a process that
- * holds a shared lock gets another one at once: made to wait behind an exclusive request it would wait for itself.
+ * Each resource has a FIFO queue: a request is granted when no granted lock conflicts with it and no request is ahead of it. Adjacent
+ * shared requests are therefore granted together, and none overtakes an exclusive one. The exception is a process that holds a shared
+ * lock: it gets another at once, because behind an exclusive request it would wait for itself.
  */
 export class LockSpace {
-  /** By the key of the name. */
+  /** By `nameKey`. */
   readonly resources = new Map<string, Resource>();
   private readonly opens = new Map<string, Resource>();
   private readonly locks = new Map<string, Place>();
-  /** By process, its locks and requests, but for orphans. */
+  /** The locks and requests of each process, excluding orphans. */
   private readonly processes = new Map<string, Set<Place>>();
 
   constructor(public effects: LockEffects = silent) {}
 
-  /** Throws ERR_NOT_EXIST when it is not there and shall not be created. */
+  /** Throws ERR_NOT_EXIST if the resource does not exist and `create` is false. */
   open(owner: OwnerId, { resource: handle, name, create, process }: OpenRequest): void {
     const key = nameKey(name);
     if (this.opens.has(openKey(owner, handle)) || process.length > MAX_PROCESS_LENGTH) {
@@ -49,13 +48,13 @@ export class LockSpace {
     }
     const found = this.resources.get(key);
     if (found === undefined && !create)
-      throw new SaError('ERR_NOT_EXIST', 'there is no lock resource of this name; make it with RESOURCE_CREATE');
+      throw new SaError('ERR_NOT_EXIST', 'there is no lock resource of this name; create it with RESOURCE_CREATE');
     const resource = found ?? new Resource(key);
     this.resources.set(key, resource);
     this.addOpen(resource, owner, handle, process);
   }
 
-  /** Gives up what was locked through the handle. Throws ERR_BAD_HANDLE. */
+  /** Releases the locks acquired through the handle. Throws ERR_BAD_HANDLE. */
   close(owner: OwnerId, handle: number): void {
     const resource = this.resourceOf(owner, handle);
     this.removeOpen(resource, openKey(owner, handle));
@@ -63,7 +62,7 @@ export class LockSpace {
     this.settle(resource);
   }
 
-  /** What becomes of the request; undefined: it waits. Throws ERR_BAD_HANDLE, ERR_INVALID_PARAM for what is no request. */
+  /** Returns the status, or undefined if the request is queued. Throws ERR_BAD_HANDLE, or ERR_INVALID_PARAM if it is malformed. */
   lock(to: ReplyTo, asked: LockRequest): LockStatus | undefined {
     const { resource: handle, mode, flags, patient } = asked;
     const { owner, call } = to;
@@ -71,7 +70,7 @@ export class LockSpace {
     const { process } = resource.opens.get(openKey(owner, handle))!;
     const request: Lock = { ...asked, owner, call, orphan: false, process };
     if ((mode !== LockMode.PR && mode !== LockMode.EX) || flags > 3 || this.locks.has(lockKey(request))) {
-      throw new SaError('ERR_INVALID_PARAM', 'the mode, the flags or the number of the lock cannot be');
+      throw new SaError('ERR_INVALID_PARAM', 'invalid lock mode, flags or lock number');
     }
     if (resource.granted.size + resource.queue.size >= MAX_LOCKS) return LockStatus.NO_MORE;
     const blocking = resource.blocking(mode);
@@ -95,7 +94,7 @@ export class LockSpace {
     return undefined;
   }
 
-  /** Gives a lock up, or takes back a request that waits. Throws ERR_NOT_EXIST. */
+  /** Releases a lock or cancels a pending request. Throws ERR_NOT_EXIST. */
   unlock(owner: OwnerId, number: number): void {
     const place = this.locks.get(lockKey({ owner, lock: number }));
     if (place === undefined || place.lock.orphan) throw new SaError('ERR_NOT_EXIST', 'there is no such lock');
@@ -106,7 +105,7 @@ export class LockSpace {
     this.settle(resource);
   }
 
-  /** Whether the request, or one that has taken its place in synchronization, still waits. */
+  /** Whether the request, or the copy that replaced it during synchronization, is still pending. */
   isWaiting(request: Lock): boolean {
     const place = this.locks.get(lockKey(request));
     return place?.resource.queue.has(place.lock) === true;
@@ -119,7 +118,7 @@ export class LockSpace {
     this.settle(resource);
   }
 
-  /** Closes all that these owners have open. */
+  /** Closes all resource handles of these owners. */
   ownersGone(isGone: (owner: OwnerId) => boolean): void {
     const isOfGone = (lock: Lock): boolean => !lock.orphan && isGone(lock.owner);
     for (const resource of this.resources.values()) {
@@ -131,7 +130,7 @@ export class LockSpace {
     }
   }
 
-  /** Adds a whole resource, as one that came in synchronization. Nobody is told. */
+  /** Adds a complete resource, as received during synchronization, without reporting any event. */
   add(resource: Resource): void {
     this.resources.set(resource.name, resource);
     for (const key of resource.opens.keys()) this.opens.set(key, resource);
@@ -140,8 +139,8 @@ export class LockSpace {
   }
 
   /**
-   * After a merge: grants what can be, and ends requests that wait in a circle, the newest first; patient ones only where a node does not
-   * know of patience.
+   * After a merge, grants the grantable requests and fails deadlocked ones, newest first. Patient requests are failed only if a node
+   * does not support them.
    */
   settleAll(knowsPatience = true): void {
     for (const resource of [...this.resources.values()]) this.settle(resource);
@@ -152,7 +151,7 @@ export class LockSpace {
         if (!resource.queue.has(request) || (request.patient && knowsPatience)) continue;
         if (!suspects.has(request.process)) continue;
         if (!closesCycle({ resource, lock: request }, (process) => this.waitsOf(process))) {
-          // A circle less makes no new ones.
+          // Breaking a cycle creates no new ones.
           if (hasEnded) suspects = inCircles(this.resources.values());
           hasEnded = false;
           continue;
@@ -182,7 +181,7 @@ export class LockSpace {
     this.opens.delete(key);
   }
 
-  /** Takes back the requests of closed handles, gives up their locks or makes them orphans. `settle` has to follow. */
+  /** Cancels the requests of closed handles, and releases or orphans their locks. The caller must then call `settle`. */
   private release(resource: Resource, isOf: (lock: Lock) => boolean): void {
     for (const request of resource.queue) {
       if (!isOf(request)) continue;
@@ -206,7 +205,7 @@ export class LockSpace {
     }
   }
 
-  /** Grants the front of the line as far as it goes, and forgets a resource that nobody uses. */
+  /** Grants requests from the head of the queue until one is blocked, and deletes the resource if it is unused. */
   private settle(resource: Resource): void {
     const granted: Lock[] = [];
     for (const next of resource.queue) {
@@ -216,20 +215,18 @@ export class LockSpace {
       granted.push(next);
     }
     for (const lock of granted) this.effects.decided(lock, LockStatus.GRANTED);
-    // New holders are told of those who wait for them already.
+    // New holders are notified of the requests that are already queued.
     if (granted.length > 0) this.effects.waiting(granted, resource.queue);
     if (resource.unused) this.resources.delete(resource.name);
   }
 
-  /** Whether the process holds a lock, which can only be a shared one where this is asked. */
+  /** Whether the process holds a lock on the resource. At the only call site, such a lock is shared. */
   private holds(resource: Resource, process: string): boolean {
     for (const lock of resource.granted) if (!lock.orphan && lock.process === process) return true;
     return false;
   }
 
-  /**
-   * Whether somebody may wait for the process, or will once it waits for this resource: without, it closes no circle.
-   */
+  /** Whether a request may wait for the process, now or once it queues for `by`. If not, the process cannot close a cycle. */
   private isAwaited(process: string, by: Resource): boolean {
     for (const { resource, lock } of this.processes.get(process) ?? []) {
       const others = resource.queue.size - Number(resource.queue.has(lock));
@@ -238,7 +235,7 @@ export class LockSpace {
     return false;
   }
 
-  /** Requests of the process that wait. */
+  /** The pending requests of the process. */
   private *waitsOf(process: string): Iterable<Place> {
     for (const place of this.processes.get(process) ?? []) if (place.resource.queue.has(place.lock)) yield place;
   }
@@ -251,7 +248,7 @@ export class LockSpace {
     this.processes.set(lock.process, places.add(place));
   }
 
-  /** The process has nothing to do with the lock any more. */
+  /** Removes the lock from its process's index. */
   private leave(place: Place): void {
     const { process } = place.lock;
     const places = this.processes.get(process);
@@ -259,7 +256,7 @@ export class LockSpace {
     if (places?.size === 0) this.processes.delete(process);
   }
 
-  /** The lock is held no more, or the request waits no more. */
+  /** Removes a granted lock or a pending request. */
   private drop(resource: Resource, lock: Lock): void {
     const key = lockKey(lock);
     this.leave(this.locks.get(key)!);

@@ -4,21 +4,21 @@ import { LockSpace } from './lock-space.js';
 import { Resource, conflict, lockKey, mayBeOrphan, openKey } from './resource.js';
 import type { Lock } from './resource.js';
 
-/** Resources and locks that are merged between two turns of the event loop. */
+/** Resources and locks merged per event loop iteration. */
 const STEP_SIZE = 1000;
 
-/** One space from those of branches, and the locks that it could not keep. */
+/** The merged lock space, and the locks that the merge stripped. */
 export interface MergedSpace {
   readonly space: LockSpace;
   readonly stripped: readonly Lock[];
 }
 
 /**
- * Makes one lock space of those of partitions that meet. For each resource the grants of the first branch (the quorate one,
- * then the largest, then the one with the lowest node) stay; a grant of another stays if it conflicts with none that stays,
- * else it is stripped. Requests stand in line branch after branch, each in its old order. Of what belongs to an owner, the
- * branch of his node speaks, unless the node was restarted: it does not know then what its clients have left. An orphan that
- * several branches know is one.
+ * Merges the lock spaces of several partitions. For each resource, the grants of the first branch (the quorate one, then the largest,
+ * then the one with the lowest node id) are kept. A grant of another branch is kept unless it conflicts with a kept one, in which case
+ * it is stripped. Requests are queued branch by branch, each in its previous order. The branch of an owner's node is authoritative for
+ * that owner, unless the node was restarted and so does not know what its clients left behind. An orphan known to several branches is
+ * kept once.
  */
 export function mergeSpaces(branches: readonly Branch<LockSpace>[]): MergedSpace {
   const steps = mergeSpacesInSteps(branches);
@@ -28,7 +28,7 @@ export function mergeSpaces(branches: readonly Branch<LockSpace>[]): MergedSpace
   }
 }
 
-/** `mergeSpaces`, with pauses. It leaves the branches as they are. */
+/** Incremental form of `mergeSpaces`. Does not modify the branches. */
 export function* mergeSpacesInSteps(branches: readonly Branch<LockSpace>[]): Generator<void, MergedSpace> {
   let work = 0;
   const isPauseDue = ({ opens, granted, queue }: Resource): boolean => {
@@ -39,7 +39,7 @@ export function* mergeSpacesInSteps(branches: readonly Branch<LockSpace>[]): Gen
   };
   const stripped: Lock[] = [];
   const merged = new Map<string, Resource>();
-  /** Locks and requests that a resource has already, by the keys of both. */
+  /** The keys of the locks and requests already merged into each resource. */
   const known = new Map<Resource, Set<string>>();
   for (const branch of branches) {
     const counts = ({ owner }: { readonly owner: string }): boolean => speaksFor(branch, owner, branches);
@@ -53,7 +53,7 @@ export function* mergeSpacesInSteps(branches: readonly Branch<LockSpace>[]): Gen
       for (const open of from.opens.values()) {
         if (counts(open)) to.opens.set(openKey(open.owner, open.resource), open);
       }
-      // Those that stay conflict with none of each other, so that one tells for all.
+      // Kept locks do not conflict with each other, so checking one is enough.
       const [kept] = to.granted;
       for (let lock of from.granted) {
         const isLeft = mayBeOrphan(lock) && !mayLive(lock.owner, branches);

@@ -2,11 +2,11 @@
 import protobuf from 'protobufjs/minimal.js';
 
 export interface OpenRequest {
-  /** The client's number for the handle that this makes. */
+  /** The client's number for the new handle. */
   resource: number;
   name: Uint8Array;
   create: boolean;
-  /** The client's process, for what is decided by process. */
+  /** The client's process, for per-process rules such as deadlock detection. */
   process: string;
 }
 
@@ -50,7 +50,7 @@ function readOpenRequest(reader: protobuf.Reader, length: number): OpenRequest {
   return message;
 }
 
-/** Close, and purge. */
+/** Used by close and purge. */
 export interface ResourceRequest {
   resource: number;
 }
@@ -89,7 +89,7 @@ export interface LockRequest {
   /** SaLckLockFlagsT. */
   flags: number;
   signal: bigint;
-  /** It waits also for its own process, and where it closes a circle of waiting processes. */
+  /** The request also waits for its own process, and even if it closes a wait-for cycle. */
   patient: boolean;
 }
 
@@ -143,7 +143,7 @@ function readLockRequest(reader: protobuf.Reader, length: number): LockRequest {
   return message;
 }
 
-/** When the request is decided: at once, or after it has waited. */
+/** Sent when the request has its final status, at once or after queueing. */
 export interface LockReply {
   /** SaLckLockStatusT. */
   status: number;
@@ -203,7 +203,7 @@ function readUnlockRequest(reader: protobuf.Reader, length: number): UnlockReque
   return message;
 }
 
-/** Notice 1, to the holder of a lock: somebody waits for it. */
+/** Notice 1, to a holder: its lock blocks another request. */
 export interface Waiter {
   signal: bigint;
   lock: number;
@@ -251,7 +251,7 @@ function readWaiter(reader: protobuf.Reader, length: number): Waiter {
   return message;
 }
 
-/** Notice 2, to a holder whose lock was taken away when partitions met. */
+/** Notice 2, to a holder whose lock was stripped in a partition merge. */
 export interface Stripped {
   lock: number;
 }
@@ -281,13 +281,13 @@ function readStripped(reader: protobuf.Reader, length: number): Stripped {
   return message;
 }
 
-/** In synchronization: one resource. */
+/** One resource, as transferred during synchronization. */
 export interface ResourceRecord {
   name: Uint8Array;
   opens: OpenRecord[];
-  /** In the order in which they were granted. */
+  /** In grant order. */
   granted: LockRecord[];
-  /** The first one first. */
+  /** Oldest first. */
   queue: LockRecord[];
 }
 
@@ -379,9 +379,9 @@ export interface LockRecord {
   mode: number;
   flags: number;
   signal: bigint;
-  /** Of the request that waits. */
+  /** The call number of the pending request. */
   call: number;
-  /** Its holder is gone. */
+  /** The holder is gone. */
   orphan: boolean;
   process: string;
   patient: boolean;

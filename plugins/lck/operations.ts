@@ -11,14 +11,13 @@ import {
 
 export const SERVICE = { id: SERVICE_IDS.lck, name: 'lck' } as const;
 
-/** The generation of the rules from which on requests may be patient. */
+/** The first service generation that supports patient requests, which skip deadlock and DUPLICATE_EX detection. */
 export const PATIENCE = 1;
 
-/** What a client may ask. */
 export const Operations = {
   open: ordered(0, OpenRequest, Nothing),
   close: ordered(1, ResourceRequest, Nothing),
-  /** Answered when it is decided. */
+  /** Answered when the request has its final status. */
   lock: ordered(2, LockRequest, LockReply),
   unlock: ordered(3, UnlockRequest, Nothing),
   purge: ordered(4, ResourceRequest, Nothing),
@@ -36,13 +35,13 @@ export const ResourceOpenFlags = { RESOURCE_CREATE: 0x1 } as const;
 
 /** SaLckLockFlagsT, without SA_LCK_LOCK_. */
 export const LockFlags = {
-  /** Do not wait: the status is NOT_QUEUED where it would have to. */
+  /** Return NOT_QUEUED instead of waiting. */
   NO_QUEUE: 0x1,
-  /** The lock outlives its holder, until somebody purges it. */
+  /** The lock outlives its holder until it is purged. */
   ORPHAN: 0x2,
 } as const;
 
-/** SaLckLockStatusT, without SA_LCK_LOCK_. Anything but GRANTED: no lock is held and none waits. */
+/** SaLckLockStatusT, without SA_LCK_LOCK_. With any status but GRANTED, no lock is held or queued. */
 export const LockStatus = {
   GRANTED: 1,
   DEADLOCK: 2,
@@ -53,5 +52,5 @@ export const LockStatus = {
 } as const;
 export type LockStatus = (typeof LockStatus)[keyof typeof LockStatus];
 
-/** SaLckOptionsT, without SA_LCK_OPT_. This service has both. */
+/** SaLckOptionsT, without SA_LCK_OPT_. Both are supported. */
 export const LockOptions = { ORPHAN_LOCKS: 0x1, DEADLOCK_DETECTION: 0x2 } as const;

@@ -4,10 +4,10 @@ import { ResourceRecord } from './messages.proto.js';
 import type { LockRecord } from './messages.proto.js';
 import { LockFlags, LockMode } from './operations.js';
 
-/** A lock: granted, an orphan, or a request that waits. Its number is its client's. */
+/** A granted lock, an orphan or a pending request. The client assigns its number. */
 export type Lock = LockRecord;
 
-/** One handle that a resource is opened with. */
+/** An open handle of a resource. */
 export interface Open {
   readonly owner: OwnerId;
   readonly resource: number;
@@ -16,23 +16,23 @@ export interface Open {
 
 const nothing: ReadonlySet<Lock> = new Set();
 
-/** A lock resource with all that is known of it. */
+/** A lock resource with its handles, granted locks and pending requests. */
 export class Resource {
   /** By `openKey`. */
   readonly opens = new Map<string, Open>();
-  /** In the order in which they were granted, orphans among them. None conflicts with another: one is exclusive, or none. */
+  /** In grant order, including orphans. Either one exclusive lock or only shared ones. */
   readonly granted = new Set<Lock>();
-  /** The first one first. */
+  /** Pending requests, oldest first. */
   readonly queue = new Set<Lock>();
 
   constructor(readonly name: string) {}
 
-  /** Nobody has it open, and no orphan is left: it is gone. */
+  /** A resource without handles and orphans is deleted. */
   get unused(): boolean {
     return this.opens.size === 0 && this.granted.size === 0;
   }
 
-  /** Granted locks that stand in the way of one of this mode. */
+  /** The granted locks that block a request of this mode. */
   blocking(mode: number): ReadonlySet<Lock> {
     const [one] = this.granted;
     return one !== undefined && conflict(one.mode, mode) ? this.granted : nothing;
@@ -53,7 +53,7 @@ export class Resource {
   }
 }
 
-/** Where a lock or a request is. */
+/** A lock or request together with its resource. */
 export interface Place {
   readonly resource: Resource;
   readonly lock: Lock;
@@ -67,12 +67,12 @@ export function mayBeOrphan({ flags }: Lock): boolean {
   return (flags & LockFlags.ORPHAN) !== 0;
 }
 
-/** Names a resource's handle in the cluster. */
+/** The cluster-wide key of a resource handle. */
 export function openKey(owner: OwnerId, resource: number): string {
   return `${owner}/${resource}`;
 }
 
-/** Names a lock in the cluster, also after its holder is gone. */
+/** The cluster-wide key of a lock. It remains valid after the holder is gone. */
 export function lockKey({ owner, lock }: Pick<Lock, 'owner' | 'lock'>): string {
   return `${owner}#${lock}`;
 }

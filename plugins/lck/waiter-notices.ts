@@ -2,7 +2,7 @@ import type { Clock, Timer } from 'chorale/sdk/engine';
 import { conflict } from './resource.js';
 import type { Lock } from './resource.js';
 
-/** Notices after which the others wait for the next turn of the event loop. */
+/** Further notices wait for the next event loop iteration. */
 const NOTICES_A_TURN = 4096;
 
 export interface WaiterNoticesOptions {
@@ -13,7 +13,7 @@ export interface WaiterNoticesOptions {
   readonly tell: (held: Lock, request: Lock) => void;
 }
 
-/** Requests of which these holders are not told yet. */
+/** Requests that these holders have not been notified of yet. */
 interface Rest {
   readonly held: readonly Lock[];
   readonly requests: readonly Lock[];
@@ -21,12 +21,12 @@ interface Rest {
 }
 
 /**
- * Tells holders on this node of the requests that wait for them: each holder of each request. With thousands of both that is
- * millions, so that they are told over many turns of the event loop; of what waits no more by then nobody is told.
+ * Notifies each local holder of each request that it blocks. Thousands of both make millions of notices, so they are spread over event
+ * loop iterations. Requests that are no longer pending by then are skipped.
  */
 export class WaiterNotices {
   private readonly rest: Rest[] = [];
-  /** Made when it is needed: recordings of releases without it number their timers in the order in which they were made. */
+  /** Created lazily: timers in recordings are numbered in creation order, and older releases did not have this one. */
   private timer: Timer | undefined;
 
   constructor(private readonly options: WaiterNoticesOptions) {}
@@ -47,7 +47,7 @@ export class WaiterNotices {
     if (this.rest.length > 0) this.timer!.start(0);
   }
 
-  /** As many as one turn has time for. True: these were all. */
+  /** Sends the notices of one iteration. Returns true if none remain. */
   private tell(rest: Rest, counts: (request: Lock) => boolean): boolean {
     const { held, requests } = rest;
     for (let told = 0; rest.next < requests.length && told < NOTICES_A_TURN; rest.next++) {

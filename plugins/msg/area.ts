@@ -1,14 +1,14 @@
 import type { Content, MessageRecord } from './messages.proto.js';
 
-/** A message in a queue. It is not changed any more. */
+/** A queued message. Immutable. */
 export type Message = MessageRecord & { readonly content: Content };
 
-/** The messages of one priority in a queue, in the order of their sequences. */
+/** The messages of one priority in a queue, ordered by sequence number. */
 export class Area {
   private messages: Message[] = [];
-  /** Those before this position are taken. */
+  /** Messages before this index have been removed. */
   private head = 0;
-  /** Bytes of their data. */
+  /** Total data bytes of the messages. */
   used = 0;
 
   get length(): number {
@@ -28,13 +28,12 @@ export class Area {
     this.used += message.content.data.length;
   }
 
-  /** Takes the first one off. */
   shift(): Message | undefined {
     const { first } = this;
     if (first === undefined) return undefined;
     this.used -= first.content.data.length;
     this.head++;
-    // What is taken goes when it is half of the list, so that a message costs the same however many there are.
+    // Compacting only when half of the array is consumed keeps the amortized cost per message constant.
     if (this.head * 2 > this.messages.length) {
       this.messages = this.messages.slice(this.head);
       this.head = 0;
@@ -42,7 +41,7 @@ export class Area {
     return first;
   }
 
-  /** Puts messages where they belong, but for those that are there already. False: all are. */
+  /** Inserts messages in order, skipping duplicates. Returns false if all were duplicates. */
   insert(messages: readonly Message[]): boolean {
     const ids = new Set(messages.map(idOf));
     for (const one of this) ids.delete(idOf(one));
@@ -62,7 +61,10 @@ export class Area {
   }
 }
 
-/** The messages that several areas have alike, and what else is in each. As a rule that is little: their sides were one before. */
+/**
+ * Splits areas into their common messages and the remainder of each. The remainders are usually small: the areas were equal before the
+ * partition.
+ */
 export function compareAreas(areas: readonly Area[]): { alike: Message[]; others: readonly Message[][] } {
   const [first, ...rest] = areas.map((area) => [...area]);
   const alike: Message[] = [];
@@ -71,7 +73,7 @@ export function compareAreas(areas: readonly Area[]): { alike: Message[]; others
   for (const message of first!) {
     let isEverywhere = true;
     rest.forEach((messages, i) => {
-      // All are in the order of their sequences.
+      // All areas are sorted by sequence number.
       while (places[i]! < messages.length && messages[places[i]!]!.sequence < message.sequence) {
         others[i + 1]!.push(messages[places[i]!++]!);
       }
@@ -97,12 +99,12 @@ function isAlike(one: Message, other: Message | undefined): boolean {
   );
 }
 
-/** Names a message in the cluster. */
+/** The cluster-wide id of a message. */
 export function idOf({ owner, call }: Pick<Message, 'owner' | 'call'>): string {
   return `${owner}/${call}`;
 }
 
-/** The order of messages. Those of two partitions may have the same sequence. */
+/** Messages from two partitions may have the same sequence number, so the owner breaks ties. */
 export function bySequence(a: Message, b: Message): number {
   return a.sequence - b.sequence || (a.owner < b.owner ? -1 : 1);
 }

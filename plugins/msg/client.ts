@@ -58,9 +58,9 @@ export {
 
 const QUEUE = new HandleType<MsgQueue>('message queue');
 
-/** The Message library, B.01.01: `initialize` gives handles. */
+/** The Message Service library, B.01.01. `initialize` returns handles. */
 export class MsgLibrary extends AisLibrary<MsgCallbacks, Msg> {
-  /** For a daemon on this host: `{ instance: 'a' }` or `{ path }`, as with `connect`; without options the usual one. */
+  /** Selects a local daemon by `{ instance: 'a' }` or `{ path }`, like `connect`; without options, the default daemon. */
   constructor(options: LibraryOptions = {}) {
     super(
       { service: SERVICE.name, versions: [B_01_01], create: (session) => new Msg(session) },
@@ -69,7 +69,7 @@ export class MsgLibrary extends AisLibrary<MsgCallbacks, Msg> {
   }
 }
 
-/** A handle of the Message library (SaMsgHandleT). Methods reject with an SaError, those of asynchronous calls throw it. */
+/** A handle of the Message library (SaMsgHandleT). Methods reject with an SaError; the `...Async` methods throw it. */
 export class Msg extends AisHandle<MsgCallbacks> {
   private lastNumber = 0;
   private readonly queues = new Map<number, MsgQueue>();
@@ -103,9 +103,9 @@ export class Msg extends AisHandle<MsgCallbacks> {
   }
 
   /**
-   * saMsgQueueOpen. With OpenFlags.CREATE and attributes the queue is made if it is not there. ERR_INVALID_PARAM, ERR_BAD_FLAGS;
-   * ERR_INIT for RECEIVE_CALLBACK without the callback; ERR_TIMEOUT; ERR_NOT_EXIST; ERR_EXIST when it has other attributes;
-   * ERR_BUSY when anybody in the cluster has it open.
+   * saMsgQueueOpen. With OpenFlags.CREATE and attributes, creates the queue if it does not exist. ERR_INVALID_PARAM, ERR_BAD_FLAGS;
+   * ERR_INIT for RECEIVE_CALLBACK without the callback; ERR_TIMEOUT; ERR_NOT_EXIST; ERR_EXIST if it has other attributes; ERR_BUSY if
+   * any process in the cluster has it open.
    */
   async queueOpen(
     name: SaName,
@@ -126,7 +126,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
     return queue!;
   }
 
-  /** saMsgQueueOpenAsync: the queue comes by the callback. Throws ERR_INIT without one. */
+  /** saMsgQueueOpenAsync: the callback receives the queue. Throws ERR_INIT without that callback. */
   queueOpenAsync(
     invocation: bigint,
     name: SaName,
@@ -167,7 +167,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
     };
   }
 
-  /** saMsgQueueUnlink: the name is free at once; whoever has the queue open may go on reading. ERR_NOT_EXIST. */
+  /** saMsgQueueUnlink: frees the name at once; a process that has the queue open can continue to read. ERR_NOT_EXIST. */
   async queueUnlink(name: SaName): Promise<void> {
     await this.call(Operations.unlink, { name: nameBytes(name) });
   }
@@ -176,7 +176,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
   async queueGroupCreate(groupName: SaName, policy: GroupPolicy): Promise<void> {
     const name = nameBytes(groupName);
     if (!Object.values<number>(GroupPolicy).includes(policy))
-      throw invalid(`${String(policy)} is no policy: 1 to 4 are`);
+      throw invalid(`${String(policy)} is not a queue group policy: use 1 to 4`);
     await this.call(Operations.groupCreate, { name, policy });
   }
 
@@ -185,20 +185,20 @@ export class Msg extends AisHandle<MsgCallbacks> {
     await this.call(Operations.groupInsert, { name: nameBytes(groupName), queue: nameBytes(queueName) });
   }
 
-  /** saMsgQueueGroupRemove. ERR_NOT_EXIST when it is no member. */
+  /** saMsgQueueGroupRemove. ERR_NOT_EXIST if the queue is not a member. */
   async queueGroupRemove(groupName: SaName, queueName: SaName): Promise<void> {
     await this.call(Operations.groupRemove, { name: nameBytes(groupName), queue: nameBytes(queueName) });
   }
 
-  /** saMsgQueueGroupDelete: its queues stay. ERR_NOT_EXIST. */
+  /** saMsgQueueGroupDelete: the member queues are not deleted. ERR_NOT_EXIST. */
   async queueGroupDelete(groupName: SaName): Promise<void> {
     await this.call(Operations.groupDelete, { name: nameBytes(groupName) });
   }
 
   /**
-   * saMsgQueueGroupTrack. With CURRENT, the members are written to `buffer`, or come by the callback without one. With CHANGES
-   * or CHANGES_ONLY, each later change comes by the callback, until `queueGroupTrackStop`. ERR_BAD_FLAGS; ERR_INVALID_PARAM for a
-   * buffer without room; ERR_INIT; ERR_NOT_EXIST; ERR_NO_SPACE: `numberOfItems` is what is needed, and nothing is followed.
+   * saMsgQueueGroupTrack. With CURRENT, the members are written to `buffer` or, without one, passed to the callback. With CHANGES or
+   * CHANGES_ONLY, the callback receives each later change until `queueGroupTrackStop`. ERR_BAD_FLAGS; ERR_INVALID_PARAM for a buffer
+   * of no capacity; ERR_INIT; ERR_NOT_EXIST; ERR_NO_SPACE: `numberOfItems` is the required capacity, and tracking does not start.
    */
   async queueGroupTrack(
     groupName: SaName,
@@ -231,7 +231,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
     target.queueGroupPolicy = view.policy as GroupPolicy;
   }
 
-  /** saMsgQueueGroupTrackStop. ERR_NOT_EXIST when this handle does not follow the group. */
+  /** saMsgQueueGroupTrackStop. ERR_NOT_EXIST if this handle does not track the group. */
   async queueGroupTrackStop(groupName: SaName): Promise<void> {
     const name = nameBytes(groupName);
     this.check();
@@ -240,23 +240,23 @@ export class Msg extends AisHandle<MsgCallbacks> {
   }
 
   /**
-   * saMsgMessageSend: resolves when the message is in the queue, or one of the group's, on all nodes that live. ERR_INVALID_PARAM,
-   * ERR_TOO_BIG; ERR_TIMEOUT; ERR_NOT_EXIST; ERR_QUEUE_FULL; ERR_QUEUE_NOT_AVAILABLE for a group without queues.
+   * saMsgMessageSend: resolves when all live nodes have the message in the queue, or in a queue of the group. ERR_INVALID_PARAM,
+   * ERR_TOO_BIG; ERR_TIMEOUT; ERR_NOT_EXIST; ERR_QUEUE_FULL; ERR_QUEUE_NOT_AVAILABLE for an empty group.
    */
   async messageSend(destination: SaName, message: MsgMessageInput, timeout: SaTime): Promise<void> {
     const request = { destination: nameBytes(destination), content: contentOf(message) };
     await this.call(Operations.send, request, { timeout });
   }
 
-  /** saMsgMessageSendAsync: with MESSAGE_DELIVERED_ACK its end comes by the callback; ERR_INIT without one. */
+  /** saMsgMessageSendAsync: with MESSAGE_DELIVERED_ACK, the callback receives the result; ERR_INIT without that callback. */
   messageSendAsync(invocation: bigint, destination: SaName, message: MsgMessageInput, ackFlags: number): void {
     const request = { destination: nameBytes(destination), content: contentOf(message) };
     this.startAcknowledged(Operations.send, request, invocation, ackFlags);
   }
 
   /**
-   * saMsgMessageSendReceive: sends, then waits for the reply, both within `timeout`. What `messageSend` refuses;
-   * ERR_INVALID_PARAM for a group that broadcasts; ERR_NO_SPACE when the reply is larger than `buffer`.
+   * saMsgMessageSendReceive: sends, then waits for the reply, both within `timeout`. The errors of `messageSend`; ERR_INVALID_PARAM
+   * for a broadcast group; ERR_NO_SPACE if the reply is larger than `buffer`.
    */
   async messageSendReceive(
     destination: SaName,
@@ -272,22 +272,22 @@ export class Msg extends AisHandle<MsgCallbacks> {
       if (needed !== undefined) throw tooSmall(buffer, needed);
       return { message: messageOf(reply!, buffer), replySendTime: time };
     } catch (thrown) {
-      // Who replies now hears that nobody waits.
+      // A later reply then fails with ERR_NOT_EXIST.
       if (timeout > 0n && isTimeout(thrown)) this.tell(Operations.giveUp, { request: number });
       throw thrown;
     }
   }
 
   /**
-   * saMsgMessageReply: to whom a message with this sender id came from, once. ERR_INVALID_PARAM, also for 0n; ERR_NOT_EXIST when
-   * nobody waits for it (any more); ERR_NO_SPACE when it is larger than the buffer there; ERR_TIMEOUT.
+   * saMsgMessageReply: replies, once, to the message with this sender id. ERR_INVALID_PARAM, also for 0n; ERR_NOT_EXIST if the sender
+   * is not waiting; ERR_NO_SPACE if the reply is larger than the sender's buffer; ERR_TIMEOUT.
    */
   async messageReply(replyMessage: MsgMessageInput, senderId: bigint, timeout: SaTime): Promise<void> {
     const request = { content: contentOf(replyMessage), senderId: checkedSender(senderId) };
     await this.call(Operations.reply, request, { timeout });
   }
 
-  /** saMsgMessageReplyAsync: with MESSAGE_DELIVERED_ACK its end comes by the callback; ERR_INIT without one. */
+  /** saMsgMessageReplyAsync: with MESSAGE_DELIVERED_ACK, the callback receives the result; ERR_INIT without that callback. */
   messageReplyAsync(invocation: bigint, replyMessage: MsgMessageInput, senderId: bigint, ackFlags: number): void {
     const request = { content: contentOf(replyMessage), senderId: checkedSender(senderId) };
     this.startAcknowledged(Operations.reply, request, invocation, ackFlags);
@@ -334,7 +334,8 @@ export class Msg extends AisHandle<MsgCallbacks> {
     const bytes = nameBytes(name);
     checkFlags(flags, OpenFlags.CREATE | OpenFlags.RECEIVE_CALLBACK | OpenFlags.EMPTY);
     const isGiven = attributes !== undefined && attributes !== null;
-    if (((flags & OpenFlags.CREATE) !== 0) !== isGiven) throw invalid('CREATE and attributes go together');
+    if (((flags & OpenFlags.CREATE) !== 0) !== isGiven)
+      throw invalid('pass creation attributes if and only if CREATE is set');
     const request = { queue: this.number(), name: bytes, flags };
     return isGiven ? { ...request, create: attributesOf(attributes) } : request;
   }
@@ -374,7 +375,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
     return queue;
   }
 
-  /** Closes a queue if something was taken off it that nobody got; if not, the end of the handle does it. */
+  /** Closes a queue explicitly if it has undelivered messages to return; otherwise finalizing the handle closes it. */
   private async release(queue: MsgQueue): Promise<void> {
     queue.ended();
     await queue.settled();
@@ -386,7 +387,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
     this.closed(queue.handle);
   }
 
-  /** Asks what nobody waits for. */
+  /** Sends a request and ignores its result. */
   private tell<Q>(operation: Operation<Q, unknown>, request: Q): void {
     this.call(operation, request).catch(() => undefined);
   }
@@ -398,7 +399,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
 
 function checkedSender(senderId: bigint): bigint {
   if (typeof senderId === 'bigint' && senderId > 0n && senderId < 2n ** 64n) return senderId;
-  throw invalid('give the sender id of a message that wants a reply; 0n is none');
+  throw invalid('pass the nonzero sender id of a message that expects a reply');
 }
 
 function isTimeout(thrown: unknown): boolean {

@@ -27,35 +27,35 @@ import type { Waiter } from './readers.js';
 import { MsgSpace, checkedMessage } from './space.js';
 import type { MsgEffects } from './space.js';
 
-/** What a reader has got travels with the next message that he takes, or by itself after so long, or twice that. */
+/** A reader's confirmations are piggybacked on its next `deliver`, or sent separately after one to two times this delay. */
 const GOT_MS = 10;
 
-/** What operations need that older nodes do not know. */
+/** The service generation required by operations that older nodes lack. */
 const SINCE = new Map<number, number>([
   [Operations.retentionSet.id, SETS_RETENTION],
   [Operations.deliver.id, DELIVERS],
 ]);
 
-/** The message service: the clients' requests to one space of queues and groups that is the same on all nodes. */
+/** The Message Service engine: applies client requests to the replicated queues and queue groups. */
 export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   private readonly readers = new Readers({
     ready: (queue, waiter) => {
-      // Who cannot be given the message now takes it himself.
+      // If the message cannot be delivered now, the client takes it itself.
       if (!this.deliver(queue, waiter)) this.reply(waiter.to, Operations.wait, { ready: true });
     },
     none: (to) => this.reply(to, Operations.wait, { ready: false }),
-    closed: (to) => this.refuse(to, 'ERR_BAD_HANDLE', 'the queue was closed meanwhile'),
+    closed: (to) => this.refuse(to, 'ERR_BAD_HANDLE', 'the queue was closed during the call'),
     received: ({ owner, handle }) => this.notify(owner, received, { queue: handle }),
   });
   private readonly gotTimer = this.clock.timer(() => this.tellGot());
   private readonly followers = new Followers((owner, change) => this.notify(owner, groupChanged, change));
-  /** Groups that have changed and whose followers are not told yet. */
+  /** Changed groups whose trackers have not been notified yet. */
   private readonly changed = new Set<string>();
-  /** Of a merge that is not finished. */
+  /** The handles lost in a merge that is still in progress. */
   private lost: readonly LostHandle[] = [];
-  /** Between a transitional configuration and the synchronization after it: who still hears what this node hears. */
+  /** The members of the transitional configuration, until the following synchronization completes. */
   private reached: readonly number[] | undefined;
-  /** Of a stage: the queue that messages are loaded into. */
+  /** For each staged space, the queue that message records are loaded into. */
   private readonly loading = new WeakMap<MsgSpace, Queue>();
 
   private readonly effects: MsgEffects = {
@@ -73,7 +73,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     this.state.effects = this.effects;
     this.serve(Operations.open, (request, to) => {
       this.state.open(to, request);
-      // The client knows the queue before it hears of its messages.
+      // The client must have the handle before it is notified of messages.
       this.reply(to, Operations.open, {});
       if (this.isLocal(to.owner)) {
         const queue = this.state.opened(to.owner, request.queue);
@@ -98,7 +98,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     });
     this.serve(Operations.deliver, ({ queue: handle, capacity, read }, { owner }) => {
       const queue = this.state.opened(owner, handle);
-      // A node that joined meanwhile does not know this.
+      // A node that has joined since does not support this operation.
       if (this.generation < DELIVERS) {
         for (const message of read) this.got(queue, message);
         return { ready: true };
@@ -118,7 +118,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     this.does(Operations.reply, ({ senderId, content }, { time }) => {
       const asker = this.state.requests.get(senderId)?.owner;
       if (asker !== undefined && this.reached?.includes(nodeOfOwner(asker)) === false) {
-        throw new SaError('ERR_TRY_AGAIN', 'the node of who waits for this reply is being lost');
+        throw new SaError('ERR_TRY_AGAIN', 'the node of the waiting sender is leaving the membership');
       }
       this.state.answer(senderId, content!, time);
     });
@@ -154,13 +154,13 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     });
   }
 
-  /** A node that does not know an operation would not do it. */
+  /** Refuses an operation that an older node would not apply. */
   protected override allow(_client: unknown, operation: number): void {
     if (this.generation >= (SINCE.get(operation) ?? 0)) return;
-    throw new SaError('ERR_NOT_SUPPORTED', 'not all nodes of the ring know this; upgrade them');
+    throw new SaError('ERR_NOT_SUPPORTED', 'not all nodes of the ring support this operation; upgrade them');
   }
 
-  /** By name: who has a queue open (`NODE.RUN.CONNECTION`), and its messages by priority as `OWNER/SEQUENCE`; the groups. */
+  /** Lists each queue by name, with its owner (`NODE.RUN.CONNECTION`) and its messages by priority as `OWNER/CALL`, and the groups. */
   dump(): unknown {
     const { queues, groups, requests } = this.state;
     return {
@@ -185,7 +185,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     };
   }
 
-  /** What is delivered from now on of the old ring, only those who came along are sure to have. */
+  /** From here on, only the surviving members are guaranteed to deliver the old ring's remaining messages. */
   configurationChanged({ kind, members }: Configuration): void {
     if (kind === 'transitional') this.reached = members;
   }
@@ -240,7 +240,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     if (!this.keepsTaken) this.state.forgetTaken();
     this.state.ownersGone(isGone, outOfReach && this.keepsTaken, this.generation >= MARKS_RETURNED);
     this.flush();
-    // Nobody's clock tells when: the first member says a time that counts for all.
+    // The nodes' clocks differ, so the first member supplies the close time for all.
     const [first] = this.participants.keys();
     if (first === this.nodeId && this.state.lacksTime) this.command(Operations.closedNow, {});
   }
@@ -265,7 +265,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     this.flush();
   }
 
-  /** What was derived from the state before is made anew. */
+  /** Rebuilds everything derived from the previous state. */
   private replaced(): void {
     const waiting = [...this.state.queues.values()].filter((queue) => !queue.isOpen && !queue.persistent);
     const times = waiting.map((queue) => [queue, this.expiries.remaining(queue.id) ?? queue.retentionMs] as const);
@@ -275,7 +275,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     this.followers.replaced(this.state.groups);
   }
 
-  /** Has the next message taken for a call that waits, which is answered with it. */
+  /** Dequeues the next message on behalf of a waiting call, which receives it in the reply. */
   private deliver(queue: Queue, { to, takes, capacity }: Waiter): boolean {
     if (!takes || this.generation < DELIVERS) return false;
     const read = this.readers.takeGot(queue);
@@ -285,7 +285,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     return false;
   }
 
-  /** The other nodes are told by the next message of this queue that is delivered, or soon. */
+  /** The other nodes receive the confirmation with the queue's next `deliver`, or when the timer fires. */
   private got(queue: Queue, message: MessageId): void {
     this.readers.got(queue, message);
     if (!this.gotTimer.running) this.gotTimer.start(GOT_MS);
@@ -312,10 +312,10 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     return this.generation >= KEEPS_TAKEN;
   }
 
-  /** The queue that a stage's records are of now. */
+  /** The queue that the stage's current records belong to. */
   private loaded(stage: MsgSpace): Queue {
     const queue = this.loading.get(stage);
-    if (queue === undefined) throw new Error('a message before its queue');
+    if (queue === undefined) throw new Error('a message record precedes its queue record');
     return queue;
   }
 

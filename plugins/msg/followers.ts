@@ -6,11 +6,11 @@ import { GroupChange } from './operations.js';
 
 interface Followed {
   readonly owners: Set<OwnerId>;
-  /** What they were shown last. */
+  /** The members last reported to the trackers. */
   shown: readonly string[];
 }
 
-/** Clients of this node that follow groups. */
+/** The local clients that track queue groups. */
 export class Followers {
   private readonly groups = new Map<string, Followed>();
 
@@ -32,7 +32,7 @@ export class Followers {
     for (const name of [...this.groups.keys()]) this.unfollow(owner, name);
   }
 
-  /** Tells what has changed in this group; undefined: it is gone, and so is everybody's interest. */
+  /** Notifies the trackers of a group's changes. `group` is undefined if it was deleted, which ends tracking. */
   changed(name: string, group: Group | undefined): void {
     const followed = this.groups.get(name);
     if (followed === undefined) return;
@@ -52,7 +52,7 @@ export class Followers {
     if (group === undefined) this.groups.delete(name);
   }
 
-  /** The groups are others than before: after partitions have met. */
+  /** Called when a partition merge has replaced the groups. */
   replaced(groups: ReadonlyMap<string, Group>): void {
     for (const name of [...this.groups.keys()]) this.changed(name, groups.get(name));
   }

@@ -17,25 +17,25 @@ export interface QueueGroupNotification {
   readonly change: GroupChange;
 }
 
-/** SaMsgQueueGroupNotificationBufferT. Give `capacity` for a buffer of that many entries. */
+/** SaMsgQueueGroupNotificationBufferT. `capacity` limits the number of entries. */
 export interface QueueGroupNotificationBuffer extends TrackBuffer<QueueGroupNotification> {
-  /** 0 once the group is gone. */
+  /** 0 once the group is deleted. */
   queueGroupPolicy: GroupPolicy | 0;
 }
 
-/** An empty buffer for `queueGroupTrack`, of `capacity` entries or of as many as there are. */
+/** An empty buffer for `queueGroupTrack`, with `capacity` entries or unlimited. */
 export function groupBuffer(capacity?: number): QueueGroupNotificationBuffer {
   return { queueGroupPolicy: 0, numberOfItems: 0, notification: [], ...(capacity === undefined ? {} : { capacity }) };
 }
 
-/** A callback of group tracking. */
+/** The arguments of a group tracking callback. */
 export interface Shown {
   readonly groupName: SaName;
   readonly buffer: QueueGroupNotificationBuffer;
   readonly numberOfMembers: number;
 }
 
-/** The groups that one library handle follows. */
+/** The groups that one library handle tracks. */
 export class GroupTracking {
   /** By the key of the group's name. */
   private readonly modes = new Map<string, TrackMode>();
@@ -49,11 +49,11 @@ export class GroupTracking {
     if (this.modes.delete(group)) return;
     throw new SaError(
       'ERR_NOT_EXIST',
-      'this handle does not follow the group; queueGroupTrack with CHANGES begins that',
+      'this handle does not track the group; start tracking with queueGroupTrack and CHANGES',
     );
   }
 
-  /** What to show of a change; undefined: nothing. */
+  /** The callback arguments for a change, or undefined if the group is not tracked. */
   changed(group: string, { policy, changes, deleted }: GroupChanged): Shown | undefined {
     const mode = this.modes.get(group);
     if (mode === undefined) return undefined;

@@ -4,11 +4,10 @@ import type { Content } from './messages.proto.js';
 import { GroupPolicy } from './operations.js';
 import type { Queue } from './queue.js';
 
-/** A queue group. */
 export class Group {
-  /** Keys of the names of its queues, in the order in which they came. */
+  /** The name keys of the member queues, in insertion order. */
   members = new Set<string>();
-  /** The position of the member whose turn it is. */
+  /** The index of the next member in round-robin order. */
   cursor = 0;
 
   constructor(
@@ -17,7 +16,7 @@ export class Group {
     readonly policy: GroupPolicy,
   ) {}
 
-  /** The turn of one that goes is that of the next who stays. False: none of them is a member. */
+  /** If the member at the cursor is removed, the cursor moves to the next remaining one. Returns false if none was a member. */
   remove(queues: ReadonlySet<string>): boolean {
     const before = [...this.members];
     const rest = before.filter((queue) => !queues.has(queue));
@@ -29,8 +28,8 @@ export class Group {
   }
 
   /**
-   * The queues that get a message of a sender on this node. `queues` are the members. Throws ERR_QUEUE_NOT_AVAILABLE when there
-   * are none; ERR_QUEUE_FULL when the one chosen, or with BROADCAST every one, has no room: the turn has passed on then.
+   * Selects, among the members `queues`, the destinations of a message sent from `node`. Throws ERR_QUEUE_NOT_AVAILABLE if there are
+   * no members, and ERR_QUEUE_FULL if the selected queue (with BROADCAST, every queue) is full; the cursor advances even then.
    */
   choose(queues: readonly Queue[], content: Content, node: number): readonly Queue[] {
     if (queues.length === 0) throw new SaError('ERR_QUEUE_NOT_AVAILABLE', 'the group has no queues');
@@ -59,5 +58,5 @@ export class Group {
 }
 
 export function full(): SaError {
-  return new SaError('ERR_QUEUE_FULL', 'there is no room for a message of this priority and size');
+  return new SaError('ERR_QUEUE_FULL', 'the queue has no space for a message of this priority and size');
 }

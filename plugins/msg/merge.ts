@@ -7,7 +7,7 @@ import { PRIORITIES } from './operations.js';
 import type { Queue } from './queue.js';
 import { MsgSpace } from './space.js';
 
-/** A handle that its queue was taken from. */
+/** A handle that lost its queue to another owner in a merge. */
 export interface LostHandle {
   readonly owner: OwnerId;
   readonly handle: number;
@@ -26,11 +26,10 @@ interface Copy {
 }
 
 /**
- * One space from those of partitions that meet. Of a queue that several know, the copy stays that somebody of its own side has
- * open, else that of the first branch (quorate, largest, with the lowest node); it gets the messages of all copies, but
- * for those that another copy had and that were read there. What the owner has taken stays with him until he confirms it; what
- * another reader had taken and not confirmed is there again, as `redelivered` if `marks`. Groups get the members of all sides,
- * after those of the first.
+ * Merges the spaces of several partitions. Of a queue's copies, the one opened by a client of its own partition is kept, or else that
+ * of the first branch (quorate, then largest, then lowest node id). It receives the messages of all copies, except those already
+ * consumed in another copy. Messages taken by the owner stay with it until confirmed; those taken but not confirmed by another reader
+ * are requeued, as `redelivered` if `marks` is set. A group gets the members of all partitions, those of the first branch first.
  */
 export function mergeSpaces(branches: readonly Branch<MsgSpace>[], marks = true): MergedSpace {
   const space = new MsgSpace();
@@ -45,7 +44,7 @@ export function mergeSpaces(branches: readonly Branch<MsgSpace>[], marks = true)
       lost.push({ owner: other.owner, handle: other.handle, id: other.id });
       if (marks) other.doubtTaken();
     }
-    // Its owner's own side has closed it.
+    // The owner's own partition has closed the queue.
     if (owned.length === 0 && queue.isOpen) {
       const told = copies.find((copy) => !copy.queue.isOpen);
       const { closeTime, stamp } = told?.queue ?? { closeTime: 0n, stamp: ++space.stamps };
@@ -66,7 +65,7 @@ export function mergeSpaces(branches: readonly Branch<MsgSpace>[], marks = true)
   return { space, lost };
 }
 
-/** Copies that belong together: of the same name, or of a queue that has none any more on one side. In the branches' order. */
+/** Groups the copies of each queue, in branch order: by name, or by id if any partition has unlinked the queue. */
 function sameQueues(branches: readonly Branch<MsgSpace>[]): Iterable<readonly Copy[]> {
   const unlinked = new Set<string>();
   for (const { state } of branches)
@@ -83,10 +82,10 @@ function sameQueues(branches: readonly Branch<MsgSpace>[]): Iterable<readonly Co
   return found.values();
 }
 
-/** `owned`: copies whose readers' own sides speak. */
+/** `owned`: the copies whose branch is authoritative for their reader. */
 function gather(queue: Queue, copies: readonly Copy[], owned: readonly Copy[]): void {
   queue.doubt = doubtOf(copies);
-  // The queue's own, if he still has it.
+  // The messages taken by the kept copy's owner, if the queue is still open.
   const taken = queue.isOpen ? queue.taken : [];
   if (copies.length === 1) {
     if (!queue.isOpen) queue.takeBack();
@@ -103,7 +102,7 @@ function gather(queue: Queue, copies: readonly Copy[], owned: readonly Copy[]): 
     const known = copies.map((copy, index) => {
       const there = others[index]!;
       const taken = copy.queue.taken.filter(({ message, read }) => message.content.priority === priority && !read);
-      // Of a reader whose own side does not speak here, only what nobody has got counts: the rest is known there.
+      // If the branch is not authoritative for the reader, only held messages count: the reader's partition knows about the rest.
       const given = taken.filter(({ held }) => held || owned.includes(copy)).map(({ message }) => message);
       const ids = new Set([...there, ...taken.map(({ message }) => message)].map(idOf));
       return { ...copy, messages: [...there, ...given], ids };
@@ -112,8 +111,8 @@ function gather(queue: Queue, copies: readonly Copy[], owned: readonly Copy[]): 
       for (const message of messages) {
         const id = idOf(message);
         const other = all.get(id);
-        // A message that came while the sides parted has another place on each: its first one, so that it stays before
-        // what its sender sent after it.
+        // A message sent during the split has a different sequence number in each partition. The lowest is used, so that it stays
+        // ahead of its sender's later messages.
         if (other !== undefined) {
           const sequence = Math.min(message.sequence, other.sequence);
           const redelivered = message.redelivered || other.redelivered;
@@ -138,7 +137,7 @@ function gather(queue: Queue, copies: readonly Copy[], owned: readonly Copy[]): 
   for (const [key, place] of marks) queue.remember(key, place);
 }
 
-/** The latest doubt that no other copy ends: that of the reader's own side knows what he has read. */
+/** The latest doubt that no other copy resolves. The copy from the reader's own partition knows what the reader consumed. */
 function doubtOf(copies: readonly Copy[]): Queue['doubt'] {
   const doubts = copies.flatMap(({ queue: { doubt, id } }) => {
     if (doubt === undefined) return [];
@@ -152,9 +151,9 @@ function doubtOf(copies: readonly Copy[]): Queue['doubt'] {
   return doubts.sort((a, b) => b.until - a.until)[0];
 }
 
-/** `names`: of all queues. */
+/** `names`: the names of all queues. */
 function addGroup(space: MsgSpace, names: ReadonlySet<string>, from: Group): void {
-  // Nothing is lost with a group, but a queue has messages.
+  // A queue wins a name conflict: it has messages to lose, and a group has none.
   if (names.has(from.name)) return;
   const group = space.groups.get(from.name) ?? new Group(from.name, from.policy);
   const isNew = !space.groups.has(from.name);

@@ -4,7 +4,7 @@ import { capacityOf, messageOf, tooSmall } from './message.js';
 import type { MessageBuffer, ReceivedMessage, Taken } from './message.js';
 import type { TakeReply } from './messages.proto.js';
 
-/** What saMsgMessageGet gives. */
+/** The result of saMsgMessageGet. */
 export interface MessageGetResult {
   readonly message: ReceivedMessage;
   /** When it was sent, on the clock of the sender's node. */
@@ -12,73 +12,73 @@ export interface MessageGetResult {
   /** For `messageReply`; 0n: the sender waits for no reply. */
   readonly senderId: bigint;
   /**
-   * There only if true: the message was in the queue when a reader before was lost with his node. He may have read it too, on
-   * another side of a partition.
+   * Present only if true: the message was in the queue when a previous reader was lost with its node. That reader may also have read
+   * it, in another partition.
    */
   readonly redelivered?: true;
 }
 
-/** What comes with the answer to a call that waits. */
+/** Input and output of a `wait` that can return the message itself. */
 export interface Delivery {
-  /** Bytes of the caller's buffer; undefined: whatever comes. */
+  /** The size of the caller's buffer in bytes; undefined means unlimited. */
   readonly capacity: number | undefined;
-  /** The message, which is taken already. Missing: the caller has to take it. */
+  /** The message, already dequeued. If absent, the caller must take it. */
   taken?: TakeReply | undefined;
 }
 
-/** What reading needs of the service. */
+/** The service operations that a reader needs. */
 export interface ReadPort {
-  /** Runs something after so many milliseconds; gives how to stop that. */
+  /** Starts a timer and returns a function that cancels it. */
   after(milliseconds: number, run: () => void): () => void;
-  /** Resolves to true when a message is there; to false if there is none and `poll`, or after `unwait`. */
+  /** Resolves to true when a message is available; to false if `poll` finds none, or after `unwait`. */
   wait(wait: number, poll: boolean, delivery?: Delivery): Promise<boolean>;
-  /** `delivers`: the service may be having a message taken for it, which comes then. */
+  /** `delivers`: the service may already be dequeuing a message for this call, which then still arrives. */
   unwait(wait: number, delivers?: boolean): void;
-  /** For a service that leaves this to its clients, as older ones do, and as all do while the ring takes nothing. */
+  /** Used when the service leaves dequeuing to the client: in older releases, and under ring back-pressure. */
   take(capacity: number | undefined): Promise<TakeReply>;
-  /** Tells the service that nobody has got a message yet. */
+  /** Reports that a message has not reached the program yet. */
   hold(message: Taken): void;
-  /** Tells the service that the program has got a message, some time soon. False: that cannot be now. */
+  /** Confirms, without a reply, that the program has received a message. Returns false if that cannot be sent now. */
   got(message: Taken): boolean;
-  /** The same for one that was held, or for an older service; resolves when all nodes know it. */
+  /** Confirms a held message, or any message to an older service. Resolves when all nodes have the confirmation. */
   confirm(message: Taken): Promise<void>;
 }
 
-/** A message that was taken and that nobody has got yet. */
+/** A dequeued message that has not reached the program yet. */
 interface Kept {
   readonly message: Taken;
-  /** It is the queue's until it is confirmed. */
+  /** The queue retains the message until it is confirmed. */
   readonly confirms: boolean;
-  /** It came with the answer to `wait`, from a service that knows `got`. */
+  /** The message came in the reply to `wait`, so the service supports `got`. */
   readonly delivered: boolean;
-  /** The service knows that nobody has got it. */
+  /** The service knows that the program has not received the message. */
   held: boolean;
 }
 
 type End = 'cancelled' | 'closed' | 'overdue';
 
-/** What came of asking: a message is in the line, there is none, or the room that it needs, if that is too little. */
+/** The outcome of a request: a message was added to `kept`, none is available, the buffer is too small, or an error. */
 type Answer = 'came' | 'none' | { readonly needed: number } | { readonly error: Error };
 
-/** A call that is under way. */
+/** A pending `messageGet` call. */
 interface Getter {
   end: End | undefined;
-  /** The number by which it has asked for a message, and is not answered yet; 0: it waits for what others have asked for. */
+  /** The number of the call's outstanding request, or 0 if it relies on the requests of other calls. */
   wait: number;
   answer: Answer | undefined;
-  /** Something has come of what it waits for. */
+  /** The call was woken and has not resumed yet. */
   isAwake: boolean;
   wake: () => void;
 }
 
 /**
- * The calls of messageGet on one open queue. Each asks for a message, which all nodes take off the queue when there is one. What was
- * taken goes through one line here, so that a message whose call has timed out meanwhile is for the next call, in its order;
- * and no more are asked for than calls wait.
+ * The `messageGet` calls on one open queue. Each requests a message, which all nodes dequeue when one is available. Dequeued messages
+ * pass through one local FIFO, so a message whose call has timed out goes to the next call, in order. No more messages are requested
+ * than calls are waiting.
  */
 export class MessageGets {
   private readonly kept: Kept[] = [];
-  /** Calls whose message is in the line, and which go on in this turn. */
+  /** The number of calls whose message is in `kept` and that are about to resume. */
   private coming = 0;
   private readonly getters = new Set<Getter>();
   private readonly asked = new Set<Promise<unknown>>();
@@ -87,7 +87,7 @@ export class MessageGets {
 
   constructor(private readonly port: ReadPort) {}
 
-  /** Whether the service has to hear of a message still: that somebody has got it, or that nobody has. */
+  /** Whether a message must still be confirmed or returned to the service. */
   get holds(): boolean {
     return this.kept.length > 0 || this.asked.size > 0 || this.confirmations.size > 0;
   }
@@ -108,18 +108,18 @@ export class MessageGets {
     }
   }
 
-  /** Ends the calls that wait. False: none does. */
+  /** Ends the pending calls. Returns false if there are none. */
   interrupt(how: 'cancelled' | 'closed'): boolean {
     for (const getter of this.getters) end(getter, how);
     return this.getters.size > 0;
   }
 
-  /** Resolves when nothing is being taken or confirmed any more. */
+  /** Resolves when all outstanding requests and confirmations have completed. */
   async settled(): Promise<void> {
     await Promise.allSettled([...this.asked, ...this.confirmations]);
   }
 
-  /** Messages that were taken and that nobody got, all of them once nothing is being taken any more. */
+  /** Waits for outstanding requests, then removes and returns the messages that never reached the program. */
   async leftOver(): Promise<Taken[]> {
     await this.settled();
     return this.kept.splice(0).map(({ message }) => message);
@@ -144,7 +144,7 @@ export class MessageGets {
       }
       if (getter.end === 'cancelled') throw new SaError('ERR_INTERRUPT', 'messageCancel ended the call');
       if (getter.end === 'overdue') throw noMessage();
-      // A message may be under way for a call that has timed out: it is for this one.
+      // A message in flight for a call that has timed out goes to this call.
       if (isPoll || this.asked.size < this.getters.size) this.ask(getter, isPoll, capacity);
       const answer = await this.answered(getter);
       if (answer === 'none') throw noMessage();
@@ -154,7 +154,7 @@ export class MessageGets {
     }
   }
 
-  /** Asks for a message, which comes into the line. */
+  /** Requests a message, which is appended to `kept`. */
   private ask(getter: Getter, isPoll: boolean, capacity: number | undefined): void {
     const wait = (this.lastWait = (this.lastWait + 1) >>> 0 || 1);
     getter.wait = wait;
@@ -181,7 +181,7 @@ export class MessageGets {
     if (!(await this.port.wait(wait, isPoll, delivery))) return 'none';
     const { taken } = delivery;
     if (taken === undefined && getter.wait !== wait) {
-      // It was told to take a message before the service heard that it does not wait.
+      // The service assigned a message to the call before it received the cancellation.
       this.port.unwait(wait, false);
       return 'none';
     }
@@ -189,13 +189,13 @@ export class MessageGets {
     if (needed !== undefined) return { needed };
     if (message !== undefined) {
       const one = { message: message as Taken, confirms: kept, delivered: taken !== undefined, held: false };
-      // The call that it was taken for has ended.
+      // The call that requested the message has ended.
       if (this.kept.push(one) > this.getters.size) this.hold(one);
     }
     return 'came';
   }
 
-  /** What came of its asking; undefined: it was woken before that, and has not asked. */
+  /** The outcome of the call's request, or undefined if the call was woken first; its request is then cancelled. */
   private async answered(getter: Getter): Promise<Answer | undefined> {
     if (!getter.isAwake) await new Promise<void>((resolve) => (getter.wake = resolve));
     const { answer, wait } = getter;
@@ -205,7 +205,7 @@ export class MessageGets {
     return answer;
   }
 
-  /** There is a message for nobody in particular, or one more may ask: a call that waits goes on. */
+  /** Wakes a pending call, because a message is unclaimed or another request is allowed. */
   private passOn(): void {
     let asking: Getter | undefined;
     for (const getter of this.getters) {
@@ -224,7 +224,7 @@ export class MessageGets {
     one.held = true;
   }
 
-  /** The first one in line is the caller's from now on, unless his buffer cannot be written. */
+  /** Hands the first kept message to the caller. It stays kept if the caller's buffer cannot be written. */
   private give(kept: Kept, buffer: MessageBuffer | null | undefined): MessageGetResult {
     const { content, time, senderId, redelivered } = kept.message;
     const result = { message: messageOf(content, buffer), sendTime: time, senderId };
@@ -234,7 +234,7 @@ export class MessageGets {
   }
 
   private confirm({ message, delivered, held }: Kept): void {
-    // What the service was told before has to be taken back before the queue is closed.
+    // An earlier `hold` must be revoked before the queue is closed.
     if (delivered && !held && this.port.got(message)) return;
     const work = this.port.confirm(message).finally(() => this.confirmations.delete(work));
     this.confirmations.add(work);
@@ -252,5 +252,5 @@ function end(getter: Getter, how: End): void {
 }
 
 function noMessage(): SaError {
-  return new SaError('ERR_TIMEOUT', 'no message came in time');
+  return new SaError('ERR_TIMEOUT', 'no message arrived before the timeout');
 }

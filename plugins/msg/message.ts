@@ -3,36 +3,36 @@ import type { Bytes, SaName, SaTime } from 'chorale/sdk/library';
 import type { Attributes, Content, MessageRecord } from './messages.proto.js';
 import { CreationFlags, MAX_MESSAGE_BYTES, MessagePriority, PRIORITIES } from './operations.js';
 
-/** SaMsgMessageT, as a sender gives it. */
+/** SaMsgMessageT, as passed by a sender. */
 export interface MsgMessage {
-  /** The application's, 32 bits; 0 if not given, as is `version`. */
+  /** Application-defined, 32 bits. Defaults to 0, as does `version`. */
   readonly type?: number;
   readonly version?: number;
-  /** 0, the highest, to 3; 3 if not given. */
+  /** From 0 (highest) to 3 (lowest, the default). */
   readonly priority?: number;
   readonly senderName?: SaName | null;
-  /** Missing: a message without data. It may be changed once the call is done. */
+  /** Omit for a message without data. The buffer may be reused once the call has completed. */
   readonly data?: Uint8Array | null;
 }
 
-/** What the send calls accept: a message whose data is text or any binary view. */
+/** The input of the send calls: a message whose data is a string or any binary view. */
 export interface MsgMessageInput extends Omit<MsgMessage, 'data'> {
   readonly data?: Bytes | null;
 }
 
-/** SaMsgMessageT, as a receiver gets it. */
+/** SaMsgMessageT, as returned to a receiver. */
 export interface ReceivedMessage {
   readonly type: number;
   readonly version: number;
   readonly priority: number;
-  /** Empty: the sender gave none. */
+  /** Empty if the sender gave none. */
   readonly senderName: SaName;
   readonly data: Uint8Array;
 }
 
 /**
- * Where data is written to, if not to memory of its own: `data` takes as many bytes as it is long. `size`: bytes written, or
- * with ERR_NO_SPACE bytes needed.
+ * A caller-supplied receive buffer, whose capacity is the length of `data`. `size` is set to the bytes written or, with ERR_NO_SPACE,
+ * to the bytes required.
  */
 export interface MessageBuffer {
   readonly data?: Uint8Array;
@@ -43,31 +43,32 @@ export interface MessageBuffer {
 export interface QueueCreationAttributes {
   /** CreationFlags. */
   readonly creationFlags: number;
-  /** Bytes for messages of each priority. */
+  /** The capacity in bytes for each priority. */
   readonly size: readonly number[];
-  /** How long the queue stays after it was closed, unless it is PERSISTENT. */
+  /** How long the queue is retained after it is closed, unless it is PERSISTENT. */
   readonly retentionTime: SaTime;
 }
 
-/** A message to be sent. Throws ERR_INVALID_PARAM, ERR_TOO_BIG. */
+/** Validates and converts an outgoing message. Throws ERR_INVALID_PARAM, ERR_TOO_BIG. */
 export function contentOf(message: MsgMessageInput | null | undefined): Content {
   if (typeof message !== 'object' || message === null || Array.isArray(message) || byteView(message) !== undefined) {
     throw invalid('a message is an object such as { data }');
   }
   const { type = 0, version = 0, priority = MessagePriority.LOWEST, senderName, data } = message;
-  if (!isWord(type) || !isWord(version)) throw invalid('type and version of a message are whole numbers of 32 bits');
+  if (!isWord(type) || !isWord(version))
+    throw invalid('type and version of a message must be unsigned 32-bit integers');
   if (!Number.isInteger(priority) || priority < 0 || priority >= PRIORITIES) {
-    throw invalid(`${String(priority)} is no priority: 0 is the highest, 3 the lowest`);
+    throw invalid(`${String(priority)} is not a priority: 0 is the highest, 3 the lowest`);
   }
   const bytes = toBytes(data ?? new Uint8Array(0), 'the data of a message', SaError);
   if (bytes.length > MAX_MESSAGE_BYTES) {
-    throw new SaError('ERR_TOO_BIG', `the message has ${bytes.length} bytes, ${MAX_MESSAGE_BYTES} are the most`);
+    throw new SaError('ERR_TOO_BIG', `the message has ${bytes.length} bytes; the maximum is ${MAX_MESSAGE_BYTES}`);
   }
   const name = senderName === undefined || senderName === null ? new Uint8Array(0) : nameBytes(senderName);
   return { type, version, priority, senderName: name, data: bytes };
 }
 
-/** What was received, its data in `buffer` if there is one: it has room. */
+/** Converts a received message, and copies its data to `buffer` if given. The caller has checked the capacity. */
 export function messageOf(content: Content, buffer: MessageBuffer | null | undefined): ReceivedMessage {
   const { type, version, priority, senderName, data } = content;
   if (buffer) buffer.size = data.length;
@@ -77,17 +78,17 @@ export function messageOf(content: Content, buffer: MessageBuffer | null | undef
   return { type, version, priority, senderName: nameOf(senderName), data: written };
 }
 
-/** The most bytes that the buffer takes. Throws ERR_INVALID_PARAM. */
+/** Throws ERR_INVALID_PARAM. */
 export function capacityOf(buffer: MessageBuffer | null | undefined): { capacity?: number } {
   const data = buffer?.data;
   if (data === undefined) return {};
   return { capacity: toWritableBytes(data, 'the data of a buffer', SaError).length };
 }
 
-/** ERR_NO_SPACE, and how much is needed in the buffer. */
+/** Returns ERR_NO_SPACE, and stores the required size in the buffer. */
 export function tooSmall(buffer: MessageBuffer | null | undefined, needed: number): SaError {
   if (buffer) buffer.size = needed;
-  return new SaError('ERR_NO_SPACE', `the message has ${needed} bytes; give a buffer of as many, or none`);
+  return new SaError('ERR_NO_SPACE', `the message has ${needed} bytes; pass a buffer of that size, or none`);
 }
 
 /** Throws ERR_INVALID_PARAM; ERR_BAD_FLAGS for unknown creation flags. */
@@ -95,7 +96,7 @@ export function attributesOf(attributes: QueueCreationAttributes): Attributes {
   const { creationFlags, size, retentionTime } = attributes;
   const isSize = (bytes: unknown): boolean => Number.isSafeInteger(bytes) && (bytes as number) >= 0;
   if (!Array.isArray(size) || size.length !== PRIORITIES || !size.every(isSize)) {
-    throw invalid('give a size in bytes for each of the four priorities');
+    throw invalid('specify a size in bytes for each of the four priorities');
   }
   checkRetention(retentionTime);
   checkFlags(creationFlags, CreationFlags.PERSISTENT);
@@ -104,10 +105,10 @@ export function attributesOf(attributes: QueueCreationAttributes): Attributes {
 
 /** Throws ERR_INVALID_PARAM. */
 export function checkRetention(time: SaTime): void {
-  if (!isTime(time) || time < 0n) throw invalid('give a retention time in nanoseconds, a bigint');
+  if (!isTime(time) || time < 0n) throw invalid('the retention time must be a non-negative bigint, in nanoseconds');
 }
 
-/** A name for the application: text, or its bytes if it is none. */
+/** Decodes a name as a string, or returns its bytes if it is not valid UTF-8. */
 export function nameOf(bytes: Uint8Array): SaName {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -116,7 +117,7 @@ export function nameOf(bytes: Uint8Array): SaName {
   }
 }
 
-/** A message that was received, with what the queue knows of it. */
+/** A dequeued message with its metadata. */
 export type Taken = MessageRecord & { readonly content: Content };
 
 export function invalid(advice: string): SaError {

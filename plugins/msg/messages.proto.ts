@@ -1,7 +1,7 @@
 // Made from messages.proto by "chorale proto". Change that file and run it again, not this one.
 import protobuf from 'protobufjs/minimal.js';
 
-/** A message as its sender gives it. */
+/** A message as passed by its sender. */
 export interface Content {
   type: number;
   version: number;
@@ -68,20 +68,20 @@ function readContent(reader: protobuf.Reader, length: number): Content {
   return message;
 }
 
-/** A message as a queue has it. Owner and call are its identity. */
+/** A queued message, identified by owner and call. */
 export interface MessageRecord {
   content?: Content;
   /** The client that sent it. */
   owner: string;
-  /** Its place in the order of all messages; two sides of a partition may know it by different ones. */
+  /** The position in the total order. Two partitions may assign different ones. */
   sequence: number;
   /** When it was sent, in nanoseconds since 1970. */
   time: bigint;
-  /** The request that it is; 0: none, nobody waits for a reply. */
+  /** Identifies the request to reply to; 0 if the sender expects no reply. */
   senderId: bigint;
-  /** The call of its owner that sent it. */
+  /** The number of the owner's call that sent it. */
   call: number;
-  /** A reader who is gone may have got it. */
+  /** A previous reader may have received it. */
   redelivered: boolean;
 }
 
@@ -190,10 +190,10 @@ function readAttributes(reader: protobuf.Reader, length: number): Attributes {
 }
 
 export interface OpenRequest {
-  /** The client's number for the handle that this makes. */
+  /** The client's number for the new handle. */
   queue: number;
   name: Uint8Array;
-  /** Missing: the queue has to be there. */
+  /** If absent, the queue must exist. */
   create?: Attributes;
   /** SaMsgQueueOpenFlagsT. */
   flags: number;
@@ -367,9 +367,9 @@ function readSendRequest(reader: protobuf.Reader, length: number): SendRequest {
 
 export interface TakeRequest {
   queue: number;
-  /** Bytes of the caller's buffer; missing: whatever it takes. */
+  /** The size of the caller's buffer in bytes; unlimited if absent. */
   capacity?: number;
-  /** The caller says when its program has got the message: until then the queue keeps it. */
+  /** The caller will confirm that its program received the message. The queue retains it until then. */
   confirms: boolean;
 }
 
@@ -407,12 +407,12 @@ function readTakeRequest(reader: protobuf.Reader, length: number): TakeRequest {
   return message;
 }
 
-/** Without the first two the queue is empty. */
+/** If neither message nor needed is set, the queue is empty. */
 export interface TakeReply {
   message?: MessageRecord;
-  /** The message stays: its data has this many bytes. */
+  /** The message stays queued: it needs a buffer of this many bytes. */
   needed?: number;
-  /** The queue keeps it until it is confirmed. */
+  /** The queue retains the message until it is confirmed. */
   kept: boolean;
 }
 
@@ -449,14 +449,14 @@ function readTakeReply(reader: protobuf.Reader, length: number): TakeReply {
   return message;
 }
 
-/** What became of a message that was taken: one of these. */
+/** The outcome of a taken message. One of message, read and held is set. */
 export interface GiveBackRequest {
   queue: number;
-  /** It never got to the reader. */
+  /** The message never reached the reader. */
   message?: MessageRecord;
-  /** The reader has it. Who knows nothing of this refuses the request, and keeps nothing either. */
+  /** The reader received the message. An older node refuses such a request, but retains no messages either. */
   read?: MessageId;
-  /** It waits in the reader's library: the call that it was taken for had ended. */
+  /** The message waits in the reader's library, because the call that it was taken for had ended. */
   held?: MessageId;
 }
 
@@ -581,7 +581,7 @@ function readSendReceiveRequest(reader: protobuf.Reader, length: number): SendRe
 export interface Answer {
   content?: Content;
   time: bigint;
-  /** The reply has this many bytes, more than the caller's buffer. */
+  /** The size of the reply, if it exceeds the caller's buffer. */
   needed?: number;
 }
 
@@ -767,11 +767,11 @@ function readMemberRequest(reader: protobuf.Reader, length: number): MemberReque
 
 export interface WaitRequest {
   queue: number;
-  /** The client's number for it. */
+  /** The client's number for this wait. */
   wait: number;
-  /** Do not wait, tell only. */
+  /** Reply at once, without waiting. */
   poll: boolean;
-  /** The answer is to bring the message itself, if the service can have it taken. */
+  /** The reply should carry the message, if the service can dequeue it for the client. */
   takes: boolean;
   /** As in TakeRequest. */
   capacity?: number;
@@ -823,7 +823,7 @@ function readWaitRequest(reader: protobuf.Reader, length: number): WaitRequest {
 
 export interface WaitReply {
   ready: boolean;
-  /** Missing: the client has to take the message. */
+  /** If absent, the client must take the message. */
   taken?: TakeReply;
 }
 
@@ -856,11 +856,11 @@ function readWaitReply(reader: protobuf.Reader, length: number): WaitReply {
   return message;
 }
 
-/** A node has a message taken for a client that waits. */
+/** A node dequeues a message on behalf of a waiting client. */
 export interface DeliverRequest {
   queue: number;
   capacity?: number;
-  /** What the client has got before. */
+  /** Confirmations of earlier messages. */
   read: MessageId[];
 }
 
@@ -898,7 +898,7 @@ function readDeliverRequest(reader: protobuf.Reader, length: number): DeliverReq
   return message;
 }
 
-/** To the reader's node: his program has got a message. */
+/** To the reader's node: the program has received a message. */
 export interface GotRequest {
   queue: number;
   read?: MessageId;
@@ -1078,7 +1078,7 @@ function readGroupView(reader: protobuf.Reader, length: number): GroupView {
   return message;
 }
 
-/** Notice 1, to a reader who wants it: a message is there. */
+/** Notice 1, to a reader with RECEIVE_CALLBACK: a message is available. */
 export interface Received {
   queue: number;
 }
@@ -1108,12 +1108,12 @@ function readReceived(reader: protobuf.Reader, length: number): Received {
   return message;
 }
 
-/** Notice 2, to those who follow a group. */
+/** Notice 2, to the trackers of a group. */
 export interface GroupChanged {
   name: Uint8Array;
   policy: number;
   changes: Change[];
-  /** The group is gone. */
+  /** The group was deleted. */
   deleted: boolean;
 }
 
@@ -1193,7 +1193,7 @@ function readChange(reader: protobuf.Reader, length: number): Change {
   return message;
 }
 
-/** Notice 3, to one of two owners of a queue when partitions met. */
+/** Notice 3, to the owner that lost its queue to another in a partition merge. */
 export interface Lost {
   queue: number;
 }
@@ -1223,15 +1223,15 @@ function readLost(reader: protobuf.Reader, length: number): Lost {
   return message;
 }
 
-/** In synchronization: one of these. */
+/** A synchronization record. One field is set. */
 export interface Record {
   queue?: QueueRecord;
-  /** Of the queue that came last. */
+  /** Belongs to the preceding queue record. */
   message?: MessageRecord;
   group?: GroupRecord;
   request?: PendingRecord;
   stamps?: number;
-  /** Of the queue that came last. */
+  /** Belongs to the preceding queue record. */
   taken?: TakenRecord;
 }
 
@@ -1278,12 +1278,12 @@ function readRecord(reader: protobuf.Reader, length: number): Record {
   return message;
 }
 
-/** A message that the queue's owner has taken, and has not said yet that he got it. */
+/** A message that the queue's owner has taken but not confirmed. */
 export interface TakenRecord {
   message?: MessageRecord;
-  /** The reader of another side of a partition has it besides. */
+  /** A reader in another partition also has the message. */
   read: boolean;
-  /** Nobody has got it, it waits in the owner's library. */
+  /** The message waits in the owner's library and has not reached the program. */
   held: boolean;
 }
 
@@ -1326,14 +1326,14 @@ export interface QueueRecord {
   name: Uint8Array;
   attributes?: Attributes;
   unlinked: boolean;
-  /** Empty: closed. */
+  /** Empty if the queue is closed. */
   owner: string;
   handle: number;
   closeTime: bigint;
   stamp: number;
   consumed: Mark[];
   doubt?: Doubt;
-  /** What readers had taken who were lost with their nodes: only their side knows whether they got it. */
+  /** Messages taken by readers that were lost with their nodes. Only their partition knows whether they were received. */
   away: MessageId[];
 }
 
@@ -1410,7 +1410,7 @@ function readQueueRecord(reader: protobuf.Reader, length: number): QueueRecord {
   return message;
 }
 
-/** A reader was lost with his node: what the queue had then, he may go on to read where nobody here sees it. */
+/** A reader was lost with its node. In another partition it may continue to read the messages that were queued then. */
 export interface Doubt {
   owner: string;
   /** The sequence of the last such message. */
@@ -1452,7 +1452,7 @@ export interface Mark {
   owner: string;
   priority: number;
   sequence: number;
-  /** Its call. */
+  /** The call number of that message. */
   call: number;
 }
 
@@ -1543,7 +1543,7 @@ function readGroupRecord(reader: protobuf.Reader, length: number): GroupRecord {
   return message;
 }
 
-/** Somebody waits for a reply. */
+/** A sender that waits for a reply. */
 export interface PendingRecord {
   senderId: bigint;
   owner: string;

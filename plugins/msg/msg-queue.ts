@@ -12,17 +12,17 @@ export class MsgQueue {
   private open = true;
   private readonly gets: MessageGets;
 
-  /** @internal Made by `queueOpen`. */
+  /** @internal Created by `queueOpen`. */
   constructor(
     private readonly msg: Msg,
-    /** @internal The library's number for it. */
+    /** @internal Identifies the queue handle to the service. */
     readonly number: number,
     port: ReadPort,
   ) {
     this.gets = new MessageGets(port);
   }
 
-  /** Its number, as `queueAt` of the library handle takes it. */
+  /** The handle value, as accepted by `Msg.queueAt`. */
   get handle(): bigint {
     return this.id;
   }
@@ -32,24 +32,24 @@ export class MsgQueue {
   }
 
   /**
-   * saMsgMessageGet: takes the first message of the highest priority off the queue, and waits for one. ERR_TIMEOUT, with 0 at
-   * once if there is none; ERR_NO_SPACE when `buffer` is too small: the message stays, `size` says what it needs.
-   * ERR_INTERRUPT by `messageCancel`, ERR_BAD_HANDLE when the queue is closed meanwhile.
+   * saMsgMessageGet: dequeues the oldest message of the highest priority, waiting for one if necessary. ERR_TIMEOUT, at once for an
+   * empty queue if `timeout` is 0; ERR_NO_SPACE if `buffer` is too small: the message stays queued and `size` is the required size;
+   * ERR_INTERRUPT after `messageCancel`; ERR_BAD_HANDLE if the queue is closed during the call.
    */
   async messageGet(timeout: SaTime, buffer?: MessageBuffer | null): Promise<MessageGetResult> {
     this.check();
     return this.gets.get(timeout, buffer);
   }
 
-  /** saMsgMessageCancel: all `messageGet` of this handle that wait end with ERR_INTERRUPT. ERR_NOT_EXIST: none does. */
+  /** saMsgMessageCancel: fails all pending `messageGet` calls of this handle with ERR_INTERRUPT. ERR_NOT_EXIST if there are none. */
   async messageCancel(): Promise<void> {
     this.check();
-    if (!this.gets.interrupt('cancelled')) throw new SaError('ERR_NOT_EXIST', 'no messageGet waits');
+    if (!this.gets.interrupt('cancelled')) throw new SaError('ERR_NOT_EXIST', 'no messageGet call is pending');
   }
 
   /**
-   * saMsgQueueRetentionTimeSet, of B.03.01: how long the queue stays once it is closed. ERR_INVALID_PARAM; ERR_NOT_SUPPORTED while a
-   * node of an older release is in the ring.
+   * saMsgQueueRetentionTimeSet (B.03.01): sets how long the queue is retained after it is closed. ERR_INVALID_PARAM; ERR_NOT_SUPPORTED
+   * while a node of an older release is in the ring.
    */
   async retentionTimeSet(retentionTime: SaTime): Promise<void> {
     checkRetention(retentionTime);
@@ -57,7 +57,7 @@ export class MsgQueue {
     await this.msg.setRetention(this, retentionTime);
   }
 
-  /** saMsgQueueClose: messages stay in the queue, as long as it stays. ERR_BAD_HANDLE. */
+  /** saMsgQueueClose: queued messages are retained as long as the queue is. ERR_BAD_HANDLE. */
   async close(): Promise<void> {
     this.check();
     this.ended();
@@ -84,17 +84,17 @@ export class MsgQueue {
     this.gets.interrupt('closed');
   }
 
-  /** @internal Whether a message was taken that nobody has got yet, or may be just now. */
+  /** @internal Whether a message must still be confirmed or returned to the service. */
   get holds(): boolean {
     return this.gets.holds;
   }
 
-  /** @internal Resolves when nothing is being taken, after `ended`. */
+  /** @internal After `ended`, resolves when no request is outstanding. */
   settled(): Promise<void> {
     return this.gets.settled();
   }
 
-  /** @internal Messages that were taken and that nobody got. */
+  /** @internal Dequeued messages that never reached the program. */
   leftOver(): Promise<Taken[]> {
     return this.gets.leftOver();
   }

@@ -28,28 +28,28 @@ import {
 
 export const SERVICE = { id: SERVICE_IDS.msg, name: 'msg' } as const;
 
-/** The generation of the rules from which on a queue keeps what was taken until its reader confirms it. */
+/** The first service generation in which a queue retains a taken message until its reader confirms it. */
 export const KEEPS_TAKEN = 1;
 
-/** The generation from which on the retention time of a queue can be set. */
+/** The first generation in which a queue's retention time can be set. */
 export const SETS_RETENTION = 2;
 
-/** The generation from which on a node has messages taken for its clients that wait. */
+/** The first generation in which a node dequeues messages on behalf of its waiting clients. */
 export const DELIVERS = 3;
 
-/** The generation from which on a message is marked `redelivered` when it returns from a reader who did not give it back. */
+/** The first generation that marks a message `redelivered` when it is requeued without its reader having returned it. */
 export const MARKS_RETURNED = 4;
 
 const safe = { safe: true };
 
-/** What a client may ask. What others can count on is `safe`: once it is answered, the death of a node does not undo it. */
+/** Operations that other clients rely on use safe delivery: once answered, a node failure cannot undo them. */
 export const Operations = {
   open: ordered(0, OpenRequest, Nothing, safe),
   close: ordered(1, QueueRequest, Nothing, safe),
   unlink: ordered(2, NameRequest, Nothing, safe),
   send: ordered(3, SendRequest, Nothing, safe),
   take: ordered(4, TakeRequest, TakeReply, safe),
-  /** Or confirms that it was read. */
+  /** Returns a taken message, or confirms or holds it. */
   giveBack: ordered(5, GiveBackRequest, Nothing),
   /** Answered with the reply. */
   sendReceive: ordered(6, SendReceiveRequest, Answer, safe),
@@ -59,18 +59,18 @@ export const Operations = {
   groupInsert: ordered(10, MemberRequest, Nothing, safe),
   groupRemove: ordered(11, MemberRequest, Nothing, safe),
   groupDelete: ordered(12, NameRequest, Nothing, safe),
-  /** Asked by a node: the time for queues whose owner was lost, at which nobody had a clock that all could go by. */
+  /** Sent by a node: sets one close time, for all nodes, on the queues whose owner was lost. */
   closedNow: ordered(13, Nothing, Nothing),
-  /** Answered when a message is there for this reader to take, or with the message. */
+  /** Answered when a message is available for this reader, or with the message itself. */
   wait: local(14, WaitRequest, WaitReply),
   unwait: local(15, WaitRequest, Nothing),
   status: local(16, NameRequest, Status),
   track: local(17, TrackRequest, GroupView),
   trackStop: local(18, NameRequest, Nothing),
   retentionSet: ordered(19, RetentionRequest, Nothing, safe),
-  /** Asked by a node, for a client's `wait`. */
+  /** Sent by a node on behalf of a client's `wait`. */
   deliver: ordered(20, DeliverRequest, WaitReply, safe),
-  /** Never answered: the node tells the others, with the next message that it delivers or soon. */
+  /** Never answered. The node forwards the confirmation with its next `deliver`, or after a short delay. */
   got: local(21, GotRequest, Nothing),
 } as const;
 
@@ -99,9 +99,9 @@ export type GroupPolicy = (typeof GroupPolicy)[keyof typeof GroupPolicy];
 export const GroupChange = { NO_CHANGE: 1, ADDED: 2, REMOVED: 3, STATE_CHANGED: 4 } as const;
 export type GroupChange = (typeof GroupChange)[keyof typeof GroupChange];
 
-/** SaMsgQueueSendingStateT, without SA_MSG_QUEUE_. Here every queue that is there takes messages. */
+/** SaMsgQueueSendingStateT, without SA_MSG_QUEUE_. An existing queue is always AVAILABLE. */
 export const SendingState = { UNAVAILABLE: 1, AVAILABLE: 2 } as const;
 export type SendingState = (typeof SendingState)[keyof typeof SendingState];
 
-/** Bytes of one message or reply; more is refused with TOO_BIG. */
+/** Maximum data size of a message or reply; more is refused with ERR_TOO_BIG. */
 export const MAX_MESSAGE_BYTES = 512 * 1024;

@@ -5,57 +5,56 @@ import type { Message } from './area.js';
 import type { Attributes, Content, Doubt, MessageId, QueueRecord } from './messages.proto.js';
 import { CreationFlags, PRIORITIES } from './operations.js';
 
-/** Messages of one queue, of whatever size: also those without data cost memory. */
+/** Maximum messages per queue, regardless of size: empty messages also use memory. */
 export const MAX_MESSAGES = 65_536;
-/** Senders of whose messages a queue remembers which were taken, for the merge after a partition. */
+/** Maximum entries in `consumed`, which a partition merge needs. */
 const MAX_MARKS = 1024;
 
-/** Messages that a reader may have got without saying so; of more, the oldest count as read. */
+/** Maximum unconfirmed messages per reader. Beyond it, the oldest count as read. */
 const MAX_TAKEN = 1024;
 
-/** A message that the owner has taken, and has not said yet that he got it. */
+/** A message that the owner has taken but not confirmed. */
 export interface TakenMessage {
   readonly message: Message;
-  /** The reader of another side of a partition has it besides: it does not come back. */
+  /** A reader in another partition also has the message, so it is never requeued. */
   readonly read: boolean;
-  /** It waits in the owner's library for his next call: nobody has got it. */
+  /** The message waits in the owner's library for the next call and has not reached the program. */
   readonly held: boolean;
 }
 
-/** Of a message: the call that sent it, among those of its owner, and its place in the order of all messages. */
+/** A message's position among its sender's calls and in the total order. */
 interface Place {
   readonly call: number;
   readonly sequence: number;
 }
 
-/** A message queue. */
 export class Queue {
   /** By priority. */
   readonly areas: readonly Area[] = Array.from({ length: PRIORITIES }, () => new Area());
-  /** Of each sender and priority, the last message that was taken; the key is `markKey`. The most recent last. */
+  /** The last message taken per sender and priority, by `markKey`, most recent last. */
   readonly consumed = new Map<string, Place>();
   /**
-   * What the owner has taken and not confirmed, the oldest first: it is the queue's still, and comes back when he is gone. Where
-   * not all members know this rule, nothing is in it.
+   * Messages that the owner has taken but not confirmed, oldest first. The queue retains them for `takeBack`. Empty unless all members
+   * support KEEPS_TAKEN.
    */
   taken: readonly TakenMessage[] = [];
-  /** A reader before who is out of reach, and may have read what was there then. */
+  /** An unreachable previous reader, which may have read the messages that were queued when it was lost. */
   doubt: Doubt | undefined;
-  /** What readers had taken, and not confirmed, who were lost with their nodes: only their side knows whether they got it. */
+  /** Unconfirmed messages of readers that were lost with their nodes. Only their partition knows whether they were received. */
   away: readonly MessageId[] = [];
-  /** Who has it open; '': nobody. */
+  /** The client that has the queue open, or '' if it is closed. */
   owner: OwnerId = '';
-  /** The owner's number for it. */
+  /** The owner's number for its handle. */
   handle = 0;
-  /** 0: it is open, or was closed and nobody has told the time yet. */
+  /** 0 while the queue is open, or closed with no close time agreed yet. */
   closeTime = 0n;
-  /** Of its retention time that runs. */
+  /** Identifies the current retention period. */
   stamp = 0;
-  /** It has no name any more, its owner may still read. */
+  /** The queue has lost its name, but its owner can still read. */
   unlinked = false;
 
   constructor(
-    /** The same on every node, never used again. */
+    /** Equal on all nodes and never reused. */
     readonly id: string,
     /** The key of its name. */
     readonly name: string,
@@ -74,7 +73,7 @@ export class Queue {
     return this.owner !== '';
   }
 
-  /** Milliseconds from close to deletion; Infinity: it stays. */
+  /** Milliseconds from close to deletion; Infinity for a persistent queue. */
   get retentionMs(): number {
     return this.persistent ? Infinity : Number(this.attributes.retention / SA_TIME_ONE_MILLISECOND);
   }
@@ -85,11 +84,11 @@ export class Queue {
   }
 
   takes({ priority, data }: Content): boolean {
-    // A size of 0 takes nothing, not even a message without data.
+    // An area of size 0 rejects even an empty message.
     return this.attributes.size[priority]! > 0 && data.length <= this.room(priority) && this.count < MAX_MESSAGES;
   }
 
-  /** Whether a message that was taken has room again: those that were taken and those that came since may be as many. */
+  /** Whether a returned message fits. The limits are doubled, because the queue may have filled up again since it was taken. */
   takesBack({ priority, data }: Content): boolean {
     const { used } = this.areas[priority]!;
     return used + data.length <= 2 * this.attributes.size[priority]! && this.count < 2 * MAX_MESSAGES;
@@ -99,7 +98,7 @@ export class Queue {
     return this.areas.find(({ length }) => length > 0)?.first;
   }
 
-  /** Takes the first message off: of the highest priority, the one that came first. */
+  /** Dequeues the oldest message of the highest priority. */
   take(): Message | undefined {
     const message = this.areas.find(({ length }) => length > 0)?.shift();
     if (message === undefined) return undefined;
@@ -113,28 +112,28 @@ export class Queue {
     const taken = [...this.taken, { message, read: false, held: false }];
     const room = this.attributes.size.reduce((sum, size) => sum + size, 0);
     let used = taken.reduce((sum, one) => sum + one.message.content.data.length, 0);
-    // A reader who never confirms holds no more than the queue itself may have.
+    // A reader that never confirms retains no more than the queue's capacity.
     while (taken.length > MAX_TAKEN || (taken.length > 1 && used > room)) {
       used -= taken.shift()!.message.content.data.length;
     }
     this.taken = taken;
   }
 
-  /** The owner has said what became of a message that is kept; undefined: it is not kept (any more). */
+  /** Stops retaining a message that the owner has confirmed or returned. Returns undefined if it was not retained. */
   settle({ owner, call }: Pick<Message, 'owner' | 'call'>): TakenMessage | undefined {
     const found = this.taken.find(({ message }) => message.call === call && message.owner === owner);
     if (found !== undefined) this.taken = this.taken.filter((one) => one !== found);
     return found;
   }
 
-  /** The owner has told that nobody has got a message yet. */
+  /** Records that a taken message has not reached the owner's program yet. */
   hold({ owner, call }: MessageId): void {
     this.taken = this.taken.map((one) =>
       one.message.call === call && one.message.owner === owner ? { ...one, held: true } : one,
     );
   }
 
-  /** The owner is gone: what he held is there again, for the next one. The rest counts as got, so that nothing comes twice. */
+  /** Requeues the held messages of an owner that is gone. The others count as received, so that none is delivered twice. */
   takeBack(): void {
     const back = this.taken.filter(({ read, held }) => held && !read).map(({ message }) => message);
     this.areas.forEach((area, priority) => {
@@ -144,12 +143,12 @@ export class Queue {
     this.taken = [];
   }
 
-  /** The owner may have got what he has taken, also what was held, without a chance to confirm it. */
+  /** Marks all taken messages, even held ones, as redelivered: the owner may have received them and been unable to confirm. */
   doubtTaken(): void {
     this.taken = this.taken.map((one) => ({ ...one, message: { ...one.message, redelivered: true } }));
   }
 
-  /** The owner is out of reach: he may read on, on another side of a partition. */
+  /** Records that the owner is unreachable and may continue to read in another partition. */
   doubtOwner(): void {
     const messages = [...this.areas.flatMap((area) => area.last ?? []), ...this.taken.map(({ message }) => message)];
     const unknown = this.taken.filter(({ read, held }) => !read && !held);
@@ -163,7 +162,7 @@ export class Queue {
     while (this.take() !== undefined);
   }
 
-  /** Whether this queue has had the message, and it was taken; who has it in `away` may not have got it. */
+  /** Whether the message was taken from this queue. If it is in `away`, the reader may not have received it. */
   hasConsumed({ owner, call, content }: Message): boolean {
     const last = this.consumed.get(markKey(owner, content.priority));
     return last !== undefined && !isAfter(call, last.call);
@@ -217,7 +216,7 @@ function markKey(owner: OwnerId, priority: number): string {
   return `${priority}/${owner}`;
 }
 
-/** Whether a client made this call after that one. The numbers of calls begin again at 2^30. */
+/** Whether a client made `call` after `other`. Call numbers wrap at 2^30. */
 function isAfter(call: number, other: number): boolean {
   const steps = (call - other) & (2 ** 30 - 1);
   return steps !== 0 && steps < 2 ** 29;

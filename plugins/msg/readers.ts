@@ -2,43 +2,43 @@ import type { ReplyTo } from 'chorale/sdk/engine';
 import type { MessageId } from './messages.proto.js';
 import type { Queue } from './queue.js';
 
-/** Callbacks that a reader may have before it: it gets more as it takes messages. */
+/** Maximum outstanding receive callbacks per reader. More follow as it takes messages. */
 const MAX_NOTICES = 64;
 
 /** A call that waits for a message. */
 export interface Waiter {
   readonly to: ReplyTo;
-  /** The client's number for it. */
+  /** The client's number for this wait. */
   readonly wait: number;
-  /** It is to be answered with the message, if that can be. */
+  /** The reply should carry the message, if possible. */
   readonly takes: boolean;
-  /** Bytes of the caller's buffer; undefined: whatever it takes. */
+  /** The size of the caller's buffer in bytes; undefined means unlimited. */
   readonly capacity: number | undefined;
 }
 
 interface Reader {
-  /** It wants to be told of messages. */
+  /** The queue was opened with RECEIVE_CALLBACK. */
   readonly callback: boolean;
   readonly waiters: Waiter[];
-  /** Messages that waiters were told to take, or that are being taken for them. */
+  /** Messages assigned to waiters and not yet dequeued. */
   promised: number;
-  /** Messages that were told of by a callback, and are not taken yet. */
+  /** Messages announced by a callback and not yet dequeued. */
   noticed: number;
-  /** What the program has got, and the other nodes do not know yet; of those the first `late` were there when it was looked at last. */
+  /** Confirmations not yet sent to the other nodes. The first `late` were already pending at the last `lateGot`. */
   got: MessageId[];
   late: number;
 }
 
 export interface ReadersOptions {
-  /** A message is there for this call. */
+  /** A message is available for this call. */
   readonly ready: (queue: Queue, waiter: Waiter) => void;
-  /** None is, and the call does not wait (any more). */
+  /** No message is available, and the call is a poll or was cancelled. */
   readonly none: (to: ReplyTo) => void;
   readonly closed: (to: ReplyTo) => void;
   readonly received: (queue: Queue) => void;
 }
 
-/** Readers on this node: who waits for messages of which queue. It is nobody else's business, so it is not replicated. */
+/** The local readers and their pending calls. No other node needs this state, so it is not replicated. */
 export class Readers {
   private readonly readers = new Map<string, Reader>();
 
@@ -63,7 +63,7 @@ export class Readers {
     this.look(queue);
   }
 
-  /** A caller has gone away. `told`: perhaps after it was told to take a message. */
+  /** Cancels a wait. `mayBeReserved`: the caller may already have been assigned a message. */
   unwait(queue: Queue, wait: number, told: boolean): void {
     const reader = this.readers.get(queue.id)!;
     const at = reader.waiters.findIndex((waiter) => waiter.wait === wait);
@@ -72,7 +72,7 @@ export class Readers {
     this.look(queue);
   }
 
-  /** A message was asked for, and taken if there was one. */
+  /** Called after an attempt to dequeue, whether or not a message was available. */
   taken(queue: Queue): void {
     const reader = this.readers.get(queue.id);
     if (reader === undefined) return;
@@ -81,7 +81,7 @@ export class Readers {
     this.look(queue);
   }
 
-  /** Tells whom it is to be told what the queue has now. */
+  /** Notifies waiters and the receive callback of the available messages. */
   look(queue: Queue): void {
     const reader = this.readers.get(queue.id);
     if (reader === undefined) return;
@@ -96,12 +96,12 @@ export class Readers {
     }
   }
 
-  /** The program has got a message. */
+  /** Records that the program has received a message. */
   got({ id }: Queue, message: MessageId): void {
     this.readers.get(id)?.got.push(message);
   }
 
-  /** What the program has got since this was asked last. */
+  /** Removes and returns the pending confirmations. */
   takeGot({ id }: Queue): MessageId[] {
     const reader = this.readers.get(id);
     if (reader === undefined) return [];
@@ -109,7 +109,7 @@ export class Readers {
     return reader.got.splice(0);
   }
 
-  /** Ids of queues with what was there already when this was asked last. `more`: something has come since then. */
+  /** The ids of queues with confirmations pending since the previous call. `more`: other queues have newer ones. */
   lateGot(): { readonly ids: readonly string[]; readonly more: boolean } {
     const ids: string[] = [];
     let more = false;

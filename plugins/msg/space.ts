@@ -19,20 +19,20 @@ import { Queue } from './queue.js';
 export const MAX_QUEUES = 4096;
 export const MAX_GROUPS = 1024;
 export const MAX_MEMBERS = 1024;
-/** Bytes of all areas of all queues. */
+/** Maximum total capacity of all queues. */
 export const MAX_BYTES = 1024 * 1024 * 1024;
 
-/** What the space has others told. */
+/** Events that the space reports to the engine. */
 export interface MsgEffects {
-  /** A queue has a message more. */
+  /** A message was added to the queue. */
   arrived(queue: Queue): void;
-  /** Its time until deletion runs. */
+  /** The queue's retention time starts. */
   waits(queue: Queue, milliseconds: number): void;
   opened(queue: Queue): void;
-  /** Nobody has it open any more; it may be gone besides. */
+  /** The queue was closed, and may also be deleted. */
   closed(queue: Queue): void;
   removed(queue: Queue): void;
-  /** The members of a group have changed, or it is gone. */
+  /** The group's members changed, or the group was deleted. */
   changed(group: string): void;
   answered(request: ReplyTo, answer: Answer): void;
 }
@@ -48,17 +48,17 @@ const silent: MsgEffects = {
   answered: nobody,
 };
 
-/** All queues and groups of the cluster, and the requests that wait for a reply: the same on every node. */
+/** The replicated state: all queues and queue groups, and the requests that await a reply. */
 export class MsgSpace {
-  /** By id, those without a name too. */
+  /** By id, including unlinked queues. */
   readonly queues = new Map<string, Queue>();
   readonly groups = new Map<string, Group>();
   /** By sender id. */
   readonly requests = new Map<bigint, PendingRecord>();
-  /** Counts the times that queues were given. */
+  /** The last retention stamp assigned to a queue. */
   stamps = 0;
   private readonly names = new Map<string, Queue>();
-  /** Open ones, by owner and his number for them. */
+  /** Open queues, by owner and handle number. */
   private readonly handles = new Map<OwnerId, Map<number, Queue>>();
   private bytes = 0;
 
@@ -82,7 +82,7 @@ export class MsgSpace {
       if (create !== undefined && !sameAttributes(create, queue.attributes)) {
         throw new SaError('ERR_EXIST', 'the queue was created with other attributes');
       }
-      if (queue.isOpen) throw new SaError('ERR_BUSY', 'somebody has the queue open');
+      if (queue.isOpen) throw new SaError('ERR_BUSY', 'the queue is already open');
     }
     if ((flags & OpenFlags.EMPTY) !== 0) queue.empty();
     Object.assign(queue, { owner, handle, closeTime: 0n });
@@ -95,10 +95,10 @@ export class MsgSpace {
     if (this.closeQueue(queue, time)) this.unname([queue]);
   }
 
-  /** How long the queue stays from its next close on. */
+  /** Takes effect at the next close. */
   setRetention(owner: OwnerId, handle: number, retention: SaTime): void {
     const queue = this.opened(owner, handle);
-    if (retention < 0n) throw invalid('a retention time is 0n or more');
+    if (retention < 0n) throw invalid('the retention time must not be negative');
     queue.attributes = { ...queue.attributes, retention };
   }
 
@@ -112,14 +112,14 @@ export class MsgSpace {
     queue.unlinked = true;
   }
 
-  /** The queue of this name. Throws ERR_NOT_EXIST. */
+  /** Throws ERR_NOT_EXIST. */
   named(name: Uint8Array): Queue {
     const queue = this.names.get(nameKey(name));
     if (queue === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such queue');
     return queue;
   }
 
-  /** The queue that this handle is of. Throws ERR_BAD_HANDLE. */
+  /** The queue of a handle. Throws ERR_BAD_HANDLE. */
   opened(owner: OwnerId, handle: number): Queue {
     const queue = this.handles.get(owner)?.get(handle);
     if (queue === undefined) throw new SaError('ERR_BAD_HANDLE', 'the queue is not open');
@@ -140,7 +140,7 @@ export class MsgSpace {
     return senderId;
   }
 
-  /** A message whose sender waits for the reply. */
+  /** Sends a message whose sender waits for the reply. */
   request(context: OrderedContext, destination: Uint8Array, content: Content, about: AboutRequest): void {
     const { owner, call } = context;
     const senderId = this.send(context, destination, content, true);
@@ -153,20 +153,20 @@ export class MsgSpace {
     }
   }
 
-  /** Throws ERR_NOT_EXIST when nobody waits (any more), ERR_NO_SPACE when it is too large for who waits. */
+  /** Throws ERR_NOT_EXIST if the sender is not waiting, ERR_NO_SPACE if the reply exceeds its buffer. */
   answer(senderId: bigint, content: Content, time: bigint): void {
     checkContent(content);
     const request = this.requests.get(senderId);
-    if (request === undefined) throw new SaError('ERR_NOT_EXIST', 'nobody waits for this reply');
+    if (request === undefined) throw new SaError('ERR_NOT_EXIST', 'no sender is waiting for this reply');
     this.requests.delete(senderId);
     if (content.data.length > (request.capacity ?? Infinity)) {
       this.effects.answered(request, { time, needed: content.data.length });
-      throw new SaError('ERR_NO_SPACE', 'the reply is larger than the buffer of who waits for it');
+      throw new SaError('ERR_NO_SPACE', 'the reply is larger than the buffer of the waiting sender');
     }
     this.effects.answered(request, { time, content });
   }
 
-  /** Takes the first message off the queue. `keeps`: it stays the queue's until a reader who does so confirms it. */
+  /** Dequeues the first message. With `keeps`, the queue retains it until confirmed, if the reader sends confirmations. */
   take(owner: OwnerId, { queue: handle, capacity = Infinity, confirms }: TakeRequest, keeps: boolean): TakeReply {
     const queue = this.opened(owner, handle);
     const needed = queue.first?.content.data.length ?? 0;
@@ -178,7 +178,7 @@ export class MsgSpace {
     return { message, kept };
   }
 
-  /** A reader tells what became of a message that he took. */
+  /** Confirms, holds or returns a message that the reader has taken. */
   giveBack(owner: OwnerId, { queue: handle, message, read, held }: GiveBackRequest): void {
     const queue = this.opened(owner, handle);
     if (read !== undefined) {
@@ -196,7 +196,7 @@ export class MsgSpace {
     if (queue.areas[whole.content.priority]!.insert([kept?.message ?? whole])) this.effects.arrived(queue);
   }
 
-  /** Messages that were taken are their readers', confirmed or not: the rule of members that know no other. */
+  /** Treats all taken messages as read, confirmed or not, as members before KEEPS_TAKEN do. */
   forgetTaken(): void {
     for (const queue of this.queues.values()) Object.assign(queue, { taken: [], doubt: undefined, away: [] });
   }
@@ -237,23 +237,23 @@ export class MsgSpace {
     return group;
   }
 
-  /** The retention time of a queue is over. */
+  /** Deletes a queue whose retention time has expired. */
   expire(id: string): void {
     const queue = this.queues.get(id);
     if (queue !== undefined && !queue.isOpen) this.remove(queue);
   }
 
-  /** A queue was lost by its owner, and nobody has told yet when. */
+  /** Whether a queue whose owner was lost has no close time yet. */
   get lacksTime(): boolean {
     return [...this.queues.values()].some((queue) => !queue.isOpen && queue.closeTime === 0n);
   }
 
-  /** Queues that were lost by their owners have been closed by now. */
+  /** Sets the close time of the queues whose owners were lost. */
   closedBy(time: bigint): void {
     for (const queue of this.queues.values()) if (!queue.isOpen && queue.closeTime === 0n) queue.closeTime = time;
   }
 
-  /** `doubted`: they may live where nobody here hears of them. */
+  /** `doubted`: the owners may still be running in another partition. */
   ownersGone(isGone: (owner: OwnerId) => boolean, doubted = false, marks = false): void {
     const orphaned = [...this.queues.values()].filter((queue) => queue.isOpen && isGone(queue.owner));
     const removed = orphaned.filter((queue) => {
@@ -265,7 +265,6 @@ export class MsgSpace {
     for (const [id, { owner }] of this.requests) if (isGone(owner)) this.requests.delete(id);
   }
 
-  /** Takes in a queue as it is. */
   add(queue: Queue): void {
     this.queues.set(queue.id, queue);
     if (!queue.unlinked) this.names.set(queue.name, queue);
@@ -281,7 +280,8 @@ export class MsgSpace {
     }
     const group = this.groups.get(key);
     if (group === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such queue or group');
-    if (isRequest && group.policy === GroupPolicy.BROADCAST) throw invalid('a request has one destination');
+    if (isRequest && group.policy === GroupPolicy.BROADCAST)
+      throw invalid('messageSendReceive cannot send to a broadcast group');
     const members = [...group.members].map((name) => this.names.get(name)!);
     return group.choose(members, content, node);
   }
@@ -291,7 +291,7 @@ export class MsgSpace {
     this.handles.set(queue.owner, handles.set(queue.handle, queue));
   }
 
-  /** True: it is gone with that, and `unname` has to follow. */
+  /** Returns true if closing deleted the queue; the caller must then call `unname`. */
   private closeQueue(queue: Queue, time: bigint): boolean {
     const handles = this.handles.get(queue.owner);
     if (handles?.delete(queue.handle) === true && handles.size === 0) this.handles.delete(queue.owner);
@@ -318,7 +318,7 @@ export class MsgSpace {
     this.effects.removed(queue);
   }
 
-  /** Their names are free again, and in no group any more. */
+  /** Frees the queues' names and removes them from all groups. */
   private unname(queues: readonly Queue[]): void {
     const gone = new Set(queues.filter((queue) => this.names.get(queue.name) === queue).map(({ name }) => name));
     if (gone.size === 0) return;
@@ -329,7 +329,7 @@ export class MsgSpace {
 
 type AboutRequest = Pick<PendingRecord, 'request' | 'capacity'>;
 
-/** What came as a message of a queue. */
+/** Validates a message record received from a client or node. */
 export function checkedMessage(message: Partial<Message> | undefined): Message {
   if (message?.content === undefined) throw invalid('there is no message');
   checkContent(message.content);
@@ -340,7 +340,7 @@ function bytesOf({ size }: Attributes): number {
   return size.reduce((sum, bytes) => sum + bytes, 0);
 }
 
-/** Retention times apart. */
+/** Ignores the retention time. */
 function sameAttributes(a: Attributes, b: Attributes): boolean {
   return a.flags === b.flags && a.size.join() === b.size.join();
 }
@@ -353,11 +353,12 @@ function checkAttributes({ flags, size, retention }: Attributes): void {
   ) {
     return;
   }
-  throw invalid('these are no attributes of a queue');
+  throw invalid('invalid queue creation attributes');
 }
 
 function checkContent(content: Content | undefined): asserts content is Content {
-  if (content === undefined || content.priority >= PRIORITIES) throw invalid('this is no message');
+  if (content === undefined || content.priority >= PRIORITIES)
+    throw invalid('the message is missing or has an invalid priority');
   if (content.data.length > MAX_MESSAGE_BYTES) throw new SaError('ERR_TOO_BIG', 'the message is too large');
 }
 

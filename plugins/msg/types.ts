@@ -17,15 +17,15 @@ export interface MsgCallbacks {
   ): void;
   /** saMsgMessageDeliveredCallback. */
   messageDelivered(invocation: bigint, error: SaError | undefined): void;
-  /** saMsgMessageReceivedCallback: a message is there to get; once a message. */
+  /** saMsgMessageReceivedCallback: a message is available. Called once per message. */
   messageReceived(queue: MsgQueue): void;
 }
 
 /** SaMsgQueueUsageT. */
 export interface QueueUsage {
-  /** Bytes of the area. */
+  /** The capacity of this priority's area, in bytes. */
   readonly queueSize: number;
-  /** Bytes of the messages in it. */
+  /** Bytes used by queued messages. */
   readonly queueUsed: number;
   readonly numberOfMessages: number;
 }
@@ -35,13 +35,13 @@ export interface QueueStatus {
   readonly sendingState: SendingState;
   readonly creationFlags: number;
   readonly retentionTime: SaTime;
-  /** When it was closed last; 0n while it is open. */
+  /** The time of the last close; 0n while the queue is open. */
   readonly closeTime: SaTime;
   /** By priority. */
   readonly usage: readonly QueueUsage[];
 }
 
-/** What saMsgMessageSendReceive gives. */
+/** The result of saMsgMessageSendReceive. */
 export interface SendReceiveResult {
   readonly message: ReceivedMessage;
   readonly replySendTime: SaTime;

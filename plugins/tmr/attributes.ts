@@ -5,26 +5,26 @@ import { TimeType } from './operations.js';
 /** SaTmrTimerAttributesT. */
 export interface TimerAttributes {
   readonly type: TimeType;
-  /** ABSOLUTE: when it expires first. DURATION: how long after the call. */
+  /** ABSOLUTE: the time of the first expiration. DURATION: its delay after the call. */
   readonly initialExpirationTime: SaTime;
-  /** 0: it expires once. Else the time from one expiry to the next. */
+  /** The interval between expirations; 0 for a single-event timer. */
   readonly timerPeriodDuration: SaTime;
 }
 
-/** A copy of what can be started at this time. Throws ERR_INVALID_PARAM. */
+/** Returns a validated copy of the attributes. Throws ERR_INVALID_PARAM. */
 export function checkedAttributes(attributes: TimerAttributes | null | undefined, now: SaTime): TimerAttributes {
-  if (typeof attributes !== 'object' || attributes === null) throw refusal('give the attributes of the timer');
+  if (typeof attributes !== 'object' || attributes === null) throw refusal('timer attributes are required');
   const { type, initialExpirationTime, timerPeriodDuration } = attributes;
   if (type !== TimeType.ABSOLUTE && type !== TimeType.DURATION) {
-    throw refusal(`${String(type)} is no type of time: ABSOLUTE is 1, DURATION 2`);
+    throw refusal(`${String(type)} is not a time type: use ABSOLUTE (1) or DURATION (2)`);
   }
   for (const time of [initialExpirationTime, timerPeriodDuration]) {
-    if (!isTime(time) || time < 0n) throw refusal('give times in nanoseconds, bigints from 0n to SA_TIME_END');
+    if (!isTime(time) || time < 0n) throw refusal('times must be in nanoseconds, bigints from 0n to SA_TIME_END');
   }
   if (type === TimeType.ABSOLUTE && initialExpirationTime <= now)
-    throw refusal('the time of the first expiry has passed');
+    throw refusal('the initial expiration time has passed');
   if (type === TimeType.DURATION && (initialExpirationTime === 0n || now + initialExpirationTime > SA_TIME_END)) {
-    throw refusal('the time to the first expiry is 0, or ends after SA_TIME_END');
+    throw refusal('the duration to the first expiration is 0, or ends after SA_TIME_END');
   }
   return Object.freeze({ type, initialExpirationTime, timerPeriodDuration });
 }

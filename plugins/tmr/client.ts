@@ -20,16 +20,19 @@ export type { TimerAttributes } from './attributes.js';
 
 /** SaTmrCallbacksT. */
 export interface TmrCallbacks {
-  /** saTmrTimerExpiredCallback: with what was given to `timerStart`, and how often the timer has expired so far. */
+  /** saTmrTimerExpiredCallback: receives the data passed to `timerStart`, and the number of expirations so far. */
   timerExpired(timerId: bigint, timerData: unknown, expirationCount: bigint): void;
 }
 
-/** Nanoseconds since 1970. */
+/** Reads the wall clock, in nanoseconds since 1970. */
 export type Calendar = () => SaTime;
 
-/** The Timer library, A.01.01: `initialize` gives handles. */
+/** The Timer Service library, A.01.01. `initialize` returns handles. */
 export class TmrLibrary extends AisLibrary<TmrCallbacks, Tmr> {
-  /** For a daemon on this host: `{ instance: 'a' }` or `{ path }`, as with `connect`; without options the usual one. `calendar` is what ABSOLUTE times are of, the system's if not given. */
+  /**
+   * Selects a local daemon by `{ instance: 'a' }` or `{ path }`, like `connect`; without options, the default daemon. `wallClock` is
+   * the reference for ABSOLUTE times and defaults to the system clock.
+   */
   constructor(options: LibraryOptions = {}, calendar: Calendar = () => fromDate(new Date())) {
     super(
       { service: SERVICE.name, versions: [A_01_01], create: (session) => new Tmr(session, calendar) },
@@ -47,9 +50,9 @@ interface StartedTimer {
 }
 
 /**
- * A handle of the Timer library (SaTmrHandleT). Timers run in this process, so that no call waits: all but `dispatch` and
- * `finalize` give their result, or throw an SaError, at once. ERR_BAD_HANDLE once it is finalized; ERR_LIBRARY once the service
- * is gone from the node, which ends all timers.
+ * A handle of the Timer library (SaTmrHandleT). Timers run in this process, so all methods except `dispatch` and `finalize` return or
+ * throw an SaError synchronously. ERR_BAD_HANDLE once the handle is finalized; ERR_LIBRARY once the service is lost, which cancels all
+ * timers.
  */
 export class Tmr extends AisHandle<TmrCallbacks> {
   private readonly timers: Timers;
@@ -75,8 +78,8 @@ export class Tmr extends AisHandle<TmrCallbacks> {
   }
 
   /**
-   * saTmrTimerStart: gives its id, and the time at which it was started. `timerData` is what the callback is given.
-   * ERR_INVALID_PARAM for attributes that cannot be, ERR_INIT without the callback.
+   * saTmrTimerStart: returns the timer id and the start time. The callback receives `timerData`. ERR_INVALID_PARAM for invalid
+   * attributes, ERR_INIT without the callback.
    */
   timerStart(attributes: TimerAttributes, timerData: unknown): { timerId: bigint; callTime: SaTime } {
     const callTime = this.calendar();
@@ -92,8 +95,8 @@ export class Tmr extends AisHandle<TmrCallbacks> {
   }
 
   /**
-   * saTmrTimerReschedule: gives the time at which it was done. ERR_INVALID_PARAM for attributes that cannot be, or that make a
-   * periodic timer of one that is not, or the other way. ERR_NOT_EXIST also for one that has expired for good.
+   * saTmrTimerReschedule: returns the time of the call. ERR_INVALID_PARAM for invalid attributes, or to switch between periodic and
+   * single-event. ERR_NOT_EXIST also for a single-event timer that has expired.
    */
   timerReschedule(timerId: bigint, attributes: TimerAttributes): SaTime {
     const callTime = this.calendar();
@@ -102,7 +105,7 @@ export class Tmr extends AisHandle<TmrCallbacks> {
     return callTime;
   }
 
-  /** saTmrTimerCancel: gives the data of the timer, which is no more; nor is a callback of it that waits. ERR_NOT_EXIST. */
+  /** saTmrTimerCancel: deletes the timer and its pending callback, and returns the timer's data. ERR_NOT_EXIST. */
   timerCancel(timerId: bigint): unknown {
     const { running, data } = this.timer(timerId);
     this.timers.remove(running);
@@ -111,21 +114,21 @@ export class Tmr extends AisHandle<TmrCallbacks> {
   }
 
   /**
-   * saTmrPeriodicTimerSkip: the next expiry that is still to come does not. A callback that waits is withdrawn too; what it
-   * stood for stays counted. ERR_NOT_EXIST also for a timer that is not periodic.
+   * saTmrPeriodicTimerSkip: skips the next expiration. A pending callback is withdrawn too, but its expirations remain counted.
+   * ERR_NOT_EXIST also for a timer that is not periodic.
    */
   periodicTimerSkip(timerId: bigint): void {
     const { running } = this.timer(timerId);
-    if (!running.isPeriodic) throw new SaError('ERR_NOT_EXIST', 'there is no periodic timer of this id');
+    if (!running.isPeriodic) throw new SaError('ERR_NOT_EXIST', 'there is no periodic timer with this id');
     this.timers.skip(running);
   }
 
-  /** saTmrTimerRemainingTimeGet: to the next expiry, 0 while one waits to be dispatched. ERR_NOT_EXIST. */
+  /** saTmrTimerRemainingTimeGet: the time to the next expiration, or 0 while one awaits dispatch. ERR_NOT_EXIST. */
   timerRemainingTimeGet(timerId: bigint): SaTime {
     return this.timers.remaining(this.timer(timerId).running);
   }
 
-  /** saTmrTimerAttributesGet: as they were last set. ERR_NOT_EXIST. */
+  /** saTmrTimerAttributesGet: the attributes last set. ERR_NOT_EXIST. */
   timerAttributesGet(timerId: bigint): TimerAttributes {
     return this.timer(timerId).running.attributes;
   }
@@ -136,7 +139,7 @@ export class Tmr extends AisHandle<TmrCallbacks> {
     return this.calendar();
   }
 
-  /** saTmrClockTickGet: how exactly timers are kept, in nanoseconds. */
+  /** saTmrClockTickGet: the timer resolution in nanoseconds. */
   clockTickGet(): SaTime {
     this.alive();
     return SA_TIME_ONE_MILLISECOND;
@@ -146,7 +149,10 @@ export class Tmr extends AisHandle<TmrCallbacks> {
     this.alive();
     const timer = this.handles.find(TIMER, timerId);
     if (timer?.running.owner !== this.timers) {
-      throw new SaError('ERR_NOT_EXIST', 'this handle has no timer of this id (any more); start one');
+      throw new SaError(
+        'ERR_NOT_EXIST',
+        'this handle has no timer with this id; it expired, was cancelled or was never started',
+      );
     }
     return timer;
   }
@@ -156,7 +162,7 @@ export class Tmr extends AisHandle<TmrCallbacks> {
     if (this.ended) {
       throw new SaError(
         'ERR_LIBRARY',
-        'the service is gone, and all timers; finalize this handle and initialize again',
+        'the service was lost and all timers were cancelled; finalize this handle and initialize again',
       );
     }
   }

@@ -1,15 +1,14 @@
 import type { SaTime } from 'chorale/sdk/library';
 
-/** Something that has a time. */
 export interface Deadline {
   due: SaTime;
-  /** Of equal times the lower comes first. */
+  /** Breaks ties between equal due times, lowest first. */
   order: number;
-  /** Its place in the heap, -1 outside; kept by `Deadlines`. */
+  /** The index in the heap, or -1. Maintained by `Deadlines`. */
   place: number;
 }
 
-/** Times on one clock, of which any can be taken out: a binary heap whose entries know their places. */
+/** An indexed binary min-heap of deadlines on one clock, from which any entry can be removed. */
 export class Deadlines<T extends Deadline> {
   private readonly heap: T[] = [];
 
@@ -23,7 +22,7 @@ export class Deadlines<T extends Deadline> {
     this.rise(one);
   }
 
-  /** Taking out what is not in is harmless. */
+  /** Does nothing if the entry is not in the heap. */
   remove(one: T): void {
     const { place } = one;
     if (place < 0 || this.heap[place] !== one) return;

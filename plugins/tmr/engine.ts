@@ -2,8 +2,8 @@ import type { Client, PluginContext, ServiceEngine } from 'chorale/sdk/engine';
 import { SERVICE } from './operations.js';
 
 /**
- * The node's side of the timer service. Timers run in the programs, so there is nothing to ask and nothing to replicate: it
- * knows which handles there are, and its end is theirs.
+ * The Timer Service engine. Timers run in the client processes, so it has no requests and no replicated state. It only tracks the
+ * library handles, which end when it stops.
  */
 export class TmrEngine implements ServiceEngine {
   readonly id = SERVICE.id;
@@ -11,7 +11,7 @@ export class TmrEngine implements ServiceEngine {
   readonly priority = SERVICE.id;
   readonly version = 0;
   readonly messages = [];
-  /** There are clients, but no request. */
+  /** The service accepts clients but defines no request. */
   readonly requests = [undefined];
   private readonly clients = new Set<Client>();
 
@@ -25,7 +25,7 @@ export class TmrEngine implements ServiceEngine {
     this.clients.delete(client);
   }
 
-  /** `handles`: how many library handles each process of this node has, by pid. */
+  /** `handles`: the number of library handles of each local process, by pid. */
   dump(): unknown {
     const handles: Record<number, number> = {};
     for (const { pid } of this.clients) handles[pid] = (handles[pid] ?? 0) + 1;

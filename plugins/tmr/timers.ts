@@ -6,35 +6,35 @@ import { Deadlines } from './deadlines.js';
 import type { Deadline } from './deadlines.js';
 import { TimeType } from './operations.js';
 
-/** How soon a step of the calendar is noticed while something waits for a point in time. */
+/** How soon a wall clock step is noticed while an ABSOLUTE timer runs. */
 const CALENDAR_LOOK_MS = 1000;
-/** Longest wait of the clock's timer: what is due later is looked at again then. */
+/** Maximum delay of the underlying timer. Later deadlines are checked again then. */
 const LONGEST_WAIT_MS = 2 ** 30;
 
 export interface TimersOptions {
-  /** Measures durations; steps of the calendar do not touch it. */
+  /** The monotonic clock, for durations. */
   readonly clock: Clock;
-  /** The calendar, in nanoseconds since 1970. */
+  /** Nanoseconds since 1970. */
   readonly calendar: () => SaTime;
-  /** A timer has expired: `run` is to be called while `valid` says so. */
+  /** Queues an expiration: `run` is to be called if `valid` still returns true. */
   readonly expired: (run: () => void, valid: () => boolean) => void;
 }
 
-/** A timer from its start until it is cancelled or, of one expiry, that is taken. */
+/** A timer, from its start until it is cancelled or its single expiration is dispatched. */
 export class RunningTimer implements Deadline {
-  /** On the calendar if the time is ABSOLUTE, else on the clock. */
+  /** On the wall clock for ABSOLUTE, otherwise on the monotonic clock. */
   due: SaTime = 0n;
   place = -1;
-  /** All expiries so far. */
+  /** The number of expirations so far. */
   count = 0n;
-  /** The expiry that waits to be taken. */
+  /** The expiration that awaits dispatch. */
   pending: object | undefined;
 
   constructor(
     readonly owner: Timers,
     public attributes: TimerAttributes,
     readonly order: number,
-    /** Called once for each expiry that is taken. */
+    /** Called once for each dispatched expiration. */
     readonly taken: (timer: RunningTimer) => void,
   ) {}
 
@@ -44,8 +44,8 @@ export class RunningTimer implements Deadline {
 }
 
 /**
- * The timers of one library handle. At most one expiry of a timer waits to be taken; what a periodic one does meanwhile is
- * reckoned when it is asked for, on the grid of first expiry and period.
+ * The timers of one library handle. At most one expiration per timer awaits dispatch. Further expirations of a periodic timer are
+ * computed on demand from the first expiration and the period, so it does not drift.
  */
 export class Timers {
   private readonly onClock = new Deadlines<RunningTimer>();
@@ -64,30 +64,27 @@ export class Timers {
   }
 
   /**
-   * Other times for a timer, which goes on counting. ERR_NOT_EXIST if its only expiry has come; ERR_INVALID_PARAM to make a
-   * periodic one of one that is not, or the other way.
+   * Changes a timer's times and keeps its count. ERR_NOT_EXIST if a single-event timer has expired; ERR_INVALID_PARAM to switch
+   * between periodic and single-event.
    */
   reschedule(timer: RunningTimer, attributes: TimerAttributes): void {
     this.look();
     if (timer.pending && !timer.isPeriodic) throw new SaError('ERR_NOT_EXIST', 'the timer has expired; start another');
     if (timer.isPeriodic !== attributes.timerPeriodDuration > 0n) {
-      throw new SaError(
-        'ERR_INVALID_PARAM',
-        'a periodic timer stays periodic, another does not become so; start another',
-      );
+      throw new SaError('ERR_INVALID_PARAM', 'a timer cannot switch between periodic and single-event; start another');
     }
     this.withdraw(timer);
     this.set(timer, attributes);
   }
 
-  /** The timer is no more, nor is the expiry of it that waits. */
+  /** Deletes the timer and its pending expiration. */
   remove(timer: RunningTimer): void {
     timer.pending = undefined;
     this.deadlines(timer).remove(timer);
     this.arm();
   }
 
-  /** The next expiry of a periodic timer that has not come yet shall not be; one that waits is counted, but not taken. */
+  /** Skips the next expiration of a periodic timer. A pending expiration is counted but not dispatched. */
   skip(timer: RunningTimer): void {
     this.look();
     this.withdraw(timer);
@@ -95,16 +92,15 @@ export class Timers {
     this.await(timer);
   }
 
-  /** Time to the next expiry; 0 if one waits to be taken. */
+  /** The time to the next expiration, or 0 if one awaits dispatch. */
   remaining(timer: RunningTimer): SaTime {
     const rest = timer.due - this.now(timer);
     return timer.pending || rest < 0n ? 0n : rest;
   }
 
-  /** Has expire what is due. */
   look(): void {
     const due: { timer: RunningTimer; late: SaTime }[] = [];
-    // One reading for all: the process may stand still between two, and their order would be another one.
+    // Each clock is read once: a stall between two readings could reorder the timers.
     const { clock, calendar } = this.options;
     const readings = [
       [this.onClock, fromMilliseconds(clock.now())],
@@ -139,7 +135,7 @@ export class Timers {
     timer.taken(timer);
   }
 
-  /** Nothing of it waits or is awaited; what happened so far is counted. */
+  /** Unschedules the timer and withdraws its pending expiration. Expirations so far are counted. */
   private withdraw(timer: RunningTimer): void {
     this.deadlines(timer).remove(timer);
     if (timer.pending === undefined) return;
@@ -170,7 +166,7 @@ export class Timers {
     return attributes.type === TimeType.ABSOLUTE ? this.onCalendar : this.onClock;
   }
 
-  /** On the clock that the timer goes by. */
+  /** The current time on the timer's clock. */
   private now({ attributes }: RunningTimer): SaTime {
     const { clock, calendar } = this.options;
     return attributes.type === TimeType.ABSOLUTE ? calendar() : fromMilliseconds(clock.now());
@@ -183,7 +179,7 @@ export class Timers {
     else this.alarm.start(wait);
   }
 
-  /** Milliseconds until the first of them is to be looked at. */
+  /** Milliseconds until the earliest deadline must be checked. */
   private wait({ first }: Deadlines<RunningTimer>, longest: number): number {
     if (first === undefined) return Infinity;
     return Math.min(longest, Math.max(0, Math.ceil(Number(first.due - this.now(first)) / 1e6)));

@@ -60,7 +60,7 @@ describe('refusals of AIS services', () => {
   it('say what the service found, and the limit by its name', async () => {
     const clm = await ais.settled(new ClmLibrary(bindings()).initialize({}, B_01_01));
     expect(await message(() => clm.clusterNodeGet(9, SA_TIME_END))).to.equal(
-      'SA_AIS_ERR_INVALID_PARAM: node 9 is no member',
+      'SA_AIS_ERR_INVALID_PARAM: node 9 is not a member',
     );
     const ckpt = await ais.settled(new CkptLibrary(bindings()).initialize({}, B_01_01));
     expect(await message(() => ckpt.checkpointOpen('gone', null, READ, SA_TIME_END))).to.match(/no checkpoint.*CREATE/);
@@ -73,21 +73,21 @@ describe('refusals of AIS services', () => {
     expect(await ais.outcome(() => section('two', 20))).to.equal('OK');
     expect(await message(() => section('three', 1))).to.match(/maxSections, 2/);
     expect(await message(() => checkpoint.sectionOverwrite('none', new Uint8Array(1)))).to.match(
-      /no section of this id/,
+      /no section with this id/,
     );
     const write = (sectionId: string, dataOffset: number): Promise<unknown> =>
       checkpoint.write([
         { sectionId: 'one', dataBuffer: new Uint8Array(1) },
         { sectionId, dataOffset, dataBuffer: new Uint8Array(1) },
       ]);
-    expect(await message(() => write('two', 50))).to.match(/element 1 .*behind maxSectionSize, 50/);
-    expect(await message(() => write('none', 0))).to.match(/element 1 .*no section of this id/);
+    expect(await message(() => write('two', 50))).to.match(/element 1 .*past maxSectionSize, 50/);
+    expect(await message(() => write('none', 0))).to.match(/element 1 .*no section with this id/);
     expect(await message(() => checkpoint.read([{ sectionId: 'two', dataOffset: 21 }]))).to.match(/end, 20 bytes/);
     expect(await message(() => checkpoint.read([{ sectionId: 'x'.repeat(70_000) }]))).to.match(/element 0 .*65535/);
 
     const evt = await ais.settled(new EvtLibrary(bindings()).initialize({}, B_01_01));
     expect(await message(() => evt.channelOpen('gone', ChannelOpenFlags.SUBSCRIBER, SA_TIME_END))).to.match(
-      /no channel of this name; make it with CREATE/,
+      /no channel of this name; create it with CREATE/,
     );
     const lck = await ais.settled(new LckLibrary(bindings()).initialize({}, B_01_01));
     expect(await message(() => lck.resourceOpen('gone', 0, SA_TIME_END))).to.match(/no lock resource.*RESOURCE_CREATE/);

@@ -10,11 +10,11 @@ import { Story } from './story.js';
 
 const together: Ending = { components: [[1, 2, 3]], quietSince: 5, boundMs: 100 };
 const apart: Ending = { components: [[1], [2, 3]], quietSince: 5, boundMs: 100 };
-const ANSWERS = 'ais: clients get their answers';
-const SAME = 'ais: members of a ring know the same in the end';
-const MEMBERS = 'clm: the members are those of the ring in the end';
-const LOCKS = 'lck: nobody holds what another has locked, in the end';
-const MESSAGES = 'msg: a message that was answered is read or there, if every process lives';
+const ANSWERS = 'ais: every request is answered';
+const SAME = 'ais: replicated state converges';
+const MEMBERS = 'clm: the final view matches the ring';
+const LOCKS = 'lck: no conflicting locks are held at the end';
+const MESSAGES = 'msg: no acknowledged message is lost if every process survives';
 const NAMES = [ANSWERS, SAME, MEMBERS, LOCKS, MESSAGES];
 
 /** Nodes 1, 2 and 3 and what they know when the run is over. */

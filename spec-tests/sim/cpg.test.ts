@@ -10,10 +10,10 @@ import { Story } from './story.js';
 
 const ending: Ending = { components: [[1, 2, 3]], quietSince: 5, boundMs: 100 };
 const ONCE = 'cpg: each message once, in the order of its sender';
-const TOGETHER = 'cpg: members who stay together see the same';
+const TOGETHER = 'cpg: surviving members see the same events';
 const OWN = 'cpg: senders get their own messages';
-const ANSWERS = 'cpg: clients get their answers';
-const GROUPS = 'cpg: groups have their members in the end';
+const ANSWERS = 'cpg: every request is answered';
+const GROUPS = 'cpg: final group membership is correct';
 
 /** Two members, on nodes 1 and 2, in one ring to the end. */
 class Groups {

@@ -2,7 +2,7 @@ import { SaError } from '../../protocol/ais/error.js';
 import { SimulatedProgram } from '../program.js';
 import type { ServiceLife, ServiceLog } from './service-load.js';
 
-/** What a client has asked for and waits for. */
+/** A client's pending call. */
 export interface AisWaiting {
   readonly process: number;
   readonly who: string;
@@ -10,21 +10,21 @@ export interface AisWaiting {
   readonly at: number;
 }
 
-/** What the clients of all AIS services share in a run. */
+/** State shared by all AIS clients of a run. */
 export class AisLog {
   readonly waiting = new Set<AisWaiting>();
-  /** Messages whose sending was answered, by their number, with their queue; and those that somebody got. */
+  /** `stored`: the queue of each successfully sent message, by number. `got`: the messages that were received. */
   readonly stored = new Map<number, string>();
   readonly got = new Set<number>();
-  /** The last number that a client gave to something it sent. */
+  /** The last number assigned to a sent message or event. */
   lastNumber = 0;
 
   constructor(readonly log: ServiceLog) {}
 }
 
 /**
- * A client of one AIS service in the process of a node's life: it connects when the node takes clients, and then does one
- * thing after the other. What is refused is a violation, but for what each request may well be refused with.
+ * A client of one AIS service in a node's process. It connects once the node accepts clients, and then performs one action at a time.
+ * Any error other than those expected for a request is a violation.
  */
 export abstract class AisClient<H> {
   pending = 0;
@@ -51,11 +51,11 @@ export abstract class AisClient<H> {
   }
 
   protected abstract initialize(): Promise<H>;
-  /** What comes before anything else: it opens what it uses. */
+  /** Opens the resources that the client uses. */
   protected abstract begin(handle: H): void;
   protected abstract next(handle: H): void;
 
-  /** Follows a call. `mayFail`: the errors that it may end with, without SA_AIS_ERR_. */
+  /** Tracks a call. `mayFail`: the expected errors, without SA_AIS_ERR_. */
   protected follow<T>(work: Promise<T>, what: string, mayFail: readonly string[], done?: (result: T) => void): void {
     const { process } = this.life;
     const { waiting, log } = this.shared;
@@ -105,7 +105,7 @@ export abstract class AisClient<H> {
         this.begin(handle);
       },
       () => {
-        // The node takes no clients yet; the next act tries again.
+        // The node accepts no clients yet; the next `act` retries.
         this.pending--;
         this.connecting = false;
       },

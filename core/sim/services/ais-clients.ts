@@ -20,15 +20,15 @@ import type { ServiceTraffic } from '../plan.js';
 import type { ServiceLife } from './service-load.js';
 
 const AUTOMATIC = { dispatch: 'automatic' } as const;
-/** Of calls that wait: shorter than most partitions, longer than most rotations. */
+/** Shorter than most partitions, longer than most token rotations. */
 const PATIENCE = 5n * SA_TIME_ONE_SECOND;
 const RESOURCES = ['R0', 'R1'];
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 const textOf = (bytes: Uint8Array | null): string => new TextDecoder().decode(bytes ?? undefined);
 
-/** Follows who is in the cluster. */
+/** Tracks the cluster membership. */
 export class ClmUser extends AisClient<Clm> {
-  /** As it was told last. */
+  /** The last reported members. */
   members: readonly number[] | undefined;
 
   constructor(life: ServiceLife, shared: AisLog) {
@@ -58,14 +58,14 @@ interface ClusterEntry {
   readonly clusterChange: number;
 }
 
-/** As openais's programs in C have it. */
+/** Locks like the C programs written for openais. */
 class PatientLck extends Lck {
   protected override readonly patient = true;
 }
 
 /** Locks and unlocks. */
 export class LckUser extends AisClient<Lck> {
-  /** What it holds, by the lock's id. */
+  /** The held locks, by lock id. */
   readonly held = new Map<bigint, { readonly resource: string; readonly isExclusive: boolean }>();
   private readonly resources = new Map<string, LckResource>();
 
@@ -73,7 +73,7 @@ export class LckUser extends AisClient<Lck> {
     super('lck', life, shared);
   }
 
-  /** As every other program, so that both kinds meet. */
+  /** Every second node is patient, so that both kinds of request interact. */
   private get isPatient(): boolean {
     return this.life.process.nodeId % 2 === 0;
   }
@@ -160,17 +160,17 @@ export class CkptUser extends AisClient<Ckpt> {
     }
     this.follow(checkpoint.read([{ sectionId: new Uint8Array(0) }]), 'read a section', [], ([data]) => {
       const [first] = data!;
-      if (!data!.every((byte) => byte === first)) this.problem('read a section that nobody wrote as a whole');
+      if (!data!.every((byte) => byte === first)) this.problem('read a partially written section');
       this.saw(`read ${data!.length} times ${first}`);
     });
   }
 }
 
-/** Publishes on a channel and hears it. */
+/** Publishes and subscribes on one channel. */
 export class EvtUser extends AisClient<Evt> {
   private channel: EvtChannel | undefined;
   private readonly heard = new Set<number>();
-  /** The last number of each publisher, of events that are not retained. */
+  /** The number of each publisher's last event that was not retained. */
   private readonly last = new Map<string, number>();
 
   constructor(life: ServiceLife, shared: AisLog) {
@@ -194,7 +194,7 @@ export class EvtUser extends AisClient<Evt> {
     const event = this.channel?.eventAllocate();
     if (event === undefined) return;
     const isRetained = this.life.random.chance(0.2);
-    // Short: in the end none is about to go.
+    // Short, so that no event is about to expire when the run ends.
     const retentionTime = isRetained ? SA_TIME_ONE_SECOND / 2n : 0n;
     event.attributesSet({ patterns: [], priority: 3, retentionTime, publisherName: '' });
     const number = ++this.shared.lastNumber;
@@ -206,15 +206,15 @@ export class EvtUser extends AisClient<Evt> {
     const [number, publisher, kind] = text.split(' ') as [string, string, string];
     this.saw(`event ${text}`);
     const at = Number(number);
-    if (this.heard.has(at)) this.problem(`was given event ${at} again`);
+    if (this.heard.has(at)) this.problem(`received event ${at} again`);
     this.heard.add(at);
     if (kind === 'retained') return;
-    if (at < (this.last.get(publisher) ?? 0)) this.problem(`was given event ${at} after a later one of its publisher`);
+    if (at < (this.last.get(publisher) ?? 0)) this.problem(`received event ${at} after a later one of its publisher`);
     this.last.set(publisher, at);
   }
 }
 
-/** Reads its node's queue, and sends to those of all. */
+/** Reads its node's queue and sends to the queues of all nodes. */
 export class MsgUser extends AisClient<Msg> {
   private queue: MsgQueue | undefined;
   private isOpening = false;
@@ -244,7 +244,7 @@ export class MsgUser extends AisClient<Msg> {
     this.follow(
       msg.queueOpen(`Q${this.life.process.nodeId}`, attributes, MsgOpen.CREATE, SA_TIME_END),
       'open its queue',
-      // Others may not have noticed yet that this node's life before is over.
+      // The other nodes may not have noticed yet that this node's previous process has ended.
       ['BUSY'],
       (queue) => (this.queue = queue),
     );
@@ -255,7 +255,7 @@ export class MsgUser extends AisClient<Msg> {
     if (this.pending === 0) this.isOpening = false;
     const { random } = this.life;
     if (this.queue !== undefined && !this.isReading && random.chance(0.05)) {
-      // What was taken for a call that timed out goes back then.
+      // Closing returns messages that were taken for a call that timed out.
       this.follow(this.queue.close(), 'close its queue', ['BAD_HANDLE']);
       this.queue = undefined;
       return;
@@ -263,7 +263,7 @@ export class MsgUser extends AisClient<Msg> {
     if (this.queue !== undefined && !this.isReading && random.chance(0.6)) {
       this.isReading = true;
       const get = this.queue.messageGet(fromMilliseconds(random.between(1, 500)));
-      // The queue goes to the other side's reader where two sides of a partition have opened it.
+      // BAD_HANDLE: if two partitions opened the queue, the merge may give it to the other reader.
       const ended = get.finally(() => (this.isReading = false));
       this.follow(ended, 'get a message', ['TIMEOUT', 'BAD_HANDLE'], ({ message, redelivered }) =>
         this.taken(textOf(message.data), redelivered === true),
@@ -284,7 +284,7 @@ export class MsgUser extends AisClient<Msg> {
     const at = Number(number);
     this.saw(`message ${text}`);
     this.shared.got.add(at);
-    // A reader before may have got it, also this one.
+    // A previous reader, or this one, may already have received it.
     if (redelivered) return;
     if (this.got.has(at)) this.problem(`got message ${at} again`);
     this.got.add(at);
@@ -303,7 +303,7 @@ export class TmrUser extends AisClient<Tmr> {
     const { clock } = this.life;
     const timerExpired = (_: bigint, due: unknown): void => {
       const early = (due as number) - clock.now();
-      // The clock that timers run on has milliseconds.
+      // The timers' clock has millisecond resolution.
       if (early > 1) this.problem(`had a timer expire ${early} ms early`);
       this.saw('timer');
     };
@@ -312,7 +312,7 @@ export class TmrUser extends AisClient<Tmr> {
   }
 
   protected begin(): void {
-    // It has nothing to open.
+    // Nothing to open.
   }
 
   protected next(tmr: Tmr): void {

@@ -13,7 +13,7 @@ import { aisProperties } from './ais-properties.js';
 import type { AisEnd } from './ais-properties.js';
 import type { ServiceLife, ServiceUsers, SimService } from './service-load.js';
 
-/** The services of the SA Forum: on each node a process with a library handle of each. */
+/** The SA Forum services. Each node runs one client with a library handle of each. */
 export const aisService: SimService = {
   name: 'ais',
   plugins: () => [clmPlugin, ckptPlugin, evtPlugin, lckPlugin, msgPlugin, tmrPlugin],

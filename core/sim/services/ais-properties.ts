@@ -3,25 +3,25 @@ import type { Property } from '../checker/violation.js';
 import type { AisLog } from './ais-client.js';
 import type { ServiceLog } from './service-load.js';
 
-/** What a node and its clients know when the run is over. */
+/** The state of a node and its clients at the end of the run. */
 export interface AisEnd {
   readonly process: ProcessInfo;
-  /** The cluster as its client of CLM was told last; undefined: it follows nothing. */
+  /** The members last reported to the CLM client; undefined if it does not track. */
   readonly members: readonly number[] | undefined;
-  /** What its client of LCK holds. */
+  /** The locks held by the LCK client. */
   readonly held: readonly { readonly resource: string; readonly isExclusive: boolean }[];
   /** The state of each service, as the node dumps it. */
   readonly services: Readonly<Record<string, unknown>>;
 }
 
-/** What the engine of MSG dumps, as far as it is looked at. */
+/** The checked part of the MSG engine's dump. */
 interface MsgDump {
   readonly queues?: Readonly<
     Record<string, { readonly messages: readonly unknown[][]; readonly taken?: readonly unknown[] }>
   >;
 }
 
-/** Services whose whole state is replicated, and of EVT what is. */
+/** Extracts the replicated part of each service's dump. */
 const REPLICATED: Readonly<Record<string, (dump: unknown) => unknown>> = {
   clm: (dump) => dump,
   ckpt: (dump) => dump,
@@ -30,7 +30,7 @@ const REPLICATED: Readonly<Record<string, (dump: unknown) => unknown>> = {
   evt: (dump) => (dump as { channels: unknown }).channels,
 };
 
-/** What holds for the services of the SA Forum in every run. */
+/** The properties of the SA Forum services. */
 export function aisProperties(
   ends: readonly AisEnd[],
   { waiting, stored, got }: Pick<AisLog, 'waiting' | 'stored' | 'got'>,
@@ -40,16 +40,16 @@ export function aisProperties(
     components.map((nodes) => ends.filter(({ process }) => nodes.includes(process.nodeId)));
   return [
     {
-      name: 'ais: clients get their answers',
+      name: 'ais: every request is answered',
       check: ({ ending }, report) => {
         if (ending === undefined) return;
         for (const { process, who, what, at } of waiting) {
-          if (log.isAlive(process) && !report(at, `${who} still waits since it tried to ${what}`)) return;
+          if (log.isAlive(process) && !report(at, `${who} is still waiting for its call to ${what}`)) return;
         }
       },
     },
     {
-      name: 'ais: members of a ring know the same in the end',
+      name: 'ais: replicated state converges',
       check: ({ ending }, report) => {
         for (const part of inParts(ending?.components ?? [])) {
           for (const [service, replicated] of Object.entries(REPLICATED)) {
@@ -64,20 +64,20 @@ export function aisProperties(
       },
     },
     {
-      name: 'clm: the members are those of the ring in the end',
+      name: 'clm: the final view matches the ring',
       check: ({ ending }, report) => {
         for (const nodes of ending?.components ?? []) {
           const right = [...nodes].sort((a, b) => a - b).join(' ');
           for (const { process, members } of ends) {
             if (!nodes.includes(process.nodeId) || members === undefined || members.join(' ') === right) continue;
-            const text = `node ${process.nodeId}'s client was told last of ${members.join(' ')}, there are ${right}`;
+            const text = `node ${process.nodeId}'s client last saw members ${members.join(' ')}; expected ${right}`;
             if (!report(log.now, text)) return;
           }
         }
       },
     },
     {
-      name: 'msg: a message that was answered is read or there, if every process lives',
+      name: 'msg: no acknowledged message is lost if every process survives',
       check: ({ ending, history }, report) => {
         if (ending?.components.length !== 1 || ends.length !== history.processes.length) return;
         const unread = new Map<string, number[]>();
@@ -88,12 +88,12 @@ export function aisProperties(
           const { messages = [], taken = [] } = queues[queue] ?? {};
           const there = messages.flat().length + taken.length;
           if (there >= numbers.length) continue;
-          if (!report(log.now, `${queue} has ${there} messages; nobody got ${numbers.join(', ')}`)) return;
+          if (!report(log.now, `${queue} has ${there} messages; never received: ${numbers.join(', ')}`)) return;
         }
       },
     },
     {
-      name: 'lck: nobody holds what another has locked, in the end',
+      name: 'lck: no conflicting locks are held at the end',
       check: ({ ending }, report) => {
         for (const part of inParts(ending?.components ?? [])) {
           const held = part.flatMap((end) => end.held.map((lock) => ({ ...lock, nodeId: end.process.nodeId })));
@@ -111,7 +111,7 @@ export function aisProperties(
   ];
 }
 
-/** A value as text, the same whatever the order in which its fields were added. */
+/** Serializes a value with sorted keys, so that equal values give equal text. */
 function inOrder(value: unknown): string {
   return JSON.stringify(value, (_, part: unknown) =>
     typeof part === 'object' && part !== null && !Array.isArray(part)

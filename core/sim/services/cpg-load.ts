@@ -14,7 +14,7 @@ const GROUPS = 3;
 const BURST = 10;
 const PROBLEM = 'cpg: clients are served';
 
-/** Closed process groups: clients join, leave, send and vanish. */
+/** Closed process groups: clients join, leave, send and disconnect. */
 export const cpgService: SimService = {
   name: 'cpg',
   plugins: () => [cpgPlugin()],
@@ -51,7 +51,7 @@ class CpgUsers implements ServiceUsers {
     else client.act();
   }
 
-  /** Undefined while the service takes no clients. */
+  /** Returns undefined while the service accepts no clients. */
   private connect(): Member | undefined {
     const { node, clock } = this.life;
     try {
@@ -69,7 +69,7 @@ class CpgUsers implements ServiceUsers {
 /** A client that is in a group, most of the time. */
 class Member {
   pending = 0;
-  /** It has closed its connection, or its service has. */
+  /** The client or the service has closed the connection. */
   ended = false;
   private stay: Stay | undefined;
   private ring = '';
@@ -121,7 +121,7 @@ class Member {
     this.follow(this.client.join(group), 'join', () => (this.busy = false));
   }
 
-  /** A connection joins once: the next one is another. */
+  /** A connection joins only once; the next join uses a new one. */
   private leave(stay: Stay): void {
     this.busy = true;
     stay.over = true;
@@ -134,11 +134,11 @@ class Member {
     });
   }
 
-  /** Messages sent before a leave come before it. */
+  /** Messages sent before a leave must be delivered before it. */
   private checkLeave(stay: Stay): void {
     const seen = new Set(stay.chapters.flatMap((chapter) => chapter.seen.map(({ message }) => message)));
     const lost = this.cpg.messages.find((sent) => sent.stay === stay && sent.accepted && !seen.has(sent.index));
-    if (lost !== undefined) this.problem(`has left before its own message ${lost.index} came`);
+    if (lost !== undefined) this.problem(`left before its own message ${lost.index} was delivered`);
   }
 
   private send(): void {
@@ -155,7 +155,7 @@ class Member {
     });
   }
 
-  /** What is refused while the node and the connection live should not be. */
+  /** Tracks a call. An error while the node and the connection are alive is a violation. */
   private follow(work: Promise<unknown>, what: string, done: () => void): void {
     const { waiting } = this.cpg;
     const entry = { stay: this.stay!, what, at: this.log.now };
@@ -204,28 +204,28 @@ class Member {
     const found = decodeProbeMessage(MessageView.over(event.data), 0);
     const sent = found && this.cpg.messages[found.message];
     if (found === undefined || sent === undefined || found.damage !== undefined) {
-      this.problem(`was given what nobody sent: ${found?.damage ?? `${event.data.length} bytes`}`);
+      this.problem(`received a message that was never sent: ${found?.damage ?? `${event.data.length} bytes`}`);
       return;
     }
     const sender = memberName(event.sender);
     if (sender !== memberName({ nodeId: sent.stay.process.nodeId, pid: sent.stay.pid })) {
-      this.problem(`was given message ${found.message} of ${stayName(sent.stay)} as from ${sender}`);
+      this.problem(`received message ${found.message} of ${stayName(sent.stay)} as from ${sender}`);
     }
     if (sent.stay.group !== stay.group) {
-      this.problem(`was given message ${found.message}, which was sent to ${sent.stay.group}`);
+      this.problem(`received message ${found.message}, which was sent to ${sent.stay.group}`);
     }
     if (stay.chapters.length === 0) {
-      this.problem(`was given message ${found.message} before its own join`);
+      this.problem(`received message ${found.message} before its own join`);
       return;
     }
     this.see(stay, `message ${found.message}`, found.message);
     log.saw(life.process.index, `${this.pid} ${found.message}`);
   }
 
-  /** The first thing a member is told is its own join. */
+  /** A member's first event must be its own join. */
   private begin(stay: Stay, joined: readonly string[]): void {
     const own = memberName({ nodeId: this.life.process.nodeId, pid: this.pid });
-    if (!joined.includes(own)) this.problem(`was told first of ${joined.join(' ')} and not of its own join`);
+    if (!joined.includes(own)) this.problem(`was first notified of ${joined.join(' ')} instead of its own join`);
     this.cpg.stays.push(stay);
     stay.chapters.push({ ring: this.ring, joined: true, seen: [], next: undefined });
   }
@@ -235,7 +235,7 @@ class Member {
     if (message < 0) this.log.saw(this.life.process.index, `${this.pid} ${text}`);
   }
 
-  /** The ring at the join is told behind it, as if it were a change. */
+  /** The ring current at the join is reported after the join, like a ring change. */
   private ringChanged(ring: string): void {
     if (ring === this.ring) return;
     const before = this.ring;

@@ -1,34 +1,34 @@
 import type { CpgMember } from '../../client/cpg/client.js';
 import type { ProcessInfo } from '../checker/history.js';
 
-/** One thing that a member saw in its group. Equal texts mean the same. */
+/** An event delivered to a group member. Events with equal text are the same event. */
 export interface Seen {
   readonly at: number;
   readonly text: string;
-  /** Index of the message; -1 for a change of the group. */
+  /** The index of the message, or -1 for a membership change. */
   readonly message: number;
 }
 
-/** What a member saw from one ring of the cluster until the next. */
+/** The events delivered to a member between two ring changes. */
 export interface Chapter {
-  /** The ring it was in; '' if the member could not know. */
+  /** The ring, or '' if the member could not know it. */
   readonly ring: string;
-  /** It begins with the member's own join. */
+  /** The segment starts with the member's own join. */
   readonly joined: boolean;
   readonly seen: Seen[];
-  /** The ring that ended it; undefined: it ended with the membership, or the run. */
+  /** The next ring; undefined if the segment ended with the membership or the run. */
   next: string | undefined;
 }
 
-/** A client's time in a group, from its join on. */
+/** One client's membership of a group, from its join on. */
 export interface Stay {
   readonly process: ProcessInfo;
   readonly pid: number;
   readonly group: string;
   readonly chapters: Chapter[];
-  /** The group's members when it last changed. */
+  /** The group's members after the last change. */
   members: string;
-  /** It has asked to leave, or closed its connection. */
+  /** The client has asked to leave or has closed its connection. */
   over: boolean;
 }
 
@@ -36,24 +36,23 @@ export interface CpgMessage {
   readonly index: number;
   readonly at: number;
   readonly stay: Stay;
-  /** The service has taken it. */
+  /** The service has accepted the message. */
   accepted: boolean;
   readonly bytes: number;
 }
 
-/** What a client has asked for and waits for. */
+/** A client's pending call. */
 export interface Waiting {
   readonly stay: Stay;
   readonly what: string;
   readonly at: number;
 }
 
-/** Everything that the clients of CPG did and saw in a run. */
+/** The record of all CPG client activity in a run. */
 export class CpgLog {
   readonly stays: Stay[] = [];
   readonly messages: CpgMessage[] = [];
   readonly waiting = new Set<Waiting>();
-  /** Of the last client. */
   lastPid = 0;
 }
 
@@ -61,7 +60,7 @@ export function memberName({ nodeId, pid }: CpgMember): string {
   return `${nodeId}/${pid}`;
 }
 
-/** Members in a text, in ascending order. */
+/** The members as text, in ascending order. */
 export function membersText(members: readonly CpgMember[]): string {
   return [...members]
     .sort((a, b) => a.nodeId - b.nodeId || a.pid - b.pid)

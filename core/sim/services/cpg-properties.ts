@@ -4,7 +4,7 @@ import { memberName, stayName } from './cpg-log.js';
 import type { Chapter, CpgLog, Stay } from './cpg-log.js';
 import type { ServiceLog } from './service-load.js';
 
-/** What holds for closed process groups in every run. */
+/** The properties of closed process groups. */
 export function cpgProperties(cpg: CpgLog, log: ServiceLog): Property[] {
   return [
     {
@@ -12,7 +12,7 @@ export function cpgProperties(cpg: CpgLog, log: ServiceLog): Property[] {
       check: (_, report) => cpg.stays.every((stay) => checkOrder(cpg, stay, report)),
     },
     {
-      name: 'cpg: members who stay together see the same',
+      name: 'cpg: surviving members see the same events',
       check: (context, report) => void checkTogether(cpg, log, context, report),
     },
     {
@@ -20,11 +20,11 @@ export function cpgProperties(cpg: CpgLog, log: ServiceLog): Property[] {
       check: (context, report) => void checkOwn(cpg, log, context, report),
     },
     {
-      name: 'cpg: clients get their answers',
+      name: 'cpg: every request is answered',
       check: (context, report) => void checkWaiting(cpg, log, context, report),
     },
     {
-      name: 'cpg: groups have their members in the end',
+      name: 'cpg: final group membership is correct',
       check: (context, report) => void checkGroups(cpg, log, context, report),
     },
   ];
@@ -46,8 +46,8 @@ function checkOrder(cpg: CpgLog, stay: Stay, report: Report): boolean {
 }
 
 /**
- * The rings of a chapter: the one it was in, those that came while services could not be synchronized, and the next. Who
- * was apart in one of those has left and joined for the others.
+ * The rings of a segment: its own, those installed while the services could not synchronize, and the next. A member that was separated
+ * in one of them has left and rejoined from the others' view.
  */
 function way(analysis: Analysis, { process }: Stay, { ring, next }: Chapter): string {
   const rings = analysis.epochs[process.index]!.flatMap(({ install }) => (install === undefined ? [] : [install.ring]));
@@ -57,8 +57,8 @@ function way(analysis: Analysis, { process }: Stay, { ring, next }: Chapter): st
 }
 
 /**
- * Members that go from one ring to the same next one, or stay in the last, see the same messages and the same changes
- * with the same members, in the same order; who joins on the way sees the rest of it, from its join on.
+ * Virtual synchrony: members that move from one ring to the same next one, or stay in the last, see the same messages and membership
+ * changes in the same order. A member that joins in between sees the suffix from its join on.
  */
 function checkTogether(cpg: CpgLog, log: ServiceLog, { analysis, ending }: CheckContext, report: Report): boolean {
   const together = new Map<string, { stay: Stay; chapter: Chapter }[]>();
@@ -93,7 +93,7 @@ function checkTogether(cpg: CpgLog, log: ServiceLog, { analysis, ending }: Check
   return true;
 }
 
-/** Members that are there to the end have had everything that the service took from them. */
+/** A member that stays to the end receives all of its own accepted messages. */
 function checkOwn(cpg: CpgLog, log: ServiceLog, { ending }: CheckContext, report: Report): boolean {
   if (ending === undefined) return true;
   const seen = new Map<Stay, Set<number>>();
@@ -102,11 +102,11 @@ function checkOwn(cpg: CpgLog, log: ServiceLog, { ending }: CheckContext, report
   }
   return cpg.messages.every(({ stay, accepted, index, at, bytes }) => {
     if (!accepted || !isOpen(stay, log) || seen.get(stay)?.has(index) === true) return true;
-    return report(at, `message ${index} (${bytes} bytes) of ${stayName(stay)} never came back to it`);
+    return report(at, `message ${index} (${bytes} bytes) of ${stayName(stay)} was never delivered to its sender`);
   });
 }
 
-/** Nobody who runs to the end waits for anything then. */
+/** No surviving client has a pending call at the end. */
 function checkWaiting(cpg: CpgLog, log: ServiceLog, { ending }: CheckContext, report: Report): boolean {
   if (ending === undefined) return true;
   return [...cpg.waiting].every(({ stay, what, at }) => {
@@ -114,7 +114,7 @@ function checkWaiting(cpg: CpgLog, log: ServiceLog, { ending }: CheckContext, re
   });
 }
 
-/** In the end each group has the members that are there and reach each other, and all of them know. */
+/** At the end, each group consists of its live, mutually reachable members, and each of them has that view. */
 function checkGroups(cpg: CpgLog, log: ServiceLog, { ending }: CheckContext, report: Report): boolean {
   if (ending === undefined) return true;
   const groups = new Map<string, Stay[]>();
@@ -131,14 +131,14 @@ function checkGroups(cpg: CpgLog, log: ServiceLog, { ending }: CheckContext, rep
       .join(' ');
     for (const stay of stays) {
       if (stay.members === members) continue;
-      const text = `in the end ${group} has ${members}, but ${stayName(stay)} knows of ${stay.members}`;
+      const text = `in the end ${group} has ${members}, but ${stayName(stay)} sees ${stay.members}`;
       if (!report(log.now, text)) return false;
     }
   }
   return true;
 }
 
-/** It is in its group to the end of the run. */
+/** Whether the client is in its group at the end of the run. */
 function isOpen(stay: Stay, log: ServiceLog): boolean {
   return !stay.over && log.isAlive(stay.process.index);
 }

@@ -1,10 +1,10 @@
 import type { Machine } from '../../base/machine.js';
 import type { Power } from '../../base/power.js';
 
-/** Between two readings of the machine's clock. */
+/** The clock advances by this much per reading. */
 const TICK_NS = 1_000_000n;
 
-/** A machine that is well: its memory and load go up and down, its clock with each reading, and its watchdog is fed. */
+/** A healthy machine: memory use and load vary within their limits, and the clock advances with each reading. */
 export function simulatedMachine(): Machine {
   let readings = 0;
   let ns = 0n;
@@ -18,7 +18,7 @@ export function simulatedMachine(): Machine {
   };
 }
 
-/** Restarts nothing; `wrong` is told what a machine that is well should never have done to it. */
+/** Restarts nothing. Calls `wrong` for any action that a healthy machine must never undergo. */
 export function simulatedPower(wrong: (what: string) => void): Power {
   return {
     open: () => ({
@@ -31,7 +31,7 @@ export function simulatedPower(wrong: (what: string) => void): Power {
   };
 }
 
-/** Keys of cmap with which mon looks at both resources, and wd guards them. */
+/** The cmap keys that make mon poll both resources and wd guard them. */
 export const WATCHED_KEYS: readonly (readonly [key: string, value: string])[] = [
   ['resources.watchdog_device', '/dev/watchdog'],
   ['resources.system.memory_used.max', '95'],

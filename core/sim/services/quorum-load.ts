@@ -18,7 +18,7 @@ import type { Property } from '../checker/violation.js';
 import { simulatedMachine, simulatedPower, WATCHED_KEYS } from './machine.js';
 import type { ServiceLife, ServiceLog, ServiceUsers, SimService } from './service-load.js';
 
-/** What a client was told about quorum. */
+/** A quorum notification that a client received. */
 interface Word {
   readonly at: number;
   readonly process: number;
@@ -26,13 +26,13 @@ interface Word {
   readonly ring: string;
   readonly quorate: boolean;
   readonly members: readonly number[];
-  /** It was lost before the services were synchronized: no decision that the members take together. */
+  /** Quorum was lost before the services synchronized, so this is not a joint decision of the members. */
   readonly interim: boolean;
 }
 
 /**
- * Quorum by votes, and with it the services it stands on or that take part in every cluster: cmap, cfg, pload, mon, wd and
- * evs. On each node a client follows quorum.
+ * Votequorum, with the services that it depends on or that run in every cluster: cmap, cfg, pload, mon, wd and evs. One client per
+ * node tracks quorum.
  */
 export const quorumService: SimService = {
   name: 'quorum',
@@ -40,8 +40,8 @@ export const quorumService: SimService = {
   capabilities: () => {
     const machine = simulatedMachine();
     const power = simulatedPower((what) => {
-      // The host tells of what a service throws, and the run is broken.
-      throw new Error(`the watchdog ${what}, whose resources are well`);
+      // The host reports a service's exception, which fails the run.
+      throw new Error(`the watchdog ${what}, whose resources are healthy`);
     });
     return { machine: () => machine, power: () => power };
   },
@@ -78,23 +78,23 @@ function corePlugins(nodeId: number, nodeIds: readonly number[]): Plugin[] {
   ];
 }
 
-/** Clocks of simulated nodes may be a tenth slower. */
+/** A simulated node's clock may run up to 10% slow. */
 const SLOWEST_CLOCK = 0.9;
-/** For frames on their way, and until the node does what its timers say. */
+/** Allows for frames in flight and for timer latency. */
 const SLACK_MS = 100;
 
-/** How long a node may believe in a ring that has gone on without it: until the token's time-out, and then for consensus. */
+/** How long a node may consider itself in a ring that has excluded it: the token timeout plus the consensus timeout. */
 function detectionMs({ tokenMs, consensusMs }: RingParameters): number {
   return (tokenMs + consensusMs) / SLOWEST_CLOCK + SLACK_MS;
 }
 
-/** There are no statistics to look at from time to time. */
+/** Keeps the statistics map from polling. */
 const stoppedClock: Clock = {
   now: () => 0,
   timer: (): Timer => ({ running: false, start: () => undefined, stop: () => undefined }),
 };
 
-/** A client that follows quorum, in a node's process. */
+/** A client that tracks quorum. */
 class Follower implements ServiceUsers {
   pending = 0;
   private client: QuorumClient | undefined;
@@ -105,7 +105,7 @@ class Follower implements ServiceUsers {
     private readonly words: Word[],
   ) {}
 
-  /** Begins to follow, as soon as the node takes clients; then asks. */
+  /** Starts tracking once the node accepts clients; afterwards, queries the quorum state. */
   act(): void {
     if (this.client === undefined) this.connect();
     else this.follow(this.client.quorate());
@@ -151,11 +151,11 @@ class Follower implements ServiceUsers {
   }
 }
 
-/** What holds for quorum by votes, with one vote a node, in every run. */
+/** The properties of votequorum with one vote per node. */
 function quorumProperties(words: readonly Word[], log: ServiceLog): Property[] {
   return [
     {
-      name: 'quorum: nobody without a majority is quorate',
+      name: 'quorum: no minority is quorate',
       check: ({ history }, report) => {
         const majority = majorityOf(new Set(history.processes.map(({ nodeId }) => nodeId)).size);
         for (const { at, nodeId, ring, quorate, members } of words) {
@@ -166,11 +166,11 @@ function quorumProperties(words: readonly Word[], log: ServiceLog): Property[] {
       },
     },
     {
-      name: 'quorum: members of a ring decide alike',
+      name: 'quorum: members of a ring agree on quorum',
       check: (_, report) => {
         const decided = new Map<string, Word>();
         for (const word of words) {
-          // None before the first decision.
+          // The member list is empty before the first decision.
           if (word.members.length === 0 || word.interim) continue;
           const key = `${word.ring} of ${word.members.join(' ')}`;
           const first = decided.get(key);
@@ -189,7 +189,7 @@ function quorumProperties(words: readonly Word[], log: ServiceLog): Property[] {
         for (const nodes of ending.components) {
           for (const word of lastWords(words, log).filter(({ nodeId }) => nodes.includes(nodeId))) {
             if (word.quorate === nodes.length >= majority) continue;
-            const text = `node ${word.nodeId} is ${name(word)} in the end, in a part of ${nodes.length}; a majority is ${majority}`;
+            const text = `node ${word.nodeId} is ${name(word)} in the end, in a partition of ${nodes.length}; a majority is ${majority}`;
             if (!report(log.now, text)) return;
           }
         }
@@ -198,7 +198,7 @@ function quorumProperties(words: readonly Word[], log: ServiceLog): Property[] {
   ];
 }
 
-/** The last word to each client that lived to the end. */
+/** The last notification of each client that survived to the end. */
 function lastWords(words: readonly Word[], log: ServiceLog): Word[] {
   const last = new Map<number, Word>();
   for (const word of words) if (log.isAlive(word.process)) last.set(word.process, word);

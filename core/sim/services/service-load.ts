@@ -9,42 +9,38 @@ import type { Property } from '../checker/violation.js';
 import type { ServiceTraffic } from '../plan.js';
 import type { Random } from '../random.js';
 
-/**
- * A service whose clients take part in simulated runs: who adds one here has it run under all faults, and checked by
- * properties of its own.
- */
+/** A service whose clients take part in simulated runs. Each is run under all faults and checked against its own properties. */
 export interface SimService {
-  /** As plans name it. */
+  /** The name used in plans. */
   readonly name: string;
-  /** What a node of a cluster of these nodes runs. Asked for at each start of a node. */
+  /** The plugins that a node runs. Called at each node start. */
   plugins(nodeId: number, nodeIds: readonly number[]): readonly Plugin[];
-  /** What a node provides to them. Asked for at each start of a node. */
+  /** The capabilities that a node provides to the plugins. Called at each node start. */
   capabilities?(): Capabilities;
-  /** Begins a run in a cluster of these nodes, whose rings have these parameters. */
   begin(log: ServiceLog, nodeIds: readonly number[], parameters: RingParameters): ServiceRun;
 }
 
-/** A service in one run: what its clients saw, and what is checked about it. */
+/** A service in one run: its clients and its properties. */
 export interface ServiceRun {
-  /** Clients of a node's new life, for one entry of the plan. */
+  /** Creates the clients of a newly started node for one entry of the plan. */
   users(life: ServiceLife, traffic: ServiceTraffic): ServiceUsers;
-  /** The run is over; nodes that live are still there to be looked at. */
+  /** Called at the end of the run, while the surviving nodes can still be inspected. */
   end?(): void;
   /** Checked when the run is over. */
   readonly properties: readonly Property[];
 }
 
-/** Clients within the process of one life of a node. They end with it, without being told. */
+/** The clients in one node process. They end with it, without notification. */
 export interface ServiceUsers {
-  /** Does one more thing that clients do. */
+  /** Performs one client action. */
   act(): void;
-  /** Promises of theirs that are not settled. */
+  /** The number of unsettled promises. */
   readonly pending: number;
-  /** They do something in turns of the event loop also when no promise is pending: callbacks of theirs. */
+  /** The clients run callbacks in event loop iterations even when no promise is pending. */
   readonly inTurns?: boolean;
 }
 
-/** A life of a node that has clients. */
+/** One process of a node, from its start to its end. */
 export interface ServiceLife {
   readonly process: ProcessInfo;
   readonly node: ChoraleNode;
@@ -52,18 +48,17 @@ export interface ServiceLife {
   readonly random: Random;
 }
 
-/** Where what clients see is written down. */
+/** Records what the clients observe. */
 export interface ServiceLog {
   /** Virtual time in milliseconds. */
   readonly now: number;
   /** A ring's name, unique in the run. */
   ringName(ringId: RingId): string;
-  /** Something a client saw: it becomes part of the run's digest. */
+  /** Adds an observation to the run's digest. */
   saw(process: number, text: string): void;
-  /** The node's clients were told whether it is quorate: what the checker looks at too. */
+  /** Records, for the checker, the quorum state reported to the node's clients. */
   toldQuorum(process: number, quorate: boolean): void;
-  /** Whether the process still runs. */
   isAlive(process: number): boolean;
-  /** Something is wrong whatever the properties say. */
+  /** Reports a violation directly. */
   problem(property: string, text: string): void;
 }

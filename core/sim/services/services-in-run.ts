@@ -11,7 +11,7 @@ import type { ServiceLife, ServiceLog, ServiceRun, ServiceUsers, SimService } fr
 /** The services that a plan names, and their clients on all nodes. */
 export class ServicesInRun {
   private readonly running = new Map<string, { service: SimService; run: ServiceRun }>();
-  /** By entry of the plan: the clients of the node's present life. */
+  /** The clients of the node's current process, by plan entry. */
   private readonly users: (ServiceUsers | undefined)[];
   /** The process of each entry's node. */
   private readonly processes: number[];
@@ -46,12 +46,10 @@ export class ServicesInRun {
     return [...this.running.values()].flatMap(({ run }) => run.properties);
   }
 
-  /** What each node runs. */
   plugins(nodeId: number, nodeIds: readonly number[]): Plugin[] {
     return [...this.running.values()].flatMap(({ service }) => service.plugins(nodeId, nodeIds));
   }
 
-  /** What each node provides to them. */
   capabilities(): Capabilities {
     return Object.assign(
       {},
@@ -59,7 +57,7 @@ export class ServicesInRun {
     ) as Capabilities;
   }
 
-  /** A node begins a life. */
+  /** Creates the clients of a node that has started. */
   begin(position: number, life: ServiceLife): void {
     for (const [i, traffic] of this.traffic.entries()) {
       if (traffic.node !== position) continue;
@@ -69,22 +67,22 @@ export class ServicesInRun {
     }
   }
 
-  /** The clients of an entry do one more thing. */
+  /** Makes the clients of a plan entry perform one action. */
   act(entry: number): void {
     this.users[entry]?.act();
   }
 
-  /** Some client that runs waits for something. */
+  /** Whether a live client has a pending call. */
   get waiting(): boolean {
     return this.users.some((users, i) => users !== undefined && users.pending > 0 && this.isAlive(this.processes[i]!));
   }
 
-  /** Some client that runs has to have its turn before time goes on. */
+  /** Whether a live client needs an event loop iteration before virtual time advances. */
   get inTurns(): boolean {
     return this.users.some((users, i) => users?.inTurns === true && this.isAlive(this.processes[i]!));
   }
 
-  /** The run is over: who runs now has lived to its end. */
+  /** Ends the run, and records which processes survived. */
   end(): void {
     this.ended = new Set(this.recorder.processes.map(({ index }) => index).filter((index) => this.isAlive(index)));
     for (const { run } of this.running.values()) run.end?.();

@@ -12,13 +12,13 @@ struct ckpt_attributes {
     uint32_t maxSections;
     uint64_t maxSectionSize;
     uint64_t maxSectionIdSize;
-    /* Sections alone have a limit, checkpointSize is none. */
+    /* Only section sizes are limited; checkpointSize is not enforced. */
     bool anyTotal;
 };
 extern const struct proto_type ckpt_attributes_type;
 
 struct ckpt_open_request {
-    /* The client's number for the handle that this makes. */
+    /* The client's number for the new handle. */
     uint32_t handle;
     struct proto_bytes name;
     uint32_t flags;
@@ -28,12 +28,12 @@ struct ckpt_open_request {
 extern const struct proto_type ckpt_open_request_type;
 
 struct ckpt_open_reply {
-    /* Of the creation attributes: the library decides some errors by them. */
+    /* The library needs the creation flags to detect some errors itself. */
     uint32_t creationFlags;
 };
 extern const struct proto_type ckpt_open_reply_type;
 
-/* Close, and others without more to say. */
+/* Used by close and other requests without further arguments. */
 struct ckpt_handle_request {
     uint32_t handle;
 };
@@ -59,7 +59,7 @@ extern const struct proto_type ckpt_status_type;
 
 struct ckpt_section_create_request {
     uint32_t handle;
-    /* Empty: the service chooses. */
+    /* If empty, the service generates the id. */
     struct proto_bytes id;
     int64_t expiration;
     struct proto_bytes data;
@@ -104,11 +104,11 @@ struct ckpt_write_element {
 };
 extern const struct proto_type ckpt_write_element_type;
 
-/* A SaAisErrorT, 1 for none, and the element that it is about. */
+/* An SaAisErrorT (1 is SA_AIS_OK) and the index of the failing element. */
 struct ckpt_write_reply {
     uint32_t error;
     uint32_t element;
-    /* What is wrong with it, for a person. */
+    /* A human-readable cause. */
     struct proto_bytes cause;
 };
 extern const struct proto_type ckpt_write_reply_type;
@@ -122,7 +122,7 @@ extern const struct proto_type ckpt_read_request_type;
 struct ckpt_read_element {
     struct proto_bytes id;
     uint64_t offset;
-    /* Missing: all there is. */
+    /* If absent, reads to the end of the section. */
     bool has_size;
     uint64_t size;
 };
@@ -131,10 +131,10 @@ extern const struct proto_type ckpt_read_element_type;
 struct ckpt_read_reply {
     uint32_t error;
     uint32_t element;
-    /* How many bytes each element has; they follow one another. */
+    /* The size of each element's data, which is concatenated in order. */
     struct { const uint64_t *items; size_t count; } sizes;
     struct proto_bytes data;
-    /* Asks for the rest of the data; 0: that was all. */
+    /* The number with which to request the remaining data; 0 if there is none. */
     uint32_t rest;
     struct proto_bytes cause;
 };
@@ -166,7 +166,7 @@ struct ckpt_iteration_request {
 };
 extern const struct proto_type ckpt_iteration_request_type;
 
-/* Missing: no more sections. */
+/* Without a descriptor, there are no more sections. */
 struct ckpt_next_reply {
     const struct ckpt_descriptor *descriptor;
 };
@@ -180,17 +180,17 @@ struct ckpt_descriptor {
 };
 extern const struct proto_type ckpt_descriptor_type;
 
-/* Some of a request that is too long for one message. */
+/* One part of a request that is too large for one message. */
 struct ckpt_part_request {
     uint32_t transfer;
     struct proto_bytes data;
 };
 extern const struct proto_type ckpt_part_request_type;
 
-/* The request whose parts came: as if it had come whole. */
+/* Executes the request reassembled from the parts. */
 struct ckpt_whole_request {
     uint32_t transfer;
-    /* Its operation's id. */
+    /* The id of the request's operation. */
     uint32_t operation;
 };
 extern const struct proto_type ckpt_whole_request_type;
@@ -200,7 +200,7 @@ struct ckpt_whole_reply {
 };
 extern const struct proto_type ckpt_whole_reply_type;
 
-/* In synchronization, in this order: the space, then each checkpoint with its sections after it; then parts. */
+/* Synchronization records, in this order: the space, each checkpoint followed by its sections, then the parts. */
 struct ckpt_state_record {
     const struct ckpt_space_record *space;
     const struct ckpt_checkpoint_record *checkpoint;
@@ -219,7 +219,7 @@ struct ckpt_checkpoint_record {
     struct proto_bytes name;
     const struct ckpt_attributes *attributes;
     bool unlinked;
-    /* The last rings that its content was changed in, the latest last. */
+    /* The most recent rings in which the content changed, newest last. */
     struct { const struct ckpt_change_record *items; size_t count; } history;
     uint64_t generated;
     /* The node of the active replica, and its run. */
@@ -242,7 +242,7 @@ struct ckpt_open_record {
 };
 extern const struct proto_type ckpt_open_record_type;
 
-/* A section, or with an offset: more of the data of the one before. */
+/* A section or, with an offset, further data of the preceding one. */
 struct ckpt_section_record {
     struct proto_bytes id;
     int64_t expiration;
@@ -250,7 +250,7 @@ struct ckpt_section_record {
     uint64_t size;
     uint64_t offset;
     struct proto_bytes data;
-    /* The number of the change of the checkpoint that made it. */
+    /* The number of the checkpoint change that created the section. */
     uint64_t made;
 };
 extern const struct proto_type ckpt_section_record_type;
@@ -262,7 +262,7 @@ struct ckpt_part_record {
 };
 extern const struct proto_type ckpt_part_record_type;
 
-/* Notice 1, to an opener: when partitions met, the content of another side took the place of his. */
+/* Notice 1, to a client with an open handle: a merge replaced the content with that of another partition. */
 struct ckpt_replaced {
     uint32_t handle;
 };

@@ -4,7 +4,7 @@
 
 #include "proto.h"
 
-/* What a node tells of itself at each synchronization. */
+/* A node's description of itself, sent at each synchronization. */
 struct clm_announcement {
     /* SaClmNodeAddressFamilyT: 1 IPv4, 2 IPv6; 0 if the node has no such address. */
     uint32_t family;
@@ -18,15 +18,15 @@ extern const struct proto_type clm_announcement_type;
 
 struct clm_member {
     uint32_t node;
-    /* The life of its engine. */
+    /* Identifies the current run of the node's engine. */
     uint32_t run;
     const struct clm_announcement *about;
-    /* Number of the view in which it became a member. */
+    /* The number of the view in which the node became a member. */
     uint64_t initial_view;
 };
 extern const struct proto_type clm_member_type;
 
-/* A view of the membership: in synchronization, and the answer to "track". */
+/* A membership view: the synchronization record, and the reply to "track". */
 struct clm_view {
     uint64_t number;
     /* By node id, ascending. */
@@ -35,7 +35,7 @@ struct clm_view {
 extern const struct proto_type clm_view_type;
 
 struct clm_track_request {
-    /* Changes are wanted from now on. */
+    /* Also track later changes. */
     bool changes;
 };
 extern const struct proto_type clm_track_request_type;
@@ -53,10 +53,10 @@ struct clm_change {
 };
 extern const struct proto_type clm_change_type;
 
-/* Notice 1, to clients that track. */
+/* Notice 1, to tracking clients. */
 struct clm_transition {
     uint64_t number;
-    /* Present members and those that left. */
+    /* The current members and the nodes that left. */
     struct { const struct clm_change *items; size_t count; } changes;
 };
 extern const struct proto_type clm_transition_type;

@@ -5,7 +5,7 @@
 #include "proto.h"
 
 struct evt_open_request {
-    /* The client's number for the handle that this makes. */
+    /* The client's number for the new handle. */
     uint32_t channel;
     struct proto_bytes name;
     /* SaEvtChannelOpenFlagsT. */
@@ -69,12 +69,12 @@ struct evt_clear_request {
 };
 extern const struct proto_type evt_clear_request_type;
 
-/* The client has dispatched, or dropped, what it was sent: there is room for more. */
+/* Flow control: the client has dispatched or dropped events, which reopens the window. */
 struct evt_taken {
     struct { const struct evt_taken_priority *items; size_t count; } priorities;
     /* Subscriptions whose loss notice was dispatched. */
     struct { const uint32_t *items; size_t count; } losses;
-    /* Retained events that were dropped: their subscription had ended before the program got them. */
+    /* Retained events that were dropped because their subscription ended before they were dispatched. */
     struct { const struct evt_undelivered *items; size_t count; } undelivered;
 };
 extern const struct proto_type evt_taken_type;
@@ -88,7 +88,7 @@ extern const struct proto_type evt_undelivered_type;
 struct evt_taken_priority {
     uint32_t priority;
     uint32_t events;
-    /* Of encoded events. */
+    /* The total encoded size. */
     uint32_t bytes;
 };
 extern const struct proto_type evt_taken_priority_type;
@@ -104,7 +104,7 @@ extern const struct proto_type evt_delivery_type;
 /* Notice 2, to a subscriber: events were dropped. */
 struct evt_lost {
     uint32_t subscription;
-    /* How long ago the last one was, in nanoseconds. Of a notice that follows another one: who read that since needs no more. */
+    /* Nanoseconds since the last loss. A client that has read an earlier notice since then can ignore this one. */
     int64_t age;
 };
 extern const struct proto_type evt_lost_type;
@@ -120,7 +120,7 @@ struct evt_published_event {
 };
 extern const struct proto_type evt_published_event_type;
 
-/* In synchronization: one of these. */
+/* A synchronization record. One field is set. */
 struct evt_state_record {
     struct { const struct evt_issued_record *items; size_t count; } issued;
     struct { const struct evt_channel_record *items; size_t count; } channels;
@@ -128,7 +128,7 @@ struct evt_state_record {
 };
 extern const struct proto_type evt_state_record_type;
 
-/* The numbers that an engine's life has given to events and channels. */
+/* The ids that one engine run has issued to events and channels. */
 struct evt_issued_record {
     /* The upper half of the ids. */
     uint32_t prefix;
@@ -138,7 +138,7 @@ struct evt_issued_record {
 extern const struct proto_type evt_issued_record_type;
 
 struct evt_channel_record {
-    /* Its own, and those of what was merged into it. */
+    /* The channel's own id and those of channels merged into it. */
     struct { const uint64_t *items; size_t count; } ids;
     struct proto_bytes name;
     bool unlinked;
@@ -154,7 +154,7 @@ struct evt_open_record {
 extern const struct proto_type evt_open_record_type;
 
 struct evt_retained_record {
-    /* Of the channel. */
+    /* The channel's id. */
     uint64_t channel;
     /* A PublishedEvent. */
     struct proto_bytes event;

@@ -5,16 +5,16 @@
 #include "proto.h"
 
 struct lck_open_request {
-    /* The client's number for the handle that this makes. */
+    /* The client's number for the new handle. */
     uint32_t resource;
     struct proto_bytes name;
     bool create;
-    /* The client's process, for what is decided by process. */
+    /* The client's process, for per-process rules such as deadlock detection. */
     struct proto_bytes process;
 };
 extern const struct proto_type lck_open_request_type;
 
-/* Close, and purge. */
+/* Used by close and purge. */
 struct lck_resource_request {
     uint32_t resource;
 };
@@ -29,12 +29,12 @@ struct lck_lock_request {
     /* SaLckLockFlagsT. */
     uint32_t flags;
     uint64_t signal;
-    /* It waits also for its own process, and where it closes a circle of waiting processes. */
+    /* The request also waits for its own process, and even if it closes a wait-for cycle. */
     bool patient;
 };
 extern const struct proto_type lck_lock_request_type;
 
-/* When the request is decided: at once, or after it has waited. */
+/* Sent when the request has its final status, at once or after queueing. */
 struct lck_lock_reply {
     /* SaLckLockStatusT. */
     uint32_t status;
@@ -46,7 +46,7 @@ struct lck_unlock_request {
 };
 extern const struct proto_type lck_unlock_request_type;
 
-/* Notice 1, to the holder of a lock: somebody waits for it. */
+/* Notice 1, to a holder: its lock blocks another request. */
 struct lck_waiter {
     uint64_t signal;
     uint32_t lock;
@@ -55,19 +55,19 @@ struct lck_waiter {
 };
 extern const struct proto_type lck_waiter_type;
 
-/* Notice 2, to a holder whose lock was taken away when partitions met. */
+/* Notice 2, to a holder whose lock was stripped in a partition merge. */
 struct lck_stripped {
     uint32_t lock;
 };
 extern const struct proto_type lck_stripped_type;
 
-/* In synchronization: one resource. */
+/* One resource, as transferred during synchronization. */
 struct lck_resource_record {
     struct proto_bytes name;
     struct { const struct lck_open_record *items; size_t count; } opens;
-    /* In the order in which they were granted. */
+    /* In grant order. */
     struct { const struct lck_lock_record *items; size_t count; } granted;
-    /* The first one first. */
+    /* Oldest first. */
     struct { const struct lck_lock_record *items; size_t count; } queue;
 };
 extern const struct proto_type lck_resource_record_type;
@@ -86,9 +86,9 @@ struct lck_lock_record {
     uint32_t mode;
     uint32_t flags;
     uint64_t signal;
-    /* Of the request that waits. */
+    /* The call number of the pending request. */
     uint32_t call;
-    /* Its holder is gone. */
+    /* The holder is gone. */
     bool orphan;
     struct proto_bytes process;
     bool patient;

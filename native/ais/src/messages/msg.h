@@ -4,7 +4,7 @@
 
 #include "proto.h"
 
-/* A message as its sender gives it. */
+/* A message as passed by its sender. */
 struct msg_content {
     uint32_t type;
     uint32_t version;
@@ -14,20 +14,20 @@ struct msg_content {
 };
 extern const struct proto_type msg_content_type;
 
-/* A message as a queue has it. Owner and call are its identity. */
+/* A queued message, identified by owner and call. */
 struct msg_message_record {
     const struct msg_content *content;
     /* The client that sent it. */
     struct proto_bytes owner;
-    /* Its place in the order of all messages; two sides of a partition may know it by different ones. */
+    /* The position in the total order. Two partitions may assign different ones. */
     uint64_t sequence;
     /* When it was sent, in nanoseconds since 1970. */
     int64_t time;
-    /* The request that it is; 0: none, nobody waits for a reply. */
+    /* Identifies the request to reply to; 0 if the sender expects no reply. */
     uint64_t sender_id;
-    /* The call of its owner that sent it. */
+    /* The number of the owner's call that sent it. */
     uint32_t call;
-    /* A reader who is gone may have got it. */
+    /* A previous reader may have received it. */
     bool redelivered;
 };
 extern const struct proto_type msg_message_record_type;
@@ -42,10 +42,10 @@ struct msg_attributes {
 extern const struct proto_type msg_attributes_type;
 
 struct msg_open_request {
-    /* The client's number for the handle that this makes. */
+    /* The client's number for the new handle. */
     uint32_t queue;
     struct proto_bytes name;
-    /* Missing: the queue has to be there. */
+    /* If absent, the queue must exist. */
     const struct msg_attributes *create;
     /* SaMsgQueueOpenFlagsT. */
     uint32_t flags;
@@ -76,33 +76,33 @@ extern const struct proto_type msg_send_request_type;
 
 struct msg_take_request {
     uint32_t queue;
-    /* Bytes of the caller's buffer; missing: whatever it takes. */
+    /* The size of the caller's buffer in bytes; unlimited if absent. */
     bool has_capacity;
     uint32_t capacity;
-    /* The caller says when its program has got the message: until then the queue keeps it. */
+    /* The caller will confirm that its program received the message. The queue retains it until then. */
     bool confirms;
 };
 extern const struct proto_type msg_take_request_type;
 
-/* Without the first two the queue is empty. */
+/* If neither message nor needed is set, the queue is empty. */
 struct msg_take_reply {
     const struct msg_message_record *message;
-    /* The message stays: its data has this many bytes. */
+    /* The message stays queued: it needs a buffer of this many bytes. */
     bool has_needed;
     uint32_t needed;
-    /* The queue keeps it until it is confirmed. */
+    /* The queue retains the message until it is confirmed. */
     bool kept;
 };
 extern const struct proto_type msg_take_reply_type;
 
-/* What became of a message that was taken: one of these. */
+/* The outcome of a taken message. One of message, read and held is set. */
 struct msg_give_back_request {
     uint32_t queue;
-    /* It never got to the reader. */
+    /* The message never reached the reader. */
     const struct msg_message_record *message;
-    /* The reader has it. Who knows nothing of this refuses the request, and keeps nothing either. */
+    /* The reader received the message. An older node refuses such a request, but retains no messages either. */
     const struct msg_message_id *read;
-    /* It waits in the reader's library: the call that it was taken for had ended. */
+    /* The message waits in the reader's library, because the call that it was taken for had ended. */
     const struct msg_message_id *held;
 };
 extern const struct proto_type msg_give_back_request_type;
@@ -126,7 +126,7 @@ extern const struct proto_type msg_send_receive_request_type;
 struct msg_answer {
     const struct msg_content *content;
     int64_t time;
-    /* The reply has this many bytes, more than the caller's buffer. */
+    /* The size of the reply, if it exceeds the caller's buffer. */
     bool has_needed;
     uint32_t needed;
 };
@@ -158,11 +158,11 @@ extern const struct proto_type msg_member_request_type;
 
 struct msg_wait_request {
     uint32_t queue;
-    /* The client's number for it. */
+    /* The client's number for this wait. */
     uint32_t wait;
-    /* Do not wait, tell only. */
+    /* Reply at once, without waiting. */
     bool poll;
-    /* The answer is to bring the message itself, if the service can have it taken. */
+    /* The reply should carry the message, if the service can dequeue it for the client. */
     bool takes;
     /* As in TakeRequest. */
     bool has_capacity;
@@ -172,22 +172,22 @@ extern const struct proto_type msg_wait_request_type;
 
 struct msg_wait_reply {
     bool ready;
-    /* Missing: the client has to take the message. */
+    /* If absent, the client must take the message. */
     const struct msg_take_reply *taken;
 };
 extern const struct proto_type msg_wait_reply_type;
 
-/* A node has a message taken for a client that waits. */
+/* A node dequeues a message on behalf of a waiting client. */
 struct msg_deliver_request {
     uint32_t queue;
     bool has_capacity;
     uint32_t capacity;
-    /* What the client has got before. */
+    /* Confirmations of earlier messages. */
     struct { const struct msg_message_id *items; size_t count; } read;
 };
 extern const struct proto_type msg_deliver_request_type;
 
-/* To the reader's node: his program has got a message. */
+/* To the reader's node: the program has received a message. */
 struct msg_got_request {
     uint32_t queue;
     const struct msg_message_id *read;
@@ -219,18 +219,18 @@ struct msg_group_view {
 };
 extern const struct proto_type msg_group_view_type;
 
-/* Notice 1, to a reader who wants it: a message is there. */
+/* Notice 1, to a reader with RECEIVE_CALLBACK: a message is available. */
 struct msg_received {
     uint32_t queue;
 };
 extern const struct proto_type msg_received_type;
 
-/* Notice 2, to those who follow a group. */
+/* Notice 2, to the trackers of a group. */
 struct msg_group_changed {
     struct proto_bytes name;
     uint32_t policy;
     struct { const struct msg_change *items; size_t count; } changes;
-    /* The group is gone. */
+    /* The group was deleted. */
     bool deleted;
 };
 extern const struct proto_type msg_group_changed_type;
@@ -242,32 +242,32 @@ struct msg_change {
 };
 extern const struct proto_type msg_change_type;
 
-/* Notice 3, to one of two owners of a queue when partitions met. */
+/* Notice 3, to the owner that lost its queue to another in a partition merge. */
 struct msg_lost {
     uint32_t queue;
 };
 extern const struct proto_type msg_lost_type;
 
-/* In synchronization: one of these. */
+/* A synchronization record. One field is set. */
 struct msg_record {
     const struct msg_queue_record *queue;
-    /* Of the queue that came last. */
+    /* Belongs to the preceding queue record. */
     const struct msg_message_record *message;
     const struct msg_group_record *group;
     const struct msg_pending_record *request;
     bool has_stamps;
     uint64_t stamps;
-    /* Of the queue that came last. */
+    /* Belongs to the preceding queue record. */
     const struct msg_taken_record *taken;
 };
 extern const struct proto_type msg_record_type;
 
-/* A message that the queue's owner has taken, and has not said yet that he got it. */
+/* A message that the queue's owner has taken but not confirmed. */
 struct msg_taken_record {
     const struct msg_message_record *message;
-    /* The reader of another side of a partition has it besides. */
+    /* A reader in another partition also has the message. */
     bool read;
-    /* Nobody has got it, it waits in the owner's library. */
+    /* The message waits in the owner's library and has not reached the program. */
     bool held;
 };
 extern const struct proto_type msg_taken_record_type;
@@ -277,19 +277,19 @@ struct msg_queue_record {
     struct proto_bytes name;
     const struct msg_attributes *attributes;
     bool unlinked;
-    /* Empty: closed. */
+    /* Empty if the queue is closed. */
     struct proto_bytes owner;
     uint32_t handle;
     int64_t close_time;
     uint64_t stamp;
     struct { const struct msg_mark *items; size_t count; } consumed;
     const struct msg_doubt *doubt;
-    /* What readers had taken who were lost with their nodes: only their side knows whether they got it. */
+    /* Messages taken by readers that were lost with their nodes. Only their partition knows whether they were received. */
     struct { const struct msg_message_id *items; size_t count; } away;
 };
 extern const struct proto_type msg_queue_record_type;
 
-/* A reader was lost with his node: what the queue had then, he may go on to read where nobody here sees it. */
+/* A reader was lost with its node. In another partition it may continue to read the messages that were queued then. */
 struct msg_doubt {
     struct proto_bytes owner;
     /* The sequence of the last such message. */
@@ -302,7 +302,7 @@ struct msg_mark {
     struct proto_bytes owner;
     uint32_t priority;
     uint64_t sequence;
-    /* Its call. */
+    /* The call number of that message. */
     uint32_t call;
 };
 extern const struct proto_type msg_mark_type;
@@ -315,7 +315,7 @@ struct msg_group_record {
 };
 extern const struct proto_type msg_group_record_type;
 
-/* Somebody waits for a reply. */
+/* A sender that waits for a reply. */
 struct msg_pending_record {
     uint64_t sender_id;
     struct proto_bytes owner;
