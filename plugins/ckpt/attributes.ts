@@ -31,18 +31,18 @@ const UPDATE_OPTIONS: readonly number[] = [WR_ALL_REPLICAS, WR_ACTIVE_REPLICA, W
 export function checkAttributes(attributes: CreationAttributes): void {
   const { creationFlags, checkpointSize, retentionDuration, maxSections, maxSectionSize, maxSectionIdSize } =
     attributes;
-  const isWord = Number.isInteger(creationFlags) && creationFlags >= 0 && creationFlags < 2 ** 32;
-  if (!isWord || !UPDATE_OPTIONS.includes(creationFlags & ~CHECKPOINT_COLLOCATED)) {
+  const isUint32 = Number.isInteger(creationFlags) && creationFlags >= 0 && creationFlags < 2 ** 32;
+  if (!isUint32 || !UPDATE_OPTIONS.includes(creationFlags & ~CHECKPOINT_COLLOCATED)) {
     throw invalid(`creationFlags ${creationFlags}: set exactly one WR flag, and optionally COLLOCATED`);
   }
-  for (const [name, value, most] of [
+  for (const [name, value, max] of [
     ['checkpointSize', checkpointSize, Number.MAX_SAFE_INTEGER],
     ['maxSections', maxSections, 2 ** 32 - 1],
     ['maxSectionSize', maxSectionSize, Number.MAX_SAFE_INTEGER],
     ['maxSectionIdSize', maxSectionIdSize, MAX_ID_BYTES],
   ] as const) {
-    if (!Number.isInteger(value) || value < 0 || value > most) {
-      throw invalid(`${name} ${value}: must be an integer from 0 to ${most}`);
+    if (!Number.isInteger(value) || value < 0 || value > max) {
+      throw invalid(`${name} ${value}: must be an integer from 0 to ${max}`);
     }
   }
   if (maxSections === 0) throw invalid('maxSections 0: a checkpoint must allow at least one section');

@@ -225,7 +225,7 @@ export class Checkpoint {
 
   /** Whether the checkpoint may grow to `total` bytes. */
   private hasRoom(total: number): boolean {
-    return total <= this.bytes || (total <= this.mostBytes && total - this.bytes <= this.room());
+    return total <= this.bytes || (total <= this.maxBytes && total - this.bytes <= this.room());
   }
 
   private checkRoom(total: number): void {
@@ -233,12 +233,12 @@ export class Checkpoint {
   }
 
   private noRoom(total: number): string {
-    const most = this.mostBytes;
-    if (total <= most) return 'the total size limit for all checkpoints is reached; delete some';
-    return `the sections would have ${total} bytes, more than checkpointSize, ${most}`;
+    const max = this.maxBytes;
+    if (total <= max) return 'the total size limit for all checkpoints is reached; delete some';
+    return `the sections would have ${total} bytes, more than checkpointSize, ${max}`;
   }
 
-  private get mostBytes(): number {
+  private get maxBytes(): number {
     return this.created.anyTotal === true ? Infinity : this.created.checkpointSize;
   }
 

@@ -62,10 +62,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   /** The open count and size of each checkpoint, by name; an unlinked one also shows its id. */
-  dump(most = Infinity): unknown {
+  dump(limit = Infinity): unknown {
     const { checkpoints } = this.state;
     return Object.fromEntries(
-      first(checkpoints.values(), most).map((one) => [
+      first(checkpoints.values(), limit).map((one) => [
         printableName(one.name) + (one.unlinked ? ` (${one.id})` : ''),
         one.describe(),
       ]),

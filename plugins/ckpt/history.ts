@@ -6,7 +6,7 @@ export interface Change {
 }
 
 /** Rings remembered. A partition that was separated for more rings counts as having changed the content too. */
-const RINGS = 16;
+const MAX_RINGS = 16;
 
 /**
  * A checkpoint's change history, with enough detail for a merge to decide whether one content descends from another or they have
@@ -34,7 +34,7 @@ export class History implements Iterable<Change> {
 
   add(change: Change): void {
     this.changes.push(change);
-    if (this.changes.length > RINGS) this.changes.shift();
+    if (this.changes.length > MAX_RINGS) this.changes.shift();
   }
 
   isSame({ last }: History): boolean {

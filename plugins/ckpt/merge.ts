@@ -55,7 +55,7 @@ export function mergeSpaces(branches: readonly Branch<CheckpointSpace>[], unites
   const united: United[] = [];
   for (const { versions, best } of byName(groupsOf(branches))) {
     const kept = best.checkpoint;
-    const sections = unites ? madeApart(kept, versions) : [];
+    const sections = unites ? sectionsCreatedElsewhere(kept, versions) : [];
     if (sections.length > 0) united.push({ checkpoint: kept, sections });
     kept.unlinked = isUnlinked(versions);
     for (const { checkpoint } of versions) {
@@ -109,7 +109,7 @@ function groupsOf(branches: readonly Branch<CheckpointSpace>[]): Group[] {
 }
 
 /** The sections that other versions have and the kept one never had. */
-function madeApart(kept: Checkpoint, versions: readonly Version[]): Section[] {
+function sectionsCreatedElsewhere(kept: Checkpoint, versions: readonly Version[]): Section[] {
   const others = versions.filter(
     ({ checkpoint }) =>
       checkpoint !== kept && (checkpoint.id !== kept.id || !kept.history.includes(checkpoint.history)),
@@ -117,8 +117,8 @@ function madeApart(kept: Checkpoint, versions: readonly Version[]): Section[] {
   if (others.length === 0) return [];
   const found = new Map<string, Section>();
   for (const { checkpoint } of others) {
-    const isOne = checkpoint.id === kept.id;
-    const shared = isOne ? kept.history.shared(checkpoint.history) : -1;
+    const isSameInstance = checkpoint.id === kept.id;
+    const shared = isSameInstance ? kept.history.shared(checkpoint.history) : -1;
     for (const section of checkpoint.sections.values()) {
       if (section.made > shared && !kept.sections.has(section.id) && !found.has(section.id))
         found.set(section.id, section);

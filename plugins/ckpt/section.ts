@@ -2,7 +2,7 @@ import type { SaTime } from 'chorale/sdk/library';
 
 const EMPTY = new Uint8Array(0);
 /** Maximum spare capacity that a section allocates for growth. */
-const MOST_SPARE = 16 * 1024 * 1024;
+const MAX_SPARE_BYTES = 16 * 1024 * 1024;
 
 /** A checkpoint section. Its id is held as a string with one character per byte. */
 export class Section {
@@ -39,7 +39,7 @@ export class Section {
     if (data.length === 0) return;
     const end = offset + data.length;
     if (end > this.bytes.length) {
-      const grown = new Uint8Array(Math.max(end, this.bytes.length + Math.min(this.bytes.length, MOST_SPARE)));
+      const grown = new Uint8Array(Math.max(end, this.bytes.length + Math.min(this.bytes.length, MAX_SPARE_BYTES)));
       grown.set(this.data);
       this.bytes = grown;
     } else if (offset > this.length) this.bytes.fill(0, this.length, offset);

@@ -27,7 +27,7 @@ interface Side {
  * member has seen. The view is replicated for the sake of its numbers; trackers are local to their node.
  */
 export class ClmEngine extends ReplicatedEngine<State> {
-  private readonly followers = new Set<OwnerId>();
+  private readonly trackers = new Set<OwnerId>();
   /** The members last reported to local clients. */
   private shown: Members = new Map();
   /** The branches of the last merge. */
@@ -36,11 +36,11 @@ export class ClmEngine extends ReplicatedEngine<State> {
   constructor(context: PluginContext) {
     super(context, { ...SERVICE, priority: 10 }, emptyState());
     this.serveLocal(Operations.track, ({ changes }, { owner }) => {
-      if (changes) this.followers.add(owner);
+      if (changes) this.trackers.add(owner);
       return this.view(this.state);
     });
     this.serveLocal(Operations.trackStop, (_nothing, { owner }) => {
-      this.followers.delete(owner);
+      this.trackers.delete(owner);
       return {};
     });
     this.serveLocal(Operations.nodeGet, ({ node }) => {
@@ -84,7 +84,7 @@ export class ClmEngine extends ReplicatedEngine<State> {
   }
 
   protected override clientGone(owner: OwnerId): void {
-    this.followers.delete(owner);
+    this.trackers.delete(owner);
   }
 
   protected override activated({ participants, ringId, merged }: Activation): void {
@@ -115,7 +115,7 @@ export class ClmEngine extends ReplicatedEngine<State> {
         return [node, { node, run, about, initialView: known?.initialView ?? number }];
       }),
     );
-    const differs = members.size !== this.state.members.size || present.some((one) => this.isNews(one));
+    const differs = members.size !== this.state.members.size || present.some((one) => this.hasChanged(one));
     if (merged || differs) this.change(members, number);
     else this.shown = members;
   }
@@ -130,9 +130,9 @@ export class ClmEngine extends ReplicatedEngine<State> {
     return Math.max(this.state.number + 1, ringSeq);
   }
 
-  private isNews({ node, about }: { readonly node: number; readonly about: Announcement }): boolean {
+  private hasChanged({ node, about }: { readonly node: number; readonly about: Announcement }): boolean {
     const known = this.state.members.get(node);
-    return known === undefined || !sameAbout(known.about, about);
+    return known === undefined || !sameAnnouncement(known.about, about);
   }
 
   /** Installs a new view and notifies the local trackers. */
@@ -145,13 +145,13 @@ export class ClmEngine extends ReplicatedEngine<State> {
       ...left.map((member) => ({ member, change: ClusterChange.LEFT })),
     ].sort((a, b) => a.member.node - b.member.node);
     this.shown = members;
-    for (const follower of this.followers) this.notify(follower, transition, { number, changes });
+    for (const tracker of this.trackers) this.notify(tracker, transition, { number, changes });
   }
 
   private changeOf({ node, run, about }: Member): ClusterChange {
     const known = this.shown.get(node);
     if (known === undefined || known.run !== run) return ClusterChange.JOINED;
-    return sameAbout(known.about, about) ? ClusterChange.NO_CHANGE : ClusterChange.RECONFIGURED;
+    return sameAnnouncement(known.about, about) ? ClusterChange.NO_CHANGE : ClusterChange.RECONFIGURED;
   }
 
   private view({ number, members }: State): View {
@@ -163,7 +163,7 @@ function emptyState(): State {
   return { number: 0, members: new Map() };
 }
 
-function sameAbout(a: Announcement | undefined, b: Announcement | undefined): boolean {
+function sameAnnouncement(a: Announcement | undefined, b: Announcement | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   return a.name === b.name && a.boot === b.boot && a.family === b.family && a.address.join() === b.address.join();
 }

@@ -49,7 +49,7 @@ export class Channel {
 }
 
 /** Whether two channels retain the same events in the same order. */
-export function retainAlike(one: Channel, other: Channel): boolean {
+export function sameRetained(one: Channel, other: Channel): boolean {
   if (one.retained.size !== other.retained.size) return false;
   const ids = other.retained.keys();
   for (const id of one.retained.keys()) if (ids.next().value !== id) return false;

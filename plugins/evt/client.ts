@@ -83,7 +83,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
   });
   private readonly publications = new Set<Publication>();
   /** Publications held back by back-pressure, in order. */
-  private line: Publication[] = [];
+  private backlog: Publication[] = [];
 
   constructor(session: Session<EvtCallbacks>) {
     super(session);
@@ -97,7 +97,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     const error = badHandle('library handle');
     for (const publication of this.publications) publication.reject(error);
     this.publications.clear();
-    this.line = [];
+    this.backlog = [];
     return done;
   }
 
@@ -184,9 +184,9 @@ export class Evt extends AisHandle<EvtCallbacks> {
     return new Promise((resolve, reject) => {
       const publication = { request, resolve, reject };
       this.publications.add(publication);
-      if (this.line.length === 0 && this.send(publication)) return;
+      if (this.backlog.length === 0 && this.send(publication)) return;
       publication.request = { ...request, data: request.data.slice() };
-      if (this.line.push(publication) === 1) void this.sendLine();
+      if (this.backlog.push(publication) === 1) void this.sendBacklog();
     });
   }
 
@@ -306,18 +306,18 @@ export class Evt extends AisHandle<EvtCallbacks> {
     return true;
   }
 
-  private async sendLine(): Promise<void> {
-    while (this.line.length > 0) {
+  private async sendBacklog(): Promise<void> {
+    while (this.backlog.length > 0) {
       try {
         // The reply shows that the connection accepts requests again.
         await this.call(Operations.taken, { priorities: [], losses: [], undelivered: [] });
       } catch (thrown) {
-        for (const publication of this.line.splice(0)) {
+        for (const publication of this.backlog.splice(0)) {
           this.publications.delete(publication);
           publication.reject(thrown as SaError);
         }
       }
-      while (this.line.length > 0 && this.send(this.line[0]!)) this.line.shift();
+      while (this.backlog.length > 0 && this.send(this.backlog[0]!)) this.backlog.shift();
     }
   }
 }

@@ -31,7 +31,7 @@ export class EventIds {
   }
 
   /** Records that the ids of a prefix have been seen up to `last`. */
-  heard(prefix: number, last: number): void {
+  observe(prefix: number, last: number): void {
     if (last > (this.last.get(prefix) ?? 0)) this.last.set(prefix, last);
   }
 

@@ -15,11 +15,11 @@ export interface RetentionEffects {
   released(id: bigint, channel: Channel): void;
 }
 
-const silent: RetentionEffects = { retained: () => undefined, released: () => undefined };
+const NO_EFFECTS: RetentionEffects = { retained: () => undefined, released: () => undefined };
 
 /** The replicated state: all event channels, their open handles and their retained events. */
 export class EventSpace {
-  effects: RetentionEffects = silent;
+  effects: RetentionEffects = NO_EFFECTS;
   readonly ids = new EventIds();
   /** Including unlinked channels. */
   readonly channels = new Set<Channel>();
@@ -160,7 +160,7 @@ export class EventSpace {
   /** Loads a synchronization record. A channel precedes its events. */
   load(bytes: Uint8Array): void {
     const { issued, channels, retained } = StateRecord.decode(bytes);
-    for (const { prefix, last } of issued) this.ids.heard(prefix, last);
+    for (const { prefix, last } of issued) this.ids.observe(prefix, last);
     for (const record of channels) this.add(Channel.of(record));
     for (const { channel: id, event } of retained) {
       const channel = this.byId(id);

@@ -1,6 +1,6 @@
 import { speaksFor } from 'chorale/sdk/engine';
 import type { Branch } from 'chorale/sdk/engine';
-import { Channel, retainAlike } from './channel.js';
+import { Channel, sameRetained } from './channel.js';
 import { EventSpace } from './event-space.js';
 
 /** The same channel in several branches. */
@@ -23,7 +23,7 @@ export function mergeSpaces(branches: readonly Branch<EventSpace>[]): EventSpace
   const spaces = branches.map(({ state }) => state);
   const groups = byName(byId(spaces).map((group) => ({ ...group, unlinked: isUnlinked(group, spaces) })));
   const merged = new EventSpace();
-  for (const space of spaces) for (const [prefix, last] of space.ids.entries()) merged.ids.heard(prefix, last);
+  for (const space of spaces) for (const [prefix, last] of space.ids.entries()) merged.ids.observe(prefix, last);
   for (const { ids, versions, unlinked } of groups) {
     const channel = new Channel(versions[0]!.channel.name, [...ids], unite(versions, spaces));
     channel.unlinked = unlinked;
@@ -41,7 +41,7 @@ export function mergeSpaces(branches: readonly Branch<EventSpace>[]): EventSpace
 function unite(versions: Group['versions'], spaces: readonly EventSpace[]): Channel['retained'] {
   const [first, ...others] = versions.map(({ channel }) => channel);
   // Usually nothing was published during the partition.
-  if (others.every((other) => retainAlike(first!, other))) return first!.retained;
+  if (others.every((other) => sameRetained(first!, other))) return first!.retained;
   const united: Channel['retained'] = new Map();
   for (const { channel } of versions) {
     for (const [id, retained] of channel.retained) if (!united.has(id) && !isGone(id)) united.set(id, retained);

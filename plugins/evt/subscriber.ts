@@ -15,7 +15,7 @@ export interface Subscription extends Selection {
   /** A loss notice was sent and not yet dispatched. */
   lossPending: boolean;
   /** The time of the last drop since that notice was sent, if any. */
-  lostBehind: number | undefined;
+  lastLossAt: number | undefined;
 }
 
 /** Sends notices to a subscriber. */
@@ -150,20 +150,20 @@ export class Subscriber {
 
   /** One notice covers all losses until it is dispatched. */
   private lose(subscription: Subscription): void {
-    if (subscription.lossPending) subscription.lostBehind = this.clock.now();
-    else this.tellLoss(subscription, 0);
+    if (subscription.lossPending) subscription.lastLossAt = this.clock.now();
+    else this.notifyLoss(subscription, 0);
   }
 
   /** A loss after the notice was sent may also have come after its dispatch. Only the client can determine that. */
   private lossTaken(subscription: Subscription): void {
-    const { lostBehind } = subscription;
+    const { lastLossAt } = subscription;
     subscription.lossPending = false;
-    if (lostBehind !== undefined) this.tellLoss(subscription, this.clock.now() - lostBehind);
+    if (lastLossAt !== undefined) this.notifyLoss(subscription, this.clock.now() - lastLossAt);
   }
 
-  private tellLoss(subscription: Subscription, ageMs: number): void {
+  private notifyLoss(subscription: Subscription, ageMs: number): void {
     subscription.lossPending = true;
-    subscription.lostBehind = undefined;
+    subscription.lastLossAt = undefined;
     this.outlet.lost(this.owner, subscription.number, ageMs);
   }
 

@@ -1,5 +1,5 @@
 import type { Clock, OwnerId } from 'chorale/sdk/engine';
-import { openKey, retainAlike } from './channel.js';
+import { openKey, sameRetained } from './channel.js';
 import type { Channel, Retained } from './channel.js';
 import { matches } from './filter.js';
 import { PublishedEvent } from './messages.proto.js';
@@ -53,7 +53,7 @@ export class Subscribers {
       filters,
       ignoreSurplusFilters,
       lossPending: false,
-      lostBehind: undefined,
+      lastLossAt: undefined,
     };
     subscriber.subscriptions.set(number, subscription);
     const key = openKey(owner, handle);
@@ -148,15 +148,15 @@ export class Subscribers {
       for (const one of subscriptions) lost.add(one);
     }
     for (const [subscriber, lost] of dropped) subscriber.drop((one) => lost.has(one));
-    const news = new Map<Channel, News>();
+    const diffs = new Map<Channel, RetainedDiff>();
     for (const open of this.opens.values()) {
       const before = open.at;
       const channel = find(open.owner, open.channel)!;
       this.place(open, channel);
-      let known = news.get(before);
-      if (known?.channel !== channel) news.set(before, (known = newsOf(before, channel)));
+      let known = diffs.get(before);
+      if (known?.channel !== channel) diffs.set(before, (known = diffRetained(before, channel)));
       for (const id of known.gone) open.had.delete(id);
-      this.catchUp(open, open.isComplete ? known.come : channel.retained);
+      this.catchUp(open, open.isComplete ? known.added : channel.retained);
     }
   }
 
@@ -195,17 +195,17 @@ export class Subscribers {
 }
 
 /** The retained events that a channel has gained and lost. */
-interface News {
+interface RetainedDiff {
   readonly channel: Channel;
-  readonly come: ReadonlyMap<bigint, Retained>;
+  readonly added: ReadonlyMap<bigint, Retained>;
   readonly gone: readonly bigint[];
 }
 
-function newsOf(before: Channel, channel: Channel): News {
-  if (retainAlike(before, channel)) return { channel, come: new Map(), gone: [] };
+function diffRetained(before: Channel, channel: Channel): RetainedDiff {
+  if (sameRetained(before, channel)) return { channel, added: new Map(), gone: [] };
   return {
     channel,
-    come: new Map([...channel.retained].filter(([id]) => !before.retained.has(id))),
+    added: new Map([...channel.retained].filter(([id]) => !before.retained.has(id))),
     gone: [...before.retained.keys()].filter((id) => !channel.retained.has(id)),
   };
 }

@@ -19,17 +19,17 @@ export function closesCycle(
     if (before === request) break;
     if (before.process !== process && conflict(before.mode, request.mode)) found.add(before.process);
   }
-  const lines = new Lines(found);
+  const traversal = new QueueTraversal(found);
   // The set grows during the iteration.
   for (const next of found) {
     if (next === process) return true;
-    for (const other of waitsOf(next)) lines.follow(other);
+    for (const other of waitsOf(next)) traversal.follow(other);
   }
   return false;
 }
 
 /** Remembers how far each queue was traversed, so that no entry is visited again for a later request. */
-class Lines {
+class QueueTraversal {
   /** By resource and mode. */
   private readonly followed = new Map<Resource, Map<number, { readonly passed: Set<Lock>; rest: Iterator<Lock> }>>();
 

@@ -5,7 +5,7 @@ import { LockSpace } from './lock-space.js';
 import type { LockEffects } from './lock-space.js';
 import { mergeSpaces, mergeSpacesInSteps } from './merge.js';
 import type { MergedSpace } from './merge.js';
-import { Operations, PATIENCE, SERVICE, stripped, waiter } from './operations.js';
+import { Operations, PATIENT_REQUESTS, SERVICE, stripped, waiter } from './operations.js';
 import { Resource } from './resource.js';
 import type { Lock } from './resource.js';
 import { WaiterNotices } from './waiter-notices.js';
@@ -24,14 +24,14 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     clock: this.clock,
     isLocal: ({ owner }) => this.isLocal(owner),
     isWaiting: (request) => this.state.isWaiting(request),
-    tell: ({ owner, lock, mode: held }, { signal, mode: requested }) =>
+    notify: ({ owner, lock, mode: held }, { signal, mode: requested }) =>
       this.notify(owner, waiter, { signal, lock, held, requested }),
   });
   /** While a merge is in progress: the stripped locks, and the branch of each node. */
   private merged: { readonly lost: readonly Lock[]; readonly branchOf: ReadonlyMap<number, number> } | undefined;
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: PATIENCE }, new LockSpace());
+    super(context, { ...SERVICE, generation: PATIENT_REQUESTS }, new LockSpace());
     this.state.effects = this.effects;
     this.serve(Operations.open, (request, { owner }) => {
       this.state.open(owner, request);
@@ -42,7 +42,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       return {};
     });
     this.serve(Operations.lock, (request, to) => {
-      const patient = request.patient && this.generation >= PATIENCE;
+      const patient = request.patient && this.generation >= PATIENT_REQUESTS;
       const status = this.state.lock({ owner: to.owner, call: to.call }, { ...request, patient });
       return status === undefined ? LATER : { status };
     });
@@ -57,11 +57,11 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   }
 
   /** Per resource: the open count, the holders and the waiters, as `NODE.RUN.CONNECTION#LOCK MODE`. */
-  dump(most = Infinity): unknown {
+  dump(limit = Infinity): unknown {
     const text = ({ owner, lock, mode, orphan }: Lock): string =>
       `${owner}#${lock} ${mode === 2 ? 'EX' : 'PR'}${orphan ? ' orphan' : ''}`;
     return Object.fromEntries(
-      first(this.state.resources.values(), most).map(({ name, opens, granted, queue }) => [
+      first(this.state.resources.values(), limit).map(({ name, opens, granted, queue }) => [
         printableName(name),
         { open: opens.size, granted: [...granted].map(text), waiting: [...queue].map(text) },
       ]),
@@ -101,13 +101,13 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   }
 
   protected override activated({ merged }: Activation): void {
-    const { merged: meeting } = this;
+    const { merged: merge } = this;
     this.merged = undefined;
-    if (!merged || meeting === undefined) return;
-    for (const lock of meeting.lost) if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
-    this.state.settleAll(this.generation >= PATIENCE);
+    if (!merged || merge === undefined) return;
+    for (const lock of merge.lost) if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
+    this.state.settleAll(this.generation >= PATIENT_REQUESTS);
     // A holder has not yet been notified of waiters from another partition.
-    const sideOf = ({ owner }: Lock): number | undefined => meeting.branchOf.get(nodeOfOwner(owner));
+    const sideOf = ({ owner }: Lock): number | undefined => merge.branchOf.get(nodeOfOwner(owner));
     for (const { granted, queue } of this.state.resources.values()) {
       if (queue.size === 0) continue;
       for (const side of new Set([...granted].map(sideOf))) {

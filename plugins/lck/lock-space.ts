@@ -1,6 +1,6 @@
 import { SaError, nameKey } from 'chorale/sdk/library';
 import type { OwnerId, ReplyTo } from 'chorale/sdk/engine';
-import { inCircles } from './circles.js';
+import { inCycles } from './cycles.js';
 import { closesCycle } from './deadlock.js';
 import type { LockRequest, OpenRequest } from './messages.proto.js';
 import { LockFlags, LockMode, LockStatus } from './operations.js';
@@ -21,7 +21,7 @@ export interface LockEffects {
   waiting(held: Iterable<Lock>, requests: Iterable<Lock>): void;
 }
 
-const silent: LockEffects = { decided: () => undefined, cancelled: () => undefined, waiting: () => undefined };
+const NO_EFFECTS: LockEffects = { decided: () => undefined, cancelled: () => undefined, waiting: () => undefined };
 
 /**
  * All lock resources of the cluster, as a replicated state machine.
@@ -38,7 +38,7 @@ export class LockSpace {
   /** The locks and requests of each process, excluding orphans. */
   private readonly processes = new Map<string, Set<Place>>();
 
-  constructor(public effects: LockEffects = silent) {}
+  constructor(public effects: LockEffects = NO_EFFECTS) {}
 
   /** Throws ERR_NOT_EXIST if the resource does not exist and `create` is false. */
   open(owner: OwnerId, { resource: handle, name, create, process }: OpenRequest): void {
@@ -75,8 +75,9 @@ export class LockSpace {
     if (resource.granted.size + resource.queue.size >= MAX_LOCKS) return LockStatus.NO_MORE;
     const blocking = resource.blocking(mode);
     const [first] = blocking;
-    const isTwice = first?.mode === LockMode.EX && first.owner === owner && first.resource === handle && !first.orphan;
-    if (isTwice && mode === LockMode.EX && !patient) return LockStatus.DUPLICATE_EX;
+    const isDuplicate =
+      first?.mode === LockMode.EX && first.owner === owner && first.resource === handle && !first.orphan;
+    if (isDuplicate && mode === LockMode.EX && !patient) return LockStatus.DUPLICATE_EX;
     if (first === undefined && (resource.queue.size === 0 || this.holds(resource, process))) {
       resource.granted.add(request);
       this.enter({ resource, lock: request });
@@ -142,17 +143,17 @@ export class LockSpace {
    * After a merge, grants the grantable requests and fails deadlocked ones, newest first. Patient requests are failed only if a node
    * does not support them.
    */
-  settleAll(knowsPatience = true): void {
+  settleAll(supportsPatient = true): void {
     for (const resource of [...this.resources.values()]) this.settle(resource);
-    let suspects = inCircles(this.resources.values());
+    let suspects = inCycles(this.resources.values());
     let hasEnded = false;
     for (const resource of suspects.size === 0 ? [] : [...this.resources.values()]) {
       for (const request of [...resource.queue].reverse()) {
-        if (!resource.queue.has(request) || (request.patient && knowsPatience)) continue;
+        if (!resource.queue.has(request) || (request.patient && supportsPatient)) continue;
         if (!suspects.has(request.process)) continue;
         if (!closesCycle({ resource, lock: request }, (process) => this.waitsOf(process))) {
           // Breaking a cycle creates no new ones.
-          if (hasEnded) suspects = inCircles(this.resources.values());
+          if (hasEnded) suspects = inCycles(this.resources.values());
           hasEnded = false;
           continue;
         }

@@ -3,18 +3,18 @@ import { conflict } from './resource.js';
 import type { Lock } from './resource.js';
 
 /** Further notices wait for the next event loop iteration. */
-const NOTICES_A_TURN = 4096;
+const MAX_NOTICES_PER_ITERATION = 4096;
 
 export interface WaiterNoticesOptions {
   readonly clock: Clock;
   /** Whether a holder is a client of this node. */
   readonly isLocal: (held: Lock) => boolean;
   readonly isWaiting: (request: Lock) => boolean;
-  readonly tell: (held: Lock, request: Lock) => void;
+  readonly notify: (held: Lock, request: Lock) => void;
 }
 
 /** Requests that these holders have not been notified of yet. */
-interface Rest {
+interface Backlog {
   readonly held: readonly Lock[];
   readonly requests: readonly Lock[];
   next: number;
@@ -25,7 +25,7 @@ interface Rest {
  * loop iterations. Requests that are no longer pending by then are skipped.
  */
 export class WaiterNotices {
-  private readonly rest: Rest[] = [];
+  private readonly rest: Backlog[] = [];
   /** Created lazily: timers in recordings are numbered in creation order, and older releases did not have this one. */
   private timer: Timer | undefined;
 
@@ -35,28 +35,28 @@ export class WaiterNotices {
     const local = [...held].filter((lock) => !lock.orphan && this.options.isLocal(lock));
     if (local.length === 0) return;
     const rest = { held: local, requests: [...requests], next: 0 };
-    if (this.rest.length > 0 || !this.tell(rest, () => true)) this.rest.push(rest);
+    if (this.rest.length > 0 || !this.notify(rest, () => true)) this.rest.push(rest);
     if (this.rest.length === 0) return;
-    this.timer ??= this.options.clock.timer(() => this.goOn());
+    this.timer ??= this.options.clock.timer(() => this.resume());
     if (!this.timer.running) this.timer.start(0);
   }
 
-  private goOn(): void {
+  private resume(): void {
     const [first] = this.rest;
-    if (first !== undefined && this.tell(first, this.options.isWaiting)) this.rest.shift();
+    if (first !== undefined && this.notify(first, this.options.isWaiting)) this.rest.shift();
     if (this.rest.length > 0) this.timer!.start(0);
   }
 
   /** Sends the notices of one iteration. Returns true if none remain. */
-  private tell(rest: Rest, counts: (request: Lock) => boolean): boolean {
+  private notify(rest: Backlog, counts: (request: Lock) => boolean): boolean {
     const { held, requests } = rest;
-    for (let told = 0; rest.next < requests.length && told < NOTICES_A_TURN; rest.next++) {
+    for (let sent = 0; rest.next < requests.length && sent < MAX_NOTICES_PER_ITERATION; rest.next++) {
       const request = requests[rest.next]!;
       if (!counts(request)) continue;
       for (const lock of held) {
         if (!conflict(lock.mode, request.mode)) continue;
-        this.options.tell(lock, request);
-        told++;
+        this.options.notify(lock, request);
+        sent++;
       }
     }
     return rest.next === requests.length;

@@ -14,7 +14,7 @@ import {
 } from 'chorale/sdk/library';
 import type { LibraryOptions, Operation, SaName, SaTime, Session } from 'chorale/sdk/library';
 import { GroupTracking, notificationsOf } from './group-tracking.js';
-import type { QueueGroupNotificationBuffer, Shown } from './group-tracking.js';
+import type { QueueGroupNotificationBuffer, TrackCallbackArguments } from './group-tracking.js';
 import { attributesOf, capacityOf, contentOf, invalid, messageOf, tooSmall } from './message.js';
 import type { MessageBuffer, MsgMessageInput, QueueCreationAttributes } from './message.js';
 import type { OpenRequest } from './messages.proto.js';
@@ -217,7 +217,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
       {
         arrived: (there) => {
           const fits = there.members.length <= (target?.capacity ?? Infinity);
-          if (fits && mode !== undefined) this.tracking.follow(nameKey(name), mode);
+          if (fits && mode !== undefined) this.tracking.track(nameKey(name), mode);
           if (!current || target !== undefined) return;
           const notification = notificationsOf(there);
           const numberOfItems = notification.length;
@@ -273,7 +273,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
       return { message: messageOf(reply!, buffer), replySendTime: time };
     } catch (thrown) {
       // A later reply then fails with ERR_NOT_EXIST.
-      if (timeout > 0n && isTimeout(thrown)) this.tell(Operations.giveUp, { request: number });
+      if (timeout > 0n && isTimeout(thrown)) this.callIgnoringResult(Operations.giveUp, { request: number });
       throw thrown;
     }
   }
@@ -321,7 +321,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
     });
   }
 
-  private show({ groupName, buffer, numberOfMembers }: Shown): void {
+  private show({ groupName, buffer, numberOfMembers }: TrackCallbackArguments): void {
     const { queueGroupTrack } = this.callbacks;
     if (queueGroupTrack) this.queue(() => queueGroupTrack(groupName, buffer, numberOfMembers, undefined));
   }
@@ -359,7 +359,8 @@ export class Msg extends AisHandle<MsgCallbacks> {
         if (takes) delivery.taken = taken;
         return ready;
       },
-      unwait: (wait, takes = false) => this.tell(Operations.unwait, { queue: number, wait, poll: false, takes }),
+      unwait: (wait, takes = false) =>
+        this.callIgnoringResult(Operations.unwait, { queue: number, wait, poll: false, takes }),
       take: (capacity) =>
         this.call(Operations.take, {
           queue: number,
@@ -388,7 +389,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
   }
 
   /** Sends a request and ignores its result. */
-  private tell<Q>(operation: Operation<Q, unknown>, request: Q): void {
+  private callIgnoringResult<Q>(operation: Operation<Q, unknown>, request: Q): void {
     this.call(operation, request).catch(() => undefined);
   }
 

@@ -2,7 +2,7 @@ import { LATER, ReplicatedEngine, nodeOfOwner } from 'chorale/sdk/engine';
 import { SaError, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, Configuration, OrderedContext, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import type { Operation } from 'chorale/sdk/library';
-import { Followers } from './followers.js';
+import { GroupTrackers } from './trackers.js';
 import { Group } from './group.js';
 import { mergeSpaces } from './merge.js';
 import type { LostHandle } from './merge.js';
@@ -28,7 +28,7 @@ import { MsgSpace, checkedMessage } from './space.js';
 import type { MsgEffects } from './space.js';
 
 /** A reader's confirmations are piggybacked on its next `deliver`, or sent separately after one to two times this delay. */
-const GOT_MS = 10;
+const CONFIRMATION_DELAY_MS = 10;
 
 /** The service generation required by operations that older nodes lack. */
 const SINCE = new Map<number, number>([
@@ -47,19 +47,19 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     closed: (to) => this.refuse(to, 'ERR_BAD_HANDLE', 'the queue was closed during the call'),
     received: ({ owner, handle }) => this.notify(owner, received, { queue: handle }),
   });
-  private readonly gotTimer = this.clock.timer(() => this.tellGot());
-  private readonly followers = new Followers((owner, change) => this.notify(owner, groupChanged, change));
+  private readonly confirmationTimer = this.clock.timer(() => this.sendConfirmations());
+  private readonly trackers = new GroupTrackers((owner, change) => this.notify(owner, groupChanged, change));
   /** Changed groups whose trackers have not been notified yet. */
   private readonly changed = new Set<string>();
   /** The handles lost in a merge that is still in progress. */
   private lost: readonly LostHandle[] = [];
   /** The members of the transitional configuration, until the following synchronization completes. */
-  private reached: readonly number[] | undefined;
+  private survivors: readonly number[] | undefined;
   /** For each staged space, the queue that message records are loaded into. */
   private readonly loading = new WeakMap<MsgSpace, Queue>();
 
   private readonly effects: MsgEffects = {
-    arrived: (queue) => this.readers.look(queue),
+    arrived: (queue) => this.readers.offer(queue),
     waits: ({ id, stamp }, milliseconds) => this.expiries.start(id, milliseconds, stamp),
     opened: ({ id }) => this.expiries.stop(id),
     closed: (queue) => this.readers.closed(queue),
@@ -78,17 +78,17 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       if (this.isLocal(to.owner)) {
         const queue = this.state.opened(to.owner, request.queue);
         this.readers.opened(queue, (request.flags & OpenFlags.RECEIVE_CALLBACK) !== 0);
-        this.readers.look(queue);
+        this.readers.offer(queue);
       }
       return LATER;
     });
-    this.does(Operations.close, ({ queue }, to) => this.state.close(to, queue));
-    this.does(Operations.retentionSet, ({ queue, retention }, { owner }) => {
+    this.serveCommand(Operations.close, ({ queue }, to) => this.state.close(to, queue));
+    this.serveCommand(Operations.retentionSet, ({ queue, retention }, { owner }) => {
       this.allow(undefined, Operations.retentionSet.id);
       this.state.setRetention(owner, queue, retention);
     });
-    this.does(Operations.unlink, ({ name }) => this.state.unlink(name));
-    this.does(Operations.send, ({ destination, content }, to) => {
+    this.serveCommand(Operations.unlink, ({ name }) => this.state.unlink(name));
+    this.serveCommand(Operations.send, ({ destination, content }, to) => {
       this.state.send(to, destination, content!);
     });
     this.serve(Operations.take, (request, { owner }) => {
@@ -109,24 +109,24 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       this.readers.taken(queue);
       return { ready: true, taken };
     });
-    this.does(Operations.giveBack, (request, { owner }) => this.state.giveBack(owner, request));
+    this.serveCommand(Operations.giveBack, (request, { owner }) => this.state.giveBack(owner, request));
     this.serve(Operations.sendReceive, ({ destination, content, ...about }, to) => {
       this.state.request(to, destination, content!, about);
       return LATER;
     });
-    this.does(Operations.giveUp, ({ request }, { owner }) => this.state.giveUp(owner, request));
-    this.does(Operations.reply, ({ senderId, content }, { time }) => {
+    this.serveCommand(Operations.giveUp, ({ request }, { owner }) => this.state.giveUp(owner, request));
+    this.serveCommand(Operations.reply, ({ senderId, content }, { time }) => {
       const asker = this.state.requests.get(senderId)?.owner;
-      if (asker !== undefined && this.reached?.includes(nodeOfOwner(asker)) === false) {
+      if (asker !== undefined && this.survivors?.includes(nodeOfOwner(asker)) === false) {
         throw new SaError('ERR_TRY_AGAIN', 'the node of the waiting sender is leaving the membership');
       }
       this.state.answer(senderId, content!, time);
     });
-    this.does(Operations.groupCreate, ({ name, policy }) => this.state.groupCreate(name, policy));
-    this.does(Operations.groupInsert, ({ name, queue }) => this.state.groupInsert(name, queue));
-    this.does(Operations.groupRemove, ({ name, queue }) => this.state.groupRemove(name, queue));
-    this.does(Operations.groupDelete, ({ name }) => this.state.groupDelete(name));
-    this.does(Operations.closedNow, (_nothing, { time }) => this.state.closedBy(time));
+    this.serveCommand(Operations.groupCreate, ({ name, policy }) => this.state.groupCreate(name, policy));
+    this.serveCommand(Operations.groupInsert, ({ name, queue }) => this.state.groupInsert(name, queue));
+    this.serveCommand(Operations.groupRemove, ({ name, queue }) => this.state.groupRemove(name, queue));
+    this.serveCommand(Operations.groupDelete, ({ name }) => this.state.groupDelete(name));
+    this.serveCommand(Operations.closedNow, (_nothing, { time }) => this.state.closedBy(time));
     this.serveLocal(Operations.wait, ({ queue: handle, wait, poll, takes, capacity }, to) => {
       this.readers.wait(this.state.opened(to.owner, handle), { to, wait, takes, capacity }, poll);
       return LATER;
@@ -145,11 +145,11 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     });
     this.serveLocal(Operations.track, ({ name, changes }, { owner }) => {
       const group = this.state.group(name);
-      if (changes) this.followers.follow(owner, group);
+      if (changes) this.trackers.track(owner, group);
       return { policy: group.policy, members: [...group.members].map(keyBytes) };
     });
     this.serveLocal(Operations.trackStop, ({ name }, { owner }) => {
-      this.followers.unfollow(owner, nameKey(name));
+      this.trackers.untrack(owner, nameKey(name));
       return {};
     });
   }
@@ -187,7 +187,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   /** From here on, only the surviving members are guaranteed to deliver the old ring's remaining messages. */
   configurationChanged({ kind, members }: Configuration): void {
-    if (kind === 'transitional') this.reached = members;
+    if (kind === 'transitional') this.survivors = members;
   }
 
   protected override stage(): MsgSpace {
@@ -246,7 +246,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   protected override clientGone(owner: OwnerId): void {
-    this.followers.gone(owner);
+    this.trackers.gone(owner);
   }
 
   protected override expired(key: string): void {
@@ -260,7 +260,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       this.notify(owner, lost, { queue: handle });
     }
     this.lost = [];
-    this.reached = undefined;
+    this.survivors = undefined;
     if (replaced) this.replaced();
     this.flush();
   }
@@ -271,14 +271,14 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     const times = waiting.map((queue) => [queue, this.expiries.remaining(queue.id) ?? queue.retentionMs] as const);
     this.expiries.clear();
     for (const [{ id, stamp }, milliseconds] of times) this.expiries.start(id, milliseconds, stamp);
-    for (const queue of this.state.queues.values()) this.readers.look(queue);
-    this.followers.replaced(this.state.groups);
+    for (const queue of this.state.queues.values()) this.readers.offer(queue);
+    this.trackers.replaced(this.state.groups);
   }
 
   /** Dequeues the next message on behalf of a waiting call, which receives it in the reply. */
   private deliver(queue: Queue, { to, takes, capacity }: Waiter): boolean {
     if (!takes || this.generation < DELIVERS) return false;
-    const read = this.readers.takeGot(queue);
+    const read = this.readers.takeConfirmations(queue);
     const limit = capacity === undefined ? {} : { capacity };
     if (this.askFor(Operations.deliver, { queue: queue.handle, read, ...limit }, to.owner, to.call)) return true;
     for (const message of read) this.readers.got(queue, message);
@@ -288,24 +288,24 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   /** The other nodes receive the confirmation with the queue's next `deliver`, or when the timer fires. */
   private got(queue: Queue, message: MessageId): void {
     this.readers.got(queue, message);
-    if (!this.gotTimer.running) this.gotTimer.start(GOT_MS);
+    if (!this.confirmationTimer.running) this.confirmationTimer.start(CONFIRMATION_DELAY_MS);
   }
 
-  private tellGot(): void {
-    const { ids, more } = this.readers.lateGot();
+  private sendConfirmations(): void {
+    const { ids, more } = this.readers.overdueConfirmations();
     let isRefused = false;
     for (const id of ids) {
       const queue = this.state.queues.get(id);
       if (queue === undefined) continue;
       const { handle, owner } = queue;
-      const tell = (read: MessageId): boolean => this.askFor(Operations.giveBack, { queue: handle, read }, owner);
-      for (const message of this.readers.takeGot(queue)) {
-        if (!isRefused && tell(message)) continue;
+      const confirm = (read: MessageId): boolean => this.askFor(Operations.giveBack, { queue: handle, read }, owner);
+      for (const message of this.readers.takeConfirmations(queue)) {
+        if (!isRefused && confirm(message)) continue;
         isRefused = true;
         this.readers.got(queue, message);
       }
     }
-    if (more || isRefused) this.gotTimer.start(GOT_MS);
+    if (more || isRefused) this.confirmationTimer.start(CONFIRMATION_DELAY_MS);
   }
 
   private get keepsTaken(): boolean {
@@ -319,7 +319,10 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     return queue;
   }
 
-  private does<Q>(operation: Operation<Q, object>, handle: (request: Q, context: OrderedContext) => void): void {
+  private serveCommand<Q>(
+    operation: Operation<Q, object>,
+    handle: (request: Q, context: OrderedContext) => void,
+  ): void {
     this.serve(operation, (request, context) => {
       handle(request, context);
       this.flush();
@@ -328,7 +331,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   private flush(): void {
-    for (const name of this.changed) this.followers.changed(name, this.state.groups.get(name));
+    for (const name of this.changed) this.trackers.changed(name, this.state.groups.get(name));
     this.changed.clear();
   }
 }

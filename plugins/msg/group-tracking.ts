@@ -29,7 +29,7 @@ export function groupBuffer(capacity?: number): QueueGroupNotificationBuffer {
 }
 
 /** The arguments of a group tracking callback. */
-export interface Shown {
+export interface TrackCallbackArguments {
   readonly groupName: SaName;
   readonly buffer: QueueGroupNotificationBuffer;
   readonly numberOfMembers: number;
@@ -40,7 +40,7 @@ export class GroupTracking {
   /** By the key of the group's name. */
   private readonly modes = new Map<string, TrackMode>();
 
-  follow(group: string, mode: TrackMode): void {
+  track(group: string, mode: TrackMode): void {
     this.modes.set(group, mode);
   }
 
@@ -54,7 +54,7 @@ export class GroupTracking {
   }
 
   /** The callback arguments for a change, or undefined if the group is not tracked. */
-  changed(group: string, { policy, changes, deleted }: GroupChanged): Shown | undefined {
+  changed(group: string, { policy, changes, deleted }: GroupChanged): TrackCallbackArguments | undefined {
     const mode = this.modes.get(group);
     if (mode === undefined) return undefined;
     if (deleted) this.modes.delete(group);

@@ -21,9 +21,9 @@ export class Group {
     const before = [...this.members];
     const rest = before.filter((queue) => !queues.has(queue));
     if (rest.length === before.length) return false;
-    const staysBehind = before.slice(0, this.cursor).filter((queue) => !queues.has(queue)).length;
+    const keptBeforeCursor = before.slice(0, this.cursor).filter((queue) => !queues.has(queue)).length;
     this.members = new Set(rest);
-    this.cursor = this.turn(staysBehind);
+    this.cursor = this.turn(keptBeforeCursor);
     return true;
   }
 

@@ -42,17 +42,17 @@ export function mergeSpaces(branches: readonly Branch<MsgSpace>[], marks = true)
       const isSame = other.owner === queue.owner && other.handle === queue.handle;
       if (isSame) continue;
       lost.push({ owner: other.owner, handle: other.handle, id: other.id });
-      if (marks) other.doubtTaken();
+      if (marks) other.markTakenRedelivered();
     }
     // The owner's own partition has closed the queue.
     if (owned.length === 0 && queue.isOpen) {
-      const told = copies.find((copy) => !copy.queue.isOpen);
-      const { closeTime, stamp } = told?.queue ?? { closeTime: 0n, stamp: ++space.stamps };
+      const closed = copies.find((copy) => !copy.queue.isOpen);
+      const { closeTime, stamp } = closed?.queue ?? { closeTime: 0n, stamp: ++space.stamps };
       Object.assign(queue, { owner: '', handle: 0, closeTime, stamp });
     }
     queue.unlinked = copies.some((copy) => copy.queue.unlinked && copy.queue.id === queue.id);
     if (queue.unlinked && !queue.isOpen) continue;
-    gather(queue, copies, owned);
+    mergeMessages(queue, copies, owned);
     space.add(queue);
   }
   const names = new Set([...space.queues.values()].filter(({ unlinked }) => !unlinked).map(({ name }) => name));
@@ -83,7 +83,7 @@ function sameQueues(branches: readonly Branch<MsgSpace>[]): Iterable<readonly Co
 }
 
 /** `owned`: the copies whose branch is authoritative for their reader. */
-function gather(queue: Queue, copies: readonly Copy[], owned: readonly Copy[]): void {
+function mergeMessages(queue: Queue, copies: readonly Copy[], owned: readonly Copy[]): void {
   queue.doubt = doubtOf(copies);
   // The messages taken by the kept copy's owner, if the queue is still open.
   const taken = queue.isOpen ? queue.taken : [];

@@ -104,7 +104,7 @@ export class MessageGets {
     } finally {
       this.getters.delete(getter);
       stop?.();
-      if (this.kept.length > this.coming) this.passOn();
+      if (this.kept.length > this.coming) this.wakeNext();
     }
   }
 
@@ -166,7 +166,7 @@ export class MessageGets {
     const over = (answer: Answer): void => {
       this.asked.delete(work);
       if (getter.wait !== wait) {
-        this.passOn();
+        this.wakeNext();
         return;
       }
       getter.wait = 0;
@@ -206,7 +206,7 @@ export class MessageGets {
   }
 
   /** Wakes a pending call, because a message is unclaimed or another request is allowed. */
-  private passOn(): void {
+  private wakeNext(): void {
     let asking: Getter | undefined;
     for (const getter of this.getters) {
       if (getter.isAwake) continue;

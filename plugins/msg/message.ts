@@ -55,7 +55,7 @@ export function contentOf(message: MsgMessageInput | null | undefined): Content 
     throw invalid('a message is an object such as { data }');
   }
   const { type = 0, version = 0, priority = MessagePriority.LOWEST, senderName, data } = message;
-  if (!isWord(type) || !isWord(version))
+  if (!isUint32(type) || !isUint32(version))
     throw invalid('type and version of a message must be unsigned 32-bit integers');
   if (!Number.isInteger(priority) || priority < 0 || priority >= PRIORITIES) {
     throw invalid(`${String(priority)} is not a priority: 0 is the highest, 3 the lowest`);
@@ -124,6 +124,6 @@ export function invalid(advice: string): SaError {
   return new SaError('ERR_INVALID_PARAM', advice);
 }
 
-function isWord(value: unknown): boolean {
+function isUint32(value: unknown): boolean {
   return Number.isInteger(value) && (value as number) >= 0 && (value as number) < 2 ** 32;
 }

@@ -144,12 +144,12 @@ export class Queue {
   }
 
   /** Marks all taken messages, even held ones, as redelivered: the owner may have received them and been unable to confirm. */
-  doubtTaken(): void {
+  markTakenRedelivered(): void {
     this.taken = this.taken.map((one) => ({ ...one, message: { ...one.message, redelivered: true } }));
   }
 
   /** Records that the owner is unreachable and may continue to read in another partition. */
-  doubtOwner(): void {
+  ownerUnreachable(): void {
     const messages = [...this.areas.flatMap((area) => area.last ?? []), ...this.taken.map(({ message }) => message)];
     const unknown = this.taken.filter(({ read, held }) => !read && !held);
     this.away = [...this.away, ...unknown.map(({ message: { owner, call } }) => ({ owner, call }))].slice(-MAX_TAKEN);

@@ -21,10 +21,10 @@ interface Reader {
   readonly callback: boolean;
   readonly waiters: Waiter[];
   /** Messages assigned to waiters and not yet dequeued. */
-  promised: number;
+  reserved: number;
   /** Messages announced by a callback and not yet dequeued. */
   noticed: number;
-  /** Confirmations not yet sent to the other nodes. The first `late` were already pending at the last `lateGot`. */
+  /** Confirmations not yet sent to the other nodes. The first `late` were already pending at the last `overdueConfirmations`. */
   got: MessageId[];
   late: number;
 }
@@ -45,7 +45,7 @@ export class Readers {
   constructor(private readonly options: ReadersOptions) {}
 
   opened(queue: Queue, callback: boolean): void {
-    this.readers.set(queue.id, { callback, waiters: [], promised: 0, noticed: 0, got: [], late: 0 });
+    this.readers.set(queue.id, { callback, waiters: [], reserved: 0, noticed: 0, got: [], late: 0 });
   }
 
   closed({ id }: Pick<Queue, 'id'>): void {
@@ -55,39 +55,39 @@ export class Readers {
 
   wait(queue: Queue, waiter: Waiter, poll: boolean): void {
     const reader = this.readers.get(queue.id)!;
-    if (poll && queue.count <= reader.promised) {
+    if (poll && queue.count <= reader.reserved) {
       this.options.none(waiter.to);
       return;
     }
     reader.waiters.push(waiter);
-    this.look(queue);
+    this.offer(queue);
   }
 
   /** Cancels a wait. `mayBeReserved`: the caller may already have been assigned a message. */
-  unwait(queue: Queue, wait: number, told: boolean): void {
+  unwait(queue: Queue, wait: number, mayBeReserved: boolean): void {
     const reader = this.readers.get(queue.id)!;
     const at = reader.waiters.findIndex((waiter) => waiter.wait === wait);
     if (at >= 0) this.options.none(reader.waiters.splice(at, 1)[0]!.to);
-    else if (told) reader.promised = Math.max(0, reader.promised - 1);
-    this.look(queue);
+    else if (mayBeReserved) reader.reserved = Math.max(0, reader.reserved - 1);
+    this.offer(queue);
   }
 
   /** Called after an attempt to dequeue, whether or not a message was available. */
   taken(queue: Queue): void {
     const reader = this.readers.get(queue.id);
     if (reader === undefined) return;
-    reader.promised = Math.max(0, reader.promised - 1);
+    reader.reserved = Math.max(0, reader.reserved - 1);
     reader.noticed = Math.max(0, reader.noticed - 1);
-    this.look(queue);
+    this.offer(queue);
   }
 
   /** Notifies waiters and the receive callback of the available messages. */
-  look(queue: Queue): void {
+  offer(queue: Queue): void {
     const reader = this.readers.get(queue.id);
     if (reader === undefined) return;
     const { count } = queue;
-    while (reader.waiters.length > 0 && reader.promised < count) {
-      reader.promised++;
+    while (reader.waiters.length > 0 && reader.reserved < count) {
+      reader.reserved++;
       this.options.ready(queue, reader.waiters.shift()!);
     }
     while (reader.callback && reader.noticed < Math.min(count, MAX_NOTICES)) {
@@ -102,7 +102,7 @@ export class Readers {
   }
 
   /** Removes and returns the pending confirmations. */
-  takeGot({ id }: Queue): MessageId[] {
+  takeConfirmations({ id }: Queue): MessageId[] {
     const reader = this.readers.get(id);
     if (reader === undefined) return [];
     reader.late = 0;
@@ -110,7 +110,7 @@ export class Readers {
   }
 
   /** The ids of queues with confirmations pending since the previous call. `more`: other queues have newer ones. */
-  lateGot(): { readonly ids: readonly string[]; readonly more: boolean } {
+  overdueConfirmations(): { readonly ids: readonly string[]; readonly more: boolean } {
     const ids: string[] = [];
     let more = false;
     for (const [id, reader] of this.readers) {

@@ -37,15 +37,15 @@ export interface MsgEffects {
   answered(request: ReplyTo, answer: Answer): void;
 }
 
-const nobody = (): undefined => undefined;
-const silent: MsgEffects = {
-  arrived: nobody,
-  waits: nobody,
-  opened: nobody,
-  closed: nobody,
-  removed: nobody,
-  changed: nobody,
-  answered: nobody,
+const noop = (): undefined => undefined;
+const NO_EFFECTS: MsgEffects = {
+  arrived: noop,
+  waits: noop,
+  opened: noop,
+  closed: noop,
+  removed: noop,
+  changed: noop,
+  answered: noop,
 };
 
 /** The replicated state: all queues and queue groups, and the requests that await a reply. */
@@ -62,7 +62,7 @@ export class MsgSpace {
   private readonly handles = new Map<OwnerId, Map<number, Queue>>();
   private bytes = 0;
 
-  constructor(public effects: MsgEffects = silent) {}
+  constructor(public effects: MsgEffects = NO_EFFECTS) {}
 
   /** Throws ERR_NOT_EXIST, ERR_EXIST, ERR_BUSY, ERR_NO_RESOURCES. */
   open({ owner, sequence }: OrderedContext, { queue: handle, name, create, flags }: OpenRequest): void {
@@ -257,8 +257,8 @@ export class MsgSpace {
   ownersGone(isGone: (owner: OwnerId) => boolean, doubted = false, marks = false): void {
     const orphaned = [...this.queues.values()].filter((queue) => queue.isOpen && isGone(queue.owner));
     const removed = orphaned.filter((queue) => {
-      if (doubted) queue.doubtOwner();
-      else if (marks) queue.doubtTaken();
+      if (doubted) queue.ownerUnreachable();
+      else if (marks) queue.markTakenRedelivered();
       return this.closeQueue(queue, 0n);
     });
     this.unname(removed);

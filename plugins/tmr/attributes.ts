@@ -13,22 +13,22 @@ export interface TimerAttributes {
 
 /** Returns a validated copy of the attributes. Throws ERR_INVALID_PARAM. */
 export function checkedAttributes(attributes: TimerAttributes | null | undefined, now: SaTime): TimerAttributes {
-  if (typeof attributes !== 'object' || attributes === null) throw refusal('timer attributes are required');
+  if (typeof attributes !== 'object' || attributes === null) throw invalid('timer attributes are required');
   const { type, initialExpirationTime, timerPeriodDuration } = attributes;
   if (type !== TimeType.ABSOLUTE && type !== TimeType.DURATION) {
-    throw refusal(`${String(type)} is not a time type: use ABSOLUTE (1) or DURATION (2)`);
+    throw invalid(`${String(type)} is not a time type: use ABSOLUTE (1) or DURATION (2)`);
   }
   for (const time of [initialExpirationTime, timerPeriodDuration]) {
-    if (!isTime(time) || time < 0n) throw refusal('times must be in nanoseconds, bigints from 0n to SA_TIME_END');
+    if (!isTime(time) || time < 0n) throw invalid('times must be in nanoseconds, bigints from 0n to SA_TIME_END');
   }
   if (type === TimeType.ABSOLUTE && initialExpirationTime <= now)
-    throw refusal('the initial expiration time has passed');
+    throw invalid('the initial expiration time has passed');
   if (type === TimeType.DURATION && (initialExpirationTime === 0n || now + initialExpirationTime > SA_TIME_END)) {
-    throw refusal('the duration to the first expiration is 0, or ends after SA_TIME_END');
+    throw invalid('the duration to the first expiration is 0, or ends after SA_TIME_END');
   }
   return Object.freeze({ type, initialExpirationTime, timerPeriodDuration });
 }
 
-function refusal(advice: string): SaError {
+function invalid(advice: string): SaError {
   return new SaError('ERR_INVALID_PARAM', advice);
 }

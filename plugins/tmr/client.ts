@@ -33,9 +33,9 @@ export class TmrLibrary extends AisLibrary<TmrCallbacks, Tmr> {
    * Selects a local daemon by `{ instance: 'a' }` or `{ path }`, like `connect`; without options, the default daemon. `wallClock` is
    * the reference for ABSOLUTE times and defaults to the system clock.
    */
-  constructor(options: LibraryOptions = {}, calendar: Calendar = () => fromDate(new Date())) {
+  constructor(options: LibraryOptions = {}, wallClock: Calendar = () => fromDate(new Date())) {
     super(
-      { service: SERVICE.name, versions: [A_01_01], create: (session) => new Tmr(session, calendar) },
+      { service: SERVICE.name, versions: [A_01_01], create: (session) => new Tmr(session, wallClock) },
       daemonBindings(options),
     );
   }
@@ -60,12 +60,12 @@ export class Tmr extends AisHandle<TmrCallbacks> {
 
   constructor(
     session: Session<TmrCallbacks>,
-    private readonly calendar: Calendar,
+    private readonly wallClock: Calendar,
   ) {
     super(session);
     this.timers = new Timers({
       clock: this.clock,
-      calendar,
+      wallClock,
       expired: (run, valid) => this.queue(run, { valid }),
     });
     this.open(SERVICE_HOLD, this, () => (this.ended = true));
@@ -73,7 +73,7 @@ export class Tmr extends AisHandle<TmrCallbacks> {
 
   /** saTmrDispatch. */
   override async dispatch(flags: DispatchFlags): Promise<void> {
-    this.timers.look();
+    this.timers.expireDue();
     await super.dispatch(flags);
   }
 
@@ -82,7 +82,7 @@ export class Tmr extends AisHandle<TmrCallbacks> {
    * attributes, ERR_INIT without the callback.
    */
   timerStart(attributes: TimerAttributes, timerData: unknown): { timerId: bigint; callTime: SaTime } {
-    const callTime = this.calendar();
+    const callTime = this.wallClock();
     const checked = checkedAttributes(attributes, callTime);
     this.alive();
     const callback = this.needed('timerExpired');
@@ -99,7 +99,7 @@ export class Tmr extends AisHandle<TmrCallbacks> {
    * single-event. ERR_NOT_EXIST also for a single-event timer that has expired.
    */
   timerReschedule(timerId: bigint, attributes: TimerAttributes): SaTime {
-    const callTime = this.calendar();
+    const callTime = this.wallClock();
     const checked = checkedAttributes(attributes, callTime);
     this.timers.reschedule(this.timer(timerId).running, checked);
     return callTime;
@@ -136,7 +136,7 @@ export class Tmr extends AisHandle<TmrCallbacks> {
   /** saTmrTimeGet: nanoseconds since 1970. */
   timeGet(): SaTime {
     this.alive();
-    return this.calendar();
+    return this.wallClock();
   }
 
   /** saTmrClockTickGet: the timer resolution in nanoseconds. */

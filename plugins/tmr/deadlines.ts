@@ -5,7 +5,7 @@ export interface Deadline {
   /** Breaks ties between equal due times, lowest first. */
   order: number;
   /** The index in the heap, or -1. Maintained by `Deadlines`. */
-  place: number;
+  index: number;
 }
 
 /** An indexed binary min-heap of deadlines on one clock, from which any entry can be removed. */
@@ -19,45 +19,45 @@ export class Deadlines<T extends Deadline> {
 
   add(one: T): void {
     this.put(one, this.heap.length);
-    this.rise(one);
+    this.siftUp(one);
   }
 
   /** Does nothing if the entry is not in the heap. */
   remove(one: T): void {
-    const { place } = one;
-    if (place < 0 || this.heap[place] !== one) return;
+    const { index } = one;
+    if (index < 0 || this.heap[index] !== one) return;
     const last = this.heap.pop()!;
     if (last !== one) {
-      this.put(last, place);
-      this.rise(last);
-      this.sink(last);
+      this.put(last, index);
+      this.siftUp(last);
+      this.siftDown(last);
     }
-    one.place = -1;
+    one.index = -1;
   }
 
-  private put(one: T, place: number): void {
-    this.heap[place] = one;
-    one.place = place;
+  private put(one: T, index: number): void {
+    this.heap[index] = one;
+    one.index = index;
   }
 
-  private rise(one: T): void {
-    while (one.place > 0) {
-      const { place } = one;
-      const parent = this.heap[(place - 1) >> 1]!;
+  private siftUp(one: T): void {
+    while (one.index > 0) {
+      const { index } = one;
+      const parent = this.heap[(index - 1) >> 1]!;
       if (!isBefore(one, parent)) return;
-      this.put(one, parent.place);
-      this.put(parent, place);
+      this.put(one, parent.index);
+      this.put(parent, index);
     }
   }
 
-  private sink(one: T): void {
+  private siftDown(one: T): void {
     for (;;) {
-      const { place } = one;
-      const [left, right] = [this.heap[2 * place + 1], this.heap[2 * place + 2]];
+      const { index } = one;
+      const [left, right] = [this.heap[2 * index + 1], this.heap[2 * index + 2]];
       const child = left && right && isBefore(right, left) ? right : left;
       if (child === undefined || !isBefore(child, one)) return;
-      this.put(one, child.place);
-      this.put(child, place);
+      this.put(one, child.index);
+      this.put(child, index);
     }
   }
 }

@@ -7,15 +7,15 @@ import type { Deadline } from './deadlines.js';
 import { TimeType } from './operations.js';
 
 /** How soon a wall clock step is noticed while an ABSOLUTE timer runs. */
-const CALENDAR_LOOK_MS = 1000;
+const WALL_CLOCK_POLL_MS = 1000;
 /** Maximum delay of the underlying timer. Later deadlines are checked again then. */
-const LONGEST_WAIT_MS = 2 ** 30;
+const MAX_WAIT_MS = 2 ** 30;
 
 export interface TimersOptions {
   /** The monotonic clock, for durations. */
   readonly clock: Clock;
   /** Nanoseconds since 1970. */
-  readonly calendar: () => SaTime;
+  readonly wallClock: () => SaTime;
   /** Queues an expiration: `run` is to be called if `valid` still returns true. */
   readonly expired: (run: () => void, valid: () => boolean) => void;
 }
@@ -24,7 +24,7 @@ export interface TimersOptions {
 export class RunningTimer implements Deadline {
   /** On the wall clock for ABSOLUTE, otherwise on the monotonic clock. */
   due: SaTime = 0n;
-  place = -1;
+  index = -1;
   /** The number of expirations so far. */
   count = 0n;
   /** The expiration that awaits dispatch. */
@@ -49,12 +49,12 @@ export class RunningTimer implements Deadline {
  */
 export class Timers {
   private readonly onClock = new Deadlines<RunningTimer>();
-  private readonly onCalendar = new Deadlines<RunningTimer>();
+  private readonly onWallClock = new Deadlines<RunningTimer>();
   private readonly alarm: Timer;
   private started = 0;
 
   constructor(private readonly options: TimersOptions) {
-    this.alarm = options.clock.timer(() => this.look());
+    this.alarm = options.clock.timer(() => this.expireDue());
   }
 
   start(attributes: TimerAttributes, taken: (timer: RunningTimer) => void): RunningTimer {
@@ -68,7 +68,7 @@ export class Timers {
    * between periodic and single-event.
    */
   reschedule(timer: RunningTimer, attributes: TimerAttributes): void {
-    this.look();
+    this.expireDue();
     if (timer.pending && !timer.isPeriodic) throw new SaError('ERR_NOT_EXIST', 'the timer has expired; start another');
     if (timer.isPeriodic !== attributes.timerPeriodDuration > 0n) {
       throw new SaError('ERR_INVALID_PARAM', 'a timer cannot switch between periodic and single-event; start another');
@@ -86,7 +86,7 @@ export class Timers {
 
   /** Skips the next expiration of a periodic timer. A pending expiration is counted but not dispatched. */
   skip(timer: RunningTimer): void {
-    this.look();
+    this.expireDue();
     this.withdraw(timer);
     timer.due += timer.attributes.timerPeriodDuration;
     this.await(timer);
@@ -98,13 +98,13 @@ export class Timers {
     return timer.pending || rest < 0n ? 0n : rest;
   }
 
-  look(): void {
+  expireDue(): void {
     const due: { timer: RunningTimer; late: SaTime }[] = [];
     // Each clock is read once: a stall between two readings could reorder the timers.
-    const { clock, calendar } = this.options;
+    const { clock, wallClock } = this.options;
     const readings = [
       [this.onClock, fromMilliseconds(clock.now())],
-      [this.onCalendar, calendar()],
+      [this.onWallClock, wallClock()],
     ] as const;
     for (const [deadlines, now] of readings) {
       for (let timer = deadlines.first; timer !== undefined; timer = deadlines.first) {
@@ -163,25 +163,25 @@ export class Timers {
   }
 
   private deadlines({ attributes }: RunningTimer): Deadlines<RunningTimer> {
-    return attributes.type === TimeType.ABSOLUTE ? this.onCalendar : this.onClock;
+    return attributes.type === TimeType.ABSOLUTE ? this.onWallClock : this.onClock;
   }
 
   /** The current time on the timer's clock. */
   private now({ attributes }: RunningTimer): SaTime {
-    const { clock, calendar } = this.options;
-    return attributes.type === TimeType.ABSOLUTE ? calendar() : fromMilliseconds(clock.now());
+    const { clock, wallClock } = this.options;
+    return attributes.type === TimeType.ABSOLUTE ? wallClock() : fromMilliseconds(clock.now());
   }
 
   private arm(): void {
-    const waits = [this.wait(this.onClock, LONGEST_WAIT_MS), this.wait(this.onCalendar, CALENDAR_LOOK_MS)];
+    const waits = [this.wait(this.onClock, MAX_WAIT_MS), this.wait(this.onWallClock, WALL_CLOCK_POLL_MS)];
     const wait = Math.min(...waits);
     if (wait === Infinity) this.alarm.stop();
     else this.alarm.start(wait);
   }
 
   /** Milliseconds until the earliest deadline must be checked. */
-  private wait({ first }: Deadlines<RunningTimer>, longest: number): number {
+  private wait({ first }: Deadlines<RunningTimer>, maxMs: number): number {
     if (first === undefined) return Infinity;
-    return Math.min(longest, Math.max(0, Math.ceil(Number(first.due - this.now(first)) / 1e6)));
+    return Math.min(maxMs, Math.max(0, Math.ceil(Number(first.due - this.now(first)) / 1e6)));
   }
 }

@@ -36,7 +36,7 @@ function broken(
     now: 100,
     ringName: () => '',
     saw: () => undefined,
-    toldQuorum: () => undefined,
+    quorumReported: () => undefined,
     isAlive: (process) => process !== dead,
     problem: () => undefined,
   });

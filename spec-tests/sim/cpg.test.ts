@@ -4,7 +4,7 @@ import { checkHistory } from '../../core/sim/checker/check.js';
 import { generatePlan } from '../../core/sim/generate.js';
 import { runPlan } from '../../core/sim/run.js';
 import { CpgLog } from '../../core/sim/services/cpg-log.js';
-import type { Stay } from '../../core/sim/services/cpg-log.js';
+import type { GroupSession } from '../../core/sim/services/cpg-log.js';
 import { cpgProperties } from '../../core/sim/services/cpg-properties.js';
 import { Story } from './story.js';
 
@@ -19,41 +19,41 @@ const GROUPS = 'cpg: final group membership is correct';
 class Groups {
   readonly story = Story.of(1, 2, 3);
   readonly log = new CpgLog();
-  readonly one = this.stay(0);
-  readonly other = this.stay(1);
+  readonly one = this.session(0);
+  readonly other = this.session(1);
   readonly dead = new Set<number>();
 
-  stay(process: number, { joined = false, ring = '1.4' } = {}): Stay {
-    const stay: Stay = {
+  session(process: number, { joined = false, ring = '1.4' } = {}): GroupSession {
+    const session: GroupSession = {
       process: this.story.processes[process]!,
       pid: process + 1,
       group: 'g',
-      chapters: [{ ring, joined, seen: [], next: undefined }],
+      segments: [{ ring, joined, seen: [], next: undefined }],
       members: '1/1 2/2',
       over: false,
     };
-    this.log.stays.push(stay);
-    return stay;
+    this.log.sessions.push(session);
+    return session;
   }
 
-  send(stay: Stay, accepted = true): number {
+  send(session: GroupSession, accepted = true): number {
     const index = this.log.messages.length;
-    this.log.messages.push({ index, at: 0, stay, accepted, bytes: 12 });
+    this.log.messages.push({ index, at: 0, session, accepted, bytes: 12 });
     return index;
   }
 
-  get(message: number, ...stays: Stay[]): void {
-    for (const stay of stays) stay.chapters.at(-1)!.seen.push({ at: 0, text: `message ${message}`, message });
+  get(message: number, ...sessions: GroupSession[]): void {
+    for (const session of sessions) session.segments.at(-1)!.seen.push({ at: 0, text: `message ${message}`, message });
   }
 
-  change(text: string, ...stays: Stay[]): void {
-    for (const stay of stays) stay.chapters.at(-1)!.seen.push({ at: 0, text, message: -1 });
+  change(text: string, ...sessions: GroupSession[]): void {
+    for (const session of sessions) session.segments.at(-1)!.seen.push({ at: 0, text, message: -1 });
   }
 
-  next(ring: string, ...stays: Stay[]): void {
-    for (const stay of stays) {
-      stay.chapters.at(-1)!.next = ring;
-      stay.chapters.push({ ring, joined: false, seen: [], next: undefined });
+  next(ring: string, ...sessions: GroupSession[]): void {
+    for (const session of sessions) {
+      session.segments.at(-1)!.next = ring;
+      session.segments.push({ ring, joined: false, seen: [], next: undefined });
     }
   }
 
@@ -63,7 +63,7 @@ class Groups {
       now: 100,
       ringName: () => '',
       saw: () => undefined,
-      toldQuorum: () => undefined,
+      quorumReported: () => undefined,
       isAlive: (process) => !this.dead.has(process),
       problem: () => undefined,
     });
@@ -96,7 +96,7 @@ describe('sim: properties of CPG', () => {
 
   it('members of a ring to the end that see different things', () => {
     const { one, other } = groups;
-    const third = groups.send(groups.stay(2, { ring: '1.3' }));
+    const third = groups.send(groups.session(2, { ring: '1.3' }));
     groups.dead.add(2);
     groups.get(third, one);
     expect(groups.broken(true), 'the run was cut off').to.deep.equal([]);
@@ -111,7 +111,7 @@ describe('sim: properties of CPG', () => {
     groups.next('1.8', one);
     groups.next('1.c', other);
     expect(groups.broken(true), 'they went apart').to.deep.equal([]);
-    other.chapters[0]!.next = '1.8';
+    other.segments[0]!.next = '1.8';
     expect(groups.broken(true)).to.deep.equal([TOGETHER]);
   });
 
@@ -127,7 +127,7 @@ describe('sim: properties of CPG', () => {
 
   it('a member that joined on the way, without the last message', () => {
     const { one, other } = groups;
-    const newcomer = groups.stay(2, { joined: true });
+    const newcomer = groups.session(2, { joined: true });
     newcomer.members = one.members = other.members = '1/1 2/2 3/3';
     groups.get(groups.send(one), one, other);
     groups.change('members 1/1 2/2 3/3', one, other, newcomer);
@@ -151,7 +151,7 @@ describe('sim: properties of CPG', () => {
   });
 
   it('an answer that never comes', () => {
-    groups.log.waiting.add({ stay: groups.one, what: 'join', at: 3 });
+    groups.log.waiting.add({ session: groups.one, what: 'join', at: 3 });
     expect(groups.broken(true)).to.deep.equal([]);
     expect(groups.broken()).to.deep.equal([ANSWERS]);
   });

@@ -21,7 +21,7 @@ import type { ServiceLife } from './service-load.js';
 
 const AUTOMATIC = { dispatch: 'automatic' } as const;
 /** Shorter than most partitions, longer than most token rotations. */
-const PATIENCE = 5n * SA_TIME_ONE_SECOND;
+const CALL_TIMEOUT = 5n * SA_TIME_ONE_SECOND;
 const RESOURCES = ['R0', 'R1'];
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 const textOf = (bytes: Uint8Array | null): string => new TextDecoder().decode(bytes ?? undefined);
@@ -49,7 +49,7 @@ export class ClmUser extends AisClient<Clm> {
   }
 
   protected next(clm: Clm): void {
-    this.follow(clm.clusterNodeGet(this.life.process.nodeId, PATIENCE), 'ask for its own node', ['TIMEOUT']);
+    this.follow(clm.clusterNodeGet(this.life.process.nodeId, CALL_TIMEOUT), 'ask for its own node', ['TIMEOUT']);
   }
 }
 
@@ -107,7 +107,7 @@ export class LckUser extends AisClient<Lck> {
     const name = random.pick(RESOURCES);
     const isExclusive = random.chance(0.5);
     const mode = isExclusive ? LockMode.EX : LockMode.PR;
-    const call = this.resources.get(name)?.lock(mode, 0, 0n, PATIENCE);
+    const call = this.resources.get(name)?.lock(mode, 0, 0n, CALL_TIMEOUT);
     if (call === undefined) return;
     this.follow(call, `lock ${name}`, ['TIMEOUT'], ({ lockId, lockStatus }) => {
       if (lockStatus === LockStatus.GRANTED) this.held.set(lockId, { resource: name, isExclusive });
@@ -169,7 +169,7 @@ export class CkptUser extends AisClient<Ckpt> {
 /** Publishes and subscribes on one channel. */
 export class EvtUser extends AisClient<Evt> {
   private channel: EvtChannel | undefined;
-  private readonly heard = new Set<number>();
+  private readonly received = new Set<number>();
   /** The number of each publisher's last event that was not retained. */
   private readonly last = new Map<string, number>();
 
@@ -206,8 +206,8 @@ export class EvtUser extends AisClient<Evt> {
     const [number, publisher, kind] = text.split(' ') as [string, string, string];
     this.saw(`event ${text}`);
     const at = Number(number);
-    if (this.heard.has(at)) this.problem(`received event ${at} again`);
-    this.heard.add(at);
+    if (this.received.has(at)) this.problem(`received event ${at} again`);
+    this.received.add(at);
     if (kind === 'retained') return;
     if (at < (this.last.get(publisher) ?? 0)) this.problem(`received event ${at} after a later one of its publisher`);
     this.last.set(publisher, at);
@@ -273,7 +273,7 @@ export class MsgUser extends AisClient<Msg> {
     const number = ++this.shared.lastNumber;
     const text = `${number} ${this.life.process.index}`;
     const destination = `Q${random.pick(this.nodeIds)}`;
-    const sent = msg.messageSend(destination, { data: bytesOf(text) }, PATIENCE);
+    const sent = msg.messageSend(destination, { data: bytesOf(text) }, CALL_TIMEOUT);
     this.follow(sent, 'send a message', ['NOT_EXIST', 'QUEUE_FULL', 'QUEUE_NOT_AVAILABLE', 'TIMEOUT'], () =>
       this.shared.stored.set(number, destination),
     );

@@ -36,7 +36,7 @@ export function aisProperties(
   { waiting, stored, got }: Pick<AisLog, 'waiting' | 'stored' | 'got'>,
   log: ServiceLog,
 ): Property[] {
-  const inParts = (components: readonly (readonly number[])[]): AisEnd[][] =>
+  const byPartition = (components: readonly (readonly number[])[]): AisEnd[][] =>
     components.map((nodes) => ends.filter(({ process }) => nodes.includes(process.nodeId)));
   return [
     {
@@ -51,9 +51,9 @@ export function aisProperties(
     {
       name: 'ais: replicated state converges',
       check: ({ ending }, report) => {
-        for (const part of inParts(ending?.components ?? [])) {
+        for (const part of byPartition(ending?.components ?? [])) {
           for (const [service, replicated] of Object.entries(REPLICATED)) {
-            const known = part.map((end) => inOrder(replicated(end.services[service])));
+            const known = part.map((end) => canonicalJson(replicated(end.services[service])));
             const other = known.findIndex((text) => text !== known[0]);
             if (other < 0) continue;
             const [first, second] = [part[0]!.process, part[other]!.process];
@@ -95,7 +95,7 @@ export function aisProperties(
     {
       name: 'lck: no conflicting locks are held at the end',
       check: ({ ending }, report) => {
-        for (const part of inParts(ending?.components ?? [])) {
+        for (const part of byPartition(ending?.components ?? [])) {
           const held = part.flatMap((end) => end.held.map((lock) => ({ ...lock, nodeId: end.process.nodeId })));
           for (const { resource, isExclusive, nodeId } of held) {
             const all = held.filter((other) => other.resource === resource);
@@ -112,7 +112,7 @@ export function aisProperties(
 }
 
 /** Serializes a value with sorted keys, so that equal values give equal text. */
-function inOrder(value: unknown): string {
+function canonicalJson(value: unknown): string {
   return JSON.stringify(value, (_, part: unknown) =>
     typeof part === 'object' && part !== null && !Array.isArray(part)
       ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))

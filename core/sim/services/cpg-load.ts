@@ -5,8 +5,8 @@ import { CpgClient } from '../../client/cpg/client.js';
 import type { CpgEvent } from '../../client/cpg/client.js';
 import type { ServiceTraffic } from '../plan.js';
 import { decodeProbeMessage, encodeProbeMessage } from '../probe-message.js';
-import { CpgLog, memberName, membersText, stayName } from './cpg-log.js';
-import type { Chapter, Stay } from './cpg-log.js';
+import { CpgLog, memberName, membersText, sessionName } from './cpg-log.js';
+import type { Segment, GroupSession } from './cpg-log.js';
 import { cpgProperties } from './cpg-properties.js';
 import type { ServiceLife, ServiceLog, ServiceUsers, SimService } from './service-load.js';
 
@@ -66,12 +66,12 @@ class CpgUsers implements ServiceUsers {
   }
 }
 
-/** A client that is in a group, most of the time. */
+/** A client that is in a group most of the time. */
 class Member {
   pending = 0;
   /** The client or the service has closed the connection. */
   ended = false;
-  private stay: Stay | undefined;
+  private session: GroupSession | undefined;
   private ring = '';
   private busy = false;
 
@@ -89,7 +89,7 @@ class Member {
 
   act(): void {
     if (this.busy) return;
-    if (this.stay === undefined) return;
+    if (this.session === undefined) return;
     switch (this.life.random.weighted({ send: 70, burst: 10, leave: 10, close: 10 })) {
       case 'send':
         this.send();
@@ -98,10 +98,10 @@ class Member {
         for (let i = 0; i < BURST; i++) this.send();
         return;
       case 'leave':
-        this.leave(this.stay);
+        this.leave(this.session);
         return;
       default:
-        this.stay.over = true;
+        this.session.over = true;
         this.ended = true;
         this.client.close();
     }
@@ -110,11 +110,11 @@ class Member {
   private join(): void {
     const group = `group ${this.life.random.below(GROUPS)}`;
     this.busy = true;
-    this.stay = {
+    this.session = {
       process: this.life.process,
       pid: this.pid,
       group,
-      chapters: [],
+      segments: [],
       members: '',
       over: false,
     };
@@ -122,22 +122,22 @@ class Member {
   }
 
   /** A connection joins only once; the next join uses a new one. */
-  private leave(stay: Stay): void {
+  private leave(session: GroupSession): void {
     this.busy = true;
-    stay.over = true;
+    session.over = true;
     this.follow(this.client.leave(), 'leave', () => {
       this.busy = false;
-      this.stay = undefined;
-      this.checkLeave(stay);
+      this.session = undefined;
+      this.checkLeave(session);
       this.ended = true;
       this.client.close();
     });
   }
 
   /** Messages sent before a leave must be delivered before it. */
-  private checkLeave(stay: Stay): void {
-    const seen = new Set(stay.chapters.flatMap((chapter) => chapter.seen.map(({ message }) => message)));
-    const lost = this.cpg.messages.find((sent) => sent.stay === stay && sent.accepted && !seen.has(sent.index));
+  private checkLeave(session: GroupSession): void {
+    const seen = new Set(session.segments.flatMap((segment) => segment.seen.map(({ message }) => message)));
+    const lost = this.cpg.messages.find((sent) => sent.session === session && sent.accepted && !seen.has(sent.index));
     if (lost !== undefined) this.problem(`left before its own message ${lost.index} was delivered`);
   }
 
@@ -146,7 +146,7 @@ class Member {
     const { leastBytes, mostBytes, safe } = this.traffic;
     const bytes = random.between(leastBytes, mostBytes);
     const index = this.cpg.messages.length;
-    const message = { index, at: this.log.now, stay: this.stay!, accepted: false, bytes };
+    const message = { index, at: this.log.now, session: this.session!, accepted: false, bytes };
     this.cpg.messages.push(message);
     const content = new Uint8Array(bytes);
     encodeProbeMessage(content, index, this.pid);
@@ -158,7 +158,7 @@ class Member {
   /** Tracks a call. An error while the node and the connection are alive is a violation. */
   private follow(work: Promise<unknown>, what: string, done: () => void): void {
     const { waiting } = this.cpg;
-    const entry = { stay: this.stay!, what, at: this.log.now };
+    const entry = { session: this.session!, what, at: this.log.now };
     this.pending++;
     waiting.add(entry);
     const settled = (): void => {
@@ -174,7 +174,7 @@ class Member {
         settled();
         if (this.ended || !this.log.isAlive(this.life.process.index)) return;
         this.ended = true;
-        if (this.stay !== undefined) this.stay.over = true;
+        if (this.session !== undefined) this.session.over = true;
         if (this.life.node.state !== 'left') this.problem(`cannot ${what}: ${error.message}`);
       },
     );
@@ -186,19 +186,19 @@ class Member {
       this.ringChanged(log.ringName(event.ringId));
       return;
     }
-    const { stay } = this;
-    if (stay === undefined) {
+    const { session } = this;
+    if (session === undefined) {
       this.problem(`has a ${event.kind} event in no group`);
       return;
     }
     if (event.kind === 'membership') {
       const members = membersText(event.members);
-      if (stay.chapters.length === 0) this.begin(stay, event.joined.map(memberName));
-      stay.members = members;
+      if (session.segments.length === 0) this.begin(session, event.joined.map(memberName));
+      session.members = members;
       const reasons = (changes: typeof event.joined): string =>
         changes.map((change) => `${memberName(change)} (${change.reason})`).join(' ');
       const text = `members ${members}; joined: ${reasons(event.joined)}; left: ${reasons(event.left)}`;
-      this.see(stay, text, -1);
+      this.see(session, text, -1);
       return;
     }
     const found = decodeProbeMessage(MessageView.over(event.data), 0);
@@ -208,30 +208,30 @@ class Member {
       return;
     }
     const sender = memberName(event.sender);
-    if (sender !== memberName({ nodeId: sent.stay.process.nodeId, pid: sent.stay.pid })) {
-      this.problem(`received message ${found.message} of ${stayName(sent.stay)} as from ${sender}`);
+    if (sender !== memberName({ nodeId: sent.session.process.nodeId, pid: sent.session.pid })) {
+      this.problem(`received message ${found.message} of ${sessionName(sent.session)} as from ${sender}`);
     }
-    if (sent.stay.group !== stay.group) {
-      this.problem(`received message ${found.message}, which was sent to ${sent.stay.group}`);
+    if (sent.session.group !== session.group) {
+      this.problem(`received message ${found.message}, which was sent to ${sent.session.group}`);
     }
-    if (stay.chapters.length === 0) {
+    if (session.segments.length === 0) {
       this.problem(`received message ${found.message} before its own join`);
       return;
     }
-    this.see(stay, `message ${found.message}`, found.message);
+    this.see(session, `message ${found.message}`, found.message);
     log.saw(life.process.index, `${this.pid} ${found.message}`);
   }
 
   /** A member's first event must be its own join. */
-  private begin(stay: Stay, joined: readonly string[]): void {
+  private begin(session: GroupSession, joined: readonly string[]): void {
     const own = memberName({ nodeId: this.life.process.nodeId, pid: this.pid });
     if (!joined.includes(own)) this.problem(`was first notified of ${joined.join(' ')} instead of its own join`);
-    this.cpg.stays.push(stay);
-    stay.chapters.push({ ring: this.ring, joined: true, seen: [], next: undefined });
+    this.cpg.sessions.push(session);
+    session.segments.push({ ring: this.ring, joined: true, seen: [], next: undefined });
   }
 
-  private see(stay: Stay, text: string, message: number): void {
-    stay.chapters.at(-1)!.seen.push({ at: this.log.now, text, message });
+  private see(session: GroupSession, text: string, message: number): void {
+    session.segments.at(-1)!.seen.push({ at: this.log.now, text, message });
     if (message < 0) this.log.saw(this.life.process.index, `${this.pid} ${text}`);
   }
 
@@ -240,19 +240,20 @@ class Member {
     if (ring === this.ring) return;
     const before = this.ring;
     this.ring = ring;
-    const chapters = this.stay?.chapters;
-    const last = chapters?.at(-1);
-    if (chapters === undefined || last === undefined) return;
+    const segments = this.session?.segments;
+    const last = segments?.at(-1);
+    if (segments === undefined || last === undefined) return;
     const isFirst = before === '';
-    if (isFirst) chapters[chapters.length - 1] = { ...last, ring } satisfies Chapter;
+    if (isFirst) segments[segments.length - 1] = { ...last, ring } satisfies Segment;
     else {
       last.next = ring;
-      chapters.push({ ring, joined: false, seen: [], next: undefined });
+      segments.push({ ring, joined: false, seen: [], next: undefined });
     }
   }
 
   private problem(text: string): void {
-    const name = this.stay === undefined ? `client ${this.life.process.nodeId}/${this.pid}` : stayName(this.stay);
+    const name =
+      this.session === undefined ? `client ${this.life.process.nodeId}/${this.pid}` : sessionName(this.session);
     this.log.problem(PROBLEM, `${name} ${text}`);
   }
 }

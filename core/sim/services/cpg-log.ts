@@ -10,7 +10,7 @@ export interface Seen {
 }
 
 /** The events delivered to a member between two ring changes. */
-export interface Chapter {
+export interface Segment {
   /** The ring, or '' if the member could not know it. */
   readonly ring: string;
   /** The segment starts with the member's own join. */
@@ -21,11 +21,11 @@ export interface Chapter {
 }
 
 /** One client's membership of a group, from its join on. */
-export interface Stay {
+export interface GroupSession {
   readonly process: ProcessInfo;
   readonly pid: number;
   readonly group: string;
-  readonly chapters: Chapter[];
+  readonly segments: Segment[];
   /** The group's members after the last change. */
   members: string;
   /** The client has asked to leave or has closed its connection. */
@@ -35,7 +35,7 @@ export interface Stay {
 export interface CpgMessage {
   readonly index: number;
   readonly at: number;
-  readonly stay: Stay;
+  readonly session: GroupSession;
   /** The service has accepted the message. */
   accepted: boolean;
   readonly bytes: number;
@@ -43,14 +43,14 @@ export interface CpgMessage {
 
 /** A client's pending call. */
 export interface Waiting {
-  readonly stay: Stay;
+  readonly session: GroupSession;
   readonly what: string;
   readonly at: number;
 }
 
 /** The record of all CPG client activity in a run. */
 export class CpgLog {
-  readonly stays: Stay[] = [];
+  readonly sessions: GroupSession[] = [];
   readonly messages: CpgMessage[] = [];
   readonly waiting = new Set<Waiting>();
   lastPid = 0;
@@ -68,6 +68,6 @@ export function membersText(members: readonly CpgMember[]): string {
     .join(' ');
 }
 
-export function stayName({ process, pid, group }: Stay): string {
+export function sessionName({ process, pid, group }: GroupSession): string {
   return `client ${process.nodeId}/${pid} in group ${group}`;
 }

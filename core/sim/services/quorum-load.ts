@@ -19,7 +19,7 @@ import { simulatedMachine, simulatedPower, WATCHED_KEYS } from './machine.js';
 import type { ServiceLife, ServiceLog, ServiceUsers, SimService } from './service-load.js';
 
 /** A quorum notification that a client received. */
-interface Word {
+interface Notification {
   readonly at: number;
   readonly process: number;
   readonly nodeId: number;
@@ -46,9 +46,9 @@ export const quorumService: SimService = {
     return { machine: () => machine, power: () => power };
   },
   begin: (log, _nodeIds, parameters) => {
-    const words: Word[] = [];
-    const properties = [...quorumProperties(words, log), oneQuorateSide(detectionMs(parameters))];
-    return { users: (life) => new Follower(life, log, words), properties };
+    const notifications: Notification[] = [];
+    const properties = [...quorumProperties(notifications, log), oneQuorateSide(detectionMs(parameters))];
+    return { users: (life) => new QuorumTracker(life, log, notifications), properties };
   },
 };
 
@@ -79,13 +79,13 @@ function corePlugins(nodeId: number, nodeIds: readonly number[]): Plugin[] {
 }
 
 /** A simulated node's clock may run up to 10% slow. */
-const SLOWEST_CLOCK = 0.9;
+const MIN_CLOCK_RATE = 0.9;
 /** Allows for frames in flight and for timer latency. */
 const SLACK_MS = 100;
 
 /** How long a node may consider itself in a ring that has excluded it: the token timeout plus the consensus timeout. */
 function detectionMs({ tokenMs, consensusMs }: RingParameters): number {
-  return (tokenMs + consensusMs) / SLOWEST_CLOCK + SLACK_MS;
+  return (tokenMs + consensusMs) / MIN_CLOCK_RATE + SLACK_MS;
 }
 
 /** Keeps the statistics map from polling. */
@@ -95,14 +95,14 @@ const stoppedClock: Clock = {
 };
 
 /** A client that tracks quorum. */
-class Follower implements ServiceUsers {
+class QuorumTracker implements ServiceUsers {
   pending = 0;
   private client: QuorumClient | undefined;
 
   constructor(
     private readonly life: ServiceLife,
     private readonly log: ServiceLog,
-    private readonly words: Word[],
+    private readonly notifications: Notification[],
   ) {}
 
   /** Starts tracking once the node accepts clients; afterwards, queries the quorum state. */
@@ -120,19 +120,27 @@ class Follower implements ServiceUsers {
       throw error;
     }
     this.client.listen((event) => {
-      if (event.kind === 'quorum') this.told(event);
+      if (event.kind === 'quorum') this.notified(event);
     });
     this.follow(this.client.trackStart());
   }
 
-  private told({ quorate, ringId, members }: QuorumChange): void {
-    const { log, words } = this;
+  private notified({ quorate, ringId, members }: QuorumChange): void {
+    const { log, notifications } = this;
     const { index, nodeId } = this.life.process;
     const ring = log.ringName(ringId);
     log.saw(index, `quorum ${quorate} in ring ${ring} of ${members.join(' ')}`);
-    log.toldQuorum(index, quorate);
+    log.quorumReported(index, quorate);
     const { report } = this.life.node.host.service('quorum')!.engine as QuorumEngine;
-    words.push({ at: log.now, process: index, nodeId, ring, quorate, members, interim: report.interim === true });
+    notifications.push({
+      at: log.now,
+      process: index,
+      nodeId,
+      ring,
+      quorate,
+      members,
+      interim: report.interim === true,
+    });
   }
 
   private follow(work: Promise<unknown>): void {
@@ -152,13 +160,13 @@ class Follower implements ServiceUsers {
 }
 
 /** The properties of votequorum with one vote per node. */
-function quorumProperties(words: readonly Word[], log: ServiceLog): Property[] {
+function quorumProperties(notifications: readonly Notification[], log: ServiceLog): Property[] {
   return [
     {
       name: 'quorum: no minority is quorate',
       check: ({ history }, report) => {
         const majority = majorityOf(new Set(history.processes.map(({ nodeId }) => nodeId)).size);
-        for (const { at, nodeId, ring, quorate, members } of words) {
+        for (const { at, nodeId, ring, quorate, members } of notifications) {
           if (!quorate || members.length >= majority) continue;
           const text = `node ${nodeId} is quorate in ring ${ring} of ${members.join(' ')}; a majority is ${majority}`;
           if (!report(at, text)) return;
@@ -168,16 +176,16 @@ function quorumProperties(words: readonly Word[], log: ServiceLog): Property[] {
     {
       name: 'quorum: members of a ring agree on quorum',
       check: (_, report) => {
-        const decided = new Map<string, Word>();
-        for (const word of words) {
+        const decided = new Map<string, Notification>();
+        for (const notification of notifications) {
           // The member list is empty before the first decision.
-          if (word.members.length === 0 || word.interim) continue;
-          const key = `${word.ring} of ${word.members.join(' ')}`;
+          if (notification.members.length === 0 || notification.interim) continue;
+          const key = `${notification.ring} of ${notification.members.join(' ')}`;
           const first = decided.get(key);
-          decided.set(key, first ?? word);
-          if (first === undefined || first.quorate === word.quorate) continue;
-          const text = `in ring ${key} node ${first.nodeId} is ${name(first)}, node ${word.nodeId} ${name(word)}`;
-          if (!report(word.at, text)) return;
+          decided.set(key, first ?? notification);
+          if (first === undefined || first.quorate === notification.quorate) continue;
+          const text = `in ring ${key} node ${first.nodeId} is ${name(first)}, node ${notification.nodeId} ${name(notification)}`;
+          if (!report(notification.at, text)) return;
         }
       },
     },
@@ -187,9 +195,11 @@ function quorumProperties(words: readonly Word[], log: ServiceLog): Property[] {
         if (ending === undefined) return;
         const majority = majorityOf(new Set(history.processes.map(({ nodeId }) => nodeId)).size);
         for (const nodes of ending.components) {
-          for (const word of lastWords(words, log).filter(({ nodeId }) => nodes.includes(nodeId))) {
-            if (word.quorate === nodes.length >= majority) continue;
-            const text = `node ${word.nodeId} is ${name(word)} in the end, in a partition of ${nodes.length}; a majority is ${majority}`;
+          for (const notification of lastNotifications(notifications, log).filter(({ nodeId }) =>
+            nodes.includes(nodeId),
+          )) {
+            if (notification.quorate === nodes.length >= majority) continue;
+            const text = `node ${notification.nodeId} is ${name(notification)} in the end, in a partition of ${nodes.length}; a majority is ${majority}`;
             if (!report(log.now, text)) return;
           }
         }
@@ -199,13 +209,14 @@ function quorumProperties(words: readonly Word[], log: ServiceLog): Property[] {
 }
 
 /** The last notification of each client that survived to the end. */
-function lastWords(words: readonly Word[], log: ServiceLog): Word[] {
-  const last = new Map<number, Word>();
-  for (const word of words) if (log.isAlive(word.process)) last.set(word.process, word);
+function lastNotifications(notifications: readonly Notification[], log: ServiceLog): Notification[] {
+  const last = new Map<number, Notification>();
+  for (const notification of notifications)
+    if (log.isAlive(notification.process)) last.set(notification.process, notification);
   return [...last.values()];
 }
 
-function name({ quorate }: Word): string {
+function name({ quorate }: Notification): string {
   return quorate ? 'quorate' : 'not quorate';
 }
 

@@ -57,7 +57,7 @@ export interface ServiceLog {
   /** Adds an observation to the run's digest. */
   saw(process: number, text: string): void;
   /** Records, for the checker, the quorum state reported to the node's clients. */
-  toldQuorum(process: number, quorate: boolean): void;
+  quorumReported(process: number, quorate: boolean): void;
   isAlive(process: number): boolean;
   /** Reports a violation directly. */
   problem(property: string, text: string): void;

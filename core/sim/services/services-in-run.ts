@@ -100,7 +100,7 @@ export class ServicesInRun {
       },
       ringName: (ringId) => recorder.ringName(ringId),
       saw: (process, text) => recorder.saw(process, text),
-      toldQuorum: (process, quorate) => recorder.quorum(process, quorate),
+      quorumReported: (process, quorate) => recorder.quorum(process, quorate),
       isAlive: (process) => this.isAlive(process),
       problem: (property, text) => recorder.problem(property, text),
     };

@@ -130,7 +130,7 @@ describe('LCK: notices of thousands of waiting requests', () => {
       clock,
       isLocal: ({ lock: number }) => number < 1000,
       isWaiting: (request) => !given.has(request),
-      tell: (held, request) => told.push(`${held.lock} ${request.lock}`),
+      notify: (held, request) => told.push(`${held.lock} ${request.lock}`),
     });
     const held = Array.from({ length: 1001 }, (_, number) => lock(number, PR));
     const requests = Array.from({ length: 20 }, (_, number) => lock(2000 + number, EX));

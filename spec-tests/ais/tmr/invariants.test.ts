@@ -95,13 +95,13 @@ describe('TMR in simulated clusters', () => {
     const queued: (() => void)[] = [];
     const timers = new Timers({
       clock: { now, timer: () => ({ running: false, start: () => undefined, stop: () => undefined }) },
-      calendar: () => 0n,
+      wallClock: () => 0n,
       expired: (run) => queued.push(run),
     });
     const taken: number[] = [];
     for (const first of [30, 10, 20]) timers.start(D(first), () => taken.push(first));
     pause = 100;
-    timers.look();
+    timers.expireDue();
     for (const run of queued) run();
     expect(taken).to.deep.equal([10, 20, 30]);
   });

@@ -4,41 +4,41 @@ import type { Group } from './group.js';
 import type { GroupChanged } from './messages.proto.js';
 import { GroupChange } from './operations.js';
 
-interface Followed {
+interface Tracked {
   readonly owners: Set<OwnerId>;
   /** The members last reported to the trackers. */
   shown: readonly string[];
 }
 
 /** The local clients that track queue groups. */
-export class Followers {
-  private readonly groups = new Map<string, Followed>();
+export class GroupTrackers {
+  private readonly groups = new Map<string, Tracked>();
 
-  constructor(private readonly tell: (owner: OwnerId, change: GroupChanged) => void) {}
+  constructor(private readonly notify: (owner: OwnerId, change: GroupChanged) => void) {}
 
-  follow(owner: OwnerId, { name, members }: Group): void {
-    const followed = this.groups.get(name) ?? { owners: new Set(), shown: [...members] };
-    followed.owners.add(owner);
-    this.groups.set(name, followed);
+  track(owner: OwnerId, { name, members }: Group): void {
+    const tracked = this.groups.get(name) ?? { owners: new Set(), shown: [...members] };
+    tracked.owners.add(owner);
+    this.groups.set(name, tracked);
   }
 
-  unfollow(owner: OwnerId, name: string): void {
-    const followed = this.groups.get(name);
-    followed?.owners.delete(owner);
-    if (followed?.owners.size === 0) this.groups.delete(name);
+  untrack(owner: OwnerId, name: string): void {
+    const tracked = this.groups.get(name);
+    tracked?.owners.delete(owner);
+    if (tracked?.owners.size === 0) this.groups.delete(name);
   }
 
   gone(owner: OwnerId): void {
-    for (const name of [...this.groups.keys()]) this.unfollow(owner, name);
+    for (const name of [...this.groups.keys()]) this.untrack(owner, name);
   }
 
   /** Notifies the trackers of a group's changes. `group` is undefined if it was deleted, which ends tracking. */
   changed(name: string, group: Group | undefined): void {
-    const followed = this.groups.get(name);
-    if (followed === undefined) return;
+    const tracked = this.groups.get(name);
+    if (tracked === undefined) return;
     const members = group?.members ?? new Set<string>();
-    const shown = new Set(followed.shown);
-    const left = followed.shown.filter((one) => !members.has(one));
+    const shown = new Set(tracked.shown);
+    const left = tracked.shown.filter((one) => !members.has(one));
     const isSame = left.length === 0 && members.size === shown.size;
     if (group !== undefined && isSame) return;
     const { NO_CHANGE, ADDED, REMOVED } = GroupChange;
@@ -46,9 +46,9 @@ export class Followers {
       ...[...members].map((one) => ({ queue: keyBytes(one), change: shown.has(one) ? NO_CHANGE : ADDED })),
       ...left.map((one) => ({ queue: keyBytes(one), change: REMOVED })),
     ];
-    followed.shown = [...members];
+    tracked.shown = [...members];
     const change = { name: keyBytes(name), policy: group?.policy ?? 0, changes, deleted: group === undefined };
-    for (const owner of followed.owners) this.tell(owner, change);
+    for (const owner of tracked.owners) this.notify(owner, change);
     if (group === undefined) this.groups.delete(name);
   }
 

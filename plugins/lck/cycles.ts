@@ -17,8 +17,8 @@ class Graph {
   }
 
   /** The processes that lie on a cycle. */
-  get inCircles(): Set<string> {
-    const sizes = circleSizes(this.edges);
+  get inCycles(): Set<string> {
+    const sizes = componentSizes(this.edges);
     return new Set([...this.processes].filter(([, number]) => sizes[number]! > 1).map(([name]) => name));
   }
 }
@@ -30,7 +30,7 @@ class Graph {
  * Requests that can be granted together share one queue position. Each position waits for the previous one, and so for all earlier
  * ones.
  */
-export function inCircles(resources: Iterable<Resource>): Set<string> {
+export function inCycles(resources: Iterable<Resource>): Set<string> {
   const graph = new Graph();
   for (const { granted, queue } of resources) {
     if (queue.size === 0) continue;
@@ -50,11 +50,11 @@ export function inCircles(resources: Iterable<Resource>): Set<string> {
       graph.edges[next]!.push(number);
     }
   }
-  return graph.inCircles;
+  return graph.inCycles;
 }
 
 /** The size of each vertex's strongly connected component (Tarjan's algorithm). */
-function circleSizes(edges: readonly (readonly number[])[]): Uint32Array {
+function componentSizes(edges: readonly (readonly number[])[]): Uint32Array {
   const sizes = new Uint32Array(edges.length);
   /** The discovery index of each vertex, starting at 1; `earliest` is its low-link. */
   const seen = new Uint32Array(edges.length);
@@ -80,8 +80,8 @@ function circleSizes(edges: readonly (readonly number[])[]): Uint32Array {
       const from = path.at(-1);
       if (from !== undefined) earliest[from] = Math.min(earliest[from]!, earliest[at]!);
       if (earliest[at] !== seen[at]) continue;
-      const circle = open.splice(open.lastIndexOf(at));
-      for (const one of circle) sizes[one] = circle.length;
+      const component = open.splice(open.lastIndexOf(at));
+      for (const one of component) sizes[one] = component.length;
     }
   }
   return sizes;
