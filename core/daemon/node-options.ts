@@ -30,13 +30,13 @@ export function transportOptionsOf(config: ClusterConfig): TransportOptions {
   };
 }
 
-export function nodeOptionsOf(config: ClusterConfig, packetMost?: number): NodeOptions {
+export function nodeOptionsOf(config: ClusterConfig, maxPacketBytes?: number): NodeOptions {
   return {
     nodeId: config.localNode.nodeId,
     ...(config.localNode.name === undefined ? {} : { name: config.localNode.name }),
     peers: peersOf(config),
     parameters: ringParametersOf(config.totem),
-    netmtu: netmtuOf(config, packetMost),
+    netmtu: netmtuOf(config, maxPacketBytes),
   };
 }
 
@@ -44,10 +44,10 @@ export function nodeOptionsOf(config: ClusterConfig, packetMost?: number): NodeO
  * The MTU that limits frames. It is Corosync's for IPv4. For IPv6 it is reduced by the longer header, or every full frame would be
  * fragmented. Peers accept the shorter frames, and this node accepts their longer ones.
  */
-function netmtuOf({ totem }: ClusterConfig, packetMost = Infinity): number {
+function netmtuOf({ totem }: ClusterConfig, maxPacketBytes = Infinity): number {
   if (totem.transport === 'knet') return totem.netMtu;
   const sealing = totem.keySource === undefined ? 0 : OWN_CIPHER_BYTES;
-  if (totem.transport === 'iba') return Math.min(totem.netMtu, packetMost) - sealing;
+  if (totem.transport === 'iba') return Math.min(totem.netMtu, maxPacketBytes) - sealing;
   return totem.netMtu - sealing - (isIPv6(totem.interface.bindAddress) ? IPV6_EXTRA_BYTES : 0);
 }
 

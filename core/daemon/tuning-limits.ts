@@ -27,10 +27,10 @@ export function tuningLimitsOf(
   const slots = netMtu <= slotBytesFor(netMtu) ? DEFAULT_SLOTS : KNET_LARGE_SLOTS;
   const useful = Math.max(MAX_SMALL_RING_WINDOW, WINDOW_PER_NODE * nodes.length);
   const limit = Math.max(windowSize, Math.min(useful, buffered, Math.floor(slots / MEMORY_SHARE)));
-  const windowMost = isSet('window_size') ? windowSize : limit;
+  const maxWindow = isSet('window_size') ? windowSize : limit;
   return {
     windowLeast: windowSize,
-    windowMost,
-    maxMessagesMost: isSet('max_messages') ? maxMessages : windowMost,
+    windowMost: maxWindow,
+    maxMessagesMost: isSet('max_messages') ? maxMessages : maxWindow,
   };
 }

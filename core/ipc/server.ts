@@ -409,8 +409,7 @@ export class LibqbServer implements ConnectionHost {
     const sockets = [socket, ...(carrier instanceof SocketCarrier ? carrier.sockets : [])];
     const entry = { connection, directory, sockets };
     this.connections.set(connection, entry);
-    for (const one of [socket, ...(carrier instanceof SocketCarrier ? carrier.sockets : [])])
-      this.bySocket.set(one, entry);
+    for (const one of sockets) this.bySocket.set(one, entry);
     this.counters.accepted++;
     connection.attach(port, carrier);
   }

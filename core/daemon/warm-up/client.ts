@@ -7,7 +7,7 @@ import { CpgGuarantee, LISTS, nameField, RequestId, ResponseId, Size } from '../
 import { request } from '../../protocol/packet.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 
-const GROUP = nameField(new TextEncoder().encode('rehearsal'));
+const GROUP = nameField(new TextEncoder().encode('warm-up'));
 const SHORT = messageOf(64);
 /** Longer than a frame or a packet. */
 const LONG = messageOf(3000);

@@ -175,10 +175,7 @@ async function configOf(layout: LoopbackLayout, id: number, schedRr: boolean): P
 }
 
 function daemonOf(layout: LoopbackLayout, config: ClusterConfig, answer: () => void): Promise<Daemon> {
-  const logging = createLogging(
-    { ...config.logging, ...NO_LOG_TARGETS },
-    { program: 'rehearsal', hostname: '', pid: 0 },
-  );
+  const logging = createLogging({ ...config.logging, ...NO_LOG_TARGETS }, { program: 'warm-up', hostname: '', pid: 0 });
   const socketPath = join(layout.runDirectory, `${config.localNode.nodeId}.sock`);
   return createDaemonNode({ config, logging, socketPath, transport: TRANSPORT, clientsWoken: [answer] });
 }
