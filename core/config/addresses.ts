@@ -9,7 +9,7 @@ export function familyOf(text: string): 4 | 6 | undefined {
   return family === 4 || family === 6 ? family : undefined;
 }
 
-/** The one usual way to write a numeric address, so that equal addresses are equal strings. A zone is kept. */
+/** The canonical form of a numeric address, so that equal addresses are equal strings. A zone is kept. */
 export function canonicalAddress(address: string): string {
   const [bare, zone] = address.split('%');
   if (isIP(bare!) !== 6) return address;
@@ -17,12 +17,12 @@ export function canonicalAddress(address: string): string {
   return zone === undefined ? canonical : `${canonical}%${zone}`;
 }
 
-/** A canonical address without its zone: what tells whether two are the same interface's. */
+/** The canonical address without its zone, for comparison with the addresses of interfaces. */
 export function withoutZone(address: string): string {
   return canonicalAddress(address).replace(/%.*$/, '');
 }
 
-/** The address of a name that `ipVersion` asks for, of all the name has in the resolver's order. */
+/** Selects the address that `ipVersion` prefers from a name's addresses, which are in the resolver's order. */
 export function chooseAddress(addresses: readonly NumericAddress[], ipVersion: IpVersion): NumericAddress | undefined {
   const first = (family: 4 | 6) => addresses.find((address) => address.family === family);
   switch (ipVersion) {
@@ -42,7 +42,7 @@ export function ipv4Number(address: string): number {
   return address.split('.').reduce((number, octet) => number * 256 + Number(octet), 0);
 }
 
-/** Who can have an address: this machine alone sees it, everybody on the same cable, everybody, or no machine has it. */
+/** The scope of an address. Multicast, broadcast and wildcard addresses are unassignable. */
 export type Reach = 'machine' | 'cable' | 'everywhere' | 'nowhere';
 
 const REACHES: readonly (readonly [Reach, BlockList])[] = [
@@ -63,28 +63,27 @@ export function reachOf(address: string): Reach {
   return REACHES.find(([, list]) => list.check(bare, family))?.[0] ?? 'everywhere';
 }
 
-/** Whether an address is that of all machines of the network that `local` is in. */
+/** Whether `address` is the broadcast address of the subnet of `local`. */
 export function isBroadcastOf(address: string, local: LocalAddress): boolean {
   if (familyOf(address) !== 4 || local.family !== 4 || local.netmask === undefined) return false;
   const hosts = ~ipv4Number(local.netmask) >>> 0;
   return hosts > 1 && ipv4Number(address) === (ipv4Number(local.address) | hosts) >>> 0;
 }
 
-/** Whether frames sent to a numeric address go to a group. */
 export function isMulticast(address: string): boolean {
   if (familyOf(address) === 4) return ipv4Number(address) >>> 28 === 0xe;
   return /^ff[0-9a-f]{2}:/.test(canonicalAddress(address));
 }
 
 /**
- * The multicast address udp makes of a cluster's name: a 16-bit hash of it in 239.192.0.0/16 or ff15::/16. Bytes above
- * 127 count as negative, as they do in Corosync on the machines it mostly runs on.
+ * The multicast address that udp derives from the cluster name: a 16-bit hash in 239.192.0.0/16 or ff15::/16. Bytes above 127 are
+ * signed, as in Corosync on x86.
  */
 export function multicastAddressFor(clusterName: string | Uint8Array, linkNumber: number, family: 4 | 6): string {
   return multicastAddressOf((clusterIdOf(clusterName) + linkNumber) & 0xffff, family);
 }
 
-/** The same from a cluster's id. The modulus is Corosync's. */
+/** The multicast address for a cluster id. The modulus is Corosync's. */
 export function multicastAddressOf(id: number, family: 4 | 6): string {
   return family === 4 ? `239.192.${id >> 8}.${id % 0xff}` : canonicalAddress(`ff15::${id.toString(16)}`);
 }

@@ -27,12 +27,12 @@ import type {
 import type { NodeList } from './nodes.js';
 import type { ConfigStore } from './store.js';
 
-/** Links carry the longest frames that there are: they cut them by themselves. */
+/** knet fragments frames itself, so it accepts the maximum frame size. */
 const KNET_NETMTU = 65_536;
 
 /**
- * Builds the model from collected directives: automatic values, names, and every check that needs more than one key.
- * Everything is checked before it gives up.
+ * Builds the model from collected directives: computes automatic values, resolves names, and runs the checks that involve several
+ * keys. All checks run before it throws.
  * @throws ConfigError with all problems of the report
  */
 export async function buildConfig(
@@ -50,7 +50,7 @@ export async function buildConfig(
   const satelliteSection = collected.sections.get('satellite');
   const satellite = satelliteSection && satelliteOf(store, satelliteSection, collected.nodes, host, report);
   const transport = satellite === undefined ? transportOf(store) : 'udpu';
-  // Knet beside nodes on another transport would be a cluster of its own.
+  // With a misspelled key the node would default to knet and form a cluster of its own.
   if (satellite === undefined && !store.has('totem.transport')) report.insist('totem', 'totem.transport');
   const ipVersion = ipVersionOf(store, transport);
   if (!store.has('totem.version')) {
@@ -103,7 +103,6 @@ export async function buildConfig(
   };
 }
 
-/** The same host, seen by one of its instances. */
 function withInstance(environment: Environment, instance: string): Environment {
   return {
     instance,
@@ -156,7 +155,7 @@ async function uidGidOf(ids: readonly NamedId[], environment: Environment, repor
   const uids = new Set<number>();
   const gids = new Set<number>();
   const unknown = { uid: [] as string[], gid: [] as string[] };
-  // All at once: a directory that does not answer is waited for once.
+  // In parallel, so that an unresponsive LDAP server costs one timeout.
   const numbers = await Promise.all(ids.map((id) => numberOf(id, environment)));
   for (const [place, { kind, value, origin }] of ids.entries()) {
     const user = kind === 'uid';

@@ -2,13 +2,13 @@ import { findDirective } from './directives/index.js';
 import type { Directive } from './directives/index.js';
 import type { CmapType } from './model.js';
 
-/** Keys that mean something while the node runs and stand in no file. */
+/** Keys that exist only at run time. */
 const RUNTIME_TYPES: Readonly<Record<string, CmapType>> = {
   'quorum.cancel_wait_for_all': 'u8',
   'cfg.shutdown_timeout': 'u32',
 };
 
-/** The directive that a key of cmap holds the value of. cmap has the number or name of a section in its path. */
+/** The directive for a cmap key, whose path may contain the number or name of a section. */
 export function directiveOfKey(path: string): Directive | undefined {
   const plain = path
     .replace(/^(nodelist\.node|totem\.interface|service)\.\d+\./, '$1.')
@@ -16,10 +16,7 @@ export function directiveOfKey(path: string): Directive | undefined {
   return findDirective(plain);
 }
 
-/**
- * The type a key has to have, because who reads it finds it with no other; undefined where any will do. Resources are read
- * as numbers and as text.
- */
+/** The type that the readers of a key require, or undefined if any type is accepted. Resource keys may be numbers or text. */
 export function typeOfKey(path: string): CmapType | undefined {
   return path.startsWith('resources.') ? undefined : (RUNTIME_TYPES[path] ?? directiveOfKey(path)?.type);
 }

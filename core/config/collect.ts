@@ -10,7 +10,7 @@ import type { Origin, Report } from './errors.js';
 import type { CmapEntry } from './model.js';
 import type { RawKey } from './values.js';
 
-/** A user or group the file names, still as written. */
+/** A user or group, not yet resolved. */
 export interface NamedId {
   readonly kind: 'uid' | 'gid';
   readonly value: string;
@@ -25,14 +25,14 @@ export interface ServiceSection {
   readonly origin: Origin;
 }
 
-/** What a tree of directives holds, checked key by key; what depends on several keys is still to be checked. */
+/** The contents of a directive tree, validated key by key. Checks across keys come later. */
 export interface Collected {
   readonly store: ConfigStore;
   /** Where each node section starts, by position. */
   readonly nodes: readonly Origin[];
   readonly namedIds: readonly NamedId[];
   readonly services: readonly ServiceSection[];
-  /** Where the sections begin whose being there says something, by name. */
+  /** The origins of the sections whose mere presence matters, by name. */
   readonly sections: ReadonlyMap<string, Origin>;
 }
 
@@ -43,12 +43,12 @@ const LINK_KEYS = new Set([
   'knet_transport',
 ]);
 
-/** Mistyped names are few; a file of nothing else is not worth the search. */
+/** Limits the costly search for spelling suggestions in a file full of unknown keys. */
 const MAX_GUESSES = 100;
 
 /** Reads a tree of directives, whatever format it came from, into typed keys under their cmap paths. */
 export function collect(root: Section, report: Report): Collected {
-  // Where sections are not what they look like, every key would be called wrong.
+  // With unbalanced braces, every key would be reported as misplaced.
   if (report.unbalanced) report.throwIfFailed();
   if (!root.items.some(({ kind }) => kind === 'section')) {
     const text = 'there is no section in it; a configuration has at least "totem {" and "nodelist {"';
@@ -79,7 +79,7 @@ export function collectUidGid(root: Section, report: Report): readonly NamedId[]
   return collector.namedIds;
 }
 
-/** A section with the name of a service that is loaded is for that service to read: it may repeat names. */
+/** A section named after a loaded plugin belongs to that plugin, and may repeat keys. */
 function sectionsOfPlugins(root: Section): ReadonlySet<string> {
   const services = root.items.flatMap((item) => (item.kind === 'section' && item.name === 'service' ? item.items : []));
   const names = services.flatMap((item) => (item.kind === 'assignment' && item.key === 'name' ? [item.value] : []));
@@ -93,11 +93,10 @@ class Collector implements Collected {
   readonly namedIds: NamedId[] = [];
   readonly services: ServiceSection[] = [];
   readonly sections = new Map<string, Origin>();
-  /** Where the nodelist begins, once there was one. */
   private nodelist: Origin | undefined;
-  /** Keys of sections that are no sections are not remarked on one by one. */
+  /** Suppresses warnings for the individual keys of an unknown section. */
   private inUnknown = false;
-  /** How often a name was searched for one that is like it. */
+  /** The number of searches for a spelling suggestion so far. */
   private guesses = 0;
 
   constructor(
@@ -105,7 +104,7 @@ class Collector implements Collected {
     private readonly ofPlugins: ReadonlySet<string> = new Set(),
   ) {}
 
-  /** Sections that need more than their path go to a method of their own. */
+  /** Dispatches sections that need special handling. */
   section(section: Section, path: string): void {
     switch (path) {
       case 'totem.interface':
@@ -129,7 +128,7 @@ class Collector implements Collected {
     }
   }
 
-  /** Stores every key of a section: `path` is its place among the directives, `storage` its place in cmap. */
+  /** Stores every key of a section: `path` is its directive path, `storage` its cmap path. */
   private generic(section: Section, path: string, storage: string): void {
     for (const item of section.items) {
       if (item.kind === 'assignment') this.key(item, joinPath(path, item.key), joinPath(storage, item.key));
@@ -141,7 +140,7 @@ class Collector implements Collected {
     const meant = this.inUnknown || isSection(path) ? undefined : nearestSection(path);
     const { text: name, habits } = bareValue(section.name, false);
     if (meant !== undefined && habits.length > 0 && meant === path.slice(0, -section.name.length) + name) {
-      // No cluster reads it otherwise: cmap has no such keys.
+      // The correction is unambiguous, because the name as written is not a valid cmap key.
       const at = { origin: section.origin, key: path };
       if (habits.every((habit) => habit === 'invisible')) this.report.leaveOut(at, unseenIn(section.name)!);
       else this.report.problem('parse', at, `is no name of a section; write "${name} {"`);
@@ -156,7 +155,7 @@ class Collector implements Collected {
     this.inUnknown = outer;
   }
 
-  /** A known section that is spelled differently, or in another place, is none in Corosync. */
+  /** Corosync does not recognize a misspelled or misplaced section. */
   private miswritten(section: Section, path: string, meant: string): void {
     const names = meant.split('.');
     const braces = `${names.join(' { ')} {${' }'.repeat(names.length)}`;
@@ -173,7 +172,7 @@ class Collector implements Collected {
       return;
     }
     if (item.key.includes('.')) {
-      // Corosync would keep it in cmap as text, where some directives find it and others, which are numbers, do not.
+      // Corosync would store it in cmap as a string, which works for string directives but not for numeric ones.
       this.report.problem(
         'parse',
         raw,
@@ -185,7 +184,7 @@ class Collector implements Collected {
     if (entry !== undefined) this.put(entry, raw, directive.secret);
   }
 
-  /** Reads a key that has quotation marks around its name, or invisible characters in it; false if that is not it. */
+  /** Reads a key whose name is quoted or contains invisible characters. Returns false for any other key. */
   private decorated(item: Assignment, path: string, storage: string): boolean {
     const { text: key, habits } = bareValue(item.key, false);
     const bare = (whole: string): string => whole.slice(0, whole.length - item.key.length) + key;
@@ -210,7 +209,7 @@ class Collector implements Collected {
     }
     const nearest = this.guesses++ < MAX_GUESSES ? nearestDirective(raw.key) : undefined;
     if (nearest === undefined && raw.key.startsWith('service.')) {
-      // The plugin's own.
+      // A setting of the plugin.
       this.put(entry, raw);
       return;
     }
@@ -339,7 +338,7 @@ class Collector implements Collected {
     }
   }
 
-  /** `logging_daemon` for `corosync` is about this daemon; the others belong to other programs, which read cmap. */
+  /** `logging_daemon` for `corosync` configures this daemon; the others belong to programs that read cmap. */
   private daemonSection(section: Section): void {
     const daemon = this.required(section, 'logging.logging_daemon', 'name');
     if (daemon === undefined) return;
@@ -413,7 +412,7 @@ class Collector implements Collected {
   }
 }
 
-/** Where cmap would keep what was meant: beside what was written, if it belongs to the same section. */
+/** The cmap path of the suggested directive: next to the written key if both are in the same section. */
 function meantStorage(path: string, storage: string, meant: string | undefined): string | undefined {
   const section = (whole: string): string => whole.slice(0, whole.lastIndexOf('.') + 1);
   if (meant === undefined || section(meant) !== section(path)) return meant;

@@ -1,2 +1,1 @@
-/** Where Corosync's configuration is. */
 export const DEFAULT_CONFIG_FILE = '/etc/corosync/corosync.conf';

@@ -5,7 +5,7 @@ export interface Assignment {
   readonly kind: 'assignment';
   readonly key: string;
   readonly value: string;
-  /** Its line was no UTF-8: each character stands for the byte of its number. */
+  /** The line was not UTF-8, and was decoded as Latin-1. */
   readonly isBytes?: true;
   readonly origin: Origin;
 }
@@ -19,12 +19,12 @@ export interface Section {
   readonly items: (Assignment | Section)[];
 }
 
-/** A key that stands in no corosync.conf; `origin` says where its value comes from. */
+/** A synthesized assignment; `origin` is the source of its value. */
 export function assignment(key: string, value: string | number, origin: Origin): Assignment {
   return { kind: 'assignment', key, value: `${value}`, origin };
 }
 
-/** The same for a section. */
+/** A synthesized section. */
 export function section(name: string, origin: Origin, items: readonly (Assignment | Section)[]): Section {
   return { kind: 'section', name, origin, items: [...items] };
 }

@@ -25,10 +25,10 @@ import type {
   TotemConfig,
 } from './model.js';
 
-/** What holds under a configuration, by the names of its directives, defaults and computed values included. */
+/** The settings in effect, by directive name, including defaults and computed values. */
 export type EffectiveSettings = ReadonlyMap<string, SettingValue>;
 
-/** A setting that differs; what is undefined is not set there. */
+/** A setting that differs; undefined means not set. */
 export interface SettingDifference {
   readonly key: string;
   readonly before: SettingValue | undefined;
@@ -36,8 +36,8 @@ export interface SettingDifference {
 }
 
 /**
- * Every setting of a configuration as the daemon uses it. Nodes go by their ids, because their order says nothing; what only
- * this host decides, as the local node, is not among them.
+ * Every setting as the daemon uses it. Nodes are keyed by id, because their order is irrelevant. Host-specific results, such as the
+ * local node, are excluded.
  */
 export function effectiveSettings(config: ClusterConfig): EffectiveSettings {
   const settings = new Map<string, SettingValue>();
@@ -80,7 +80,7 @@ export function effectiveSettings(config: ClusterConfig): EffectiveSettings {
   return settings;
 }
 
-/** What differs in effect between two configurations, in the order of their settings. */
+/** The differences between two configurations, in the order of their settings. */
 export function differentSettings(before: EffectiveSettings, after: EffectiveSettings): SettingDifference[] {
   const keys = new Set([...before.keys(), ...after.keys()]);
   return [...keys]
@@ -95,7 +95,7 @@ const listOf = (ids: readonly number[], names: readonly string[] = []): string |
 const addressWithPort = (host: string, port: number): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
-/** Shows whether two secrets are the same, and no more. */
+/** Allows comparing two secrets without revealing them. */
 const fingerprint = (secret: string): string =>
   `${HIDDEN} ${createHash('sha256').update(secret).digest('hex').slice(0, 8)}`;
 
@@ -194,7 +194,7 @@ function targetSettings(targets: LogTargets): Record<string, SettingValue | unde
   };
 }
 
-/** What a cluster.conf says to other programs has passwords in it: only whether it is the same can be seen. */
+/** The cluster.conf elements of other programs can contain passwords, so only fingerprints are shown. */
 function documentSettings(text: string): Record<string, string> {
   const [, , children] = JSON.parse(text) as DocumentNode;
   const names = new Set(children.map(([name]) => name).filter((name) => !SETTINGS_ELEMENTS.includes(name)));
@@ -202,7 +202,7 @@ function documentSettings(text: string): Record<string, string> {
   return Object.fromEntries([...names].map((name) => [name, fingerprint(textOf(name))]));
 }
 
-/** Sections of services and other programs, which read them from cmap, as they read every key that is no directive. */
+/** Whether plugins or other programs read the key from cmap; this includes every key that is not a directive. */
 function isForOthers({ path }: CmapEntry): boolean {
   if (/^(?:resources|pload)\.|^quorum\.device\.(?:net|heuristics)\.|^logging\.logging_daemon\./.test(path)) return true;
   if (path === 'totem.rrp_mode') return true;
@@ -210,7 +210,7 @@ function isForOthers({ path }: CmapEntry): boolean {
   return directiveOfKey(path) === undefined;
 }
 
-/** cmap counts nodes and services by their order in the file. */
+/** Replaces the positions of nodes and services in a cmap path by ids and names. */
 function withNames(path: string, { nodes, services }: ClusterConfig): string {
   const [, kind, position, key] = /^(nodelist\.node|service)\.(\d+)\.(.*)$/.exec(path) ?? [];
   const index = Number(position);

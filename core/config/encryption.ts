@@ -4,17 +4,17 @@ import type { ConfigStore } from './store.js';
 import { HIDDEN } from './values.js';
 
 const KEY_FILE = '/etc/corosync/authkey';
-/** They authenticate by themselves, and refuse packets that were recorded. */
+/** AEAD ciphers, which need no separate hash and have replay protection. */
 const OWN_CIPHERS = ['aes256-gcm', 'chacha20-poly1305'];
 
-/** A cipher of Chorale's own, which every transport has, and Corosync has not. */
+/** Whether the cipher is a Chorale extension, available on every transport but not in Corosync. */
 export function isOwnCipher(name: string): boolean {
   return OWN_CIPHERS.includes(name);
 }
 
 export type Encryption = Pick<TotemConfig, 'cryptoCipher' | 'cryptoHash' | 'keySource'>;
 
-/** How packets are sealed, and where the key is. `secauth` stands for what is not set by itself. */
+/** The cipher, hash and key source. `secauth` supplies the defaults for cipher and hash. */
 export function encryptionOf(store: ConfigStore, transport: TransportName, report: Report): Encryption {
   const isOn = store.string('totem.secauth') === 'on';
   const word = (key: string, whenOn: string): string => store.string(`totem.${key}`) ?? (isOn ? whenOn : 'none');
@@ -46,7 +46,7 @@ export function encryptionOf(store: ConfigStore, transport: TransportName, repor
   return { ...names, keySource: keySourceOf(store) };
 }
 
-/** Whoever gives a key means to encrypt. */
+/** A configured key suggests that encryption was intended. */
 function warnOfIdleKey(store: ConfigStore, transport: TransportName, report: Report): void {
   const line = transport === 'knet' ? 'secauth: on' : 'crypto_cipher: aes256-gcm';
   for (const key of ['totem.keyfile', 'totem.key']) {

@@ -5,7 +5,7 @@ import type { ClusterConfig, CmapEntry, TotemConfig, TotemTuning, UidGidConfig }
 import type { NodeList } from './nodes.js';
 import type { ConfigStore } from './store.js';
 
-/** The cmap keys a configuration starts with: those of the file, and those Corosync adds. Without a list: those of a satellite. */
+/** The initial cmap keys: those of the file and those that Corosync adds. `list` is undefined on a satellite. */
 export function entriesOf(
   store: ConfigStore,
   totem: TotemConfig,
@@ -23,7 +23,7 @@ export function entriesOf(
 
 type Add = (entry: CmapEntry) => unknown;
 
-/** What Corosync adds about nodes and links. */
+/** Adds the node and link keys that Corosync derives. */
 function addRing(list: NodeList, totem: TotemConfig, set: Add, setIfAbsent: Add): void {
   for (const node of list.nodes) {
     set({ path: `nodelist.node.${node.position}.nodeid`, type: 'u32', value: node.nodeId });
@@ -58,7 +58,7 @@ export function runtimeEntries(config: ClusterConfig): CmapEntry[] {
     .map(({ path, field, type }) =>
       entry(path.slice('totem.'.length), type === 'i32' ? 'i32' : 'u32', Number(totem[field as keyof TotemTuning])),
     );
-  // What knet would use: Corosync shows it on every transport.
+  // Corosync shows knet's heartbeat settings on every transport.
   const heartbeats = (totem.links ?? [{ ...totem.interface, link: 0 }]).flatMap((one) => {
     const { pingIntervalMs, pingTimeoutMs } = heartbeatOf(one, totem);
     return [

@@ -1,21 +1,21 @@
 import { visible } from './text/unseen.js';
 
-/** Where in a configuration something stands. A line of 0 means the whole file. */
+/** A location in a configuration. Line 0 means the whole file. */
 export interface Origin {
   readonly file: string;
   readonly line: number;
-  /** Where a line can hold several things. */
+  /** Set for formats with several items on a line. */
   readonly column?: number;
 }
 
 /**
- * Which part of reading found a problem; Corosync checks in this order, and ends with that part's exit code.
- * `parse` and `totem` are the main configuration, `logging` and `quorum` have codes of their own.
+ * The stage that found a problem. Corosync checks in this order and exits with the code of the first failing stage: `parse` and
+ * `totem` share one, `logging` and `quorum` have their own.
  */
 export type ProblemStage = 'parse' | 'logging' | 'totem' | 'quorum';
 
 const EXIT_CODES: Record<ProblemStage, number> = { parse: 8, logging: 7, totem: 8, quorum: 20 };
-/** A file with more is no configuration, and they would be long. */
+/** Bounds the output for a file that is not a configuration at all. */
 const MAX_WARNINGS = 100;
 const STAGES: readonly ProblemStage[] = ['parse', 'logging', 'totem', 'quorum'];
 
@@ -27,11 +27,11 @@ export interface ConfigProblem {
   readonly key: string;
   /** The value as written, if there is one. */
   readonly value?: string;
-  /** What is wrong, and what would be right. */
+  /** The cause and the remedy. */
   readonly text: string;
 }
 
-/** `file:line:column: key: value: text`, leaving out what is not known. What nobody would see, or moves the cursor, is shown. */
+/** Formats `file:line:column: key: value: text`, omitting unknown parts. Invisible and control characters are escaped. */
 export function formatProblem(problem: Pick<ConfigProblem, 'origin' | 'key' | 'value' | 'text'>): string {
   const { file, line, column } = problem.origin;
   const where = [file, ...(line > 0 ? [line] : []), ...(column === undefined ? [] : [column])].join(':');
@@ -40,14 +40,11 @@ export function formatProblem(problem: Pick<ConfigProblem, 'origin' | 'key' | 'v
   return visible(`${where}: ${what}${problem.text}`);
 }
 
-/**
- * A configuration that cannot be used: every problem that was found, not only the first. The message has the warnings
- * before them, because one of them may tell of the cause.
- */
+/** An invalid configuration, with every problem found. The message starts with the warnings, because one of them may explain the cause. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
   readonly problems: readonly ConfigProblem[];
-  /** Corosync's exit code for the first part that failed: 8 main configuration, 7 logging, 20 quorum. */
+  /** Corosync's exit code for the first failing stage: 8 main configuration, 7 logging, 20 quorum. */
   readonly exitCode: number;
 
   constructor(problems: readonly ConfigProblem[], warnings: readonly string[] = []) {
@@ -58,7 +55,7 @@ export class ConfigError extends Error {
   }
 }
 
-/** Where something stands, and as what. */
+/** The location, key and value that a message refers to. */
 export interface Place {
   readonly origin: Origin;
   readonly key: string;
@@ -68,16 +65,16 @@ export interface Place {
 interface Remark {
   readonly at: Place;
   text: string;
-  /** Path of what was probably meant. */
+  /** The suggested path. */
   readonly meant?: string;
-  /** It became a problem. */
+  /** The warning was promoted to a problem. */
   told?: true;
 }
 
-/** Collects what is wrong and what is worth a remark while a configuration is read. */
+/** Collects problems and warnings while a configuration is read. */
 export class Report {
   readonly problems: ConfigProblem[] = [];
-  /** Sections do not end where they should, so what is in them says nothing. */
+  /** Braces are unbalanced, so the section of a key cannot be trusted. */
   unbalanced = false;
   private readonly remarks: Remark[] = [];
   private readonly unusable = new Set<string>();
@@ -88,7 +85,7 @@ export class Report {
     return this.remarks.filter(({ told }) => told !== true).map(({ at, text }) => formatProblem({ ...at, text }));
   }
 
-  /** As many as a person reads. */
+  /** The warnings, truncated to a readable number. */
   get firstWarnings(): string[] {
     const { warnings } = this;
     if (warnings.length <= MAX_WARNINGS) return warnings;
@@ -99,26 +96,26 @@ export class Report {
     this.problems.push({ ...at, stage, text });
   }
 
-  /** @param meant path of what was probably meant: if that is missing, this is the problem */
+  /** @param meant the suggested path; if that key turns out to be missing, this warning becomes the problem */
   warn(at: Place, text: string, meant?: string): void {
     this.remarks.push({ at, text, ...(meant === undefined ? {} : { meant }) });
   }
 
-  /** An invisible character was left out. One remark tells of all: they come in flocks, from a web page for example. */
+  /** Reports an ignored invisible character. One warning covers all, because text pasted from a web page has many. */
   leaveOut(at: Place, char: string): void {
     const text = `an invisible character, ${char}, is left out, which Corosync does not do; remove it`;
     if (this.leftOut === undefined) this.remarks.push((this.leftOut = { at, text }));
     else this.leftOut.text = `${text}, and those of ${++this.leftOutMore} more lines`;
   }
 
-  /** There is a problem with the value of this key, so that it counts as absent. */
+  /** Marks a key whose value was already reported, so that it is not also reported as missing. */
   setUnusable(path: string): void {
     this.unusable.add(path);
   }
 
   /**
-   * Something that has to be there is absent. If it was written wrongly, that is the problem, and there is no other.
-   * @param path where cmap would keep it
+   * Reports a missing required key. If a warning suggested that key, the warning is promoted instead.
+   * @param path the key's cmap path
    */
   missing(stage: ProblemStage, path: string, at: Place, text: string): void {
     if (this.unusable.has(path)) return;
@@ -130,7 +127,7 @@ export class Report {
     }
   }
 
-  /** This key is absent, and what would hold then is not meant if something else was: a remark on that becomes a problem. */
+  /** Promotes a warning that suggested this absent key to a problem, because the key's default would not be what was intended. */
   insist(stage: ProblemStage, path: string): void {
     const instead = this.meantFor(path);
     if (instead === undefined || instead.told === true) return;
@@ -142,7 +139,6 @@ export class Report {
     return this.remarks.find(({ meant }) => meant !== undefined && (meant === path || path.startsWith(`${meant}.`)));
   }
 
-  /** Throws if there was a problem. */
   throwIfFailed(): void {
     if (this.problems.length > 0) throw new ConfigError(this.problems, this.firstWarnings);
   }

@@ -10,7 +10,7 @@ import type { Environment, LocalAddress, NumericAddress } from './environment.js
 const run = promisify(execFile);
 
 /**
- * This host, as a configuration sees it.
+ * The real host.
  * @param instance names one of several nodes of this host, as `system.instance` does
  */
 export function thisHost(instance?: string): Environment {
@@ -47,7 +47,7 @@ async function resolveName(name: string): Promise<readonly NumericAddress[]> {
     const addresses = await dns.lookup(name, { all: true, verbatim: true });
     return addresses.map(({ address, family }) => ({ address, family: family === 6 ? 6 : 4 }));
   } catch {
-    // Whatever the reason, the name cannot be used; who asked says so.
+    // The caller reports the name as unresolvable, whatever the reason.
     return [];
   }
 }
@@ -60,7 +60,7 @@ async function reverseName(address: string): Promise<string | undefined> {
   }
 }
 
-/** The number of a user or group: from the file in /etc, otherwise from whatever else the host asks (LDAP, sssd). */
+/** The id of a user or group: from the file in /etc, otherwise through NSS (LDAP, sssd). */
 async function lookUp(database: 'passwd' | 'group', name: string): Promise<number | undefined> {
   if (/[^A-Za-z0-9_.@\\$-]|^-/.test(name)) return undefined;
   const line = (text: string): string[] | undefined =>

@@ -7,7 +7,7 @@ import type { ConfigStore } from './store.js';
 const PLACE = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})$/;
 const KEY = 'system.http';
 
-/** Where the node is watched from; what is wrong is in the report. Nobody but this machine gets in without a proof. */
+/** Reads and checks the HTTP settings. A non-loopback address requires authentication. */
 export function httpOf(store: ConfigStore, workingDirectory: string, report: Report): HttpConfig | undefined {
   const stored = store.find(KEY);
   const value = store.string(KEY);
@@ -48,7 +48,7 @@ export function httpOf(store: ConfigStore, workingDirectory: string, report: Rep
   };
 }
 
-/** A text says what is missing. */
+/** Returns an error text if a file is missing. */
 function tlsOf(
   certFile: string | undefined,
   keyFile: string | undefined,
@@ -61,7 +61,6 @@ function tlsOf(
   return { certFile, keyFile, ...(caFile !== undefined && { caFile }) };
 }
 
-/** Whether only this machine reaches an address. */
 export function isLoopback(host: string): boolean {
   const bytes = ipBytes(host);
   if (bytes?.length === 4) return bytes[0] === 127;

@@ -10,7 +10,7 @@ import type { ConfigStore, StoredEntry } from './store.js';
 const BROADCAST_ADDRESS = '255.255.255.255';
 const LINK_0 = 'totem.interface.0';
 
-/** Reads and checks the interface sections; what is wrong is in the report. */
+/** Reads and checks the interface sections. */
 export async function interfaceOf(
   store: ConfigStore,
   transport: TransportName,
@@ -44,7 +44,7 @@ function at(store: ConfigStore, key: string): { origin: StoredEntry['origin']; k
   return { origin: stored.origin, key: `totem.interface.${key}`, value: String(stored.entry.value) };
 }
 
-/** Without knet there is link 0 only. Corosync, with udp, overlooks another one that has no bindnetaddr; here it is an error. */
+/** Only knet has links other than 0. With udp, Corosync ignores a further link without bindnetaddr; here it is an error. */
 function checkLinks(store: ConfigStore, transport: TransportName, report: Report): void {
   const reported = new Set<string>();
   for (const { entry, origin } of store.under('totem.interface.')) {

@@ -32,7 +32,7 @@ export function linksOf(store: ConfigStore, { localNode, links }: NodeList, repo
   });
 }
 
-/** Heartbeats as they are in use: what is not set follows from the token time-out. */
+/** The effective heartbeat settings; defaults derive from the token timeout. */
 export function heartbeatOf(
   { pingIntervalMs, pingTimeoutMs, pongCount }: Pick<LinkConfig, 'pingIntervalMs' | 'pingTimeoutMs' | 'pongCount'>,
   { tokenMs }: Pick<TotemConfig, 'tokenMs'>,
@@ -43,7 +43,7 @@ export function heartbeatOf(
   };
 }
 
-/** What only links have is ignored on other transports, as in Corosync. */
+/** Other transports ignore knet's directives, as in Corosync. */
 export function warnOfLinkKeys(store: ConfigStore, transport: TransportName, report: Report): void {
   if (transport === 'knet') return;
   for (const { path, only, type } of DIRECTIVES) {

@@ -14,16 +14,16 @@ import type { NamedId } from './collect.js';
 import type { Environment } from './environment.js';
 import type { ClusterConfig, TransportName } from './model.js';
 
-/** A configuration and the remarks on it, each a line that says what to do. */
+/** A configuration and its warnings. */
 export interface LoadedConfig {
   readonly config: ClusterConfig;
   readonly warnings: readonly string[];
 }
 
 /**
- * Reads a configuration, and the files of `uidgid.d` beside it, into the model.
- * @param name a file, or another source: see sources/choose.ts
- * @throws ConfigError naming every problem there is; its `exitCode` is the process's
+ * Loads a configuration, and the files in `uidgid.d` next to it.
+ * @param name a file or another source; see sources/choose.ts
+ * @throws ConfigError with every problem found, and the exit code for the process
  */
 export async function loadConfig(name: string, environment: Environment = thisHost()): Promise<LoadedConfig> {
   const source = sourceOf(name, environment);
@@ -38,8 +38,8 @@ export async function loadConfig(name: string, environment: Environment = thisHo
 }
 
 /**
- * How packets are sealed, and where the key is, as the source says now: without the names in it, for which a name server may be needed,
- * while the other nodes change their keys already.
+ * Reads only the current encryption settings. It resolves no names, because DNS could delay this node while the others already rotate
+ * their keys.
  * @throws ConfigError
  */
 export async function loadEncryption(name: string, transport: TransportName): Promise<Encryption> {
@@ -52,7 +52,7 @@ export async function loadEncryption(name: string, transport: TransportName): Pr
   return encryption;
 }
 
-/** Every regular file of the directory; there need not be one. */
+/** Reads every regular file of the directory, which may be absent. */
 async function readUidGidDirectory(directory: string, report: Report): Promise<NamedId[]> {
   const names = await readdir(directory).catch(() => []);
   const found: NamedId[] = [];

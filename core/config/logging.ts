@@ -16,8 +16,8 @@ const SUBSYSTEMS = [
 ] as const;
 
 /**
- * The logging section with its subsystems filled in.
- * @param workingDirectory what relative log files are relative to
+ * The logging section, with the settings of each subsystem completed.
+ * @param workingDirectory the base for relative log file paths
  */
 export function loggingOf(store: ConfigStore, workingDirectory: string, report: Report): LoggingConfig {
   const top = targetsAt(store, 'logging', {}, workingDirectory);
@@ -33,7 +33,7 @@ export function loggingOf(store: ConfigStore, workingDirectory: string, report: 
       report.warn(at, `is not "${key}" for Corosync; write names of subsystems in capitals`);
     }
     if (name !== key && store.has(`logging.logger_subsys.${key}.subsys`)) continue;
-    // Corosync turns debug off for a subsystem whose section does not mention it, whatever the top level says.
+    // Corosync turns debug off for a subsystem whose section does not set it, regardless of the top level.
     const targets = targetsAt(store, path, { ...top, debug: 'off' }, workingDirectory);
     warnNoLogfile(store, path, targets, report);
     subsystems.set(key, targets);

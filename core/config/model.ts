@@ -7,9 +7,8 @@ import type { TOTEM_DIRECTIVES } from './directives/totem.js';
 import type { VotequorumOptions } from '../services/votequorum/options.js';
 
 /**
- * The one validated, typed model of a node's configuration. Whatever its source is (sources/choose.ts),
- * this comes out, complete: automatic values are computed, names resolved, defaults filled in. Nothing in it changes;
- * a reload makes a new one.
+ * The validated model of a node's configuration, from any source (sources/choose.ts), with automatic values computed, names resolved
+ * and defaults applied. It is immutable; a reload builds a new one.
  */
 export interface ClusterConfig {
   /** The source it was read from, usually a file. */
@@ -22,63 +21,62 @@ export interface ClusterConfig {
   readonly quorum: QuorumConfig;
   readonly logging: LoggingConfig;
   readonly system: SystemConfig;
-  /** Who may connect to the daemon besides root and the daemon's own user. */
+  /** Users and groups that may connect, besides root and the daemon's own user. */
   readonly uidgid: UidGidConfig;
   /** Third-party service engines to load, in file order. */
   readonly services: readonly ServiceConfig[];
-  /** Where this ring node takes satellites; missing: it takes none. */
+  /** Present if this ring node accepts satellites. */
   readonly satellites?: SatellitesConfig;
-  /** The node is a satellite: `nodes` has itself alone, and the ring is its parent's. */
+  /** Present if this node is a satellite; `nodes` then contains only this node. */
   readonly satellite?: SatelliteConfig;
-  /** What the cmap service starts with: every key of the file and the automatic ones, under Corosync's paths. */
+  /** The initial cmap keys: those of the file and the automatic ones, under Corosync's paths. */
   readonly entries: readonly CmapEntry[];
 }
 
-/** What carries frames: `knet` over several links, `udpu` to each node, `udp` by multicast or broadcast, `iba` over RDMA. */
+/** The transport: `knet` over several links, `udpu` by unicast, `udp` by multicast or broadcast, `iba` over RDMA. */
 export type TransportName = 'knet' | 'udpu' | 'udp' | 'iba';
 
-/** Which address family name resolution takes: one only, or the first named when both are there. */
+/** The address family for name resolution: only one, or both in order of preference. */
 export type IpVersion = 'ipv4' | 'ipv6' | 'ipv4-6' | 'ipv6-4';
 
-/** The `totem` section: who this cluster is, and how its ring is tuned. Times are whole milliseconds. */
+/** The `totem` section: the cluster's identity and the ring's tuning. Times are whole milliseconds. */
 export interface TotemConfig extends TotemTuning {
   readonly version: 2;
   readonly transport: TransportName;
-  /** Compared at the first synchronization with others: the node with the lower number ends. 0 takes no part in it. */
+  /** Compared at the first synchronization: the node with the lower version exits. 0 disables the check. */
   readonly configVersion: bigint;
   readonly ipVersion: IpVersion;
   /** The family of the ring's addresses, on its first link. */
   readonly addressFamily: 4 | 6;
-  /** Nodes as the token time-out counts them; missing in recordings of older versions, which counted each once. */
+  /** The node count for the token timeout; missing in recordings of older versions, which counted each node once. */
   readonly countedNodes?: number;
   /** The first link; only knet has others. */
   readonly interface: InterfaceConfig;
   /** All links, by number; knet only. */
   readonly links?: readonly LinkConfig[];
-  /** Where the key is; missing: packets are not sealed. */
+  /** Missing if packets are neither encrypted nor authenticated. */
   readonly keySource?: KeySource;
 }
 
-/** Whoever reads a key has to know what to say where it cannot be used. */
+/** A key file, or the key itself as text. */
 export type KeySource = { readonly file: string } | { readonly text: string };
 
 /**
- * What tunes the ring protocol, after the automatic rules: the table's fields. All of it must be the same on every node: nodes
- * that wait for different times disagree about who is there. `tokenMs` has the coefficient in it.
+ * The ring's tuning, with automatic values computed. It must be the same on every node, because nodes with different timeouts disagree
+ * about the membership. `tokenMs` includes the coefficient.
  */
 export type TotemTuning = Omit<FieldsOf<typeof TOTEM_DIRECTIVES>, 'tokenCoefficientMs' | 'transport'> & {
   /** False if `host_timeout: 0` is written: a killed daemon is then noticed by timeouts only. */
   readonly detectsExits: boolean;
 };
 
-/** A link. */
 export interface LinkConfig extends InterfaceConfig {
   readonly link: number;
 }
 
-/** How this node is on a link. */
+/** This node's settings on a link. */
 export interface InterfaceConfig extends FieldsOf<typeof INTERFACE_DIRECTIVES> {
-  /** The local ring address, numeric: what sockets bind to. */
+  /** The numeric address that sockets bind to. */
   readonly bindAddress: string;
   /** As in cmap: the local node's ring0_addr as written. */
   readonly bindNetAddr: string;
@@ -96,9 +94,8 @@ export interface NodeConfig {
   readonly ring0Address: string;
   /** Numeric IPv4 or IPv6 address on the first link. */
   readonly address: string;
-  /** The same by the numbers of the links; knet only. */
+  /** Numeric addresses by link number; knet only. */
   readonly addresses?: readonly (string | undefined)[];
-  /** Undefined if not given. */
   readonly name?: string;
   /** Votes in quorum, 1 if not given. */
   readonly votes: number;
@@ -110,9 +107,9 @@ export interface QuorumConfig extends VotequorumOptions {
   readonly provider: 'none' | 'corosync_votequorum' | 'quorum_cman';
 }
 
-/** Where lines of one subsystem go, and from which severity on. */
+/** The log targets and minimum severities of one subsystem. */
 export interface LogTargets extends Omit<FieldsOf<typeof LOG_TARGETS>, 'logfilePriority' | 'syslogPriority'> {
-  /** Absolute path; undefined if none is set: then nothing goes to a file. */
+  /** Absolute path; without it nothing is logged to a file. */
   readonly logfile?: string;
   /** For the log file and standard error. */
   readonly logfilePriority: Severity;
@@ -121,32 +118,30 @@ export interface LogTargets extends Omit<FieldsOf<typeof LOG_TARGETS>, 'logfileP
 
 /** The `logging` section. */
 export interface LoggingConfig extends LogTargets, FieldsOf<typeof LOG_FORMAT> {
-  /** `logger_subsys` sections by subsystem, complete: what a section does not set is the top level's. */
+  /** `logger_subsys` sections by subsystem, with unset values inherited from the top level. */
   readonly subsystems: ReadonlyMap<string, LogTargets>;
 }
 
-/** The `system` section: the process and its surroundings. All of it is fixed at start. */
+/** The `system` section. Changes take effect after a restart. */
 export interface SystemConfig extends Omit<FieldsOf<typeof SYSTEM_DIRECTIVES>, 'recordingBytes'> {
-  /** Names one of several nodes on this host; undefined for the usual one. */
+  /** Names one of several nodes on this host; undefined for the default instance. */
   readonly instance?: string;
   /** `choraled`, or `choraled-INSTANCE`: the base of pid file and socket names. */
   readonly runName: string;
-  /** Where ring id and other state is kept; must exist. With an instance and no state_dir, a directory of its own. */
+  /** Existing directory for the ring id and other state. By default each instance has its own. */
   readonly stateDir: string;
-  /** The recording of what the node is told; undefined without one. */
   readonly flightRecorder?: FlightRecorderConfig;
-  /** Without schedRr: a nice value, or the best or worst there is; undefined leaves it. */
+  /** Without schedRr: a nice value, or the lowest or highest priority; undefined leaves it unchanged. */
   readonly priority?: number | 'min' | 'max';
-  /** Where metrics, health and the page are served; undefined: nowhere. */
   readonly http?: HttpConfig;
 }
 
-/** An address for people and programs that watch the node. Paths are absolute. */
+/** The HTTP endpoint for metrics, health checks and the status page. Paths are absolute. */
 export interface HttpConfig {
   readonly host: string;
   readonly port: number;
   readonly tokenFile?: string;
-  /** Of the token that also allows operations. */
+  /** The file with the token that also allows operations. */
   readonly adminTokenFile?: string;
   readonly tls?: HttpTlsConfig;
 }
@@ -158,7 +153,6 @@ export interface HttpTlsConfig {
   readonly caFile?: string;
 }
 
-/** Where the flight recorder writes, and how much. */
 export interface FlightRecorderConfig {
   /** Absolute path. */
   readonly file: string;
@@ -173,26 +167,26 @@ export interface UidGidConfig {
   readonly unknown?: Readonly<Record<'uid' | 'gid', readonly string[]>>;
 }
 
-/** One `service` section: a service engine that is not part of Chorale. */
+/** One `service` section: a plugin to load. */
 export interface ServiceConfig {
   /** As written. */
   readonly name: string;
-  /** What to import: an absolute path for names that start with `./`, `../` or `/`, otherwise a package's name. */
+  /** The import specifier: an absolute path for names that start with `./`, `../` or `/`, otherwise a package name. */
   readonly specifier: string;
   readonly version: number;
-  /** Keys of the plugin's own; missing: there are none. */
+  /** The plugin's own keys, if any. */
   readonly settings?: Readonly<Record<string, string>>;
 }
 
 /** The `satellites` section of a ring node. Times are milliseconds. */
 export interface SatellitesConfig {
-  /** Of the key that satellites' keys are made from; absolute. */
+  /** Absolute path of the master key, from which satellite keys are derived. */
   readonly keyFile: string;
-  /** Node ids that they may have: first and last of each range. */
+  /** Allowed node ids, as inclusive ranges. */
   readonly nodeIds: readonly (readonly [number, number])[];
   readonly refused: readonly (readonly [number, number])[];
   readonly limit: number;
-  /** Of the ring's order, kept for satellites. */
+  /** Size of the log of recent group messages kept for satellites. */
   readonly tailMiB: number;
   readonly host: string;
   readonly port: number;
@@ -205,10 +199,10 @@ export interface SatellitesConfig {
 export interface SatelliteConfig {
   readonly nodeId: number;
   readonly name: string;
-  /** Absolute. */
+  /** Absolute path. */
   readonly keyFile: string;
   readonly parents: readonly { readonly host: string; readonly port: number }[];
-  /** The first of them that takes it is its parent, whatever their load is. */
+  /** Attach to the first available parent, regardless of load. */
   readonly prefers: boolean;
 }
 
@@ -223,6 +217,6 @@ export type CmapEntry =
       readonly path: string;
       readonly type: 'str';
       readonly value: string;
-      /** The file's text was no UTF-8: each character stands for the byte of its number. */
+      /** The line was not UTF-8, and was decoded as Latin-1. */
       readonly isBytes?: true;
     };

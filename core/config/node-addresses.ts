@@ -5,29 +5,29 @@ import type { NodeConfig } from './model.js';
 import type { NameResolver } from './resolve.js';
 import type { ConfigStore } from './store.js';
 
-/** A node's address on one link, and where it is written. */
+/** A node's address on one link, with its origin. */
 export interface PlacedAddress {
   readonly nodeId: number;
-  /** Numeric, or a name that only other hosts know: see `Environment.anyHost`. */
+  /** Numeric, or a name that resolves only on other hosts; see `Environment.anyHost`. */
   readonly address: string;
-  /** A name, or the address. */
+  /** The name or address as written. */
   readonly written: string;
   readonly key: string;
   readonly origin: Origin;
-  /** This node's. */
+  /** Whether this is the local node. */
   readonly isOwn: boolean;
 }
 
 interface Checked extends PlacedAddress {
   readonly at: { readonly origin: Origin; readonly key: string; readonly value: string };
-  /** How texts name the address. */
+  /** The subject for messages: "it", or the resolved address. */
   readonly it: string;
 }
 
 /**
- * Holds the nodes' addresses on one link against each other and against this machine's. An error is what no ring can be made of. What
- * leaves out some nodes is a warning: the others of such a file make a cluster, as they do with Corosync.
- * @param isStrict an address of this node that no other can reach is an error too
+ * Checks the nodes' addresses on one link against each other and against this host's. A fault that prevents any ring is an error. One
+ * that excludes only some nodes is a warning, because the others still form a cluster, as with Corosync.
+ * @param isStrict a local address that other nodes cannot reach is an error too
  */
 export async function checkAddresses(
   placed: readonly PlacedAddress[],
@@ -52,7 +52,7 @@ export async function checkAddresses(
   for (const node of nodes) await checkOthersOfName(node, resolver, report);
 }
 
-/** Two links on one address are one link: what cuts it cuts both. */
+/** Two links on one address give no redundancy. */
 export function checkOwnLinks({ position, addresses = [] }: NodeConfig, store: ConfigStore, report: Report): void {
   for (const [link, address] of addresses.entries()) {
     const earlier = addresses.indexOf(address);
@@ -83,7 +83,7 @@ function checkDoubles(nodes: readonly Checked[], report: Report): void {
   }
 }
 
-/** Addresses that no machine has: groups, broadcasts, the wildcard. */
+/** Reports multicast, broadcast and wildcard addresses. */
 function checkUsable({ nodeId, address, at, it, isOwn }: Checked, environment: Environment, report: Report): void {
   const broadcast = environment.localAddresses().some((local) => isBroadcastOf(address, local));
   if (!broadcast && reachOf(address) !== 'nowhere') return;
@@ -92,7 +92,7 @@ function checkUsable({ nodeId, address, at, it, isOwn }: Checked, environment: E
   else report.warn(at, `node ${nodeId} cannot be reached: ${text}`);
 }
 
-/** An address that only its own machine sees is right where all nodes are on one machine. */
+/** Loopback addresses are valid only if all nodes are on one host. */
 function checkReach(nodes: readonly Checked[], own: Checked, isStrict: boolean, report: Report): void {
   const ownReach = reachOf(own.address);
   const elsewhere = nodes.find(({ address }) => reachOf(address) === 'everywhere');
@@ -116,28 +116,28 @@ function checkReach(nodes: readonly Checked[], own: Checked, isStrict: boolean, 
   }
 }
 
-/** Names come to such addresses by the hosts file: Debian gives a machine's own name 127.0.1.1. */
+/** A name usually resolves to such an address through /etc/hosts: Debian maps the host's own name to 127.0.1.1. */
 function advice({ address, written }: Pick<Checked, 'address' | 'written'>): string {
   return address === written
     ? "write the node's address in the network"
     : `correct "${written}" in /etc/hosts, or write the node's address in the network`;
 }
 
-/** Whether this machine has an address now. All of 127/8 is one interface's. */
+/** Whether this host currently has the address. All of 127/8 belongs to the loopback interface. */
 export function isHeld(address: string, environment: Environment): boolean {
   const bare = withoutZone(address);
   if (familyOf(bare) === 4 && reachOf(bare) === 'machine') return true;
   return environment.localAddresses().some((local) => withoutZone(local.address) === bare);
 }
 
-/** A warning, because the address may still come before the sockets are bound. */
+/** Only a warning, because the address may appear before the sockets are bound. */
 function checkInterface({ address, at, it }: Checked, environment: Environment, report: Report): void {
   if (isHeld(address, environment)) return;
   const text = `this is the local node, but ${it} is on no interface of this machine that is up; bring it up, or correct the address`;
   report.warn(at, text);
 }
 
-/** Of a name with several addresses each machine takes the first that it is told, and not always the same. */
+/** For a name with several addresses, each host uses the first that its resolver returns, so hosts may disagree. */
 async function checkOthersOfName(
   { address: used, written, at }: Checked,
   resolver: NameResolver,

@@ -8,10 +8,10 @@ import type { IpVersion, NodeConfig, TransportName } from './model.js';
 import type { NameResolver } from './resolve.js';
 import type { ConfigStore } from './store.js';
 
-/** Nodes a ring can have (Corosync's PROCESSOR_COUNT_MAX): message formats have room for no more. */
+/** Corosync's PROCESSOR_COUNT_MAX; the message formats have room for no more. */
 const MAX_NODES = 384;
 const LINKS = [0, 1, 2, 3, 4, 5, 6, 7];
-/** Kronosnet's packets have 16 bits for it. */
+/** knet packets carry 16-bit node ids. */
 const KNET_NODE_ID_MOST = 65_535;
 
 /** The nodelist, resolved. */
@@ -33,7 +33,7 @@ interface NamedNode {
   readonly name: string | undefined;
 }
 
-/** Reads, resolves and checks the nodelist. Undefined if it cannot be used: then the report says why. */
+/** Reads, resolves and checks the nodelist. Returns undefined after reporting a problem. */
 export async function nodeListOf(
   collected: Collected,
   transport: TransportName,
@@ -80,7 +80,7 @@ export async function nodeListOf(
   return report.problems.length === before ? { nodes, localNode, family, links } : undefined;
 }
 
-/** For a file of another host. */
+/** Assumes the first node when checking another host's file. */
 function firstNode(
   named: readonly NamedNode[],
   { anyHost, instance }: Environment,

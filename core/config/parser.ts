@@ -5,17 +5,17 @@ import { HIDDEN } from './values.js';
 import type { Section } from './directive-tree.js';
 import type { ConfigProblem, Origin, Report } from './errors.js';
 
-/** Bytes a line may have without its newline. */
+/** Maximum line length, excluding the newline. */
 export const MAX_LINE_BYTES = 510;
-/** A file with more problems than this is no configuration file; reading it further helps nobody. */
+/** Parsing stops after this many problems, because the file is probably not a configuration. */
 const MAX_PROBLEMS = 50;
 
 const bytesOf = (text: string): number => Buffer.byteLength(text);
 
 /**
- * Reads the grammar of corosync.conf: comments, `name {`, `key: value`, `}`, each on a line of its own.
- * Every line that is none of these is reported and skipped, so that one reading finds every error.
- * @param byteLines lines whose characters stand for bytes
+ * Parses corosync.conf: comments, `name {`, `key: value` and `}`, each on its own line. Any other line is reported and skipped, so
+ * that one pass finds every error.
+ * @param byteLines the lines that were decoded as Latin-1
  */
 export function parseCorosyncConf(
   text: string,
@@ -48,9 +48,9 @@ class Parser {
   /** The sections that are open, the outermost first, each with its path. */
   private readonly open: { section: Section; path: string }[];
 
-  /** A line before that is one word: a `{` alone belongs to it. */
+  /** The previous line, if it was a single word; a lone `{` belongs to it. */
   private loneWord: { readonly text: string; readonly problem: ConfigProblem } | undefined;
-  /** Sections that began and ended on one line, and are open still. */
+  /** The number of sections written on one line, which remain open. */
   private endedAtOnce = 0;
 
   constructor(
@@ -90,7 +90,7 @@ class Parser {
     else this.unreadable(trimUnseen(content), origin);
   }
 
-  /** Pages of the web and word processors indent with blanks that Corosync does not know. */
+  /** Web pages and word processors indent with Unicode spaces that Corosync does not accept. */
   private withoutUnseenStart(line: string, origin: Origin): string {
     const content = line.replace(/^[ \t]+/, '');
     const start = trimUnseen(content);
@@ -109,7 +109,7 @@ class Parser {
     const meant = directive === undefined ? undefined : `write "${key!}: ${directive.secret ? 'VALUE' : value!}"`;
     const text = `"${shown}" is neither a section ("name {"), a key ("key: value") nor a closing "}"; ${meant ?? 'complete or remove the line'}`;
     this.report.problem('parse', at(origin), text);
-    // What is meant is read, so that it is not missing as well.
+    // Record the intended assignment, so that it is not also reported as missing.
     if (meant !== undefined) section.items.push({ kind: 'assignment', key: key!, value: value!, origin });
     if (/^[\w-]+$/.test(content)) {
       this.loneWord = { text: content, problem: this.report.problems[this.report.problems.length - 1]! };
@@ -118,7 +118,7 @@ class Parser {
 
   private sectionStart(before: string, after: string, origin: Origin, loneWord: Parser['loneWord']): void {
     const { section: parent, path: parentPath } = this.innermost;
-    // Corosync takes blanks, colons and braces off the end of a name, but never its first character.
+    // Corosync strips trailing spaces, colons and braces from a name, but never its first character.
     let name = before.replace(/(?<=[^])[ \t:{]+$/, '');
     if (name === '' && after.trim() === '' && loneWord !== undefined) {
       name = loneWord.text;

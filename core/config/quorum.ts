@@ -5,11 +5,11 @@ import type { QuorumConfig, ServiceConfig } from './model.js';
 import type { NodeList } from './nodes.js';
 import type { ConfigStore } from './store.js';
 
-/** The plugin that counts votes as cman does, by its names. */
+/** The plugin that counts votes as cman does. */
 const CMAN = 'chorale/cman';
 const isCman = ({ specifier }: ServiceConfig): boolean => specifier === CMAN || specifier === 'corosync_cman';
 
-/** Reads the quorum section as votequorum does, and checks what it refuses to start with; what is wrong is in the report. */
+/** Reads the quorum section as votequorum does, and reports the settings that votequorum would refuse. */
 export function quorumOf(
   store: ConfigStore,
   list: NodeList,
@@ -27,14 +27,14 @@ export function quorumOf(
   const { options, problems } = readOptions(keysOf(store, list));
   for (const { key, text, isContradiction } of problems) {
     const at = placeOf(store, `quorum.${key}`, file);
-    // Without votequorum they harm nobody.
+    // Contradictions are harmless without votequorum.
     if (isContradiction === true && provider === 'corosync_votequorum') report.problem('quorum', at, text);
     else report.warn(at, text);
   }
   return { provider, ...options };
 }
 
-/** The services of the file, and cman where it shall decide about quorum. */
+/** The configured services, plus cman if it is the quorum provider. */
 export function withProvider(store: ConfigStore, services: readonly ServiceConfig[]): readonly ServiceConfig[] {
   const isMissing = store.string('quorum.provider') === 'quorum_cman' && !services.some(isCman);
   return isMissing ? [...services, { name: CMAN, specifier: CMAN, version: 0 }] : services;

@@ -6,34 +6,33 @@ import { ConfigError, formatProblem } from './errors.js';
 import type { ConfigProblem } from './errors.js';
 import type { ClusterConfig, CmapEntry, LinkConfig, NodeConfig } from './model.js';
 
-/** One cmap key that a reload changes. `entry` is the new value; missing for a key that goes. */
+/** One cmap key that a reload changes. `entry` is the new value, and is missing for a removed key. */
 export interface ConfigChange {
   readonly path: string;
   readonly kind: 'added' | 'modified' | 'removed';
   readonly entry?: CmapEntry;
 }
 
-/** What a reload comes to. */
 export interface ReloadResult {
-  /** What holds from now on: the new configuration, with what is fixed at start left as it was. */
+  /** The new configuration, with the old values of settings that need a restart. */
   readonly config: ClusterConfig;
   /** Keys that differ from before, by path. */
   readonly changes: readonly ConfigChange[];
-  /** For each change in the file that needs a restart to work: a line to log. */
+  /** A log line for each change that needs a restart. */
   readonly notApplied: readonly string[];
 }
 
-/** What is always the next start's. */
+/** Keys that change only with a restart. */
 const FIXED = /^system\.|^totem\.interface\./;
-/** The same on knet, whose links come, go and change while the node runs; only the port of one stays. */
+/** With knet, links can be added, removed and changed at run time; only their ports are fixed. */
 const FIXED_ON_KNET = /^system\.|^totem\.interface\.\d+\.mcastport$/;
 
-/** Corosync keeps what it computes itself under these, so a difference is no change in the file. */
+/** Corosync stores computed values under these keys, so a difference is not a change in the file. */
 const COMPUTED = /^totem\.interface\.\d+\.bindnetaddr$/;
 
 type IsFixed = (path: string) => boolean;
 
-/** A link that is new has no port yet that could stay. */
+/** The port of a new link is not fixed yet. */
 function fixedKeysOf({ totem }: ClusterConfig): IsFixed {
   const { links } = totem;
   const isNew = (path: string): boolean =>
@@ -44,9 +43,9 @@ function fixedKeysOf({ totem }: ClusterConfig): IsFixed {
 }
 
 /**
- * Compares the configuration in use with one that was just read.
- * @throws ConfigError if a running ring cannot go over to it: the address of a node or this node's id would change, or it is
- * a cluster.conf that is not newer
+ * Compares the running configuration with a newly loaded one.
+ * @throws ConfigError if a running ring cannot apply it: a node's address or this node's id would change, or it is a cluster.conf
+ * without a higher version
  */
 export function reloadConfig(current: ClusterConfig, next: ClusterConfig): ReloadResult {
   refuseOldVersion(current, next);
@@ -75,7 +74,7 @@ export function reloadConfig(current: ClusterConfig, next: ClusterConfig): Reloa
   };
 }
 
-/** The same letters in another encoding are another value for Corosync, and for the multicast address. */
+/** The same text in another encoding is a different value for Corosync, and gives a different multicast address. */
 function sameValue(a: CmapEntry | undefined, b: CmapEntry | undefined): boolean {
   const isBytes = (entry: CmapEntry | undefined): boolean => entry?.type === 'str' && entry.isBytes === true;
   return a?.value === b?.value && isBytes(a) === isBytes(b);
@@ -113,7 +112,7 @@ function linksAfter(
   { totem: { links: before } }: ClusterConfig,
   next: ClusterConfig,
 ): readonly LinkConfig[] | undefined {
-  // With another transport in the file, which waits for a restart.
+  // A change of transport needs a restart.
   if (before === undefined || next.totem.links === undefined) return before;
   return next.totem.links.map((link) => {
     const old = before.find((one) => one.link === link.link);
@@ -121,11 +120,11 @@ function linksAfter(
   });
 }
 
-/** The nodes compare versions of cluster.conf to know which of them have read it. */
+/** Nodes compare cluster.conf versions to find out which of them have reloaded. */
 function refuseOldVersion(current: ClusterConfig, next: ClusterConfig): void {
   const { configVersion } = next.totem;
   const running = current.totem.configVersion;
-  // Without versions nobody can tell.
+  // Without versions there is nothing to compare.
   if (configVersion > running || (configVersion === 0n && running === 0n)) return;
   if (!next.entries.some(({ path }) => path === CLUSTER_DOCUMENT_KEY)) return;
   const text = `has to be larger than that of the running configuration, ${running}; raise it with each change`;

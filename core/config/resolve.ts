@@ -3,7 +3,7 @@ import type { Environment, NumericAddress } from './environment.js';
 import type { Place, Report } from './errors.js';
 import type { IpVersion } from './model.js';
 
-/** What a node is called in the nodelist. */
+/** A node's names in the nodelist. */
 export interface NodeNames {
   readonly name?: string | undefined;
   readonly ring0Address: string;
@@ -27,8 +27,8 @@ export class NameResolver {
   }
 
   /**
-   * Those by which other machines can know a name too: without loopback addresses, if it has others and some of `names` is
-   * another machine's.
+   * The addresses of a name that other hosts can use. Loopback addresses are dropped if the name has others and the prepared names
+   * include a non-loopback node.
    */
   async shared(name: string): Promise<readonly NumericAddress[]> {
     const addresses = await this.all(name);
@@ -36,19 +36,19 @@ export class NameResolver {
     return others.length > 0 ? others : addresses;
   }
 
-  /** The one address `ipVersion` takes, or undefined. */
+  /** The address that `ipVersion` selects, or undefined. */
   async one(name: string, ipVersion: IpVersion): Promise<NumericAddress | undefined> {
     return chooseAddress(await this.shared(name), ipVersion);
   }
 
-  /** Whether the name is unknown here, in a file that may be another host's. If so, it warns. */
+  /** Warns and returns true if the name does not resolve and the file may belong to another host. */
   async isForeign(at: Place & { readonly value: string }, report: Report): Promise<boolean> {
     if (this.environment.anyHost !== true || (await this.all(at.value)).length > 0) return false;
     report.warn(at, 'does not resolve on this host, and is taken as written; it must resolve on the nodes');
     return true;
   }
 
-  /** Asks for all at once: a name server that does not answer is waited for once, not once a node. */
+  /** Resolves all names in parallel, so that an unresponsive DNS server costs one timeout instead of one for each node. */
   async prepare(names: readonly string[]): Promise<void> {
     const found = await Promise.all(names.map((name) => this.all(name)));
     this.severalMachines = found.some(
@@ -66,8 +66,8 @@ export class NameResolver {
 }
 
 /**
- * The node id that stands for a missing one: the IPv4 address of the node's name, whatever ip_version says; undefined
- * if it has none (IPv6) or none that can be an id.
+ * The default node id: the node's IPv4 address as a number, regardless of ip_version. Undefined if the node has no IPv4 address that
+ * gives a valid id.
  */
 export async function deriveNodeId(
   ring0Address: string,
@@ -83,11 +83,11 @@ export async function deriveNodeId(
 }
 
 /**
- * Finds this host in the nodelist: by the host name, ever shorter; by entries without their domain; by the addresses of its
- * interfaces; by their names and the addresses of the nodes' names. The first match counts.
+ * Finds this host in the nodelist. The first match wins, in this order: the host name, shortened label by label; entries without their
+ * domain; interface addresses; DNS lookups of the interfaces' addresses and the nodes' names.
  *
- * These are Corosync's steps, but what is known already comes before what a name server has to say: a silent one delays
- * only those whom nothing else tells. Both orders can only disagree where an address has the name of another node.
+ * These are Corosync's steps, but local information comes before DNS, so that an unresponsive server delays only the hosts that need
+ * it. The two orders disagree only if an address has the name of another node.
  * @returns the position in `nodes`, or undefined
  */
 export async function findLocalNode(
@@ -108,7 +108,7 @@ export async function findLocalNode(
   );
 }
 
-/** Without zones; those that only this machine sees come last, because the other nodes' machines have them too. */
+/** Local addresses without zones. Loopback addresses come last, because every host has them. */
 function localAddresses(environment: Environment): readonly string[] {
   const addresses = environment.localAddresses().map(({ address }) => withoutZone(address));
   const own = (address: string): boolean => reachOf(address) === 'machine';
@@ -127,7 +127,7 @@ function byNumericAddress(nodes: readonly NodeNames[], addresses: readonly strin
   return firstOf(addresses, (address) => positionOf(nodes, address, withoutZone));
 }
 
-/** The addresses of the ring were asked for before. */
+/** Uses the ring addresses, which are already resolved. */
 async function byKnownAddress(
   nodes: readonly NodeNames[],
   addresses: readonly string[],
@@ -140,7 +140,7 @@ async function byKnownAddress(
   });
 }
 
-/** Asks for the names of the interfaces' addresses and the addresses of the nodes' names, and takes the first that fits. */
+/** Looks up the interfaces' addresses and the nodes' names in DNS, and takes the first match. */
 function byFurtherNames(
   nodes: readonly NodeNames[],
   addresses: readonly string[],
@@ -169,7 +169,7 @@ function firstOf<T>(list: readonly T[], find: (one: T) => number | undefined): n
   return undefined;
 }
 
-/** The first answer that there is, without waiting for the others; undefined if none has one. */
+/** Resolves with the first defined result, without waiting for the others; undefined if there is none. */
 function firstAnswer<T>(questions: readonly Promise<T | undefined>[]): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const answered = questions.map((question) =>
@@ -181,7 +181,7 @@ function firstAnswer<T>(questions: readonly Promise<T | undefined>[]): Promise<T
   });
 }
 
-/** Position of the node that is called `name` once its own names went through `shorten`. */
+/** The position of the node with a name that equals `name` after `shorten` is applied. */
 function positionOf(
   nodes: readonly NodeNames[],
   name: string,

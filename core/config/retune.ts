@@ -8,15 +8,15 @@ import { ConfigStore } from './store.js';
 import { tuningOf } from './tuning.js';
 import { readValue } from './values.js';
 
-/** What a running ring takes over when a client sets it. */
+/** Directives that a running ring applies when a client sets them in cmap. */
 const TUNABLES = TOTEM_DIRECTIVES.filter((row: Directive) => row.change === 'followed');
-/** The same for each link. */
+/** The tunable directives of each link. */
 const LINK_TUNABLES = INTERFACE_DIRECTIVES.filter((row: Directive) => row.only === 'knet' && row.field !== undefined);
 const LINK = /^totem\.interface\.\d+\.(\w+)$/;
 
 const ORIGIN = { file: 'cmap', line: 0 };
 
-/** Whether the ring follows this key while it runs. */
+/** Whether a running ring applies changes of this key. */
 export function isTunable(path: string): boolean {
   const key = LINK.exec(path)?.[1];
   if (key !== undefined) return LINK_TUNABLES.some((row) => row.path === `totem.interface.${key}`);
@@ -24,9 +24,8 @@ export function isTunable(path: string): boolean {
 }
 
 /**
- * The configuration with the ring's tuning as the keys now say; a key that is absent, or of another type than the file
- * would give it, counts as not set.
- * @throws ConfigError if a value, or what is computed from the values, is out of range
+ * The configuration with the ring's tuning read from cmap. A key that is absent or has the wrong type counts as not set.
+ * @throws ConfigError if a value, or one computed from it, is out of range
  */
 export function retune(config: ClusterConfig, read: (path: string) => CmapEntry | undefined): ClusterConfig {
   const report = new Report();
@@ -46,7 +45,7 @@ export function retune(config: ClusterConfig, read: (path: string) => CmapEntry 
   report.throwIfFailed();
   const tuning = tuningOf(store, config.totem.countedNodes ?? config.nodes.length, ORIGIN, report);
   if (report.problems.length > 0) throw new ConfigError(report.problems);
-  // Keys change by a reload alone.
+  // Encryption changes only with a reload.
   const { cryptoCipher, cryptoHash } = config.totem;
   const others = config.entries.filter(({ path }) => !isTunable(path));
   return {

@@ -3,12 +3,12 @@ import { familyOf, withoutZone } from './addresses.js';
 import type { Environment, NumericAddress } from './environment.js';
 import type { ClusterConfig } from './model.js';
 
-/** A name server that does not answer keeps a reload no longer. */
+/** Bounds the delay that an unresponsive DNS server adds to a reload. */
 const PATIENCE_MS = 1000;
 
 /**
- * The host as a running node sees it, which reads its configuration again. What is in use needs nobody's answer: the node's
- * address is the host's also while its link is down, and a name that nobody can resolve now keeps its address.
+ * The host environment for a reload. Values in use survive outages: the node's address counts as local while its link is down, and a
+ * name that no longer resolves keeps its address.
  */
 export function runningHost(host: Environment, current: ClusterConfig): Environment {
   const numeric = (address: string): NumericAddress => ({ address, family: familyOf(withoutZone(address))! });

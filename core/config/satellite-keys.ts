@@ -5,22 +5,22 @@ import { masterKey } from '../satellites/link/keys.js';
 import type { ServerRules } from '../satellites/server/messages.js';
 import type { SatelliteConfig, SatellitesConfig } from './model.js';
 
-/** Where ring nodes keep the key that satellites' keys are made from, if nothing else is said. */
+/** The default file of the master key, from which satellite keys are derived. */
 export const MASTER_FILE = '/etc/corosync/satellites.key';
-/** Bytes of that file, and of a satellite's own. */
+/** Sizes in bytes of the master key file and of a satellite's key. */
 const MASTER_LEAST = 128;
 const MASTER_MOST = 4096;
 const OWN_BYTES = 32;
 const MIB = 1 << 20;
 
-/** What the server of satellites goes by. Throws an Error that says what to do if the key cannot be used. */
+/** The admission rules for the satellite server. Throws if the master key is unusable. */
 export function rulesOf(cipher: Cipher, { keyFile, tailMiB, ...config }: SatellitesConfig): ServerRules {
   const { nodeIds, refused, limit } = config;
   const master = readMaster(cipher, keyFile, 'satellites.keyfile');
   return { master, nodeIds, refused, limit, tail: tailMiB * MIB };
 }
 
-/** The key that satellites' keys come from. Throws an Error that says what to do. */
+/** Reads the master key. Throws if it is missing or too short. */
 export function readMaster(cipher: Cipher, file: string, directive: string): Uint8Array {
   const bytes = read(file, directive, `chorale keygen -k ${file}`);
   if (bytes.length < MASTER_LEAST) {
@@ -31,7 +31,7 @@ export function readMaster(cipher: Cipher, file: string, directive: string): Uin
   return masterKey(cipher, bytes.subarray(0, MASTER_MOST));
 }
 
-/** A satellite's own key. Throws an Error that says what to do. */
+/** Reads a satellite's own key. Throws if it is missing or has the wrong size. */
 export function readOwnKey({ keyFile, nodeId }: SatelliteConfig): Uint8Array {
   const advice = `make it on a ring node with "chorale keygen --satellites ${nodeId}" and copy it here`;
   const bytes = read(keyFile, 'satellite.keyfile', `chorale keygen --satellites ${nodeId}`);

@@ -9,26 +9,25 @@ import type { NodeConfig, SatelliteConfig, SatellitesConfig } from './model.js';
 import type { NodeList } from './nodes.js';
 import { ConfigStore } from './store.js';
 
-/** Where satellites look for their parents if nothing is said. */
 const USUAL_PORT = readFields(SATELLITES_DIRECTIVES, new ConfigStore(), 'satellites').port;
-/** Of the token time-out. */
+/** The default lease, as a multiple of the token timeout. */
 const LEASE = 3;
-/** Of the lease: satellites' programs know that they are out before the cluster says so, by clocks that differ. */
+/** A multiple of the lease, so that a satellite loses quorum before the cluster declares it gone, despite clock drift. */
 const GONE = 1.5;
 const NAME_BYTES = 64;
-/** The ring that a satellite's own services stand on has no one else in it. */
+/** A satellite's local services run on a single-node ring. */
 const OWN_ADDRESS = '127.0.0.1';
-/** What a satellite has from its parent, or cannot have. */
+/** Sections that a satellite must not have. */
 const OF_THE_RING: Readonly<Record<string, string>> = {
   nodelist: 'a satellite is no node of the ring; remove the nodelist, or the satellite section',
   quorum: 'the ring counts quorum, and a satellite has it from its parent; remove the section',
   satellites: 'only nodes of the ring take satellites; remove the section',
   service: 'services stand on the ring, and a satellite cannot have them in this version; remove the section',
 };
-/** Of the totem section, what a satellite's file says. */
+/** The totem keys that a satellite may set. */
 const OWN_TOTEM = new Set(['totem.version', 'totem.cluster_name', 'totem.config_version']);
 
-/** The satellites section of a ring node; what is wrong is in the report. */
+/** Reads and checks the `satellites` section of a ring node. */
 export function satellitesOf(
   store: ConfigStore,
   section: Origin | undefined,
@@ -76,7 +75,7 @@ export function satellitesOf(
   };
 }
 
-/** The satellite section, which makes the node one; what is wrong is in the report. */
+/** Reads and checks the `satellite` section. */
 export function satelliteOf(
   store: ConfigStore,
   section: Origin,
@@ -103,7 +102,7 @@ export function satelliteOf(
   };
 }
 
-/** A satellite is alone in the nodelist of its own services. */
+/** The nodelist for a satellite's local services, which contains only the satellite. */
 export function aloneIn({ nodeId, name }: SatelliteConfig): NodeList {
   const localNode: NodeConfig = {
     position: 0,

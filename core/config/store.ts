@@ -1,7 +1,7 @@
 import type { Origin } from './errors.js';
 import type { CmapEntry } from './model.js';
 
-/** A key with its typed value and where it came from. */
+/** A key with its typed value and origin. */
 export interface StoredEntry {
   readonly entry: CmapEntry;
   readonly origin: Origin;
@@ -19,7 +19,6 @@ export class ConfigStore {
     return this.keys.has(path);
   }
 
-  /** Where a key was set; `file` as a whole if it was not. */
   find(path: string): StoredEntry | undefined {
     return this.keys.get(path);
   }

@@ -13,7 +13,7 @@ const RUN_NAME = 'choraled';
 const RECORDING = 'flight-recorder';
 const INSTANCE = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
 
-/** The system section; what is wrong is in the report. */
+/** Reads and checks the system section. */
 export function systemOf(store: ConfigStore, environment: Environment, report: Report): SystemConfig {
   const instance = environment.instance ?? store.string('system.instance');
   if (instance !== undefined && !INSTANCE.test(instance)) {
@@ -42,7 +42,7 @@ export function systemOf(store: ConfigStore, environment: Environment, report: R
   };
 }
 
-/** The recording's path. A name without a directory is in the state directory, like everything the daemon writes. */
+/** The recording's path; a relative one is resolved against the state directory. */
 function recordingOf(store: ConfigStore, stateDir: string): string | undefined {
   const word = store.string('system.flight_recorder') ?? 'no';
   return word === 'no' ? undefined : resolve(stateDir, word === 'yes' ? RECORDING : word);

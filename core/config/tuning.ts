@@ -4,16 +4,16 @@ import type { Origin, Report } from './errors.js';
 import type { TotemTuning } from './model.js';
 import type { ConfigStore } from './store.js';
 
-/** No timer is shorter (Corosync's MINIMUM_TIMEOUT). */
+/** Corosync's MINIMUM_TIMEOUT. */
 const MIN_TIMER_MS = 30;
 const MIN_HOLD_MS = 14;
 const MIN_HOST_TIMEOUT_MS = 200;
-/** No timer is longer: what a 32-bit signed number of milliseconds holds. */
+/** The largest signed 32-bit number. */
 const MAX_TIMER_MS = 2147483647;
 
 /**
- * How many nodes the token time-out is for. Corosync 3.1.7 counts a node without `nodeid` twice, and all nodes of a ring
- * need the same time-out.
+ * The node count for the token timeout. Corosync 3.1.7 counts a node without `nodeid` twice, and all nodes of a ring need the same
+ * timeout.
  */
 export function countForToken(store: ConfigStore, nodeCount: number): number {
   let count = nodeCount;
@@ -24,8 +24,8 @@ export function countForToken(store: ConfigStore, nodeCount: number): number {
 }
 
 /**
- * The ring's tuning: what the file sets, and for the rest Corosync's defaults and formulas.
- * @param nodeCount nodes as `countForToken` has them; the token time-out grows with them
+ * The ring's tuning: the file's values, completed by Corosync's defaults and formulas.
+ * @param nodeCount the result of `countForToken`; the token timeout grows with it
  */
 export function tuningOf(store: ConfigStore, nodeCount: number, file: Origin, report: Report): TotemTuning {
   const fail = (key: string, text: string): void => {

@@ -15,7 +15,7 @@ const RANGES: Record<Exclude<CmapType, 'str'>, readonly [bigint, bigint]> = {
   i32: [-2147483648n, 2147483647n],
 };
 
-/** What messages show in place of a secret. */
+/** Replaces a secret in messages. */
 export const HIDDEN = '(not shown)';
 
 /** A whole decimal number as strtoll takes it, or undefined. */
@@ -24,20 +24,20 @@ export function parseInteger(text: string): bigint | undefined {
   return BigInt(text.replace(/^\+/, ''));
 }
 
-/** A key as the file has it. */
+/** A key as written in the file. */
 export interface RawKey {
   readonly origin: Origin;
-  /** Path as the directives have it. */
+  /** The directive path. */
   readonly key: string;
   readonly value: string;
-  /** Each character of the value stands for the byte of its number. */
+  /** The line was not UTF-8, and was decoded as Latin-1. */
   readonly isBytes?: true;
 }
 
 /**
- * Reads one value as its directive says and checks it. Undefined if it may not be used: then the report says why. A value
- * that is plainly meant is returned although it is a problem to have written it so: what depends on it is none then.
- * @param path where cmap keeps it
+ * Parses and validates one value. Returns undefined after reporting an unusable value. A malformed value whose intent is clear is
+ * reported but still returned, to avoid follow-on errors.
+ * @param path the cmap path
  */
 export function readValue(directive: Directive, raw: RawKey, path: string, report: Report): CmapEntry | undefined {
   const entry =
@@ -76,17 +76,17 @@ function readNumber(directive: Directive, raw: RawKey, path: string, report: Rep
   }
   const zero = directive.zeroIsDefault === true && min > 0n ? ', or 0 for the default' : '';
   const range = directive.expected ?? (min === max ? `${min}` : `a whole number from ${min} to ${max}${zero}`);
-  // The parser of Corosync checks what the type holds, and the ring what it can use, which is later.
+  // Corosync's parser checks the range of the type; the narrower limits are checked later, in the totem stage.
   const parsed = written !== undefined && written >= typeMin && written <= typeMax;
   const why = parsed && directive.outside !== undefined ? directive.outside : `must be ${range}`;
   report.problem(parsed ? 'totem' : 'parse', raw, why + advice(raw, usable(meant) ? `${meant}` : undefined, habits));
   return usable(meant) ? entry(meant) : undefined;
 }
 
-/** Numbers with a unit, with separators, in other digits, and flags that are words. */
+/** Guesses the number meant by a value with a unit, separators or hexadecimal digits, or by a word for a flag. */
 function meantNumber(text: string, { type, meaning }: Directive): bigint | undefined {
   const [, seconds] = /^(\d{1,9}(?:\.\d{1,3})?)[ \t]*(?:s|sec|seconds?)$/i.exec(text) ?? [];
-  // The table of directives tells units in their meaning.
+  // A directive's description starts with its unit.
   if (seconds !== undefined && meaning.startsWith('Milliseconds')) return BigInt(Math.round(Number(seconds) * 1000));
   const digits = /^\d{1,3}(?:[ ,.'_\u00a0\u202f]\d{3})+$/.test(text) ? text.replace(/\D/g, '') : undefined;
   const [, milliseconds] = /^(\d{1,20})(?:\.0+)?[ \t]*(?:ms|msec|milliseconds)?$/i.exec(text) ?? [];
@@ -134,13 +134,13 @@ function readWord(
     report.leaveOut(raw, unseenIn(raw.value)!);
     return entry(text);
   }
-  // What is refused in any spelling is only refused.
+  // A refused value gets only the refusal, not a spelling error too.
   const refused = meant !== undefined && refusalOf(directive, meant) !== undefined;
   if (!refused) report.problem(stageOf(directive), raw, `must be ${oneOf(words)}${advice(raw, meant, habits)}`);
   return meant === undefined ? undefined : entry(meant);
 }
 
-/** Text that can have nothing around it: Corosync finds no such address, user or subsystem. */
+/** Reads an address or a name, which must be undecorated because Corosync would not find it otherwise. */
 export function readBare(form: NonNullable<Directive['form']>, raw: RawKey, report: Report): string {
   const { text, habits } = bareValue(raw.value, false);
   const address = form === 'address' ? addressHabit(text) : undefined;
@@ -159,7 +159,7 @@ export function readBare(form: NonNullable<Directive['form']>, raw: RawKey, repo
   return meant;
 }
 
-/** Why a value may not be used, though it is spelled well. */
+/** The reason why a well-formed value is refused, if it is. */
 function refusalOf(directive: Directive, value: string): string | undefined {
   if (directive.refusedValues?.[value] !== undefined) return directive.refusedValues[value];
   const harmless = directive.harmless?.includes(value) === true;
@@ -179,10 +179,10 @@ function isRefused(directive: Directive, written: RawKey, value: string, report:
   return false;
 }
 
-/** Words that Corosync's parser takes as they are, and the ring refuses. */
+/** Directives that Corosync validates in the totem stage instead of in the parser. */
 const CHECKED_LATE = new Set(['totem.transport', 'totem.link_mode', 'totem.interface.knet_transport']);
 
-/** The part of reading in which Corosync finds a wrong word. */
+/** The stage in which Corosync detects an invalid value. */
 function stageOf(directive: Directive): ProblemStage {
   if (directive.path.startsWith('logging.')) return 'logging';
   if (directive.path === 'quorum.provider') return 'quorum';

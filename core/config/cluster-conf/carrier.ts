@@ -3,7 +3,7 @@ import type { TransportName } from '../model.js';
 import { childrenOf, isYes } from './element.js';
 import type { ClusterElement } from './element.js';
 
-/** What carries the ring's frames, and whether they go to everybody. */
+/** The transport, and whether it uses broadcast. */
 export interface Carrier {
   readonly transport: TransportName;
   readonly broadcast: boolean;
@@ -17,7 +17,7 @@ const TRANSPORTS: Readonly<Record<string, Carrier | undefined>> = {
   knet: { transport: 'knet', broadcast: false },
 };
 
-/** Two rings are two links of knet: no other transport has more than one. */
+/** Two rings become two knet links, because no other transport has more than one. */
 export function carrierOf(cman: ClusterElement | undefined, nodes: readonly ClusterElement[], report: Report): Carrier {
   const written = cman?.attributes.get('transport');
   const broadcast = cman?.attributes.get('broadcast');

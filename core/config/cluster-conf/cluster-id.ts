@@ -5,14 +5,13 @@ import { parseInteger } from '../values.js';
 import { descendant, isYes } from './element.js';
 import type { Attribute, ClusterElement } from './element.js';
 
-/** The number by which nodes know each other's cluster. */
 interface ClusterNumber {
   readonly number: number;
-  /** What has made it another than that of the name. */
+  /** The attribute that overrides the id derived from the name. */
   readonly because?: Attribute;
 }
 
-/** Nodes of an older cluster suite are replaced one by one. */
+/** Whether a rolling upgrade from an older cluster suite is in progress. */
 export function isUpgrading(cluster: ClusterElement): boolean {
   return isYes(descendant(cluster, 'cman')?.attributes.get('upgrading'));
 }
@@ -22,7 +21,7 @@ export function clusterNumberOf(cluster: ClusterElement): ClusterNumber {
   const name = cluster.attributes.get('name')?.value ?? '';
   const given = givenId(cluster);
   if (given !== undefined) return { number: Number(given.value) & 0xffff, because: given };
-  // The older suite has no hash.
+  // The older suite does not support the hash.
   if (hashed === undefined || !isYes(hashed) || isUpgrading(cluster)) return { number: clusterIdOf(name) };
   return { number: clusterIdOf(name, true), because: hashed };
 }
@@ -36,8 +35,8 @@ export function checkClusterId(cluster: ClusterElement, report: Report): void {
 }
 
 /**
- * The group that a cluster with a number of its own multicasts to. Undefined where the number is that of the name: it is
- * Corosync's too.
+ * The multicast address of a cluster with an explicit or hashed id. Undefined for the default id, for which Corosync derives the same
+ * address.
  */
 export function multicastAddressByNumber(cluster: ClusterElement): Attribute | undefined {
   const { number, because } = clusterNumberOf(cluster);

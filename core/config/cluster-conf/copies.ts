@@ -2,7 +2,7 @@ import { assignment, section } from '../directive-tree.js';
 import type { Assignment, Section } from '../directive-tree.js';
 import type { Attribute, ClusterElement } from './element.js';
 
-/** An element whose attributes mean what the keys of a section do. */
+/** Converts an element to a section whose keys are its attributes. */
 export function copied({ name, origin, attributes }: ClusterElement, as = name): Section {
   return section(as, origin, assignmentsOf(attributes));
 }
@@ -11,7 +11,7 @@ export function assignmentsOf(attributes: ClusterElement['attributes']): Assignm
   return [...attributes].map(([key, { value, origin }]) => assignment(key, value, origin));
 }
 
-/** The key that an attribute stands for, if it is there. */
+/** The assignment for an attribute, if the attribute is present. */
 export function keyed(key: string, attribute: Attribute | undefined): Assignment[] {
   return attribute === undefined ? [] : [assignment(key, attribute.value, attribute.origin)];
 }

@@ -8,13 +8,13 @@ import type { ClusterElement } from './element.js';
 /** The elements of cluster.conf that are translated into the daemon's own settings. */
 export const SETTINGS_ELEMENTS = ['cman', 'totem', 'logging', 'uidgid', 'service', 'system'];
 
-/** An element as programs get it: its name, its attributes and its children, in the order they are written. */
+/** An element as clients receive it: name, attributes and children, in document order. */
 export type DocumentNode = [name: string, attributes: Record<string, string>, children: DocumentNode[]];
 
-/** An attribute of a child of the root that cman sets; `keeps`: only where the file does not say it. */
+/** An attribute that cman sets on a child of the root; with `keeps`, a value in the file takes precedence. */
 type Addition = readonly [element: string, attribute: string, value: string, keeps?: 'keeps'];
 
-/** What cman writes into the configuration by itself, for programs to find. */
+/** The attributes that cman adds to the configuration for its clients. */
 export function addedByCman(cluster: ClusterElement): readonly Addition[] {
   const number: Addition = ['cman', 'cluster_id', `${clusterNumberOf(cluster).number}`];
   if (!isUpgrading(cluster)) return [number];
@@ -26,7 +26,7 @@ export function addedByCman(cluster: ClusterElement): readonly Addition[] {
   ];
 }
 
-/** The whole configuration as JSON, for programs that look for what is theirs in it. */
+/** The whole configuration as JSON, from which other programs read their settings. */
 export function documentSections(cluster: ClusterElement, additions: readonly Addition[], report: Report): Section[] {
   const { origin } = cluster;
   const document = nodeOf(cluster);

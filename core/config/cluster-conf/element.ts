@@ -1,21 +1,20 @@
 import type { Origin } from '../errors.js';
 
-/** The value of an attribute, and where it is written. */
+/** An attribute's value and its location. */
 export interface Attribute {
   readonly value: string;
   readonly origin: Origin;
 }
 
-/** An element of cluster.conf, wherever it was read. Text and comments are no part of it. */
+/** An element of cluster.conf, from any source, without text and comments. */
 export interface ClusterElement {
   readonly name: string;
   readonly origin: Origin;
-  /** In the order they are written. */
+  /** In document order. */
   readonly attributes: Map<string, Attribute>;
   readonly children: ClusterElement[];
 }
 
-/** The children of one name. */
 export function childrenOf(element: ClusterElement | undefined, name: string): readonly ClusterElement[] {
   return element?.children.filter((child) => child.name === name) ?? [];
 }
@@ -25,17 +24,16 @@ export function descendant(element: ClusterElement, ...path: readonly string[]):
   return path.reduce<ClusterElement | undefined>((parent, name) => childrenOf(parent, name)[0], element);
 }
 
-/** Every node that is configured. */
 export function clusterNodesOf(cluster: ClusterElement): readonly ClusterElement[] {
   return childrenOf(cluster, 'clusternodes').flatMap((nodes) => childrenOf(nodes, 'clusternode'));
 }
 
-/** The words for yes in cluster.conf, as cman has them. */
+/** Accepts the same words as cman. */
 export function isYes(attribute: Attribute | undefined): boolean {
   return attribute !== undefined && /^(?:yes|on)$/i.test(attribute.value);
 }
 
-/** The same without blanks around values, which cman overlooks. */
+/** Trims attribute values, as cman does. */
 export function withoutBlanks({ attributes, children, ...element }: ClusterElement): ClusterElement {
   const values = [...attributes].map(([key, { value, origin }]) => [key, { value: value.trim(), origin }] as const);
   return { ...element, attributes: new Map(values), children: children.map(withoutBlanks) };

@@ -6,10 +6,10 @@ import { assignmentsOf, keyed } from './copies.js';
 import { childrenOf, descendant } from './element.js';
 import type { ClusterElement } from './element.js';
 
-/** What a file may say of a ring besides its settings. */
+/** Attributes that identify a ring and are not copied as settings. */
 const IDENTITY = ['ringnumber', 'bindnetaddr'];
 
-/** Ports and groups of the rings: what an `interface` says goes before `cman`. */
+/** Ports and multicast addresses of the rings; `<interface>` takes precedence over `<cman>`. */
 export function interfaceSections(
   cluster: ClusterElement,
   nodes: readonly ClusterElement[],

@@ -4,10 +4,10 @@ import { childrenOf } from './element.js';
 import type { Attribute, ClusterElement } from './element.js';
 import { assignmentsOf, copied } from './copies.js';
 
-/** The directory that cman's log files are in. */
+/** cman's log directory. */
 export const LOG_DIRECTORY = '/var/log/cluster';
 
-/** What holds where a cluster.conf does not say otherwise. */
+/** cman's logging defaults. */
 const DEFAULTS = { timestamp: 'on', to_syslog: 'yes', syslog_facility: 'local4', syslog_priority: 'info' };
 const FILE_DEFAULTS = { to_logfile: 'yes', logfile: `${LOG_DIRECTORY}/corosync.log`, logfile_priority: 'info' };
 
@@ -19,7 +19,7 @@ export function loggingSections(cluster: ClusterElement, hasLogDirectory: boolea
   const isOwn = ({ attributes }: ClusterElement): boolean =>
     attributes.get('name')?.value === 'corosync' && !attributes.has('subsys');
   const set = [...all, ...daemons.filter(isOwn)].flatMap(({ attributes }) => [...attributes]);
-  // Without the directory a node that was told of no log file would not start.
+  // Without the directory, the default log file would prevent the node from starting.
   const hasFile = hasLogDirectory || set.some(([key]) => key === 'logfile' || key === 'to_logfile');
   const defaults = Object.entries({ ...DEFAULTS, ...(hasFile && FILE_DEFAULTS) });
   const keys = new Map<string, Attribute>([

@@ -5,7 +5,7 @@ import { keyed } from './copies.js';
 import { childrenOf } from './element.js';
 import type { ClusterElement } from './element.js';
 
-/** The nodelist. A node's name is the address of its first ring too. */
+/** A node's name is also its address on the first ring. */
 export function nodelistSection(cluster: ClusterElement, nodes: readonly ClusterElement[], report: Report): Section {
   const hasSecondRing = nodes.some((node) => childrenOf(node, 'altname').length > 0);
   const { origin } = childrenOf(cluster, 'clusternodes')[0]!;
@@ -49,7 +49,7 @@ function identityOf({ attributes, origin }: ClusterElement, position: number, re
   }
   return [
     ...keyed('name', name),
-    // Chorale's own: it needs no name server for the address then.
+    // A Chorale extension, which avoids the DNS lookup.
     ...keyed('ring0_addr', attributes.get('ring0_addr') ?? name),
     ...keyed('nodeid', nodeId),
     ...keyed('quorum_votes', votes),

@@ -4,7 +4,7 @@ import { findLocalNode, NameResolver } from '../resolve.js';
 import { clusterNodesOf, descendant } from './element.js';
 import type { ClusterElement } from './element.js';
 
-/** What cman_tool hands over for the whole cluster, and the attribute it stands for. */
+/** Cluster-wide variables that cman_tool sets, and the attributes that they override. */
 const FOR_CLUSTER: Readonly<Record<string, readonly [path: readonly string[], attribute: string]>> = {
   CMAN_CLUSTER_NAME: [[], 'name'],
   CMAN_EXPECTEDVOTES: [['cman'], 'expected_votes'],
@@ -14,13 +14,10 @@ const FOR_CLUSTER: Readonly<Record<string, readonly [path: readonly string[], at
   CMAN_IP_ALTPORT: [['cman', 'altmulticast'], 'port'],
   CMAN_ALTMCAST_ADDR: [['cman', 'altmulticast'], 'addr'],
 };
-/** The same for this node. */
+/** Variables that override attributes of the local node. */
 const FOR_NODE: Readonly<Record<string, string>> = { CMAN_VOTES: 'votes', CMAN_NODEID: 'nodeid' };
 
-/**
- * Puts what the start of this node says in place of what all nodes read: the environment's `CMAN_` variables. Programs find
- * it in the document too.
- */
+/** Applies the `CMAN_` environment variables to the shared configuration. Clients see the overrides in the document too. */
 export async function override(cluster: ClusterElement, environment: Environment, report: Report): Promise<void> {
   const { variables = {} } = environment;
   const set = (element: ClusterElement, attribute: string, value: string, variable: string): unknown =>
@@ -44,14 +41,14 @@ export async function override(cluster: ClusterElement, environment: Environment
     const at = { origin: { file: 'CMAN_NODENAME', line: 0 }, key: '', value: name };
     report.problem('totem', at, `no clusternode is called "${name}"; correct it, or add the node`);
   }
-  // It may have to ask a name server.
+  // Finding the local node may need DNS, so avoid it if possible.
   if (forNode.length === 0) return;
   const own = await findLocalNode(names, environment, new NameResolver(environment));
   if (own === undefined) return;
   for (const [variable, attribute] of forNode) set(nodes[own]!, attribute, variables[variable]!, variable);
 }
 
-/** The element at a path, made where there is none. */
+/** The element at a path, created if missing. */
 function madeAt(cluster: ClusterElement, path: readonly string[]): ClusterElement {
   return path.reduce((parent, name) => {
     const known = descendant(parent, name);

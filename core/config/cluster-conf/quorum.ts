@@ -5,7 +5,7 @@ import { keyed } from './copies.js';
 import { descendant } from './element.js';
 import type { ClusterElement } from './element.js';
 
-/** The quorum section: votes are counted as cman does it. */
+/** The quorum section, with cman as the provider. */
 export function quorumSection(cluster: ClusterElement, nodes: readonly ClusterElement[], report: Report): Section {
   const cman = descendant(cluster, 'cman');
   const expected = cman?.attributes.get('expected_votes');

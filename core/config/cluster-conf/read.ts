@@ -6,11 +6,11 @@ import { LOG_DIRECTORY } from './logging.js';
 import { override } from './overrides.js';
 import { clusterSections } from './sections.js';
 
-/** By this part of its chain of modules cman_tool asks for the services of openais. */
+/** cman_tool requests the openais services with this entry in its module chain. */
 const OPENAIS_CHAIN = /(?:^|:)openaisserviceenable/;
 const OPENAIS = ['clm', 'evt', 'ckpt', 'msg', 'lck', 'tmr'].map((name) => `openais_${name}`);
 
-/** What a cluster.conf says on a host, section by section. */
+/** Translates a cluster.conf into sections, with this host's overrides applied. */
 export async function clusterSectionsOn(
   environment: Environment,
   cluster: ClusterElement,

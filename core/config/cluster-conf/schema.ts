@@ -3,7 +3,7 @@ import { nearest } from '../text/words.js';
 import { childrenOf } from './element.js';
 import type { ClusterElement } from './element.js';
 
-/** The elements of a cluster.conf, and where cmap keeps what a ring cannot do without. */
+/** The known elements of cluster.conf, with the cmap path of those that are required. */
 const ELEMENTS: Readonly<Record<string, string | undefined>> = {
   clusternodes: 'nodelist.node',
   ...Object.fromEntries(
@@ -25,7 +25,7 @@ const ELEMENTS: Readonly<Record<string, string | undefined>> = {
   ),
 };
 
-/** Programs have elements of their own, so that only a name that is nearly one of cman's is worth a remark. */
+/** Other programs define their own elements, so only a name close to one of cman's gets a warning. */
 export function warnOfMisspelt(cluster: ClusterElement, report: Report): void {
   remark(cluster, ELEMENTS, report);
   for (const nodes of childrenOf(cluster, 'clusternodes')) remark(nodes, { clusternode: 'nodelist.node' }, report);

@@ -12,20 +12,20 @@ import { quorumSection } from './quorum.js';
 import { warnOfMisspelt } from './schema.js';
 import { totemSection } from './totem.js';
 
-/** Engines that are always there, and that files of cman name all the same. */
+/** Built-in engines, which cman's files list nevertheless. */
 const ALWAYS_THERE = /^corosync_/;
 
-/** What the host says of a start under cman; see overrides.ts for the rest. */
+/** Host-specific inputs for a start under cman; see overrides.ts for the others. */
 export interface ClusterHost {
-  /** The directory of cman's log files is there. */
+  /** Whether cman's log directory exists. */
   readonly hasLogDirectory: boolean;
   /** Service engines to load besides those that the configuration names. */
   readonly services: readonly string[];
 }
 
 /**
- * What a cluster.conf says, as a corosync.conf would say it: cman's own rules for a ring, with the places of the values they
- * come from. The whole of it is kept beside for programs, under `cluster.document`.
+ * Translates a cluster.conf into corosync.conf sections by cman's rules, keeping the origin of each value. The whole document is also
+ * stored for clients under `cluster.document`.
  */
 export function clusterSections(written: ClusterElement, host: ClusterHost, report: Report): Section {
   const cluster = withoutBlanks(written);

@@ -1,8 +1,8 @@
 import type { Origin } from '../errors.js';
 
-/** Line and column of places in a text. */
+/** Maps offsets in a text to lines and columns. */
 export class TextPositions {
-  /** Where each line starts. */
+  /** The start offset of each line. */
   private readonly lines = [0];
 
   constructor(

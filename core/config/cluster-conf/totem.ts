@@ -8,15 +8,15 @@ import { descendant } from './element.js';
 import type { Attribute, ClusterElement } from './element.js';
 import { interfaceSections } from './interfaces.js';
 
-/** The wire has 16 bytes for it, one of them a zero. */
+/** The wire format has 16 bytes for the name, including the terminating NUL. */
 const MOST_NAME_BYTES = 15;
 const TOKEN_MS = 10_000;
 const JOIN_MS = 60;
 
-/** Attributes of `totem` that mean nothing here, or that are read for what cman means by them. */
+/** Attributes of `<totem>` that are ignored or translated separately. */
 const NOT_COPIED = /^(?:version|nodeid|vsftype|transport|secauth|keyfile|key|crypto_accept|rrp_.*)$/;
 
-/** The ring: its identity, its carrier and its times, as cman sets them. */
+/** The totem section: identity, transport and timeouts, as cman sets them. */
 export function totemSection(cluster: ClusterElement, nodes: readonly ClusterElement[], report: Report): Section {
   const cman = descendant(cluster, 'cman');
   const totem = descendant(cluster, 'totem');
@@ -25,7 +25,7 @@ export function totemSection(cluster: ClusterElement, nodes: readonly ClusterEle
   const written: ClusterElement['attributes'] = totem?.attributes ?? new Map();
   refuseTransport(written.get('transport'), report);
   const defaults = {
-    // Names that have both are known by the older kind.
+    // cman prefers IPv4 for names with both families.
     ip_version: 'ipv4-6',
     ...timesFor(written.get('token'), nodes.length),
     ...(carrier.transport === 'knet' && written.get('rrp_mode')?.value === 'active' && { link_mode: 'active' }),
@@ -64,7 +64,7 @@ function identityOf({ attributes, origin }: ClusterElement, report: Report): Ass
   return [assignment('version', 2, origin), ...keyed('cluster_name', name), ...keyed('config_version', version)];
 }
 
-/** Without a key file cman takes the name of the cluster as the key, which hides nothing from anybody. */
+/** Without a key file cman uses the cluster name as the key, which protects nothing, so encryption stays off. */
 function encryptionOf(
   cman: ClusterElement | undefined,
   totem: ClusterElement['attributes'],
@@ -85,7 +85,7 @@ function encryptionOf(
   return [];
 }
 
-/** What cman sets where a file says nothing. Two nodes have nobody to agree with but each other. */
+/** cman's default timeouts. Two nodes need only a short consensus timeout. */
 function timesFor(token: Attribute | undefined, nodeCount: number): Readonly<Record<string, number>> {
   const tokenMs = Number(parseInteger(token?.value ?? '') ?? TOKEN_MS);
   const consensus = nodeCount <= 2 ? Math.min(2000, Math.max(200, Math.trunc(tokenMs * 0.2))) : tokenMs + 2000;

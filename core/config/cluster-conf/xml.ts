@@ -7,10 +7,10 @@ import { TextPositions } from './text-positions.js';
 
 /** The deepest trees are those of resources, and have about ten levels. */
 const MAX_DEPTH = 50;
-/** Characters of a name that are shown. */
+/** Maximum characters of a name in a message. */
 const MAX_NAME = 100;
 
-/** What to do about what the parser complains of; the rest speaks for itself. */
+/** Remedies for the parser's errors; the other errors are self-explanatory. */
 const ADVICE: readonly (readonly [complaint: RegExp, advice: string])[] = [
   [/entity/, 'write "&amp;" for an "&" that is one'],
   [/unquoted attribute|attribute without value/, 'write an attribute as name="value"'],
@@ -22,12 +22,12 @@ const ADVICE: readonly (readonly [complaint: RegExp, advice: string])[] = [
   [/disallowed character/, 'check the quotation marks and the ">" before; in a value write "&lt;" for "<"'],
 ];
 
-/** Harmless where the rest can be read: a title above the file, and what comes before the declaration. */
+/** Harmless errors: text outside the root element, and content before the declaration. */
 const TOLERATED = /outside of root node|XML declaration must|before root/;
 
 /**
- * Reads XML into a tree of elements.
- * @throws ConfigError at the first place that is no XML, as what follows says nothing
+ * Parses XML into a tree of elements.
+ * @throws ConfigError at the first syntax error, because later errors would be spurious
  */
 export function parseClusterXml(text: string, file: string, report: Report): ClusterElement {
   return new XmlReader(text, file, report).read();
@@ -40,7 +40,7 @@ class XmlReader {
   private root: ClusterElement | undefined;
   /** The element that ended last. */
   private closed: ClusterElement | undefined;
-  /** Where the next attribute is looked for. */
+  /** The offset at which the search for the next attribute starts. */
   private next = 0;
   private toldOfText = false;
 
@@ -85,7 +85,7 @@ class XmlReader {
     this.next = this.parser.position;
   }
 
-  /** Entities can make gigabytes of a few lines, or read other files. */
+  /** Entities are refused because they can expand to gigabytes or read other files. */
   private doctype(doctype: string): void {
     if (!doctype.includes('<!ENTITY')) return;
     this.refuse(this.here, 'the document type defines entities, which are not read; write what they stand for');
@@ -124,7 +124,7 @@ class XmlReader {
     if (comment >= 0 && !this.text.includes('-->', comment)) {
       this.refuse(this.positions.at(comment), 'this comment never ends; add "-->"');
     }
-    // An entity lasts up to the next semicolon.
+    // The parser reads an entity up to the next semicolon.
     const ampersand = this.text.slice(this.next).search(/&(?![#\w.:-]+;)/);
     if (ampersand >= 0) this.refuse(this.positions.at(this.next + ampersand), 'write "&amp;" for an "&" that is one');
     const innermost = this.open.at(-1);

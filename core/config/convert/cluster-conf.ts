@@ -7,21 +7,21 @@ import type { Report } from '../errors.js';
 import type { ClusterConfig, TotemConfig } from '../model.js';
 import { remarkOnSectionsLeftOut, VOTE_KEYS } from './left-out-sections.js';
 
-/** What holds in a corosync.conf that does not say it, and is another in cman's. */
+/** Directives whose defaults differ between corosync.conf and cman. */
 const OTHER_DEFAULTS: Readonly<Record<string, readonly string[]>> = {
   totem: ['token', 'token_coefficient', 'join', 'consensus'],
   logging: ['timestamp', 'to_syslog', 'to_logfile', 'syslog_facility', 'syslog_priority'],
 };
-/** Where the element has another place, or the model knows better. */
+/** Totem keys that belong in another element, or are taken from the model. */
 const ELSEWHERE =
   /^(?:version|cluster_name|config_version|transport|ip_version|secauth|crypto_cipher|crypto_hash|keyfile|key)$/;
 
 type Attributes = ClusterElement['attributes'];
 
 /**
- * What the sections of a corosync.conf say, as a cluster.conf says it. What that has no words for gets a remark.
+ * Converts corosync.conf sections to a cluster.conf tree, with a warning for each setting that has no equivalent.
  * @param config the model of the same sections
- * @throws ConfigError if it can be no cluster.conf
+ * @throws ConfigError if no valid cluster.conf can be produced
  */
 export function clusterOf(root: Section, config: ClusterConfig, report: Report): ClusterElement {
   return new Converter(root, config, report).cluster();
@@ -93,7 +93,7 @@ class Converter {
     const attributes = new Map([...this.withDefaults('totem', keys)].filter(([key]) => !ELSEWHERE.test(key)));
     const { origin } = this.root;
     const { totem, nodes } = this.config;
-    // Nodes without an id count twice for the time-out, and each has one now.
+    // Nodes without an id count twice for the token timeout, but after conversion every node has an id.
     const token = totem.countedNodes === nodes.length ? {} : { token: `${totem.tokenMs}`, token_coefficient: '0' };
     for (const [key, value] of Object.entries({ ...token, ...sealingOf(totem) }))
       attributes.set(key, { value, origin });
@@ -120,7 +120,7 @@ class Converter {
     ]);
   }
 
-  /** The keys under their present names, with those that mean another thing when they are absent. */
+  /** Renames obsolete keys, and adds the defaults that differ under cman. */
   private withDefaults(path: string, keys: Attributes): Attributes {
     const named = [...keys].map(
       ([key, attribute]) => [findDirective(joinPath(path, key))?.replacedBy ?? key, attribute] as const,
@@ -152,18 +152,18 @@ class Converter {
   }
 }
 
-/** How packets are sealed, with nothing left to defaults. */
+/** The encryption settings, with all defaults made explicit. */
 function sealingOf({ cryptoCipher, cryptoHash, keySource, ipVersion }: TotemConfig): Readonly<Record<string, string>> {
   const key =
     keySource === undefined ? {} : 'file' in keySource ? { keyfile: keySource.file } : { key: keySource.text };
   return { ip_version: ipVersion, crypto_cipher: cryptoCipher, crypto_hash: cryptoHash, ...key };
 }
 
-/** A cluster.conf means it without a word. */
+/** A cluster.conf implies this service. */
 function isUsualCman(keys: Attributes): boolean {
   return keys.get('name')?.value === 'chorale/cman' && [...keys.keys()].every((key) => key === 'name' || key === 'ver');
 }
 
-/** Of two assignments the later counts; in the sections of subsystems and daemons it is the first. */
+/** The last assignment wins, except in the sections of subsystems and daemons, where the first does. */
 const lastOf = (items: Section['items']): Attributes => new Map(assignmentsIn(items).map((item) => [item.key, item]));
 const firstOf = (items: Section['items']): Attributes => lastOf(assignmentsIn(items).reverse());

@@ -9,15 +9,15 @@ import { corosyncConfText } from './corosync-conf.js';
 import { remarkOnElementsLeftOut } from './left-out-elements.js';
 import { clusterConfText } from './xml-text.js';
 
-/** A configuration in the other format, and a line for each thing that this has no words for. */
+/** A configuration in the other format, and a warning for each setting that has no equivalent there. */
 export interface ConvertedConfig {
   readonly text: string;
   readonly remarks: readonly string[];
 }
 
 /**
- * Writes a cluster.conf as a corosync.conf, and the other way round.
- * @throws ConfigError if the file has errors, or can be no file of the other format
+ * Converts a cluster.conf to a corosync.conf, or the reverse.
+ * @throws ConfigError if the file has errors or cannot be converted
  */
 export async function convertConfig(name: string, environment: Environment): Promise<ConvertedConfig> {
   const source = sourceOf(name, environment);

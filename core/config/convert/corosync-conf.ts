@@ -6,7 +6,7 @@ import { findDirective } from '../directives/index.js';
 import { MAX_LINE_BYTES } from '../parser.js';
 import { HIDDEN } from '../values.js';
 
-/** Sections as the text of a corosync.conf. Values that no line of it can hold are left out, with a remark. */
+/** Formats sections as corosync.conf. Values that the format cannot represent are omitted with a warning. */
 export function corosyncConfText(root: Section, report: Report): string {
   return root.items.flatMap((item) => linesOf(item, '', '', report)).join('');
 }
@@ -19,7 +19,7 @@ function linesOf(item: Assignment | Section, path: string, indent: string, repor
 }
 
 function lineOf({ key, value, origin }: Assignment, path: string, indent: string, report: Report): string[] {
-  // It has the whole of another file, for programs that know no corosync.conf.
+  // This key holds the whole cluster.conf, for cman's clients.
   if (path === CLUSTER_DOCUMENT_KEY) return [];
   const line = `${indent}${key}: ${value}`;
   const why =

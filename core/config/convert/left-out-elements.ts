@@ -3,7 +3,7 @@ import type { Place, Report } from '../errors.js';
 
 const ALL = undefined;
 
-/** The attributes of a cluster.conf that a corosync.conf has words for, by the path of their element. */
+/** The cluster.conf attributes that have an equivalent in corosync.conf, by element path. */
 const CONVERTED: ReadonlyMap<string, readonly string[] | undefined> = new Map([
   ['cluster', ['name', 'config_version']],
   ['cluster/cman', ['transport', 'broadcast', 'port', 'keyfile', 'expected_votes', 'two_node']],
@@ -23,7 +23,7 @@ const CONVERTED: ReadonlyMap<string, readonly string[] | undefined> = new Map([
   ['cluster/system', ALL],
 ]);
 
-/** Remarks on what a cluster.conf says to programs that know no corosync.conf: one for each kind, at its first place. */
+/** Warns about cluster.conf settings that have no equivalent: once for each kind, at its first occurrence. */
 export function remarkOnElementsLeftOut(cluster: ClusterElement, report: Report): void {
   const found = new Map<string, { readonly at: Place; count: number }>();
   const note = (path: string, at: Omit<Place, 'key'>): void => {

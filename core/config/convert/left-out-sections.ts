@@ -2,12 +2,12 @@ import { assignmentsIn, sectionsIn } from '../directive-tree.js';
 import type { Section } from '../directive-tree.js';
 import type { Origin, Report } from '../errors.js';
 
-/** Keys of the quorum section that cman counts by too. */
+/** Quorum keys that cman also supports. */
 export const VOTE_KEYS: readonly string[] = ['expected_votes', 'two_node'];
 const NODE_KEYS = ['name', 'nodeid', 'ring0_addr', 'ring1_addr', 'quorum_votes'];
 const SECTIONS = ['totem', 'nodelist', 'quorum', 'logging', 'uidgid', 'service', 'system', 'cluster'];
 
-/** Remarks on what a corosync.conf says and a cluster.conf has no words for. */
+/** Warns about corosync.conf settings that have no equivalent in cluster.conf. */
 export function remarkOnSectionsLeftOut({ items, origin: file }: Section, report: Report): void {
   const leave = (origin: Origin, key: string): void =>
     report.warn({ origin, key }, 'has no equivalent in cluster.conf, and is left out');

@@ -13,7 +13,7 @@ function elementText({ name, attributes, children }: ClusterElement, indent: str
   return `${indent}<${start}>\n${children.map((child) => elementText(child, `${indent}\t`)).join('')}${indent}</${name}>\n`;
 }
 
-/** A parser makes a blank of tabs and line ends that stand for themselves. */
+/** XML parsers normalize unescaped tabs and newlines to spaces. */
 function escaped(value: string): string {
   return value.replace(/[&<>"\t\r\n]/g, (char) => ESCAPES[char] ?? `&#${char.charCodeAt(0)};`);
 }

@@ -1,26 +1,25 @@
 import type { CmapType } from '../model.js';
 
-/** What Chorale does with a directive. */
 export type DirectiveStatus =
-  /** It does what Corosync does with it. */
+  /** Behaves as in Corosync. */
   | 'supported'
-  /** It does nothing, in Corosync too or because nothing here needs it, and is taken with a warning. */
+  /** Accepted with a warning and has no effect, because Corosync ignores it too or Chorale does not need it. */
   | 'ignored'
-  /** It would change what the cluster does and Chorale cannot do it yet: starting with it is an error. */
+  /** Not implemented, and would change the cluster's behavior, so it is a configuration error. */
   | 'refused';
 
-/** What the model keeps of a directive: a switch is a boolean, whatever its words are. */
+/** A directive's value in the model; switches become booleans. */
 export type FieldValue = number | bigint | boolean | string;
 
-/** One directive of the configuration: how it is written, stored and meant. */
+/** The syntax, storage and documentation of one directive. */
 export interface Directive {
   /** Sections and key, joined by dots; `*` stands for one name that the file chooses. */
   readonly path: string;
-  /** How the value is read and stored in cmap. */
+  /** The cmap type of the value. */
   readonly type: CmapType;
-  /** The words allowed, for a directive that takes one of a few. */
+  /** The allowed values of an enumeration. */
   readonly values?: readonly string[];
-  /** Corosync takes any other word silently as the default; Chorale takes it too and warns. */
+  /** Corosync silently treats any other value as the default; Chorale does so with a warning. */
   readonly lenient?: true;
   /** Words are compared without regard to case. */
   readonly anyCase?: true;
@@ -29,40 +28,40 @@ export interface Directive {
   readonly max?: number;
   /** Zero is allowed although below `min`, and stands for the default. */
   readonly zeroIsDefault?: true;
-  /** What a number outside its limits asks for, where that is something to be told of. */
+  /** A specific error text for a number outside the limits. */
   readonly outside?: string;
-  /** Reads other notations of a number; text that it does not know is read as decimal. */
+  /** Replaces the decimal parser, for numbers with other notations. */
   readonly parse?: (text: string) => bigint | undefined;
-  /** What an error says a number must be, where its range does not tell all. */
+  /** Describes the valid values in errors, where the range is not enough. */
   readonly expected?: string;
-  /** A text that has a form: what people write around it is no part of it. */
+  /** The value is an address or a name, so quotes, comments and punctuation around it are errors. */
   readonly form?: 'address' | 'name';
-  /** The model's field for it, in its section; missing: code of its own reads it. */
+  /** The field in the model's section; missing if dedicated code reads the directive. */
   readonly field?: string;
-  /** What the field has when the directive is absent. */
+  /** The default of the field. */
   readonly value?: FieldValue;
-  /** What holds when it is absent, as documentation shows it; missing: `value`. */
+  /** The default as documented, if it differs from `value`. */
   readonly default?: string;
-  /** What a running node does with a new value: it goes over to it, or keeps the old one until its next start. */
+  /** Whether a running node applies a new value or keeps the old one until it restarts. */
   readonly change?: 'followed' | 'next start';
-  /** What it does and what a wrong value harms. */
+  /** The description for the reference. */
   readonly meaning: string;
   readonly status: DirectiveStatus;
   /** Why it is ignored or refused, and what to do instead. */
   readonly note?: string;
-  /** Values of a refused directive that ask for nothing and are taken. */
+  /** Values of a refused or ignored directive that request nothing and are accepted silently. */
   readonly harmless?: readonly string[];
   /** Values of a supported directive that are refused, each with the reason and what to do instead. */
   readonly refusedValues?: Readonly<Record<string, string>>;
   /** The value is never shown in a message. */
   readonly secret?: true;
-  /** It is about links and their packets, which no other transport has: there it is ignored, as in Corosync. */
+  /** Applies to knet only; other transports ignore it, as in Corosync. */
   readonly only?: 'knet';
-  /** Not one of Corosync's. */
+  /** A Chorale extension. */
   readonly own?: true;
-  /** An older name of the directive given here. */
+  /** The current name of this obsolete directive. */
   readonly replacedBy?: string;
 }
 
-/** Words of a switch that Corosync stores as a string. */
+/** The values of a switch that Corosync stores as a string. */
 export const YES_NO = ['yes', 'no'] as const;

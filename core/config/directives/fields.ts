@@ -1,13 +1,13 @@
 import type { ConfigStore } from '../store.js';
 import type { Directive, FieldValue } from './directive.js';
 
-/** A value as the file has it. */
+/** A value in the notation of the file. */
 export type SettingValue = string | number | bigint;
 
 /** A row whose directive is a field of the model. */
 type FieldRow = Directive & { readonly field: string; readonly value: FieldValue };
 
-/** The part of the model that a table's rows make: the field of each, with the type of its default. */
+/** The model type that a table's rows define: each row's field, typed by its default. */
 export type FieldsOf<Rows extends readonly Directive[]> = {
   readonly [
     Row in Extract<Rows[number], { readonly field: string; readonly value: FieldValue }> as Row['field']
@@ -26,9 +26,9 @@ const isFieldRow = (row: Directive): row is FieldRow => row.field !== undefined 
 const keyOf = ({ path }: Directive): string => path.slice(path.lastIndexOf('.') + 1);
 
 /**
- * The fields of the rows as a section has them; what it does not set, or sets to a zero or a word that stands for the default,
- * is as in `inherited`, or the row's value.
- * @param section where cmap keeps the section
+ * Reads the rows' fields from a section. A key that is unset, or set to a value that means the default, falls back to `inherited` and
+ * then to the row's default.
+ * @param section the cmap path of the section
  */
 export function readFields<const Rows extends readonly Directive[]>(
   rows: Rows,
@@ -56,25 +56,25 @@ function kept(row: FieldRow, set: number | bigint | string | undefined): FieldVa
   return typeof set === 'string' && row.anyCase === true ? set.toLowerCase() : set;
 }
 
-/** The fields that a part of the model has, by the names of their directives and as the file says them. */
+/** Converts a part of the model back to directive names and values. */
 export function fieldSettings(rows: readonly Directive[], model: object): Record<string, SettingValue> {
   const values = model as Readonly<Record<string, FieldValue>>;
   const set = rows.filter(({ field }) => field !== undefined && values[field] !== undefined);
   return Object.fromEntries(set.map((row) => [keyOf(row), written(row, values[row.field!]!)]));
 }
 
-/** The fields that keep their values until the next start. */
+/** The fields that change only with a restart. */
 export function fixedFields<Model extends object>(rows: readonly Directive[], model: Model): Partial<Model> {
   const fixed = new Set(rows.filter(({ change }) => change === 'next start').map(({ field }) => field));
   return Object.fromEntries(Object.entries(model).filter(([field]) => fixed.has(field))) as Partial<Model>;
 }
 
-/** What documentation shows as the default. */
+/** The default as documented. */
 export function defaultOf(row: Directive): string {
   return row.default ?? (row.value === undefined ? 'none' : `${written(row, row.value)}`);
 }
 
-/** How a file says it. */
+/** A field's value in the notation of the file. */
 function written({ values = [] }: Directive, value: FieldValue): SettingValue {
   if (typeof value !== 'boolean') return value;
   const [on, off] = values.includes('yes') ? ['yes', 'no'] : ['on', 'off'];

@@ -27,7 +27,7 @@ const withWildcard = DIRECTIVES.filter((directive) => directive.path.includes('*
   names: directive.path.split('.'),
 }));
 
-/** The directive a key in a section is, by the dotted path of section names and key. */
+/** Looks up a directive by its dotted path. */
 export function findDirective(path: string): Directive | undefined {
   const exact = byPath.get(path);
   if (exact !== undefined) return exact;
@@ -47,7 +47,7 @@ function parentsOf(path: string): string[] {
   return names.map((_name, index) => names.slice(0, index + 1).join('.'));
 }
 
-/** Whether directives, or keys of other programs, may stand in a section. */
+/** Whether the path is a known section, or one that is free for other programs. */
 export function isSection(path: string): boolean {
   const names = path.split('.');
   return (
@@ -59,19 +59,19 @@ export function isSection(path: string): boolean {
   );
 }
 
-/** The known section that an unknown one was probably meant to be. */
+/** The known section that a misspelled path most likely means. */
 export function nearestSection(path: string): string | undefined {
   return sameLetters(path, SECTIONS) ?? sameName(path, SECTIONS) ?? nearest(path, SECTIONS, path.length < 6 ? 1 : 2);
 }
 
 const SUPPORTED = DIRECTIVES.filter(({ status }) => status === 'supported').map(({ path }) => path);
-/** Paths of all directives; those that do something come first where several could be meant. */
+/** Paths of all directives, supported ones first so that suggestions prefer them. */
 const PATHS = [...new Set([...SUPPORTED, ...DIRECTIVES.map(({ path }) => path)])];
 
 /**
- * The known directive a mistyped path was probably meant to be: that with the same letters however they are written; that of a
- * section around it; a longer one of the section; that of the same name in another section; or the one with the fewest letters to change, if
- * they are few for the length of the path.
+ * The directive that a misspelled path most likely means. In order of preference: the same path apart from case and separators; the
+ * same key in an enclosing section; a longer key in the same section; the same key in another section; the nearest by edit distance,
+ * within a limit that depends on the length.
  */
 export function nearestDirective(path: string): string | undefined {
   const section = sectionOf(path);
@@ -90,7 +90,7 @@ function mistypedName(path: string, section: string): string | undefined {
   return nearest(path, neighbours, nameOf(path).length < 5 ? 1 : 2);
 }
 
-/** A key that belongs to a section around the one it is in. */
+/** The same key in an enclosing section. */
 function nameAround(path: string, section: string): string | undefined {
   return parentsOf(section)
     .map((parent) => `${parent}.${nameOf(path)}`)
@@ -114,7 +114,7 @@ function sameLetters(path: string, paths: readonly string[]): string | undefined
   return paths.find((candidate) => plainLetters(candidate) === letters);
 }
 
-/** The path that ends in the same name; of several the first, as the tables have the usual ones first. */
+/** The first path that ends in the same name; the tables list the common directives first. */
 function sameName(path: string, paths: readonly string[]): string | undefined {
   const name = plainLetters(nameOf(path));
   return paths.find((candidate) => plainLetters(nameOf(candidate)) === name);

@@ -3,7 +3,7 @@ import type { Directive } from './directive.js';
 const SWITCH = ['yes', 'no', 'on', 'off'] as const;
 const ON_OFF = ['on', 'off'] as const;
 
-/** The words of a priority; Corosync compares them without regard to case. */
+/** Priority names; Corosync compares them case-insensitively. */
 export const PRIORITIES = ['emerg', 'alert', 'crit', 'err', 'error', 'warning', 'notice', 'info', 'debug'] as const;
 
 /** syslog's facilities, as libqb knows them. */
@@ -14,7 +14,7 @@ export const FACILITIES = [
 
 const supported = { type: 'str', status: 'supported' } as const;
 
-/** What may stand in `logging` and in each `logger_subsys`; `path` gets the section's path before it. */
+/** Directives valid in `logging` and in each `logger_subsys`; `path` is relative to the section. */
 export const LOG_TARGETS = [
   {
     path: 'to_stderr',
@@ -105,7 +105,7 @@ function under(section: string, directives: readonly Directive[]): Directive[] {
   return directives.map((directive) => ({ ...directive, path: `${section}.${directive.path}` }));
 }
 
-/** How lines look, and what is kept of them. */
+/** The format of log lines, and the blackbox. */
 export const LOG_FORMAT = [
   {
     path: 'logging.timestamp',

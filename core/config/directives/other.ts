@@ -10,7 +10,7 @@ const nozzle = {
   note: 'Chorale makes no network device of the ring; other nodes do without it.',
 } as const;
 
-/** nodelist, quorum, uidgid, service, and what is left. */
+/** The nodelist, quorum, uidgid, service and remaining sections. */
 export const OTHER_DIRECTIVES: readonly Directive[] = [
   {
     path: 'nodelist.node.ring0_addr',
@@ -266,7 +266,7 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
   { ...nozzle, path: 'nozzle.macaddr', meaning: 'MAC address of the device.' },
 ];
 
-/** Sections whose keys other programs define and read from cmap: nothing in them is unknown. */
+/** Sections whose keys other programs define and read from cmap, so no key in them is reported as unknown. */
 export const FREE_SECTIONS: readonly string[] = [
   'quorum.device.net',
   'quorum.device.heuristics',

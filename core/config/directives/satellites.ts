@@ -93,7 +93,7 @@ export const SATELLITES_DIRECTIVES = [
   },
 ] as const satisfies readonly Directive[];
 
-/** The `satellite` section: all that a satellite has to know. */
+/** The `satellite` section, on satellites. */
 export const SATELLITE_DIRECTIVES = [
   {
     path: 'satellite.nodeid',

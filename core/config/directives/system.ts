@@ -3,7 +3,7 @@ import type { Directive } from './directive.js';
 
 const supported = { status: 'supported' } as const;
 
-/** The `system` section: the process and its surroundings. All of it waits for the next start. */
+/** The `system` section. Changes take effect after a restart. */
 export const SYSTEM_DIRECTIVES = [
   {
     path: 'system.qb_ipc_type',

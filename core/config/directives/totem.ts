@@ -10,7 +10,7 @@ const timer = { min: 30, max: 2147483647, zeroIsDefault: true, ...tuning } as co
 const count = { zeroIsDefault: true, ...tuning } as const;
 const identity = { change: 'next start', ...supported } as const;
 const knet = { only: 'knet', ...supported } as const;
-/** A running node goes over to it with a reload, or when a client sets it in cmap. */
+/** A running node applies these on reload, or when a client sets them in cmap. */
 const followedKnet = { change: 'followed', ...knet } as const;
 const rrp = {
   type: 'u32',

@@ -1,6 +1,6 @@
-/** One part of a distinguished name: `cn=cluster`. Parts with several values are none of a configuration's. */
+/** One part of a distinguished name, such as `cn=cluster`. Multi-valued parts do not occur in a configuration. */
 export interface NamePart {
-  /** In small letters. */
+  /** In lower case. */
   readonly attribute: string;
   readonly value: string;
 }
@@ -15,7 +15,7 @@ export function partsOf(distinguishedName: string): NamePart[] {
   }));
 }
 
-/** The same for names that are the same, however a server writes them. */
+/** A key that is equal for equivalent names, however the server formats them. */
 export function sameNameKey(parts: readonly NamePart[]): string {
   return JSON.stringify(parts.map(({ attribute, value }) => [attribute, value.toLowerCase()]));
 }

@@ -13,17 +13,17 @@ import { ldapAuthorities } from './authorities.js';
 import { clusterOfEntries } from './tree.js';
 import type { DirectoryEntry } from './tree.js';
 
-/** A server that does not answer keeps a start no longer. */
+/** Bounds the delay that an unresponsive server adds to startup. */
 const PATIENCE_MS = 5000;
 const POLL_MS = 5000;
-/** How the entry of a cluster is called: by programs that export one, and in examples. */
+/** Names of the cluster's entry, as used by export tools and in examples. */
 const ENTRIES = ['name=cluster', 'cn=cluster'];
-/** Of `ldapi://` without a path. */
+/** The socket for `ldapi://` without a path. */
 const DEFAULT_SOCKET = '/var/run/ldapi';
 /** The fourth field behind the base holds a URL's extensions (RFC 4516). */
 const START_TLS = /^(\?[^?]*){3}\?(.*,)?!?starttls(,|$)/i;
 
-/** The cluster.conf that a directory holds, under `ldap://HOST/BASE`. */
+/** A cluster.conf stored in LDAP under `ldap://HOST/BASE`. */
 export class LdapSource implements ConfigSource {
   readonly name: string;
   private readonly server: string;
@@ -32,7 +32,7 @@ export class LdapSource implements ConfigSource {
   /** Built when the configuration is read, because parsing the certificates at each poll would block the event loop. */
   private trust: { secureContext?: SecureContext } | undefined;
 
-  /** @param pollMs between looks at the version */
+  /** @param pollMs the interval at which the version is polled */
   constructor(
     url: string,
     private readonly environment: Environment,
@@ -70,7 +70,7 @@ export class LdapSource implements ConfigSource {
         `the directory cannot be read: ${messageOf(error)}; check its address and certificate, and who reads it: COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD`,
       ),
     );
-    // Without the entries behind it, a node could be quorate with a part of the cluster.
+    // Without the referred entries, a node could be quorate with only a part of the cluster.
     if (referrals.length > 0) {
       this.refuse(
         `a part of the cluster is behind a referral to ${referrals[0]!}, which is not followed; keep all its entries on one server`,
@@ -84,7 +84,7 @@ export class LdapSource implements ConfigSource {
   watch(running: () => bigint, changed: () => void): () => void {
     let told: bigint | undefined;
     const look = async (): Promise<void> => {
-      // Whoever runs goes on without the directory.
+      // A running node tolerates an unreachable server.
       const version = await this.version().catch(() => undefined);
       if (version === undefined || version <= running() || version === told) return;
       told = version;
@@ -101,7 +101,7 @@ export class LdapSource implements ConfigSource {
     return parseInteger(clusterOfEntries(entries, String).attributes.get('config_version')?.value ?? '');
   }
 
-  /** Nothing if there is no entry of the cluster. */
+  /** Returns empty lists if the cluster's entry does not exist. */
   private async search(scope: 'base' | 'sub'): Promise<{ entries: DirectoryEntry[]; referrals: string[] }> {
     const { Client, NoSuchObjectError } = await import('ldapts');
     const trust = (this.trust ??= await this.loadTrust());
@@ -125,7 +125,7 @@ export class LdapSource implements ConfigSource {
 
   private async endpoint(trust: ConnectionOptions): Promise<ClientOptions> {
     const { protocol, host, hostname, port } = new URL(this.server);
-    // The library knows no `ldapi:`, whose host is the path of a socket.
+    // The library does not support `ldapi:`, whose host is a socket path.
     if (protocol === 'ldapi:')
       return { url: 'ldap://localhost', createConnection: () => connect(decodeURIComponent(host)) };
     if (!this.usesStartTls) return { url: this.server, ...(protocol === 'ldaps:' && { tlsOptions: trust }) };

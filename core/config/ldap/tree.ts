@@ -2,7 +2,6 @@ import type { Attribute, ClusterElement } from '../cluster-conf/element.js';
 import { partsOf, sameNameKey } from './distinguished-name.js';
 import type { NamePart } from './distinguished-name.js';
 
-/** An entry of a directory. */
 export interface DirectoryEntry {
   readonly dn: string;
   readonly attributes: ReadonlyMap<string, readonly string[]>;
@@ -13,9 +12,9 @@ interface PlacedEntry extends DirectoryEntry {
 }
 
 /**
- * The cluster.conf that entries of a directory stand for, the first of which is the cluster's own. An entry `name=n1` inside
- * `cn=clusternode` is an element `clusternode`: what is around it only says of what kind it is.
- * @param place what messages call an entry by
+ * Builds the cluster.conf tree from LDAP entries, whose root is the cluster's entry. An entry `name=n1` below `cn=clusternode` becomes
+ * a `clusternode` element; the container only gives the element's name.
+ * @param place formats an entry's name for messages
  */
 export function clusterOfEntries(
   entries: readonly DirectoryEntry[],
@@ -48,7 +47,7 @@ function attributesOf({ attributes, parts: [own] }: PlacedEntry, file: string): 
   for (const [written, values] of attributes) {
     const name = settingOf(written);
     if (name === 'objectClass' || name === 'cn') continue;
-    // The entry of a cluster that is called "cluster" has its name beside that.
+    // An entry named `name=cluster` has the real cluster name as a second value.
     const value = values.find((one) => name !== own!.attribute || one !== own!.value) ?? values[0];
     if (value !== undefined) found.set(name, { value, origin: { file, line: 0 } });
   }

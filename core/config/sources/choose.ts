@@ -5,7 +5,7 @@ import { FileSource } from './file.js';
 import { JOIN_SCHEME, JoinSource } from './join.js';
 import type { ConfigSource } from './source.js';
 
-/** The source that a name stands for: a directory's URL, a cluster to join without one, or a file. */
+/** Selects the source for a name: an LDAP URL, a cluster to join without a file, or a file. */
 export function sourceOf(name: string, environment: Environment): ConfigSource {
   if (/^ldap[si]?:\/\//i.test(name)) return new LdapSource(name, environment);
   if (name.startsWith(JOIN_SCHEME)) return new JoinSource(name, environment);

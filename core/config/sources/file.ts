@@ -7,10 +7,10 @@ import { parseCorosyncConf } from '../parser.js';
 import { MOST_BYTES, readTextFile, remarkOn, tooLarge } from '../text/read-file.js';
 import type { ConfigSource, SourceContent } from './source.js';
 
-/** Bytes of a cluster.conf at most: a tree takes more memory than lines. */
+/** Lower than the limit for corosync.conf, because a tree takes more memory than lines. */
 const MOST_XML_BYTES = 1024 * 1024;
 
-/** A corosync.conf or a cluster.conf, whatever the file is called. */
+/** A corosync.conf or a cluster.conf, regardless of the file name. */
 export class FileSource implements ConfigSource {
   readonly directory: string;
 
@@ -46,7 +46,7 @@ export class FileSource implements ConfigSource {
   }
 }
 
-/** Where the text does not tell, because little is there or a title stands above it, the name does. */
+/** The file name decides if the content is ambiguous, such as a nearly empty file or text above the root element. */
 function isXml(text: string, isCalledXml: boolean): boolean {
   return /^\s*<|^[ \t]*<(?:cluster|\?xml)[\s>]/m.test(text) || (isCalledXml && !text.includes('{'));
 }

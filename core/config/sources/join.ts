@@ -5,15 +5,15 @@ import { ConfigError } from '../errors.js';
 import { deriveNodeId, NameResolver } from '../resolve.js';
 import type { ConfigSource, SourceContent } from './source.js';
 
-/** What `choraled --join NAME` reads its configuration from. */
+/** The scheme of the source that `choraled --join NAME` uses. */
 export const JOIN_SCHEME = 'join:';
 const KEY_FILE = '/etc/cluster/cman_authkey';
-/** As for a cluster of more than two nodes: nobody knows how many there will be. */
+/** The value for more than two nodes, because the cluster's size is unknown. */
 const CONSENSUS_MS = 12_000;
 
 /**
- * A cluster of which only the name is known: this node, and whoever else has that name and the key. The environment's
- * `CMAN_` variables say what is not as usual; see cluster-conf/overrides.ts.
+ * A configuration generated from the cluster name alone: this node joins any others with the same name and key. The `CMAN_`
+ * environment variables override the defaults; see cluster-conf/overrides.ts.
  */
 export class JoinSource implements ConfigSource {
   constructor(
@@ -34,7 +34,7 @@ export class JoinSource implements ConfigSource {
     return { cluster };
   }
 
-  /** The address as a number, as in every cluster whose nodes have no numbers. */
+  /** CMAN_NODEID, or else the IPv4 address as a number. */
   private async nodeIdOf(name: string): Promise<number> {
     const { variables = {} } = this.environment;
     const resolver = new NameResolver(this.environment);

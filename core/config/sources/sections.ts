@@ -3,7 +3,7 @@ import type { Environment } from '../environment.js';
 import type { Report } from '../errors.js';
 import type { SourceContent } from './source.js';
 
-/** What a source says on a host, in the one form that everything after it knows. */
+/** Converts a source's content to sections, the common form for all later steps. */
 export async function sectionsOf(content: SourceContent, environment: Environment, report: Report): Promise<Section> {
   if ('root' in content) return content.root;
   const { clusterSectionsOn } = await import('../cluster-conf/read.js');

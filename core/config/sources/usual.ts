@@ -5,7 +5,7 @@ import { JOIN_SCHEME } from './join.js';
 const CLUSTER_CONF = '/etc/cluster/cluster.conf';
 const CLUSTER_NAME = 'RHCluster';
 
-/** The source of a daemon that was told of none: Corosync's file, or what cman_tool says in the environment. */
+/** The default source: Corosync's file, or the one that cman_tool selects through the environment. */
 export function usualSource(variables: NonNullable<Environment['variables']>): string {
   const [reader] = (variables['COROSYNC_DEFAULT_CONFIG_IFACE'] ?? '').split(':');
   if (variables['CMAN_NOCONFIG'] || reader === 'cmanpreconfig') {

@@ -1,15 +1,15 @@
 import { trimUnseen, unseenIn } from './unseen.js';
 
-/** A value without what people put around it and Corosync does not take off. */
+/** A value stripped of quotes, comments and similar decorations, which Corosync would keep. */
 export interface BareValue {
   readonly text: string;
-  /** What was taken off; empty if the value is as it should be. */
+  /** The decorations that were stripped; empty for a clean value. */
   readonly habits: readonly Habit[];
 }
 
 export type Habit = 'invisible' | 'quotes' | 'comment' | 'punctuation';
 
-/** How a message tells of each. */
+/** The wording for each decoration in messages. */
 export const HABITS: Readonly<Record<Habit, { readonly what: string; readonly advice: string }>> = {
   invisible: { what: 'an invisible character', advice: 'without the invisible character' },
   quotes: { what: 'the quotation marks', advice: 'without quotation marks' },
@@ -19,13 +19,13 @@ export const HABITS: Readonly<Record<Habit, { readonly what: string; readonly ad
 
 const QUOTED = /^["'`\u2018-\u201f\u00ab\u00bb]+(.*?)["'`\u2018-\u201f\u00ab\u00bb]+$/s;
 const PUNCTUATION = /[ \t]*[,;]+$/;
-/** In a text a comment has a blank before it. */
+/** In free text, a comment must follow whitespace. */
 const COMMENT_IN_TEXT = /(?:^|[ \t]+)(?:#|;|\/\/|\/\*).*$/s;
 const COMMENT = /(?:[ \t]*#|[ \t]*;|(?:^|[ \t]+)\/\/|[ \t]*\/\*).*$/s;
 
 /**
- * Takes quotation marks, comments and the like off a value.
- * @param isText the value may hold anything, so a `#` within a word is no comment
+ * Strips quotation marks, comments and similar decorations from a value.
+ * @param isText the value is free text, so a `#` within a word does not start a comment
  */
 export function bareValue(value: string, isText: boolean): BareValue {
   const habits = new Set<Habit>();
@@ -46,13 +46,13 @@ export function bareValue(value: string, isText: boolean): BareValue {
   return { text, habits: [...habits] };
 }
 
-/** Within a text every character counts; a number or word has none that takes no room. */
+/** Free text is only trimmed; numbers and keywords also lose zero-width characters inside. */
 function withoutUnseen(text: string, isText: boolean): string {
   if (unseenIn(text) === undefined) return text;
   return trimUnseen(isText ? text : text.replace(/\p{Cf}/gu, ''));
 }
 
-/** What an IPv4 address with leading zeros means to the system's resolver, if that is another than it looks like. */
+/** The address that the resolver reads from an IPv4 address with leading zeros, if octal notation changes it. */
 export function octalAddress(text: string): string | undefined {
   if (!/^[0-7]+(?:\.[0-7]+){3}$/.test(text) || !/(?:^|\.)0\d/.test(text)) return undefined;
   const octets = text.split('.');
@@ -60,7 +60,7 @@ export function octalAddress(text: string): string | undefined {
   return read.every((octet, i) => octet === Number(octets[i])) ? undefined : read.join('.');
 }
 
-/** An address as its directive takes it, and why what was written is none; undefined if nothing is wrong with it. */
+/** Detects a URL, port, prefix or list in place of an address, and returns the plain address with the reason. */
 export function addressHabit(value: string): { readonly address: string; readonly why: string } | undefined {
   const found = (address: string | undefined, why: string) => (address ? { address, why } : undefined);
   const [, afterScheme] = /^[a-z]+:\/\/([^/]+)\/?$/i.exec(value) ?? [];

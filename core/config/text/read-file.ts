@@ -3,7 +3,7 @@ import { decodeText } from '../../base/text-encoding.js';
 import type { DecodedText, Oddity } from '../../base/text-encoding.js';
 import type { Report } from '../errors.js';
 
-/** Bytes of a file at most. The configuration of the largest cluster has 60 KB. */
+/** The configuration of the largest cluster is about 60 KB. */
 export const MOST_BYTES = 4 * 1024 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
@@ -15,8 +15,8 @@ const REMARKS: Readonly<Record<Oddity, string>> = {
 };
 
 /**
- * Reads a configuration file as text, with remarks on what Corosync would not read.
- * @throws an error that says why it cannot be read
+ * Reads a configuration file, with warnings about encodings that Corosync cannot read.
+ * @throws Error if the file cannot be read
  */
 export async function readConfigText(path: string, report: Report): Promise<DecodedText> {
   const decoded = await readTextFile(path);
@@ -24,7 +24,6 @@ export async function readConfigText(path: string, report: Report): Promise<Deco
   return decoded;
 }
 
-/** Remarks on what Corosync would not read. */
 export function remarkOn({ oddities, byteLines }: DecodedText, path: string, report: Report): void {
   for (const oddity of oddities) report.warn({ origin: { file: path, line: 0 }, key: '' }, REMARKS[oddity]);
   const { size } = byteLines;
@@ -36,13 +35,12 @@ export function remarkOn({ oddities, byteLines }: DecodedText, path: string, rep
 }
 
 /**
- * Reads a text that a person wrote, however it was saved. What is no such file is refused before it is read.
- * @param most bytes that it may have
- * @throws an error that says why
+ * Reads a text file in any common encoding. Oversized and special files are refused before reading.
+ * @throws Error with the reason
  */
 export async function readTextFile(path: string, most = MOST_BYTES): Promise<DecodedText> {
   const found = await stat(path);
-  // A shell's <(COMMAND) and a pipe to standard input are there; any other pipe may wait for its writer for ever.
+  // Allow process substitution and piped standard input; any other pipe could block forever.
   const isHandedOver = found.isFIFO() && /^\/(?:dev|proc)\//.test(path);
   if (!found.isFile() && !isHandedOver) throw new Error(`it is ${kindOf(found)}, not a file`);
   if (found.size > most) throw tooLarge(found.size, most);
@@ -67,7 +65,7 @@ function kindOf(found: Awaited<ReturnType<typeof stat>>): string {
   return found.isSocket() ? 'a socket' : 'a device';
 }
 
-/** @param size missing: it does not end */
+/** @param size undefined for a stream that exceeded the limit */
 export function tooLarge(size: number | undefined, most: number): Error {
   const megabytes = (bytes: number): number => bytes / 1024 / 1024;
   const what = size === undefined ? 'does not end' : `has ${megabytes(size).toFixed(1)} MB`;

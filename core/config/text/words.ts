@@ -1,10 +1,10 @@
-/** Ways to say yes and no; a directive knows one of each. */
+/** Synonyms of yes and no; a directive accepts one of each. */
 const SAME: readonly (readonly string[])[] = [
   ['yes', 'on', 'true', '1', 'enable', 'enabled'],
   ['no', 'off', 'false', '0', 'disable', 'disabled', 'none'],
 ];
 
-/** The one of `words` that a text means, or undefined: however its letters are, by another word for it, or mistyped. */
+/** The entry of `words` that a text most likely means, allowing for case, synonyms and typos; or undefined. */
 export function meantWord(text: string, words: readonly string[]): string | undefined {
   const plain = plainLetters(text);
   const exact = words.find((word) => plainLetters(word) === plain);
@@ -15,12 +15,12 @@ export function meantWord(text: string, words: readonly string[]): string | unde
   return words.find((word) => others?.includes(word)) ?? nearest(plain, words, plain.length < 5 ? 1 : 2);
 }
 
-/** Capitals, dashes and underscores are all the same. */
+/** Normalizes case and drops dashes, underscores and spaces. */
 export function plainLetters(text: string): string {
   return text.toLowerCase().replace(/[-_ ]/g, '');
 }
 
-/** The candidate with the fewest letters to change, at most `most`. */
+/** The candidate with the smallest edit distance, up to `maxDistance`. */
 export function nearest(text: string, candidates: Iterable<string>, most: number): string | undefined {
   let found: string | undefined;
   let fewest = most + 1;
