@@ -77,7 +77,7 @@ export async function buildConfig(
   const satellites = taking && list && satellitesOf(store, taking, list, tuning.tokenMs, ports, host, report);
   report.throwIfFailed();
   if (list === undefined || link === undefined || quorum === undefined) {
-    throw new Error('a nodelist that cannot be used was not reported');
+    throw new Error('an unusable nodelist was not reported');
   }
   const identity = identityOf(store, transport, ipVersion, list, link);
   const totem: TotemConfig = {

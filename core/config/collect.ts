@@ -143,7 +143,7 @@ class Collector implements Collected {
       // The correction is unambiguous, because the name as written is not a valid cmap key.
       const at = { origin: section.origin, key: path };
       if (habits.every((habit) => habit === 'invisible')) this.report.leaveOut(at, unseenIn(section.name)!);
-      else this.report.problem('parse', at, `is no name of a section; write "${name} {"`);
+      else this.report.problem('parse', at, `is not a valid section name; write "${name} {"`);
       this.inner({ ...section, name }, meant, storage.slice(0, -section.name.length) + name);
       return;
     }
@@ -159,7 +159,7 @@ class Collector implements Collected {
   private miswritten(section: Section, path: string, meant: string): void {
     const names = meant.split('.');
     const braces = `${names.join(' { ')} {${' }'.repeat(names.length)}`;
-    const text = `is no section here, and its keys are only kept in cmap; write it as ${braces}`;
+    const text = `is not a known section here, and its keys are only kept in cmap; write it as ${braces}`;
     this.report.warn({ origin: section.origin, key: path }, text, meant);
   }
 
@@ -191,7 +191,7 @@ class Collector implements Collected {
     if (key === item.key || findDirective(bare(path)) === undefined) return false;
     const at = { origin: item.origin, key: path };
     if (habits.every((habit) => habit === 'invisible')) this.report.leaveOut(at, unseenIn(item.key)!);
-    else this.report.problem('parse', at, `is no name of a key; write "${key}: VALUE"`);
+    else this.report.problem('parse', at, `is not a valid key name; write "${key}: VALUE"`);
     this.key({ ...item, key }, bare(path), bare(storage));
     return true;
   }
@@ -217,11 +217,11 @@ class Collector implements Collected {
     const shown = secret ? { ...raw, value: HIDDEN } : raw;
     const meant = meantStorage(raw.key, storage, nearest);
     const advice = nearest === undefined ? '' : `; did you mean "${nearest}"?`;
-    if (isCmapKey(storage)) this.report.warn(shown, `is no directive and is only kept in cmap${advice}`, meant);
+    if (isCmapKey(storage)) this.report.warn(shown, `is not a directive and is only kept in cmap${advice}`, meant);
     else if (nearest !== undefined) {
       const [stranger] = /[^\w.\-/:]/u.exec(storage) ?? [];
-      const why = stranger === undefined ? '' : `: "${stranger}" (${codePoint(stranger)}) is none of its letters`;
-      this.report.problem('parse', shown, `is no directive${why}${advice}`);
+      const why = stranger === undefined ? '' : `: "${stranger}" (${codePoint(stranger)}) is not a valid character`;
+      this.report.problem('parse', shown, `is not a directive${why}${advice}`);
       this.report.setUnusable(meant!);
       return;
     }
@@ -305,7 +305,7 @@ class Collector implements Collected {
       } else {
         const path = `nodelist.${item.name}`;
         if (nearestSection(path) === undefined) {
-          this.report.warn({ origin: item.origin, key: path }, 'is no directive; only "node" sections belong here');
+          this.report.warn({ origin: item.origin, key: path }, 'is not a directive; only "node" sections belong here');
         }
         this.inner(item, path, path);
       }

@@ -29,18 +29,18 @@ export function encryptionOf(store: ConfigStore, transport: TransportName, repor
   const { entry, origin } = store.find(`totem.${key}`)!;
   const at = { origin, key: `totem.${key}`, value: `${entry.value}` };
   if (isOwnCipher(cipher)) {
-    if (hash !== 'none') report.problem('totem', at, `${cipher} authenticates by itself; remove crypto_hash`);
+    if (hash !== 'none') report.problem('totem', at, `${cipher} includes authentication; remove crypto_hash`);
   } else if (transport !== 'knet') {
     report.problem(
       'totem',
       at,
-      `on ${transport} packets are encrypted with "crypto_cipher: aes256-gcm", which Corosync has not; with Corosync nodes in the ring, encryption needs "transport: knet" on every node`,
+      `on ${transport} packets are encrypted with "crypto_cipher: aes256-gcm", which Corosync does not support; with Corosync nodes in the ring, encryption needs "transport: knet" on every node`,
     );
   } else if (hash === 'none') {
     report.problem(
       'totem',
       at,
-      'a cipher needs a hash too: without one, packets could be changed on their way; add "crypto_hash: sha256"',
+      'a cipher needs a hash too: without one, packets could be modified in transit; add "crypto_hash: sha256"',
     );
   }
   return { ...names, keySource: keySourceOf(store) };

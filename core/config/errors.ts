@@ -89,7 +89,7 @@ export class Report {
   get firstWarnings(): string[] {
     const { warnings } = this;
     if (warnings.length <= MAX_WARNINGS) return warnings;
-    return [...warnings.slice(0, MAX_WARNINGS), `${warnings.length - MAX_WARNINGS} more remarks are left out`];
+    return [...warnings.slice(0, MAX_WARNINGS), `${warnings.length - MAX_WARNINGS} more warnings are omitted`];
   }
 
   problem(stage: ProblemStage, at: Place, text: string): void {
@@ -103,7 +103,7 @@ export class Report {
 
   /** Reports an ignored invisible character. One warning covers all, because text pasted from a web page has many. */
   leaveOut(at: Place, char: string): void {
-    const text = `an invisible character, ${char}, is left out, which Corosync does not do; remove it`;
+    const text = `an invisible character, ${char}, is ignored here, but not by Corosync; remove it`;
     if (this.leftOut === undefined) this.remarks.push((this.leftOut = { at, text }));
     else this.leftOut.text = `${text}, and those of ${++this.leftOutMore} more lines`;
   }

@@ -35,8 +35,8 @@ export function httpOf(store: ConfigStore, workingDirectory: string, report: Rep
   if (typeof tls === 'string') return problem(tls);
   if (!isLoopback(host) && tokenFile === undefined && tls?.caFile === undefined) {
     return problem(
-      'other machines reach this address, and anybody there could look: name a file with a secret word (http_token_file) or the ' +
-        'authority of client certificates (http_ca_file), or take 127.0.0.1',
+      'other hosts can reach this address, so it needs authentication: set a bearer token (http_token_file) or a ' +
+        'CA for client certificates (http_ca_file), or use 127.0.0.1',
     );
   }
   return {

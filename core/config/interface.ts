@@ -76,7 +76,7 @@ async function multicastAddress(
     if (await resolver.isForeign(at(store, 'mcastaddr'), report)) return given;
     address = (await resolver.one(given, ipVersion))?.address;
     if (address === undefined) {
-      const text = `is no address that totem.ip_version (${ipVersion}) allows; write a multicast address`;
+      const text = `is not an address that totem.ip_version (${ipVersion}) allows; write a multicast address`;
       report.problem('totem', at(store, 'mcastaddr'), text);
       return undefined;
     }
@@ -110,6 +110,6 @@ function checkMulticast(store: ConfigStore, address: string, nodes: NodeList, re
     report.problem('totem', at(store, 'mcastaddr'), text);
   } else if (!isMulticast(address)) {
     const right = nodes.family === 4 ? '224.0.0.0 to 239.255.255.255' : 'ff00::/8';
-    report.problem('totem', at(store, 'mcastaddr'), `is no multicast address; write one of ${right}`);
+    report.problem('totem', at(store, 'mcastaddr'), `is not a multicast address; write one of ${right}`);
   }
 }

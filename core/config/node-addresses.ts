@@ -87,7 +87,7 @@ function checkDoubles(nodes: readonly Checked[], report: Report): void {
 function checkUsable({ nodeId, address, at, it, isOwn }: Checked, environment: Environment, report: Report): void {
   const broadcast = environment.localAddresses().some((local) => isBroadcastOf(address, local));
   if (!broadcast && reachOf(address) !== 'nowhere') return;
-  const text = `${it} is a group's, a broadcast or a wildcard address, which no machine has; write the node's own`;
+  const text = `${it} is a multicast, broadcast or wildcard address; write the node's own address`;
   if (isOwn) report.problem('totem', at, text);
   else report.warn(at, `node ${nodeId} cannot be reached: ${text}`);
 }
@@ -99,7 +99,7 @@ function checkReach(nodes: readonly Checked[], own: Checked, isStrict: boolean, 
   if (elsewhere === undefined) return;
   const further = `node ${elsewhere.nodeId} has ${elsewhere.address}`;
   if (ownReach === 'machine') {
-    const text = `this node will be alone: ${own.it} is an address that only this machine sees, and ${further}; ${advice(own)}`;
+    const text = `this node will be isolated: ${own.it} is a loopback address, and ${further}; ${advice(own)}`;
     if (isStrict) report.problem('totem', own.at, text);
     else report.warn(own.at, text);
     return;
@@ -107,10 +107,10 @@ function checkReach(nodes: readonly Checked[], own: Checked, isStrict: boolean, 
   for (const { nodeId, address, written, at, it } of nodes) {
     const reach = reachOf(address);
     if (reach === 'machine') {
-      const text = `node ${nodeId} cannot be reached: ${it} is an address of this machine alone, and ${further}; ${advice({ address, written })}`;
+      const text = `node ${nodeId} cannot be reached: ${it} is a loopback address, and ${further}; ${advice({ address, written })}`;
       report.warn(at, text);
     } else if (reach === 'cable' && familyOf(address) === 4) {
-      const text = `${it} is link-local, which an interface has that was given no address, and ${further}; ${advice({ address, written })}`;
+      const text = `${it} is link-local, which usually means an unconfigured interface, and ${further}; ${advice({ address, written })}`;
       report.warn(at, text);
     }
   }
@@ -147,6 +147,6 @@ async function checkOthersOfName(
   const all = (await resolver.shared(written)).filter((one) => one.family === family);
   const addresses = [...new Set(all.map(({ address }) => address))];
   if (addresses.length < 2) return;
-  const text = `has several IPv${family} addresses, ${addresses.join(', ')}; ${used} is used, and another node may take another: write the one that is meant`;
+  const text = `has several IPv${family} addresses, ${addresses.join(', ')}; ${used} is used, but other nodes may choose differently: write the intended address`;
   report.warn(at, text);
 }

@@ -181,7 +181,8 @@ async function resolveNode(
       return undefined;
     }
     if (/^fe[89ab][^%]*$/i.test(address.address)) {
-      const text = 'is link-local, which says nothing without an interface; use another, or add it: "%eth0"';
+      const text =
+        'is link-local, which is ambiguous without an interface; use another address, or add the zone: "%eth0"';
       report.warn({ origin, key, value }, text);
     }
     addresses[link] = address.address;
@@ -189,7 +190,7 @@ async function resolveNode(
   const given = store.number(`${path}.nodeid`);
   if (given === 0) {
     const at = { origin: store.find(`${path}.nodeid`)!.origin, key: 'nodelist.node.nodeid', value: '0' };
-    report.warn(at, 'is no node id; the one derived from the address is used');
+    report.warn(at, 'is not a valid node id; the one derived from the address is used');
   }
   if (transport === 'knet' && (!given || given > KNET_NODE_ID_MOST)) {
     const at = { origin: store.find(`${path}.nodeid`)?.origin ?? node.origin, key: 'nodelist.node.nodeid' };
@@ -227,7 +228,10 @@ function checkIdentities(nodes: readonly NodeConfig[], origins: readonly Origin[
       report.problem('totem', at, text);
     }
     if (node.name !== undefined && earlier.some((other) => other.name === node.name)) {
-      report.warn({ ...at, value: node.name }, 'is the name of an earlier node too; the first one is found by it');
+      report.warn(
+        { ...at, value: node.name },
+        'is the name of an earlier node too; lookups by name find the first one',
+      );
     }
   }
 }

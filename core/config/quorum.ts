@@ -21,7 +21,7 @@ export function quorumOf(
   const hasCman = services.some(isCman);
   const provider = hasCman ? 'quorum_cman' : (named ?? 'none');
   if (hasCman && named === 'corosync_votequorum') {
-    const text = `and the service ${CMAN} would both decide about quorum; remove one of them`;
+    const text = `and the service ${CMAN} would both provide quorum; remove one of them`;
     report.problem('quorum', placeOf(store, 'quorum.provider', file), text);
   }
   const { options, problems } = readOptions(keysOf(store, list));

@@ -64,7 +64,7 @@ export function reloadConfig(current: ClusterConfig, next: ClusterConfig): Reloa
     notApplied.push(formatProblem({ origin: { file: next.file, line: 0 }, key: path, text }));
   }
   if ((current.satellites === undefined) !== (next.satellites === undefined)) {
-    const text = `this node ${current.satellites ? 'goes on taking' : 'takes no'} satellites until it is restarted`;
+    const text = `this node ${current.satellites ? 'keeps accepting' : 'does not accept'} satellites until it is restarted`;
     notApplied.push(formatProblem({ origin: { file: next.file, line: 0 }, key: 'satellites', text }));
   }
   return {

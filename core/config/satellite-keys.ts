@@ -25,7 +25,7 @@ export function readMaster(cipher: Cipher, file: string, directive: string): Uin
   const bytes = read(file, directive, `chorale keygen -k ${file}`);
   if (bytes.length < MASTER_LEAST) {
     throw new Error(
-      `${directive}: ${file} has ${bytes.length} bytes, and this key has ${MASTER_LEAST} or more: make one with "chorale keygen -k ${file}" and copy it to every ring node`,
+      `${directive}: ${file} has ${bytes.length} bytes, but this key needs at least ${MASTER_LEAST}: make one with "chorale keygen -k ${file}" and copy it to every ring node`,
     );
   }
   return masterKey(cipher, bytes.subarray(0, MASTER_MOST));

@@ -19,10 +19,10 @@ const NAME_BYTES = 64;
 const OWN_ADDRESS = '127.0.0.1';
 /** Sections that a satellite must not have. */
 const OF_THE_RING: Readonly<Record<string, string>> = {
-  nodelist: 'a satellite is no node of the ring; remove the nodelist, or the satellite section',
-  quorum: 'the ring counts quorum, and a satellite has it from its parent; remove the section',
-  satellites: 'only nodes of the ring take satellites; remove the section',
-  service: 'services stand on the ring, and a satellite cannot have them in this version; remove the section',
+  nodelist: 'a satellite is not a ring member; remove the nodelist, or the satellite section',
+  quorum: 'a satellite gets quorum from its parent; remove the section',
+  satellites: 'only ring nodes accept satellites; remove the section',
+  service: 'plugins run on ring nodes only in this version; remove the section',
 };
 /** The totem keys that a satellite may set. */
 const OWN_TOTEM = new Set(['totem.version', 'totem.cluster_name', 'totem.config_version']);
@@ -44,7 +44,7 @@ export function satellitesOf(
   if (!store.has('satellites.nodeids')) required(store, 'satellites.nodeids', section, '1000-99999', report);
   const member = nodes.find(({ nodeId }) => isAmong(nodeIds, nodeId));
   if (member !== undefined) {
-    const text = `has node id ${member.nodeId}, which is that of a node of the ring; choose others for satellites`;
+    const text = `has node id ${member.nodeId}, which belongs to a ring node; choose others for satellites`;
     report.problem('totem', place('nodeids'), text);
   }
   const { limit, tailMiB, port, beatMs } = readFields(SATELLITES_DIRECTIVES, store, 'satellites');
@@ -54,7 +54,7 @@ export function satellitesOf(
   const leaseMs = store.number('satellites.lease') || LEASE * tokenMs;
   const goneMs = store.number('satellites.gone') || Math.ceil(GONE * leaseMs);
   if (leaseMs < 2 * tokenMs) {
-    const text = `is less than twice the token time-out (${tokenMs} ms), so that quorum would be lost whenever a node leaves; raise it`;
+    const text = `is less than twice the token timeout (${tokenMs} ms), so that quorum would be lost whenever a node leaves; raise it`;
     report.problem('totem', place('lease'), text);
   }
   if (goneMs < GONE * leaseMs) {
@@ -126,7 +126,7 @@ function refuseRing(store: ConfigStore, nodes: readonly Origin[], report: Report
     report.problem(
       'totem',
       { origin, key: entry.path },
-      "is the ring's; a satellite has it from its parent: remove it",
+      'is a ring setting, which a satellite gets from its parent; remove it',
     );
   }
   const recorder = store.find('system.flight_recorder');
@@ -158,7 +158,7 @@ function rangesOf(store: ConfigStore, key: string, section: Origin, report: Repo
     const range = parseNodeIds(word);
     if (range !== undefined) return [range];
     const at = { ...placeOf(store, `satellites.${key}`, section), value: word };
-    report.problem('totem', at, 'is no node id and no range of them, from 1 to 2147483647; write "1000-1999 2005"');
+    report.problem('totem', at, 'is not a node id or a range of ids, from 1 to 2147483647; write "1000-1999 2005"');
     return [];
   });
 }
@@ -173,7 +173,11 @@ function addressOf(
   const [, host = text, port = `${USUAL_PORT}`] = isBareIpv6 ? [] : (/^\[?([^\]]*?)\]?(?::(\d+))?$/.exec(text) ?? []);
   if (host === '' || /[^\w.:%-]/.test(host) || Number(port) < 1 || Number(port) > 65_535) {
     const at = { ...placeOf(store, 'satellite.parents', section), value: text };
-    report.problem('totem', at, 'is no address of a ring node; write "10.0.0.1", "n1.example" or "10.0.0.1:5420"');
+    report.problem(
+      'totem',
+      at,
+      'is not a valid address of a ring node; write "10.0.0.1", "n1.example" or "10.0.0.1:5420"',
+    );
   }
   return { host, port: Number(port) };
 }

@@ -43,15 +43,15 @@ export function tuningOf(store: ConfigStore, nodeCount: number, file: Origin, re
   const { hostTimeoutMs } = set;
   const detectsExits = hostTimeoutMs > 0 || !store.has('totem.host_timeout');
   if (hostTimeoutMs > 0 && hostTimeoutMs < MIN_HOST_TIMEOUT_MS) {
-    const text = `${hostTimeoutMs} ms is less than a busy network is silent; set ${MIN_HOST_TIMEOUT_MS} or more, or remove it for Corosync's timeouts`;
+    const text = `${hostTimeoutMs} ms is shorter than normal delays on a busy network; set ${MIN_HOST_TIMEOUT_MS} or more, or remove it for Corosync's timeouts`;
     fail('host_timeout', text);
   }
 
   if (tokenMs < MIN_TIMER_MS || consensusMs > MAX_TIMER_MS) {
-    const text = `the token time-out comes to ${tokenMs} ms; set totem.token so that it is ${MIN_TIMER_MS} or more and 1.2 times it is at most ${MAX_TIMER_MS}`;
+    const text = `the token timeout would be ${tokenMs} ms; set totem.token so that it is ${MIN_TIMER_MS} or more and 1.2 times it is at most ${MAX_TIMER_MS}`;
     fail('token', text);
   } else if (tokenRetransmitMs < MIN_TIMER_MS) {
-    const text = `a token would be sent again after ${tokenRetransmitMs} ms, less than ${MIN_TIMER_MS}; raise totem.token or lower totem.token_retransmits_before_loss_const`;
+    const text = `the token would be retransmitted after ${tokenRetransmitMs} ms, less than ${MIN_TIMER_MS}; raise totem.token or lower totem.token_retransmits_before_loss_const`;
     fail('token_retransmit', text);
   } else if (holdMs < MIN_HOLD_MS) {
     fail('hold', `the token would be held ${holdMs} ms, less than ${MIN_HOLD_MS}; raise totem.token_retransmit`);

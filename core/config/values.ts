@@ -78,8 +78,8 @@ function readNumber(directive: Directive, raw: RawKey, path: string, report: Rep
   const range = directive.expected ?? (min === max ? `${min}` : `a whole number from ${min} to ${max}${zero}`);
   // Corosync's parser checks the range of the type; the narrower limits are checked later, in the totem stage.
   const parsed = written !== undefined && written >= typeMin && written <= typeMax;
-  const why = parsed && directive.outside !== undefined ? directive.outside : `must be ${range}`;
-  report.problem(parsed ? 'totem' : 'parse', raw, why + advice(raw, usable(meant) ? `${meant}` : undefined, habits));
+  const remedy = advice(raw, usable(meant) ? `${meant}` : undefined, habits);
+  report.problem(parsed ? 'totem' : 'parse', raw, `must be ${range}${remedy}`);
   return usable(meant) ? entry(meant) : undefined;
 }
 
@@ -146,14 +146,14 @@ export function readBare(form: NonNullable<Directive['form']>, raw: RawKey, repo
   const address = form === 'address' ? addressHabit(text) : undefined;
   const octal = form === 'address' ? octalAddress(text) : undefined;
   if (octal !== undefined) {
-    report.warn(raw, `means ${octal}, because zeros in front make octal numbers; write it without them`);
+    report.warn(raw, `means ${octal}, because leading zeros denote octal numbers; write it without them`);
   }
   const meant = address?.address ?? text;
   if (address === undefined && habits.length === 1 && habits[0] === 'invisible') {
     report.leaveOut(raw, unseenIn(raw.value)!);
   } else if (meant !== raw.value) {
     const why = address === undefined ? '' : `${habits.length > 0 ? ', ' : ': '}${address.why}`;
-    const what = form === 'address' ? 'is no address' : 'must stand alone';
+    const what = form === 'address' ? 'is not an address' : 'must stand alone';
     report.problem('parse', raw, `${what}${advice(raw, meant, habits)}${why}`);
   }
   return meant;

@@ -107,7 +107,7 @@ describe('cluster.conf: the ring', () => {
     expect(config.totem.transport).to.equal('knet');
     expect(config.totem.links!.map(({ mcastPort }) => mcastPort)).to.deep.equal([5405, 5500]);
     expect(config.nodes[1]!.addresses).to.deep.equal(['10.0.0.2', '10.1.0.2']);
-    expect(warnings.join('\n')).to.match(/cluster\.conf:5:42: .*links of knet/);
+    expect(warnings.join('\n')).to.match(/cluster\.conf:5:42: .*knet links/);
   });
 
   it('counts votes as cman does', async () => {
@@ -400,7 +400,7 @@ describe('cluster.conf as people save it', () => {
       () => undefined,
       (thrown: Error) => thrown,
     );
-    expect(error?.message).to.contain('such a file has at most 1 MB');
+    expect(error?.message).to.contain('the limit is 1 MB');
   });
 
   it('is refused when it has another name and more than 1 MB', async () => {
@@ -409,7 +409,7 @@ describe('cluster.conf as people save it', () => {
       () => undefined,
       (thrown: Error) => thrown,
     );
-    expect(error?.message).to.contain('such a file has at most 1 MB');
+    expect(error?.message).to.contain('the limit is 1 MB');
   });
 });
 

@@ -162,10 +162,10 @@ describe('how people write names', () => {
     [
       'a transport with a Cyrillic letter in its name',
       with_('transport', 'transp\u043ert'),
-      /^3: .*"\u043e" \(U\+043E\) is none of its letters; did you mean "totem\.transport"\?$/,
+      /^3: .*"\u043e" \(U\+043E\) is not a valid character; did you mean "totem\.transport"\?$/,
     ],
     ['a blank in a name', conf({ totem: 'cluster name: shop' }), /^4: .*did you mean "totem\.cluster_name"\?$/],
-    ['a section in capitals', with_('totem {', 'Totem {'), /^1: Totem: is no section here.* totem \{ \}$/],
+    ['a section in capitals', with_('totem {', 'Totem {'), /^1: Totem: is not a known section here.* totem \{ \}$/],
     ['a mistyped section', with_('nodelist {', 'nodeslist {'), /^6: nodeslist: .* nodelist \{ \}$/],
     ['a node in capitals', with_('node {', 'Node {'), /^7: nodelist\.Node: .* nodelist \{ node \{ \} \}$/],
     ['a section in quotation marks', with_('totem {', '"totem" {'), /^1: "totem": .*write "totem \{"$/],
@@ -214,7 +214,7 @@ describe('how people write names', () => {
   it('shows warnings with errors, because they may tell of the cause', async () => {
     const text = conf({ totem: 'tokne: 5000\nconsensus: x' });
     expect(await told(text)).to.deep.equal([
-      'warning: 4: totem.tokne: "5000": is no directive and is only kept in cmap; did you mean "totem.token"?',
+      'warning: 4: totem.tokne: "5000": is not a directive and is only kept in cmap; did you mean "totem.token"?',
       '5: totem.consensus: "x": must be a whole number from 30 to 2147483647, or 0 for the default',
     ]);
   });

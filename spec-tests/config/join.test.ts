@@ -68,7 +68,7 @@ describe('a cluster without a configuration', () => {
   it('needs an address that others see', async () => {
     expect(await refusal({ hostname: 'n1' })).to.match(/^join:alpha: "n1" has no address; .*--node ADDRESS/);
     expect(await refusal({ hostname: 'n1', names: { n1: ['127.0.1.1'] } })).to.match(
-      /127\.0\.1\.1, which only this machine sees/,
+      /127\.0\.1\.1, a loopback address/,
     );
     expect(await refusal({ hostname: 'n1', names: { n1: ['fd00::1'] } })).to.match(/no IPv4 address .*CMAN_NODEID/);
     const named = { ...host, variables: { CMAN_NODENAME: '127.0.0.1' } };

@@ -155,7 +155,7 @@ describe('a directory as the source of a configuration', () => {
       /\/cn=nowhere,cn=test: there is neither name=cluster nor/,
     );
     expect(await refusal(directory.url)).to.match(/write ldap:\/\/HOST\/BASE/);
-    expect(() => source('ldap://a b')).to.throw(ConfigError, /ldap:\/\/a b: is no address of a directory/);
+    expect(() => source('ldap://a b')).to.throw(ConfigError, /ldap:\/\/a b: is not a valid LDAP URL/);
     expect(() => source('ldap://a/%zz')).to.throw(ConfigError, /"%25" for a "%"/);
     expect(await refusal(`ldap://127.0.0.1:1/${BASE}`)).to.match(/cannot be read: .*ECONNREFUSED/);
   });

@@ -66,7 +66,7 @@ describe('links in the configuration', () => {
   });
 
   for (const [what, text, pattern] of [
-    ['this node on localhost', pcs([['127.0.0.1'], ['10.0.0.2']]), /this node will be alone/],
+    ['this node on localhost', pcs([['127.0.0.1'], ['10.0.0.2']]), /this node will be isolated/],
     ['a name of this node that is 127.0.1.1', pcs([['a'], ['b']]), /correct "a" in \/etc\/hosts/],
     ['two links on one address', pcs([['10.0.0.1', '10.0.0.1'], TWO[1]!]), /ring1_addr: "10.0.0.1": .*link 0 already/],
     ['one link with both families', pcs([['10.0.0.1'], ['fd00::2']]), /must be of one family/],
@@ -106,7 +106,7 @@ describe('links in the configuration', () => {
       expect((await load(text, HOST)).config.totem).to.include({ cryptoCipher: 'aes256-gcm', cryptoHash: 'none' });
     }
     const both = pcs(TWO, 'crypto_cipher: chacha20-poly1305\ncrypto_hash: sha256');
-    expect(await refused(both)).to.match(/authenticates by itself; remove crypto_hash/);
+    expect(await refused(both)).to.match(/includes authentication; remove crypto_hash/);
   });
 
   it('a key that is not used is remarked on', async () => {

@@ -65,7 +65,7 @@ describe('files people have', () => {
   it('pcs writes for three nodes', async () => {
     const { config, warnings } = await loadConfig(fixture('pcs-three-nodes.conf'), host);
     expect(warnings).to.have.length(1);
-    expect(warnings[0]).to.contain('"127.0.0.1": this node will be alone');
+    expect(warnings[0]).to.contain('"127.0.0.1": this node will be isolated');
     expect(config.nodes.map((node) => [node.position, node.nodeId, node.address, node.name])).to.deep.equal([
       [0, 1, '127.0.0.1', 'db1.example.com'],
       [1, 2, '192.0.2.12', 'db2.example.com'],
@@ -110,7 +110,7 @@ describe('files people have', () => {
     });
     expect(config.nodes.map((node) => node.nodeId)).to.deep.equal([0x7f000001, 0xc0000215 & 0x7fffffff]);
     expect(warnings.join()).to.contain('totem.interface.bindnetaddr: "127.0.0.0": is ignored');
-    expect(warnings.join()).to.contain('"127.0.0.1": this node will be alone');
+    expect(warnings.join()).to.contain('"127.0.0.1": this node will be isolated');
     expect(warnings).to.have.length(2);
     expect(config.logging).to.include({ toStderr: false, syslogFacility: 'local4' });
     expect(dump(config)).to.include.members([

@@ -36,8 +36,8 @@ describe('the addresses of the nodes', () => {
     it('if only this machine sees its own, as Debian writes the hosts file', async () => {
       const names = { db1: ['127.0.1.1'], db2: ['10.0.0.2'] };
       expect(await remarks(['db1', 'db2'], { names })).to.deep.equal([
-        '/etc/chorale/test.conf:9: nodelist.node.ring0_addr: "db1": this node will be alone: 127.0.1.1 is an address that only ' +
-          'this machine sees, and node 2 has 10.0.0.2; correct "db1" in /etc/hosts, or write the node\'s address in the network',
+        '/etc/chorale/test.conf:9: nodelist.node.ring0_addr: "db1": this node will be isolated: 127.0.1.1 is a loopback ' +
+          'address, and node 2 has 10.0.0.2; correct "db1" in /etc/hosts, or write the node\'s address in the network',
       ]);
       expect(await remarks(['::1', 'fd00::2'])).to.have.length(1);
     });
@@ -45,7 +45,7 @@ describe('the addresses of the nodes', () => {
     it('if another node has one that every machine has', async () => {
       const names = { db1: ['10.0.0.1'], db2: ['127.0.0.1'] };
       const [only, ...more] = await remarks(['db1', 'db2', '10.0.0.3'], { names });
-      expect(only).to.contain('"db2": node 2 cannot be reached: 127.0.0.1 is an address of this machine alone');
+      expect(only).to.contain('"db2": node 2 cannot be reached: 127.0.0.1 is a loopback address');
       expect(more).to.deep.equal([]);
     });
 
@@ -58,7 +58,7 @@ describe('the addresses of the nodes', () => {
     for (const address of ['0.0.0.0', '224.0.0.1', '255.255.255.255', '10.0.0.255']) {
       it(`if another node has ${address}`, async () => {
         const [only, ...more] = await remarks(['10.0.0.1', '10.0.0.2', address]);
-        expect(only).to.contain(`"${address}": node 3 cannot be reached: it is a group's, a broadcast or a wildcard`);
+        expect(only).to.contain(`"${address}": node 3 cannot be reached: it is a multicast, broadcast or wildcard`);
         expect(more).to.deep.equal([]);
       });
     }
@@ -89,9 +89,7 @@ describe('the addresses of the nodes', () => {
   describe('are refused', () => {
     for (const address of ['0.0.0.0', '224.0.0.1', '255.255.255.255', '10.0.0.255']) {
       it(`if the local one is ${address}`, async () => {
-        expect(await refusal(address, '10.0.0.2')).to.contain(
-          `"${address}": it is a group's, a broadcast or a wildcard`,
-        );
+        expect(await refusal(address, '10.0.0.2')).to.contain(`"${address}": it is a multicast, broadcast or wildcard`);
       });
     }
 

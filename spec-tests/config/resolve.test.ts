@@ -136,7 +136,7 @@ describe('node ids', () => {
   it('of 0 stand for derived ones', async () => {
     const { config, warnings } = await load(totem() + nodes('ring0_addr: 10.0.0.1\nnodeid: 0'));
     expect(config.localNode.nodeId).to.equal(0x0a000001);
-    expect(warnings.join()).to.contain('is no node id');
+    expect(warnings.join()).to.contain('is not a valid node id');
   });
 });
 
@@ -255,9 +255,13 @@ describe('the interface', () => {
     [
       'an address of the other family',
       'mcastaddr: ff15::1',
-      /"ff15::1": is no address that totem\.ip_version \(ipv4\)/,
+      /"ff15::1": is not an address that totem\.ip_version \(ipv4\)/,
     ],
-    ['an address that is not multicast', 'mcastaddr: 10.1.1.1', /is no multicast address; write one of 224\.0\.0\.0/],
+    [
+      'an address that is not multicast',
+      'mcastaddr: 10.1.1.1',
+      /is not a multicast address; write one of 224\.0\.0\.0/,
+    ],
   ] as const) {
     it(`refuses ${name}`, async () => {
       expect((await failure(udp(`interface {\n${lines}\n}`) + nodelist('10.0.0.1'))).message).to.match(pattern);

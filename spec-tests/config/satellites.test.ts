@@ -37,9 +37,9 @@ describe('configuration: ring nodes that take satellites', () => {
     const wrong = 'refuse: 7-x\nport: 5405\nlease: 500\ngone: 600\nlimit: 0\ntail: 1000';
     const text = (await problems(parent(wrong))).join('\n');
     for (const part of [
-      /satellites\.refuse: "7-x": is no node id and no range/,
+      /satellites\.refuse: "7-x": is not a node id or a range/,
       /satellites\.port: "5405": 5405 is the port of a link of the ring, on TCP too/,
-      /satellites\.lease: "500": is less than twice the token time-out \(3000 ms\)/,
+      /satellites\.lease: "500": is less than twice the token timeout \(3000 ms\)/,
       /satellites\.gone: "600": has to be 1\.5 times the lease \(500 ms\) or more: 750/,
       /satellites\.limit: "0"/,
       /satellites\.tail: "1000"/,
@@ -51,9 +51,7 @@ describe('configuration: ring nodes that take satellites', () => {
   it('gives no satellite the id of a node of the ring', async () => {
     const text = taking().replace('1000-1999', '1-1999');
     expect(await problems(conf({ rest: text }))).to.have.length(1);
-    expect((await failure(conf({ rest: text }))).message).to.contain(
-      'has node id 1, which is that of a node of the ring',
-    );
+    expect((await failure(conf({ rest: text }))).message).to.contain('has node id 1, which belongs to a ring node');
   });
 
   it('is followed by a running node but for where it listens; to take satellites at all it starts anew', async () => {
@@ -64,7 +62,9 @@ describe('configuration: ring nodes that take satellites', () => {
     expect(notApplied).to.have.length(1);
     expect(notApplied[0]).to.contain('satellites.port: stays');
     const without = await load(conf());
-    expect(reloadConfig(without.config, before.config).notApplied.join()).to.contain('takes no satellites until');
+    expect(reloadConfig(without.config, before.config).notApplied.join()).to.contain(
+      'does not accept satellites until',
+    );
     expect(reloadConfig(before.config, without.config).config.satellites).to.deep.equal(before.config.satellites);
   });
 });
@@ -93,23 +93,23 @@ describe('configuration: a satellite', () => {
     const rest = `quorum {\nprovider: corosync_votequorum\n}\nservice {\nname: chorale/lck\n}\n${taking()}system {\nflight_recorder: yes\n}\n`;
     const text = (await problems(satellite(undefined, rest, 'token: 5000\ntransport: knet'))).join('\n');
     for (const part of [
-      'quorum: the ring counts quorum',
-      'service: services stand on the ring',
-      'satellites: only nodes of the ring',
+      'quorum: a satellite gets quorum',
+      'service: plugins run on ring nodes',
+      'satellites: only ring nodes',
     ]) {
       expect(text).to.contain(part);
     }
-    expect(text).to.contain("totem.token: is the ring's").and.to.contain("totem.transport: is the ring's");
+    expect(text).to.contain('totem.token: is a ring setting').and.to.contain('totem.transport: is a ring setting');
     expect(text).to.contain('system.flight_recorder: cannot record a satellite');
     const both = conf({ rest: 'satellite {\nnodeid: 1001\nkeyfile: a\nparents: b\n}\n' });
-    expect((await failure(both)).message).to.contain('a satellite is no node of the ring');
+    expect((await failure(both)).message).to.contain('a satellite is not a ring member');
   });
 
   it('says what is missing, and which parent is none', async () => {
     expect(await problems(satellite(''))).to.have.length(3);
     const wrong = 'nodeid: 1001\nkeyfile: a\nparents: http://n1 10.0.0.1:99999';
     const text = (await problems(satellite(wrong))).join('\n');
-    expect(text).to.contain('"http://n1": is no address of a ring node').and.to.contain('"10.0.0.1:99999"');
+    expect(text).to.contain('"http://n1": is not a valid address of a ring node').and.to.contain('"10.0.0.1:99999"');
   });
 
   it('comes to its own settings, and none of a ring', async () => {

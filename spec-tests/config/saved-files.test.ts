@@ -75,7 +75,7 @@ describe('files as editors save them', () => {
   it('are refused at once when they are too large, or no files', async () => {
     const refusal = (path: string) => readTextFile(path).then(() => 'nothing', String);
     await truncate(file, 5 * 1024 * 1024);
-    expect(await refusal(file)).to.contain('it has 5.0 MB, and such a file has at most 4 MB');
+    expect(await refusal(file)).to.contain('it has 5.0 MB, and the limit is 4 MB');
     expect(await refusal('/dev/zero')).to.contain('it is a device, not a file');
     expect(await refusal(directory)).to.contain('it is a directory, not a file');
     const pipe = join(directory, 'pipe');

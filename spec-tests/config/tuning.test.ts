@@ -114,11 +114,11 @@ describe('the tuning of the ring', () => {
   });
 
   for (const [lines, text] of [
-    ['token: 29', 'the token time-out comes to 29 ms'],
+    ['token: 29', 'the token timeout would be 29 ms'],
     ['token: 2000000000', 'at most 2147483647'],
-    ['token: 125', 'a token would be sent again after 29 ms'],
+    ['token: 125', 'the token would be retransmitted after 29 ms'],
     ['token_retransmits_before_loss_const: 1000', 'lower totem.token_retransmits_before_loss_const'],
-    ['host_timeout: 150', '150 ms is less than a busy network is silent; set 200 or more, or remove it'],
+    ['host_timeout: 150', '150 ms is shorter than normal delays on a busy network; set 200 or more, or remove it'],
     ['consensus: 60\njoin: 61', 'consensus (60 ms) may not be shorter than join (61 ms)'],
   ] as const) {
     it(`refuses ${lines.replace('\n', ', ')}`, async () => {

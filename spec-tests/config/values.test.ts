@@ -122,8 +122,8 @@ describe('the values of directives', () => {
   it('an unknown key is kept in cmap, with a guess what was meant', async () => {
     const { config, warnings } = await load(conf({ totem: 'tokn: 5000', rest: 'foo {\nbar {\nbaz: 1\n}\n}\n' }));
     expect(warnings).to.deep.equal([
-      `${FILE}:4: totem.tokn: "5000": is no directive and is only kept in cmap; did you mean "totem.token"?`,
-      `${FILE}:16: foo.bar.baz: "1": is no directive and is only kept in cmap`,
+      `${FILE}:4: totem.tokn: "5000": is not a directive and is only kept in cmap; did you mean "totem.token"?`,
+      `${FILE}:16: foo.bar.baz: "1": is not a directive and is only kept in cmap`,
     ]);
     expect(config.totem.tokenMs).to.equal(3000);
     expect(config.entries).to.deep.include({ path: 'totem.tokn', type: 'str', value: '5000' });
@@ -359,7 +359,7 @@ describe('system.http', () => {
   });
 
   it('is open to other machines with a secret only', async () => {
-    expect(await problem(system('http: 0.0.0.0:9165'))).to.contain('anybody there could look');
+    expect(await problem(system('http: 0.0.0.0:9165'))).to.contain('so it needs authentication');
     expect(await problem(system('http: [::]:9165'))).to.contain('http_token_file');
     expect(await http('http: 0.0.0.0:9165', 'http_token_file: token')).to.deep.equal({
       host: '0.0.0.0',
@@ -367,7 +367,7 @@ describe('system.http', () => {
       tokenFile: '/work-dir/token',
     });
     const tls = ['http: 10.0.0.1:9165', 'http_cert_file: /c', 'http_key_file: /k'];
-    expect(await problem(system(...tls))).to.contain('anybody there could look');
+    expect(await problem(system(...tls))).to.contain('so it needs authentication');
     expect(await http(...tls, 'http_ca_file: /a')).to.deep.equal({
       host: '10.0.0.1',
       port: 9165,

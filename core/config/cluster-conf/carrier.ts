@@ -27,11 +27,11 @@ export function carrierOf(cman: ClusterElement | undefined, nodes: readonly Clus
     report.problem('totem', { origin: written!.origin, key: 'cman/@transport', value: word }, text);
   if (carrier === undefined) fail('must be udp, udpb, udpu, rdma or knet');
   else if (isYes(broadcast) && !carrier.broadcast) {
-    fail(`is not what broadcast="${broadcast!.value}" beside it says; remove one of them`);
+    fail(`contradicts broadcast="${broadcast!.value}"; remove one of them`);
   }
   const [second] = nodes.flatMap((node) => childrenOf(node, 'altname'));
   if (second !== undefined && carrier?.transport !== 'knet') {
-    const text = 'the two rings are two links of knet, which cman has not; transport="knet" says so';
+    const text = 'the two rings become two knet links, which cman does not support; set transport="knet" to confirm';
     report.warn({ origin: second.origin, key: 'clusternode/altname' }, text);
   }
   return second === undefined ? (carrier ?? TRANSPORTS['udp']!) : TRANSPORTS['knet']!;

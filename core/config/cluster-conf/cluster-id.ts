@@ -31,7 +31,7 @@ export function checkClusterId(cluster: ClusterElement, report: Report): void {
   const number = parseInteger(given?.value ?? '1');
   if (number !== undefined && number > 0n && number < 65_536n) return;
   const at = { origin: given!.origin, key: 'cman/@cluster_id', value: given!.value };
-  report.problem('totem', at, 'must be a whole number from 1 to 65535, or 0 for the one of the name');
+  report.problem('totem', at, 'must be a whole number from 1 to 65535, or 0 to derive it from the name');
 }
 
 /**

@@ -35,7 +35,7 @@ export function documentSections(cluster: ClusterElement, additions: readonly Ad
   const size = Buffer.byteLength(text);
   if (size >= CONFIGURED_VALUE_LIMIT) {
     const why =
-      `is ${size} bytes long as JSON, in which programs read it, and cmap has room for ${CONFIGURED_VALUE_LIMIT}: without it fencing ` +
+      `is ${size} bytes long as JSON, but cmap, where programs read it, holds at most ${CONFIGURED_VALUE_LIMIT}: without it fencing ` +
       'and services would find no settings; make it shorter';
     report.problem('totem', { origin, key: 'cluster' }, why);
   }

@@ -39,7 +39,7 @@ function identityOf({ attributes, origin }: ClusterElement, position: number, re
     report.setUnusable(`nodelist.node.${position}.ring0_addr`);
   }
   if (nodeId === undefined || /^0+$/.test(nodeId.value)) {
-    const text = 'the node needs nodeid="NUMBER", from 1 on and another for each node';
+    const text = 'the node needs nodeid="NUMBER", at least 1 and unique';
     report.problem(
       'totem',
       { origin: nodeId?.origin ?? origin, key: 'clusternode', ...(name && { value: name.value }) },

@@ -36,7 +36,7 @@ function remark(parent: ClusterElement, known: typeof ELEMENTS, report: Report):
     if (name in known) continue;
     const meant = nearest(name, Object.keys(known), name.length < 5 ? 1 : 2);
     if (meant === undefined) continue;
-    const text = `is no element of cluster.conf, and only kept for programs; did you mean <${meant}>?`;
+    const text = `is not a cluster.conf element, and is only passed on to programs; did you mean <${meant}>?`;
     report.warn({ origin, key: name }, text, known[meant]);
   }
 }

@@ -58,7 +58,7 @@ function identityOf({ attributes, origin }: ClusterElement, report: Report): Ass
   }
   if (version === undefined) {
     const text =
-      'there is no config_version="NUMBER", by which nodes know a newer file; write one, and raise it with each change';
+      'there is no config_version="NUMBER", which nodes use to detect a newer file; add one, and raise it with each change';
     report.warn({ origin, key: 'cluster' }, text);
   }
   return [assignment('version', 2, origin), ...keyed('cluster_name', name), ...keyed('config_version', version)];
@@ -79,7 +79,7 @@ function encryptionOf(
   if (source !== undefined) return [assignment('crypto_cipher', 'aes256-gcm', source.origin), ...key];
   if (secauth !== undefined) {
     const text =
-      'needs a key, or the ring is open: make one with "chorale keygen", and name it in <cman keyfile="FILE"/>';
+      'needs a key, or the ring is not encrypted: create one with "chorale keygen", and name it in <cman keyfile="FILE"/>';
     report.warn({ origin: secauth.origin, key: 'totem/@secauth', value: secauth.value }, text);
   }
   return [];

@@ -12,9 +12,9 @@ const MAX_NAME = 100;
 
 /** Remedies for the parser's errors; the other errors are self-explanatory. */
 const ADVICE: readonly (readonly [complaint: RegExp, advice: string])[] = [
-  [/entity/, 'write "&amp;" for an "&" that is one'],
+  [/entity/, 'write "&amp;" for a literal "&"'],
   [/unquoted attribute|attribute without value/, 'write an attribute as name="value"'],
-  [/no whitespace between attributes/, 'put a blank between two attributes, and check the quotation marks before'],
+  [/no whitespace between attributes/, 'put a space between two attributes, and check the quotation marks before'],
   [/duplicate attribute/, 'remove one of the two'],
   [/only one root/, 'put everything into one <cluster>'],
   [/root element/, 'a cluster.conf has a <cluster> with all the rest in it'],
@@ -88,7 +88,7 @@ class XmlReader {
   /** Entities are refused because they can expand to gigabytes or read other files. */
   private doctype(doctype: string): void {
     if (!doctype.includes('<!ENTITY')) return;
-    this.refuse(this.here, 'the document type defines entities, which are not read; write what they stand for');
+    this.refuse(this.here, 'the document type defines entities, which are not supported; replace them by their values');
   }
 
   private complaint(text: string): void {
@@ -97,7 +97,7 @@ class XmlReader {
         this.toldOfText = true;
         this.report.warn(
           { origin: this.here, key: '' },
-          'text outside of <cluster> is left out; write it as <!-- TEXT -->',
+          'text outside of <cluster> is ignored; write it as <!-- TEXT -->',
         );
       }
       return;
@@ -105,9 +105,10 @@ class XmlReader {
     if (/^(?:unmatched closing tag|unexpected close tag)/.test(text)) this.wrongEnd();
     if (/^(?:unclosed tag|unexpected end)/.test(text)) this.endsEarly();
     const char = unseenIn(this.text.charAt(this.parser.position - 1));
-    if (char !== undefined) this.refuse(this.here, `here is an invisible character, ${char}; write a plain blank`);
+    if (char !== undefined)
+      this.refuse(this.here, `here is an invisible character, ${char}; replace it by a plain space`);
     const [, advice] = ADVICE.find(([complaint]) => complaint.test(text)) ?? [];
-    this.refuse(this.here, `this is no XML: ${text.replace(/\.$/, '')}${advice === undefined ? '' : `; ${advice}`}`);
+    this.refuse(this.here, `invalid XML: ${text.replace(/\.$/, '')}${advice === undefined ? '' : `; ${advice}`}`);
   }
 
   private wrongEnd(): never {
@@ -126,7 +127,7 @@ class XmlReader {
     }
     // The parser reads an entity up to the next semicolon.
     const ampersand = this.text.slice(this.next).search(/&(?![#\w.:-]+;)/);
-    if (ampersand >= 0) this.refuse(this.positions.at(this.next + ampersand), 'write "&amp;" for an "&" that is one');
+    if (ampersand >= 0) this.refuse(this.positions.at(this.next + ampersand), 'write "&amp;" for a literal "&"');
     const innermost = this.open.at(-1);
     if (innermost === undefined) this.refuse(this.here, 'the file ends within a "<"; complete or remove it');
     this.neverClosed(innermost, 'at its end');

@@ -26,7 +26,7 @@ function lineOf({ key, value, origin }: Assignment, path: string, indent: string
     Buffer.byteLength(line) > MAX_LINE_BYTES
       ? `is longer than a line may be, ${MAX_LINE_BYTES} bytes`
       : /^\s|\s$|[{\n\r]/.test(value)
-        ? 'has blanks around it, a "{" or a line end, which a line of corosync.conf cannot have'
+        ? 'has surrounding whitespace, a "{" or a newline, which corosync.conf cannot represent'
         : undefined;
   if (why === undefined) return [`${line}\n`];
   const shown = findDirective(path)?.secret === true ? HIDDEN : value;

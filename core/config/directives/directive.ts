@@ -28,8 +28,6 @@ export interface Directive {
   readonly max?: number;
   /** Zero is allowed although below `min`, and stands for the default. */
   readonly zeroIsDefault?: true;
-  /** A specific error text for a number outside the limits. */
-  readonly outside?: string;
   /** Replaces the decimal parser, for numbers with other notations. */
   readonly parse?: (text: string) => bigint | undefined;
   /** Describes the valid values in errors, where the range is not enough. */

@@ -21,7 +21,7 @@ export const INTERFACE_DIRECTIVES = [
     default: "the local node's ring0_addr",
     meaning: 'Network or address to bind to.',
     status: 'ignored',
-    note: "The local node's ring0_addr of the nodelist is used instead; remove it.",
+    note: "The local node's ring0_addr from the nodelist is used instead; remove it.",
   },
   {
     path: 'totem.interface.mcastaddr',
@@ -115,7 +115,7 @@ export const INTERFACE_DIRECTIVES = [
     default: '-',
     meaning: 'The name of `linknumber` in Corosync 2.',
     status: 'ignored',
-    note: 'Corosync 3 ignores it, so the section is about link 0; use "linknumber".',
+    note: 'Corosync 3 ignores it, so the section configures link 0; use "linknumber".',
   },
   {
     path: 'totem.interface.member.memberaddr',
@@ -123,6 +123,6 @@ export const INTERFACE_DIRECTIVES = [
     default: '-',
     meaning: 'Obsolete way to list a member.',
     status: 'ignored',
-    note: 'The nodelist says who the members are; remove the member sections.',
+    note: 'The nodelist defines the members; remove the member sections.',
   },
 ] as const satisfies readonly Directive[];

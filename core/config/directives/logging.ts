@@ -122,7 +122,7 @@ export const LOG_FORMAT = [
     default: 'off',
     meaning: 'Source file and line in each line.',
     status: 'ignored',
-    note: 'Lines of Chorale do not carry their place in the source.',
+    note: 'Chorale does not log source locations.',
     harmless: ['off'],
   },
   {
@@ -132,7 +132,7 @@ export const LOG_FORMAT = [
     default: 'off',
     meaning: 'Name of the function in each line.',
     status: 'ignored',
-    note: 'Lines of Chorale do not carry their place in the source.',
+    note: 'Chorale does not log source locations.',
     harmless: ['off'],
   },
   {

@@ -7,7 +7,7 @@ const nozzle = {
   type: 'str',
   default: '-',
   status: 'ignored',
-  note: 'Chorale makes no network device of the ring; other nodes do without it.',
+  note: 'Chorale does not create a nozzle device; the ring works without it.',
 } as const;
 
 /** The nodelist, quorum, uidgid, service and remaining sections. */
@@ -75,7 +75,7 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
     default: '1',
     meaning: "Votes of this node without a nodelist; the nodelist's quorum_votes are used.",
     status: 'ignored',
-    note: 'The nodelist is required and has the votes; set "quorum_votes" there.',
+    note: 'Votes come from the nodelist, which is required; set "quorum_votes" there.',
   },
   {
     path: 'quorum.two_node',
@@ -258,7 +258,7 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
     meaning: 'Starts a load test after which every node exits. It works only when set in cmap at run time.',
     harmless: ['no', ''],
     status: 'refused',
-    note: 'In the file it does nothing, in Corosync too. Set it with corosync-cmapctl, or remove it.',
+    note: 'It has no effect in the file, as in Corosync. Set it with corosync-cmapctl, or remove it.',
   },
   { ...nozzle, path: 'nozzle.name', meaning: 'Name of a network device over knet.' },
   { ...nozzle, path: 'nozzle.ipaddr', meaning: 'Address of the device.' },

@@ -91,7 +91,7 @@ export const SYSTEM_DIRECTIVES = [
     default: 'no',
     meaning: 'Continue if knet may not use privileged operations.',
     status: 'ignored',
-    note: 'Links need no privileges here.',
+    note: 'Chorale needs no privileges for knet links.',
   },
   {
     path: 'system.state_dir',

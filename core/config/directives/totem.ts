@@ -2,7 +2,7 @@ import { parseDscp } from '../dscp.js';
 import { YES_NO } from './directive.js';
 import type { Directive } from './directive.js';
 
-const NO_RRP = 'Redundant rings of Corosync 2 are gone since Corosync 3, which ignores it.';
+const NO_RRP = 'Corosync 3 removed the redundant ring protocol (RRP) and ignores it too.';
 
 const supported = { status: 'supported' } as const;
 const tuning = { type: 'u32', change: 'followed', ...supported } as const;

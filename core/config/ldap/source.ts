@@ -62,12 +62,11 @@ export class LdapSource implements ConfigSource {
       const at = { origin: { file: this.name, line: 0 }, key: 'COROSYNC_LDAP_BINDPWD' };
       report.warn(at, 'the password is sent unencrypted; use ldaps://, ldapi://, or ldap://HOST/BASE????starttls');
     }
-    if (this.base === '')
-      this.refuse('it says nowhere where to look: write ldap://HOST/BASE, or set COROSYNC_LDAP_BASEDN');
+    if (this.base === '') this.refuse('the base DN is missing: write ldap://HOST/BASE, or set COROSYNC_LDAP_BASEDN');
     this.trust = await this.loadTrust(report);
     const { entries, referrals } = await this.search('sub').catch((error: unknown) =>
       this.refuse(
-        `the directory cannot be read: ${messageOf(error)}; check its address and certificate, and who reads it: COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD`,
+        `the LDAP directory cannot be read: ${messageOf(error)}; check its address and certificate, and the credentials in COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD`,
       ),
     );
     // Without the referred entries, a node could be quorate with only a part of the cluster.
@@ -178,7 +177,7 @@ function urlOf(text: string): Pick<URL, 'protocol' | 'host' | 'pathname' | 'sear
     const { protocol, host, pathname, search } = new URL(text);
     return { protocol, host, search, pathname: decodeURIComponent(pathname) };
   } catch {
-    const problem = 'is no address of a directory; write ldap://HOST/BASE, with "%25" for a "%"';
+    const problem = 'is not a valid LDAP URL; write ldap://HOST/BASE, with "%25" for a "%"';
     throw new ConfigError([{ origin: { file: text, line: 0 }, stage: 'parse', key: '', text: problem }]);
   }
 }

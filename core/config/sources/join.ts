@@ -42,11 +42,11 @@ export class JoinSource implements ConfigSource {
     const advice = "name this node's address in the network with --node ADDRESS";
     if (addresses.length === 0) this.refuse(`"${name}" has no address; ${advice}`);
     if (!variables['CMAN_NODENAME'] && addresses.every(({ address }) => reachOf(address) === 'machine')) {
-      this.refuse(`the host name "${name}" is ${addresses[0]!.address}, which only this machine sees; ${advice}`);
+      this.refuse(`the host name "${name}" is ${addresses[0]!.address}, a loopback address; ${advice}`);
     }
     const given = Number(variables['CMAN_NODEID']);
     const nodeId = given > 0 ? given : await deriveNodeId(name, false, resolver);
-    return nodeId ?? this.refuse(`"${name}" has no IPv4 address to make a node id of; set CMAN_NODEID`);
+    return nodeId ?? this.refuse(`"${name}" has no IPv4 address to derive a node id from; set CMAN_NODEID`);
   }
 
   private element(

@@ -69,7 +69,7 @@ export function addressHabit(value: string): { readonly address: string; readonl
   const [, beforePort, port] = /^([^:]+):(\d+)$/.exec(value) ?? [];
   const [, firstOfSeveral] = /^([^\s,;]+)[\s,;]+[^\s,;]/.exec(value) ?? [];
   return (
-    found(afterScheme, 'an address here is no URL') ??
+    found(afterScheme, 'an address here is not a URL') ??
     found(inBrackets, 'an address here has neither brackets nor a port') ??
     found(beforePrefix, 'an address here has no prefix length') ??
     found(beforePort, `the port is set by "mcastport: ${port!}" in totem { interface { } }`) ??

@@ -11,7 +11,7 @@ const REMARKS: Readonly<Record<Oddity, string>> = {
   'utf-16': 'is UTF-16, which Corosync cannot read; save it as UTF-8',
   'byte-order mark': 'begins with a byte-order mark, which Corosync cannot read; save it as UTF-8 without one',
   'carriage returns':
-    'ends its lines with a carriage return alone, which Corosync cannot read; save it with the line ends of Unix',
+    'ends its lines with a carriage return alone, which Corosync cannot read; save it with Unix line endings',
 };
 
 /**
@@ -68,6 +68,6 @@ function kindOf(found: Awaited<ReturnType<typeof stat>>): string {
 /** @param size undefined for a stream that exceeded the limit */
 export function tooLarge(size: number | undefined, most: number): Error {
   const megabytes = (bytes: number): number => bytes / 1024 / 1024;
-  const what = size === undefined ? 'does not end' : `has ${megabytes(size).toFixed(1)} MB`;
-  return new Error(`it ${what}, and such a file has at most ${megabytes(most)} MB`);
+  const what = size === undefined ? 'is too long' : `has ${megabytes(size).toFixed(1)} MB`;
+  return new Error(`it ${what}, and the limit is ${megabytes(most)} MB`);
 }
