@@ -43,12 +43,12 @@ export function ipv4Number(address: string): number {
 }
 
 /** The scope of an address. Multicast, broadcast and wildcard addresses are unassignable. */
-export type Reach = 'machine' | 'cable' | 'everywhere' | 'nowhere';
+export type AddressScope = 'loopback' | 'link-local' | 'global' | 'unassignable';
 
-const REACHES: readonly (readonly [Reach, BlockList])[] = [
-  ['machine', networks(['127.0.0.0', 8], ['::1', 128])],
-  ['cable', networks(['169.254.0.0', 16], ['fe80::', 10])],
-  ['nowhere', networks(['0.0.0.0', 8], ['224.0.0.0', 4], ['255.255.255.255', 32], ['::', 128], ['ff00::', 8])],
+const SCOPES: readonly (readonly [AddressScope, BlockList])[] = [
+  ['loopback', networks(['127.0.0.0', 8], ['::1', 128])],
+  ['link-local', networks(['169.254.0.0', 16], ['fe80::', 10])],
+  ['unassignable', networks(['0.0.0.0', 8], ['224.0.0.0', 4], ['255.255.255.255', 32], ['::', 128], ['ff00::', 8])],
 ];
 
 function networks(...list: readonly (readonly [string, number])[]): BlockList {
@@ -57,10 +57,10 @@ function networks(...list: readonly (readonly [string, number])[]): BlockList {
   return all;
 }
 
-export function reachOf(address: string): Reach {
+export function scopeOf(address: string): AddressScope {
   const bare = withoutZone(address);
   const family = familyOf(bare) === 6 ? 'ipv6' : 'ipv4';
-  return REACHES.find(([, list]) => list.check(bare, family))?.[0] ?? 'everywhere';
+  return SCOPES.find(([, list]) => list.check(bare, family))?.[0] ?? 'global';
 }
 
 /** Whether `address` is the broadcast address of the subnet of `local`. */

@@ -8,7 +8,7 @@ import { loggingOf } from './logging.js';
 import { nodeListOf } from './nodes.js';
 import { quorumOf, withProvider } from './quorum.js';
 import { NameResolver } from './resolve.js';
-import { aloneIn, satelliteOf, satellitesOf } from './satellites.js';
+import { satelliteNodeList, satelliteOf, satellitesOf } from './satellites.js';
 import { systemOf } from './system.js';
 import { countForToken, tuningOf } from './tuning.js';
 import type { Collected, NamedId, ServiceSection } from './collect.js';
@@ -51,7 +51,7 @@ export async function buildConfig(
   const satellite = satelliteSection && satelliteOf(store, satelliteSection, collected.nodes, host, report);
   const transport = satellite === undefined ? transportOf(store) : 'udpu';
   // With a misspelled key the node would default to knet and form a cluster of its own.
-  if (satellite === undefined && !store.has('totem.transport')) report.insist('totem', 'totem.transport');
+  if (satellite === undefined && !store.has('totem.transport')) report.promoteSuggestion('totem', 'totem.transport');
   const ipVersion = ipVersionOf(store, transport);
   if (!store.has('totem.version')) {
     const text = 'is missing; add "version: 2" to the totem section';
@@ -59,7 +59,7 @@ export async function buildConfig(
   }
   const uidgid = await uidGidOf(collected.namedIds, environment, report);
   const list = satellite
-    ? aloneIn(satellite)
+    ? satelliteNodeList(satellite)
     : await nodeListOf(collected, transport, ipVersion, host, resolver, whole, report);
   const countedNodes = satellite ? 1 : countForToken(store, collected.nodes.length);
   const tuning = tuningOf(store, countedNodes, whole, report);
@@ -72,9 +72,10 @@ export async function buildConfig(
     collected.services.map((service) => serviceOf(service, file)),
   );
   const quorum = list && quorumOf(store, list, services, whole, report);
-  const taking = collected.sections.get('satellites');
+  const satellitesSection = collected.sections.get('satellites');
   const ports = (links ?? (link ? [link] : [])).map(({ mcastPort }) => mcastPort);
-  const satellites = taking && list && satellitesOf(store, taking, list, tuning.tokenMs, ports, host, report);
+  const satellites =
+    satellitesSection && list && satellitesOf(store, satellitesSection, list, tuning.tokenMs, ports, host, report);
   report.throwIfFailed();
   if (list === undefined || link === undefined || quorum === undefined) {
     throw new Error('an unusable nodelist was not reported');

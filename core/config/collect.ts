@@ -2,8 +2,8 @@ import { findDirective, FREE_SECTIONS, isSection, nearestDirective, nearestSecti
 import { joinPath } from './directive-tree.js';
 import { isCmapKey } from '../base/cmap-key.js';
 import { ConfigStore } from './store.js';
-import { bareValue } from './text/habits.js';
-import { codePoint, unseenIn } from './text/unseen.js';
+import { bareValue } from './text/decorations.js';
+import { codePoint, firstInvisible } from './text/invisible.js';
 import { HIDDEN, parseInteger, readBare, readValue } from './values.js';
 import type { Assignment, Section } from './directive-tree.js';
 import type { Origin, Report } from './errors.js';
@@ -138,16 +138,17 @@ class Collector implements Collected {
 
   private inner(section: Section, path: string, storage: string): void {
     const meant = this.inUnknown || isSection(path) ? undefined : nearestSection(path);
-    const { text: name, habits } = bareValue(section.name, false);
-    if (meant !== undefined && habits.length > 0 && meant === path.slice(0, -section.name.length) + name) {
+    const { text: name, decorations } = bareValue(section.name, false);
+    if (meant !== undefined && decorations.length > 0 && meant === path.slice(0, -section.name.length) + name) {
       // The correction is unambiguous, because the name as written is not a valid cmap key.
       const at = { origin: section.origin, key: path };
-      if (habits.every((habit) => habit === 'invisible')) this.report.leaveOut(at, unseenIn(section.name)!);
+      if (decorations.every((decoration) => decoration === 'invisible'))
+        this.report.warnOfInvisible(at, firstInvisible(section.name)!);
       else this.report.problem('parse', at, `is not a valid section name; write "${name} {"`);
       this.inner({ ...section, name }, meant, storage.slice(0, -section.name.length) + name);
       return;
     }
-    if (meant !== undefined) this.miswritten(section, path, meant);
+    if (meant !== undefined) this.warnOfMisspeltSection(section, path, meant);
     const outer = this.inUnknown;
     this.inUnknown ||= meant !== undefined;
     if (storage === path) this.section(section, path);
@@ -156,7 +157,7 @@ class Collector implements Collected {
   }
 
   /** Corosync does not recognize a misspelled or misplaced section. */
-  private miswritten(section: Section, path: string, meant: string): void {
+  private warnOfMisspeltSection(section: Section, path: string, meant: string): void {
     const names = meant.split('.');
     const braces = `${names.join(' { ')} {${' }'.repeat(names.length)}`;
     const text = `is not a known section here, and its keys are only kept in cmap; write it as ${braces}`;
@@ -186,11 +187,12 @@ class Collector implements Collected {
 
   /** Reads a key whose name is quoted or contains invisible characters. Returns false for any other key. */
   private decorated(item: Assignment, path: string, storage: string): boolean {
-    const { text: key, habits } = bareValue(item.key, false);
+    const { text: key, decorations } = bareValue(item.key, false);
     const bare = (whole: string): string => whole.slice(0, whole.length - item.key.length) + key;
     if (key === item.key || findDirective(bare(path)) === undefined) return false;
     const at = { origin: item.origin, key: path };
-    if (habits.every((habit) => habit === 'invisible')) this.report.leaveOut(at, unseenIn(item.key)!);
+    if (decorations.every((decoration) => decoration === 'invisible'))
+      this.report.warnOfInvisible(at, firstInvisible(item.key)!);
     else this.report.problem('parse', at, `is not a valid key name; write "${key}: VALUE"`);
     this.key({ ...item, key }, bare(path), bare(storage));
     return true;
@@ -219,8 +221,8 @@ class Collector implements Collected {
     const advice = nearest === undefined ? '' : `; did you mean "${nearest}"?`;
     if (isCmapKey(storage)) this.report.warn(shown, `is not a directive and is only kept in cmap${advice}`, meant);
     else if (nearest !== undefined) {
-      const [stranger] = /[^\w.\-/:]/u.exec(storage) ?? [];
-      const why = stranger === undefined ? '' : `: "${stranger}" (${codePoint(stranger)}) is not a valid character`;
+      const [invalid] = /[^\w.\-/:]/u.exec(storage) ?? [];
+      const why = invalid === undefined ? '' : `: "${invalid}" (${codePoint(invalid)}) is not a valid character`;
       this.report.problem('parse', shown, `is not a directive${why}${advice}`);
       this.report.setUnusable(meant!);
       return;

@@ -5,11 +5,11 @@ import { HIDDEN } from './values.js';
 
 const KEY_FILE = '/etc/corosync/authkey';
 /** AEAD ciphers, which need no separate hash and have replay protection. */
-const OWN_CIPHERS = ['aes256-gcm', 'chacha20-poly1305'];
+const AEAD_CIPHERS = ['aes256-gcm', 'chacha20-poly1305'];
 
 /** Whether the cipher is a Chorale extension, available on every transport but not in Corosync. */
 export function isOwnCipher(name: string): boolean {
-  return OWN_CIPHERS.includes(name);
+  return AEAD_CIPHERS.includes(name);
 }
 
 export type Encryption = Pick<TotemConfig, 'cryptoCipher' | 'cryptoHash' | 'keySource'>;
@@ -22,7 +22,7 @@ export function encryptionOf(store: ConfigStore, transport: TransportName, repor
   const hash = word('crypto_hash', isOwnCipher(cipher) ? 'none' : 'sha256');
   const names = { cryptoCipher: cipher, cryptoHash: hash } as Encryption;
   if (cipher === 'none' && hash === 'none') {
-    warnOfIdleKey(store, transport, report);
+    warnOfUnusedKey(store, transport, report);
     return names;
   }
   const key = ['crypto_cipher', 'crypto_hash', 'secauth'].find((name) => store.has(`totem.${name}`))!;
@@ -47,7 +47,7 @@ export function encryptionOf(store: ConfigStore, transport: TransportName, repor
 }
 
 /** A configured key suggests that encryption was intended. */
-function warnOfIdleKey(store: ConfigStore, transport: TransportName, report: Report): void {
+function warnOfUnusedKey(store: ConfigStore, transport: TransportName, report: Report): void {
   const line = transport === 'knet' ? 'secauth: on' : 'crypto_cipher: aes256-gcm';
   for (const key of ['totem.keyfile', 'totem.key']) {
     const stored = store.find(key);

@@ -1,4 +1,4 @@
-import { visible } from './text/unseen.js';
+import { visible } from './text/invisible.js';
 
 /** A location in a configuration. Line 0 means the whole file. */
 export interface Origin {
@@ -62,13 +62,13 @@ export interface Place {
   readonly value?: string;
 }
 
-interface Remark {
+interface Warning {
   readonly at: Place;
   text: string;
   /** The suggested path. */
   readonly meant?: string;
   /** The warning was promoted to a problem. */
-  told?: true;
+  isPromoted?: true;
 }
 
 /** Collects problems and warnings while a configuration is read. */
@@ -76,13 +76,15 @@ export class Report {
   readonly problems: ConfigProblem[] = [];
   /** Braces are unbalanced, so the section of a key cannot be trusted. */
   unbalanced = false;
-  private readonly remarks: Remark[] = [];
+  private readonly entries: Warning[] = [];
   private readonly unusable = new Set<string>();
-  private leftOut: Remark | undefined;
-  private leftOutMore = 0;
+  private invisibleWarning: Warning | undefined;
+  private moreInvisible = 0;
 
   get warnings(): string[] {
-    return this.remarks.filter(({ told }) => told !== true).map(({ at, text }) => formatProblem({ ...at, text }));
+    return this.entries
+      .filter(({ isPromoted }) => isPromoted !== true)
+      .map(({ at, text }) => formatProblem({ ...at, text }));
   }
 
   /** The warnings, truncated to a readable number. */
@@ -98,14 +100,14 @@ export class Report {
 
   /** @param meant the suggested path; if that key turns out to be missing, this warning becomes the problem */
   warn(at: Place, text: string, meant?: string): void {
-    this.remarks.push({ at, text, ...(meant === undefined ? {} : { meant }) });
+    this.entries.push({ at, text, ...(meant === undefined ? {} : { meant }) });
   }
 
   /** Reports an ignored invisible character. One warning covers all, because text pasted from a web page has many. */
-  leaveOut(at: Place, char: string): void {
+  warnOfInvisible(at: Place, char: string): void {
     const text = `an invisible character, ${char}, is ignored here, but not by Corosync; remove it`;
-    if (this.leftOut === undefined) this.remarks.push((this.leftOut = { at, text }));
-    else this.leftOut.text = `${text}, and those of ${++this.leftOutMore} more lines`;
+    if (this.invisibleWarning === undefined) this.entries.push((this.invisibleWarning = { at, text }));
+    else this.invisibleWarning.text = `${text}, and those of ${++this.moreInvisible} more lines`;
   }
 
   /** Marks a key whose value was already reported, so that it is not also reported as missing. */
@@ -119,24 +121,24 @@ export class Report {
    */
   missing(stage: ProblemStage, path: string, at: Place, text: string): void {
     if (this.unusable.has(path)) return;
-    const instead = this.meantFor(path);
+    const instead = this.warningSuggesting(path);
     if (instead === undefined) this.problem(stage, at, text);
-    else if (instead.told !== true) {
-      instead.told = true;
+    else if (instead.isPromoted !== true) {
+      instead.isPromoted = true;
       this.problem(stage, instead.at, instead.text);
     }
   }
 
   /** Promotes a warning that suggested this absent key to a problem, because the key's default would not be what was intended. */
-  insist(stage: ProblemStage, path: string): void {
-    const instead = this.meantFor(path);
-    if (instead === undefined || instead.told === true) return;
-    instead.told = true;
+  promoteSuggestion(stage: ProblemStage, path: string): void {
+    const instead = this.warningSuggesting(path);
+    if (instead === undefined || instead.isPromoted === true) return;
+    instead.isPromoted = true;
     this.problem(stage, instead.at, instead.text);
   }
 
-  private meantFor(path: string): Remark | undefined {
-    return this.remarks.find(({ meant }) => meant !== undefined && (meant === path || path.startsWith(`${meant}.`)));
+  private warningSuggesting(path: string): Warning | undefined {
+    return this.entries.find(({ meant }) => meant !== undefined && (meant === path || path.startsWith(`${meant}.`)));
   }
 
   throwIfFailed(): void {

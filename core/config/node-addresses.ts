@@ -1,4 +1,4 @@
-import { familyOf, isBroadcastOf, reachOf, withoutZone } from './addresses.js';
+import { familyOf, isBroadcastOf, scopeOf, withoutZone } from './addresses.js';
 import type { Environment } from './environment.js';
 import type { Origin, Report } from './errors.js';
 import type { NodeConfig } from './model.js';
@@ -44,12 +44,12 @@ export async function checkAddresses(
   const own = nodes.find(({ isOwn }) => isOwn);
   const before = report.problems.length;
   if (own !== undefined) checkFamilies(nodes, own, report);
-  checkDoubles(all, report);
+  checkDuplicates(all, report);
   for (const node of nodes) checkUsable(node, environment, report);
   if (own === undefined || report.problems.length > before) return;
-  checkReach(nodes, own, isStrict, report);
+  checkScopes(nodes, own, isStrict, report);
   checkInterface(own, environment, report);
-  for (const node of nodes) await checkOthersOfName(node, resolver, report);
+  for (const node of nodes) await checkAmbiguousName(node, resolver, report);
 }
 
 /** Two links on one address give no redundancy. */
@@ -74,7 +74,7 @@ function checkFamilies(nodes: readonly Checked[], own: Checked, report: Report):
   }
 }
 
-function checkDoubles(nodes: readonly Checked[], report: Report): void {
+function checkDuplicates(nodes: readonly Checked[], report: Report): void {
   for (const [index, { address, at }] of nodes.entries()) {
     const same = nodes.slice(0, index).find((earlier) => earlier.address === address);
     if (same === undefined) continue;
@@ -86,30 +86,30 @@ function checkDoubles(nodes: readonly Checked[], report: Report): void {
 /** Reports multicast, broadcast and wildcard addresses. */
 function checkUsable({ nodeId, address, at, it, isOwn }: Checked, environment: Environment, report: Report): void {
   const broadcast = environment.localAddresses().some((local) => isBroadcastOf(address, local));
-  if (!broadcast && reachOf(address) !== 'nowhere') return;
+  if (!broadcast && scopeOf(address) !== 'unassignable') return;
   const text = `${it} is a multicast, broadcast or wildcard address; write the node's own address`;
   if (isOwn) report.problem('totem', at, text);
   else report.warn(at, `node ${nodeId} cannot be reached: ${text}`);
 }
 
 /** Loopback addresses are valid only if all nodes are on one host. */
-function checkReach(nodes: readonly Checked[], own: Checked, isStrict: boolean, report: Report): void {
-  const ownReach = reachOf(own.address);
-  const elsewhere = nodes.find(({ address }) => reachOf(address) === 'everywhere');
+function checkScopes(nodes: readonly Checked[], own: Checked, isStrict: boolean, report: Report): void {
+  const ownScope = scopeOf(own.address);
+  const elsewhere = nodes.find(({ address }) => scopeOf(address) === 'global');
   if (elsewhere === undefined) return;
   const further = `node ${elsewhere.nodeId} has ${elsewhere.address}`;
-  if (ownReach === 'machine') {
+  if (ownScope === 'loopback') {
     const text = `this node will be isolated: ${own.it} is a loopback address, and ${further}; ${advice(own)}`;
     if (isStrict) report.problem('totem', own.at, text);
     else report.warn(own.at, text);
     return;
   }
   for (const { nodeId, address, written, at, it } of nodes) {
-    const reach = reachOf(address);
-    if (reach === 'machine') {
+    const scope = scopeOf(address);
+    if (scope === 'loopback') {
       const text = `node ${nodeId} cannot be reached: ${it} is a loopback address, and ${further}; ${advice({ address, written })}`;
       report.warn(at, text);
-    } else if (reach === 'cable' && familyOf(address) === 4) {
+    } else if (scope === 'link-local' && familyOf(address) === 4) {
       const text = `${it} is link-local, which usually means an unconfigured interface, and ${further}; ${advice({ address, written })}`;
       report.warn(at, text);
     }
@@ -124,21 +124,21 @@ function advice({ address, written }: Pick<Checked, 'address' | 'written'>): str
 }
 
 /** Whether this host currently has the address. All of 127/8 belongs to the loopback interface. */
-export function isHeld(address: string, environment: Environment): boolean {
+export function isLocalAddress(address: string, environment: Environment): boolean {
   const bare = withoutZone(address);
-  if (familyOf(bare) === 4 && reachOf(bare) === 'machine') return true;
+  if (familyOf(bare) === 4 && scopeOf(bare) === 'loopback') return true;
   return environment.localAddresses().some((local) => withoutZone(local.address) === bare);
 }
 
 /** Only a warning, because the address may appear before the sockets are bound. */
 function checkInterface({ address, at, it }: Checked, environment: Environment, report: Report): void {
-  if (isHeld(address, environment)) return;
+  if (isLocalAddress(address, environment)) return;
   const text = `this is the local node, but ${it} is on no interface of this machine that is up; bring it up, or correct the address`;
   report.warn(at, text);
 }
 
 /** For a name with several addresses, each host uses the first that its resolver returns, so hosts may disagree. */
-async function checkOthersOfName(
+async function checkAmbiguousName(
   { address: used, written, at }: Checked,
   resolver: NameResolver,
   report: Report,

@@ -12,7 +12,7 @@ import type { ConfigStore } from './store.js';
 const MAX_NODES = 384;
 const LINKS = [0, 1, 2, 3, 4, 5, 6, 7];
 /** knet packets carry 16-bit node ids. */
-const KNET_NODE_ID_MOST = 65_535;
+const MAX_KNET_NODE_ID = 65_535;
 
 /** The nodelist, resolved. */
 export interface NodeList {
@@ -192,9 +192,9 @@ async function resolveNode(
     const at = { origin: store.find(`${path}.nodeid`)!.origin, key: 'nodelist.node.nodeid', value: '0' };
     report.warn(at, 'is not a valid node id; the one derived from the address is used');
   }
-  if (transport === 'knet' && (!given || given > KNET_NODE_ID_MOST)) {
+  if (transport === 'knet' && (!given || given > MAX_KNET_NODE_ID)) {
     const at = { origin: store.find(`${path}.nodeid`)?.origin ?? node.origin, key: 'nodelist.node.nodeid' };
-    const text = `with "transport: knet" the node "${ring0Address}" needs "nodeid: NUMBER", from 1 to ${KNET_NODE_ID_MOST}`;
+    const text = `with "transport: knet" the node "${ring0Address}" needs "nodeid: NUMBER", from 1 to ${MAX_KNET_NODE_ID}`;
     report.missing('totem', `${path}.nodeid`, at, text);
     return undefined;
   }

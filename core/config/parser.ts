@@ -1,6 +1,6 @@
 import { joinPath, MAX_PATH_BYTES } from './directive-tree.js';
 import { findDirective, isSection } from './directives/index.js';
-import { trimUnseen, unseenIn } from './text/unseen.js';
+import { trimInvisible, firstInvisible } from './text/invisible.js';
 import { HIDDEN } from './values.js';
 import type { Section } from './directive-tree.js';
 import type { ConfigProblem, Origin, Report } from './errors.js';
@@ -51,7 +51,7 @@ class Parser {
   /** The previous line, if it was a single word; a lone `{` belongs to it. */
   private loneWord: { readonly text: string; readonly problem: ConfigProblem } | undefined;
   /** The number of sections written on one line, which remain open. */
-  private endedAtOnce = 0;
+  private oneLineSections = 0;
 
   constructor(
     file: string,
@@ -78,7 +78,7 @@ class Parser {
       return;
     }
     const line = raw.replace(/\r$/, '').replace(/[ \t]+$/, '');
-    const content = this.withoutUnseenStart(line, origin);
+    const content = this.withoutInvisibleIndent(line, origin);
     if (content === '' || content.startsWith('#')) return;
     const { loneWord } = this;
     this.loneWord = undefined;
@@ -87,17 +87,17 @@ class Parser {
     if (brace >= 0) this.sectionStart(content.slice(0, brace), content.slice(brace + 1), origin, loneWord);
     else if (colon >= 0) this.assignment(content.slice(0, colon), content.slice(colon + 1), origin);
     else if (content.includes('}')) this.sectionEnd(content, origin);
-    else this.unreadable(trimUnseen(content), origin);
+    else this.unreadable(trimInvisible(content), origin);
   }
 
   /** Web pages and word processors indent with Unicode spaces that Corosync does not accept. */
-  private withoutUnseenStart(line: string, origin: Origin): string {
+  private withoutInvisibleIndent(line: string, origin: Origin): string {
     const content = line.replace(/^[ \t]+/, '');
-    const start = trimUnseen(content);
+    const start = trimInvisible(content);
     const skipped = start === '' ? content : content.slice(0, content.indexOf(start));
-    const char = unseenIn(skipped);
+    const char = firstInvisible(skipped);
     if (char === undefined) return content;
-    this.report.leaveOut(at(origin), char);
+    this.report.warnOfInvisible(at(origin), char);
     return content.slice(skipped.length);
   }
 
@@ -131,7 +131,7 @@ class Parser {
     if (after.trim() !== '') {
       const text = `nothing may follow a "{", but "${after.trim()}" does; write it on a line of its own`;
       this.report.problem('parse', at(origin, path), text);
-      if (after.trimEnd().endsWith('}')) this.endedAtOnce++;
+      if (after.trimEnd().endsWith('}')) this.oneLineSections++;
     }
     if (bytesOf(parentPath) + bytesOf(name) + 1 > MAX_PATH_BYTES) {
       this.report.problem('parse', at(origin, path), `the path of this section is longer than ${MAX_PATH_BYTES} bytes`);
@@ -159,8 +159,8 @@ class Parser {
   }
 
   private sectionEnd(written: string, origin: Origin): void {
-    const content = trimUnseen(written);
-    if (content !== written) this.report.leaveOut(at(origin), unseenIn(written)!);
+    const content = trimInvisible(written);
+    if (content !== written) this.report.warnOfInvisible(at(origin), firstInvisible(written)!);
     if (content !== '}') {
       const text = `a "}" must be alone on its line, but this one is "${content}"`;
       this.report.problem('parse', at(origin, this.innermost.path), text);
@@ -175,13 +175,13 @@ class Parser {
 
   end(): void {
     const unclosed = this.open.slice(1);
-    if (unclosed.length > 0 || this.endedAtOnce > 0) this.report.unbalanced = true;
+    if (unclosed.length > 0 || this.oneLineSections > 0) this.report.unbalanced = true;
     // Sections on one line were reported.
-    for (const { section, path } of unclosed.slice(0, Math.max(0, unclosed.length - this.endedAtOnce))) {
-      const stranger = section.items.find(
+    for (const { section, path } of unclosed.slice(0, Math.max(0, unclosed.length - this.oneLineSections))) {
+      const misplaced = section.items.find(
         (item) => item.kind === 'section' && isSection(item.name) && !isSection(joinPath(path, item.name)),
       );
-      const where = stranger === undefined ? '' : `, before line ${stranger.origin.line} probably`;
+      const where = misplaced === undefined ? '' : `, before line ${misplaced.origin.line} probably`;
       this.report.problem('parse', at(section.origin, path), `this section is never closed; add its "}"${where}`);
     }
   }

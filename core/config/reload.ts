@@ -96,11 +96,13 @@ function withFixedParts(current: ClusterConfig, next: ClusterConfig): ClusterCon
     interface: link,
     ...(links && { links }),
   };
-  const { satellites: taking, ...others } = next;
+  const { satellites: nextSatellites, ...others } = next;
   const { satellites } = current;
   return {
     ...others,
-    ...(satellites && { satellites: { ...satellites, ...taking, host: satellites.host, port: satellites.port } }),
+    ...(satellites && {
+      satellites: { ...satellites, ...nextSatellites, host: satellites.host, port: satellites.port },
+    }),
     totem: { ...next.totem, ...fixed },
     quorum: { ...next.quorum, provider: current.quorum.provider },
     system: current.system,

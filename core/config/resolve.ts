@@ -1,4 +1,4 @@
-import { canonicalAddress, chooseAddress, familyOf, ipv4Number, reachOf, withoutZone } from './addresses.js';
+import { canonicalAddress, chooseAddress, familyOf, ipv4Number, scopeOf, withoutZone } from './addresses.js';
 import type { Environment, NumericAddress } from './environment.js';
 import type { Place, Report } from './errors.js';
 import type { IpVersion } from './model.js';
@@ -12,7 +12,7 @@ export interface NodeNames {
 /** Resolves names once each, in canonical form. */
 export class NameResolver {
   private readonly known = new Map<string, Promise<readonly NumericAddress[]>>();
-  private severalMachines = false;
+  private hasRemoteNodes = false;
 
   constructor(private readonly environment: Environment) {}
 
@@ -32,7 +32,7 @@ export class NameResolver {
    */
   async shared(name: string): Promise<readonly NumericAddress[]> {
     const addresses = await this.all(name);
-    const others = this.severalMachines ? addresses.filter(({ address }) => reachOf(address) !== 'machine') : [];
+    const others = this.hasRemoteNodes ? addresses.filter(({ address }) => scopeOf(address) !== 'loopback') : [];
     return others.length > 0 ? others : addresses;
   }
 
@@ -51,8 +51,8 @@ export class NameResolver {
   /** Resolves all names in parallel, so that an unresponsive DNS server costs one timeout instead of one for each node. */
   async prepare(names: readonly string[]): Promise<void> {
     const found = await Promise.all(names.map((name) => this.all(name)));
-    this.severalMachines = found.some(
-      (addresses) => addresses.length > 0 && addresses.every(({ address }) => reachOf(address) !== 'machine'),
+    this.hasRemoteNodes = found.some(
+      (addresses) => addresses.length > 0 && addresses.every(({ address }) => scopeOf(address) !== 'loopback'),
     );
   }
 
@@ -111,7 +111,7 @@ export async function findLocalNode(
 /** Local addresses without zones. Loopback addresses come last, because every host has them. */
 function localAddresses(environment: Environment): readonly string[] {
   const addresses = environment.localAddresses().map(({ address }) => withoutZone(address));
-  const own = (address: string): boolean => reachOf(address) === 'machine';
+  const own = (address: string): boolean => scopeOf(address) === 'loopback';
   return [...addresses.filter((address) => !own(address)), ...addresses.filter(own)];
 }
 

@@ -4,7 +4,7 @@ import type { Environment, NumericAddress } from './environment.js';
 import type { ClusterConfig } from './model.js';
 
 /** Bounds the delay that an unresponsive DNS server adds to a reload. */
-const PATIENCE_MS = 1000;
+const RESOLVE_TIMEOUT_MS = 1000;
 
 /**
  * The host environment for a reload. Values in use survive outages: the node's address counts as local while its link is down, and a
@@ -19,7 +19,7 @@ export function runningHost(host: Environment, current: ClusterConfig): Environm
       const node = current.nodes.find(({ ring0Address }) => ring0Address === name);
       if (node === undefined) return host.resolve(name);
       const inUse = [numeric(node.address)];
-      const found = await Promise.race([host.resolve(name), setTimeout(PATIENCE_MS, inUse, { ref: false })]);
+      const found = await Promise.race([host.resolve(name), setTimeout(RESOLVE_TIMEOUT_MS, inUse, { ref: false })]);
       return found.length > 0 ? found : inUse;
     },
   };

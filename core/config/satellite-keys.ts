@@ -8,9 +8,9 @@ import type { SatelliteConfig, SatellitesConfig } from './model.js';
 /** The default file of the master key, from which satellite keys are derived. */
 export const MASTER_FILE = '/etc/corosync/satellites.key';
 /** Sizes in bytes of the master key file and of a satellite's key. */
-const MASTER_LEAST = 128;
-const MASTER_MOST = 4096;
-const OWN_BYTES = 32;
+const MIN_MASTER_BYTES = 128;
+const MAX_MASTER_BYTES = 4096;
+const SATELLITE_KEY_BYTES = 32;
 const MIB = 1 << 20;
 
 /** The admission rules for the satellite server. Throws if the master key is unusable. */
@@ -23,23 +23,23 @@ export function rulesOf(cipher: Cipher, { keyFile, tailMiB, ...config }: Satelli
 /** Reads the master key. Throws if it is missing or too short. */
 export function readMaster(cipher: Cipher, file: string, directive: string): Uint8Array {
   const bytes = read(file, directive, `chorale keygen -k ${file}`);
-  if (bytes.length < MASTER_LEAST) {
+  if (bytes.length < MIN_MASTER_BYTES) {
     throw new Error(
-      `${directive}: ${file} has ${bytes.length} bytes, but this key needs at least ${MASTER_LEAST}: make one with "chorale keygen -k ${file}" and copy it to every ring node`,
+      `${directive}: ${file} has ${bytes.length} bytes, but this key needs at least ${MIN_MASTER_BYTES}: make one with "chorale keygen -k ${file}" and copy it to every ring node`,
     );
   }
-  return masterKey(cipher, bytes.subarray(0, MASTER_MOST));
+  return masterKey(cipher, bytes.subarray(0, MAX_MASTER_BYTES));
 }
 
 /** Reads a satellite's own key. Throws if it is missing or has the wrong size. */
 export function readOwnKey({ keyFile, nodeId }: SatelliteConfig): Uint8Array {
   const advice = `make it on a ring node with "chorale keygen --satellites ${nodeId}" and copy it here`;
   const bytes = read(keyFile, 'satellite.keyfile', `chorale keygen --satellites ${nodeId}`);
-  if (bytes.length === OWN_BYTES) return bytes;
+  if (bytes.length === SATELLITE_KEY_BYTES) return bytes;
   const what =
-    bytes.length >= MASTER_LEAST
+    bytes.length >= MIN_MASTER_BYTES
       ? `${keyFile} is a key of ring nodes, which a satellite must not have`
-      : `${keyFile} has ${bytes.length} bytes, and a satellite's key has ${OWN_BYTES}`;
+      : `${keyFile} has ${bytes.length} bytes, and a satellite's key has ${SATELLITE_KEY_BYTES}`;
   throw new Error(`satellite.keyfile: ${what}: ${advice}`);
 }
 

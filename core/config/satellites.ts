@@ -9,23 +9,23 @@ import type { NodeConfig, SatelliteConfig, SatellitesConfig } from './model.js';
 import type { NodeList } from './nodes.js';
 import { ConfigStore } from './store.js';
 
-const USUAL_PORT = readFields(SATELLITES_DIRECTIVES, new ConfigStore(), 'satellites').port;
+const DEFAULT_PORT = readFields(SATELLITES_DIRECTIVES, new ConfigStore(), 'satellites').port;
 /** The default lease, as a multiple of the token timeout. */
-const LEASE = 3;
+const LEASE_FACTOR = 3;
 /** A multiple of the lease, so that a satellite loses quorum before the cluster declares it gone, despite clock drift. */
-const GONE = 1.5;
+const GONE_FACTOR = 1.5;
 const NAME_BYTES = 64;
 /** A satellite's local services run on a single-node ring. */
 const OWN_ADDRESS = '127.0.0.1';
 /** Sections that a satellite must not have. */
-const OF_THE_RING: Readonly<Record<string, string>> = {
+const RING_ONLY_SECTIONS: Readonly<Record<string, string>> = {
   nodelist: 'a satellite is not a ring member; remove the nodelist, or the satellite section',
   quorum: 'a satellite gets quorum from its parent; remove the section',
   satellites: 'only ring nodes accept satellites; remove the section',
   service: 'plugins run on ring nodes only in this version; remove the section',
 };
 /** The totem keys that a satellite may set. */
-const OWN_TOTEM = new Set(['totem.version', 'totem.cluster_name', 'totem.config_version']);
+const SATELLITE_TOTEM_KEYS = new Set(['totem.version', 'totem.cluster_name', 'totem.config_version']);
 
 /** Reads and checks the `satellites` section of a ring node. */
 export function satellitesOf(
@@ -51,14 +51,14 @@ export function satellitesOf(
   if (ringPorts.includes(port)) {
     report.problem('totem', place('port'), `${port} is the port of a link of the ring, on TCP too; choose another`);
   }
-  const leaseMs = store.number('satellites.lease') || LEASE * tokenMs;
-  const goneMs = store.number('satellites.gone') || Math.ceil(GONE * leaseMs);
+  const leaseMs = store.number('satellites.lease') || LEASE_FACTOR * tokenMs;
+  const goneMs = store.number('satellites.gone') || Math.ceil(GONE_FACTOR * leaseMs);
   if (leaseMs < 2 * tokenMs) {
     const text = `is less than twice the token timeout (${tokenMs} ms), so that quorum would be lost whenever a node leaves; raise it`;
     report.problem('totem', place('lease'), text);
   }
-  if (goneMs < GONE * leaseMs) {
-    const text = `has to be 1.5 times the lease (${leaseMs} ms) or more: ${Math.ceil(GONE * leaseMs)}`;
+  if (goneMs < GONE_FACTOR * leaseMs) {
+    const text = `has to be 1.5 times the lease (${leaseMs} ms) or more: ${Math.ceil(GONE_FACTOR * leaseMs)}`;
     report.problem('totem', place('gone'), text);
   }
   return {
@@ -103,7 +103,7 @@ export function satelliteOf(
 }
 
 /** The nodelist for a satellite's local services, which contains only the satellite. */
-export function aloneIn({ nodeId, name }: SatelliteConfig): NodeList {
+export function satelliteNodeList({ nodeId, name }: SatelliteConfig): NodeList {
   const localNode: NodeConfig = {
     position: 0,
     nodeId,
@@ -116,13 +116,13 @@ export function aloneIn({ nodeId, name }: SatelliteConfig): NodeList {
 }
 
 function refuseRing(store: ConfigStore, nodes: readonly Origin[], report: Report): void {
-  for (const [name, text] of Object.entries(OF_THE_RING)) {
+  for (const [name, text] of Object.entries(RING_ONLY_SECTIONS)) {
     const [first] = store.under(`${name}.`);
     const origin = name === 'nodelist' ? nodes[0] : first?.origin;
     if (origin !== undefined) report.problem('totem', { origin, key: name }, text);
   }
   for (const { entry, origin } of store.under('totem.')) {
-    if (OWN_TOTEM.has(entry.path)) continue;
+    if (SATELLITE_TOTEM_KEYS.has(entry.path)) continue;
     report.problem(
       'totem',
       { origin, key: entry.path },
@@ -170,7 +170,7 @@ function addressOf(
   report: Report,
 ): { readonly host: string; readonly port: number } {
   const isBareIpv6 = text.split(':').length > 2 && !text.startsWith('[');
-  const [, host = text, port = `${USUAL_PORT}`] = isBareIpv6 ? [] : (/^\[?([^\]]*?)\]?(?::(\d+))?$/.exec(text) ?? []);
+  const [, host = text, port = `${DEFAULT_PORT}`] = isBareIpv6 ? [] : (/^\[?([^\]]*?)\]?(?::(\d+))?$/.exec(text) ?? []);
   if (host === '' || /[^\w.:%-]/.test(host) || Number(port) < 1 || Number(port) > 65_535) {
     const at = { ...placeOf(store, 'satellite.parents', section), value: text };
     report.problem(

@@ -1,11 +1,11 @@
-import { addressHabit, bareValue, HABITS, octalAddress } from './text/habits.js';
-import { unseenIn } from './text/unseen.js';
+import { malformedAddress, bareValue, DECORATIONS, octalAddress } from './text/decorations.js';
+import { firstInvisible } from './text/invisible.js';
 import { meantWord } from './text/words.js';
 import { defaultOf } from './directives/fields.js';
 import type { Directive } from './directives/index.js';
 import type { Origin, ProblemStage, Report } from './errors.js';
 import type { CmapEntry, CmapType } from './model.js';
-import type { Habit } from './text/habits.js';
+import type { Decoration } from './text/decorations.js';
 
 const RANGES: Record<Exclude<CmapType, 'str'>, readonly [bigint, bigint]> = {
   u8: [0n, 255n],
@@ -48,10 +48,10 @@ export function readValue(directive: Directive, raw: RawKey, path: string, repor
 }
 
 /** `; write "token: 5000": a comment needs a line of its own` */
-function advice(raw: RawKey, meant: string | undefined, habits: readonly Habit[] = []): string {
+function advice(raw: RawKey, meant: string | undefined, decorations: readonly Decoration[] = []): string {
   if (meant === undefined) return '';
   const name = raw.key.slice(raw.key.lastIndexOf('.') + 1);
-  const why = habits.map((habit) => HABITS[habit].advice).join(', ');
+  const why = decorations.map((decoration) => DECORATIONS[decoration].advice).join(', ');
   return `; write "${name}: ${meant}"${why === '' ? '' : `: ${why}`}`;
 }
 
@@ -68,17 +68,17 @@ function readNumber(directive: Directive, raw: RawKey, path: string, report: Rep
   const parse = directive.parse ?? parseInteger;
   const written = parse(raw.value);
   if (usable(written)) return entry(written);
-  const { text, habits } = bareValue(raw.value, false);
+  const { text, decorations } = bareValue(raw.value, false);
   const meant = written ?? parse(text) ?? meantNumber(text.normalize('NFKC'), directive);
-  if (usable(meant) && habits.length === 1 && habits[0] === 'invisible' && parse(text) === meant) {
-    report.leaveOut(raw, unseenIn(raw.value)!);
+  if (usable(meant) && decorations.length === 1 && decorations[0] === 'invisible' && parse(text) === meant) {
+    report.warnOfInvisible(raw, firstInvisible(raw.value)!);
     return entry(meant);
   }
   const zero = directive.zeroIsDefault === true && min > 0n ? ', or 0 for the default' : '';
   const range = directive.expected ?? (min === max ? `${min}` : `a whole number from ${min} to ${max}${zero}`);
   // Corosync's parser checks the range of the type; the narrower limits are checked later, in the totem stage.
   const parsed = written !== undefined && written >= typeMin && written <= typeMax;
-  const remedy = advice(raw, usable(meant) ? `${meant}` : undefined, habits);
+  const remedy = advice(raw, usable(meant) ? `${meant}` : undefined, decorations);
   report.problem(parsed ? 'totem' : 'parse', raw, `must be ${range}${remedy}`);
   return usable(meant) ? entry(meant) : undefined;
 }
@@ -100,14 +100,14 @@ function meantNumber(text: string, { type, meaning }: Directive): bigint | undef
 function readText(directive: Directive, raw: RawKey, path: string, report: Report): CmapEntry | undefined {
   if (directive.values !== undefined) return readWord(directive, directive.values, raw, path, report);
   if (directive.form !== undefined) return { path, type: 'str', value: readBare(directive.form, raw, report) };
-  const { text, habits } = bareValue(raw.value, true);
-  const unseen = unseenIn(text);
-  if (unseen !== undefined && directive.secret !== true) {
-    report.warn(raw, `has an invisible character, ${unseen}, which is part of the value, as in Corosync`);
+  const { text, decorations } = bareValue(raw.value, true);
+  const invisible = firstInvisible(text);
+  if (invisible !== undefined && directive.secret !== true) {
+    report.warn(raw, `has an invisible character, ${invisible}, which is part of the value, as in Corosync`);
   }
-  if (habits.length > 0 && directive.status === 'supported' && directive.secret !== true) {
-    const what = habits.map((habit) => HABITS[habit].what).join(' and ');
-    const is = `${what} ${habits.length > 1 || habits[0] === 'quotes' ? 'are' : 'is'}`;
+  if (decorations.length > 0 && directive.status === 'supported' && directive.secret !== true) {
+    const what = decorations.map((decoration) => DECORATIONS[decoration].what).join(' and ');
+    const is = `${what} ${decorations.length > 1 || decorations[0] === 'quotes' ? 'are' : 'is'}`;
     report.warn(raw, `${is} part of the value, as in Corosync${advice(raw, text)} if that is not meant`);
   }
   return { path, type: 'str', value: raw.value, ...(raw.isBytes === true ? { isBytes: true } : {}) };
@@ -122,39 +122,39 @@ function readWord(
 ): CmapEntry | undefined {
   const entry = (value: string): CmapEntry => ({ path, type: 'str', value });
   if (words.includes(directive.anyCase === true ? raw.value.toLowerCase() : raw.value)) return entry(raw.value);
-  const { text, habits } = bareValue(raw.value, false);
+  const { text, decorations } = bareValue(raw.value, false);
   const meant = meantWord(text, words);
   if (directive.lenient === true) {
     const refusal = meant === undefined ? undefined : refusalOf(directive, meant);
-    const more = refusal === undefined ? advice(raw, meant, habits) : `. ${refusal}`;
+    const more = refusal === undefined ? advice(raw, meant, decorations) : `. ${refusal}`;
     report.warn(raw, `is taken as the default, ${defaultOf(directive)}; it should be ${oneOf(words)}${more}`);
     return entry(raw.value);
   }
-  if (habits.length === 1 && habits[0] === 'invisible' && words.includes(text)) {
-    report.leaveOut(raw, unseenIn(raw.value)!);
+  if (decorations.length === 1 && decorations[0] === 'invisible' && words.includes(text)) {
+    report.warnOfInvisible(raw, firstInvisible(raw.value)!);
     return entry(text);
   }
   // A refused value gets only the refusal, not a spelling error too.
   const refused = meant !== undefined && refusalOf(directive, meant) !== undefined;
-  if (!refused) report.problem(stageOf(directive), raw, `must be ${oneOf(words)}${advice(raw, meant, habits)}`);
+  if (!refused) report.problem(stageOf(directive), raw, `must be ${oneOf(words)}${advice(raw, meant, decorations)}`);
   return meant === undefined ? undefined : entry(meant);
 }
 
 /** Reads an address or a name, which must be undecorated because Corosync would not find it otherwise. */
 export function readBare(form: NonNullable<Directive['form']>, raw: RawKey, report: Report): string {
-  const { text, habits } = bareValue(raw.value, false);
-  const address = form === 'address' ? addressHabit(text) : undefined;
+  const { text, decorations } = bareValue(raw.value, false);
+  const address = form === 'address' ? malformedAddress(text) : undefined;
   const octal = form === 'address' ? octalAddress(text) : undefined;
   if (octal !== undefined) {
     report.warn(raw, `means ${octal}, because leading zeros denote octal numbers; write it without them`);
   }
   const meant = address?.address ?? text;
-  if (address === undefined && habits.length === 1 && habits[0] === 'invisible') {
-    report.leaveOut(raw, unseenIn(raw.value)!);
+  if (address === undefined && decorations.length === 1 && decorations[0] === 'invisible') {
+    report.warnOfInvisible(raw, firstInvisible(raw.value)!);
   } else if (meant !== raw.value) {
-    const why = address === undefined ? '' : `${habits.length > 0 ? ', ' : ': '}${address.why}`;
+    const why = address === undefined ? '' : `${decorations.length > 0 ? ', ' : ': '}${address.why}`;
     const what = form === 'address' ? 'is not an address' : 'must stand alone';
-    report.problem('parse', raw, `${what}${advice(raw, meant, habits)}${why}`);
+    report.problem('parse', raw, `${what}${advice(raw, meant, decorations)}${why}`);
   }
   return meant;
 }

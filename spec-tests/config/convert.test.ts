@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { parseClusterXml } from '../../core/config/cluster-conf/xml.js';
 import { clusterOf } from '../../core/config/convert/cluster-conf.js';
 import { corosyncConfText } from '../../core/config/convert/corosync-conf.js';
-import { remarkOnElementsLeftOut } from '../../core/config/convert/left-out-elements.js';
+import { remarkOnElementsLeftOut } from '../../core/config/convert/omitted-elements.js';
 import { clusterConfText } from '../../core/config/convert/xml-text.js';
 import { effectiveSettings } from '../../core/config/effective.js';
 import { Report } from '../../core/config/errors.js';

@@ -5,7 +5,7 @@ import { parseInteger } from '../values.js';
 import { descendant, isYes } from './element.js';
 import type { Attribute, ClusterElement } from './element.js';
 
-interface ClusterNumber {
+interface ClusterId {
   readonly number: number;
   /** The attribute that overrides the id derived from the name. */
   readonly because?: Attribute;
@@ -16,7 +16,7 @@ export function isUpgrading(cluster: ClusterElement): boolean {
   return isYes(descendant(cluster, 'cman')?.attributes.get('upgrading'));
 }
 
-export function clusterNumberOf(cluster: ClusterElement): ClusterNumber {
+export function effectiveClusterId(cluster: ClusterElement): ClusterId {
   const hashed = descendant(cluster, 'cman')?.attributes.get('hash_cluster_id');
   const name = cluster.attributes.get('name')?.value ?? '';
   const given = givenId(cluster);
@@ -38,8 +38,8 @@ export function checkClusterId(cluster: ClusterElement, report: Report): void {
  * The multicast address of a cluster with an explicit or hashed id. Undefined for the default id, for which Corosync derives the same
  * address.
  */
-export function multicastAddressByNumber(cluster: ClusterElement): Attribute | undefined {
-  const { number, because } = clusterNumberOf(cluster);
+export function multicastAddressById(cluster: ClusterElement): Attribute | undefined {
+  const { number, because } = effectiveClusterId(cluster);
   if (because === undefined) return undefined;
   const [node] = descendant(cluster, 'clusternodes')?.children ?? [];
   const family = familyOf(node?.attributes.get('name')?.value ?? '') ?? 4;

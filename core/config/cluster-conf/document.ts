@@ -2,7 +2,7 @@ import { assignment, section } from '../directive-tree.js';
 import type { Section } from '../directive-tree.js';
 import type { Report } from '../errors.js';
 import { CONFIGURED_VALUE_LIMIT } from '../../services/cmap/configuration.js';
-import { clusterNumberOf, isUpgrading } from './cluster-id.js';
+import { effectiveClusterId, isUpgrading } from './cluster-id.js';
 import type { ClusterElement } from './element.js';
 
 /** The elements of cluster.conf that are translated into the daemon's own settings. */
@@ -16,7 +16,7 @@ type Addition = readonly [element: string, attribute: string, value: string, kee
 
 /** The attributes that cman adds to the configuration for its clients. */
 export function addedByCman(cluster: ClusterElement): readonly Addition[] {
-  const number: Addition = ['cman', 'cluster_id', `${clusterNumberOf(cluster).number}`];
+  const number: Addition = ['cman', 'cluster_id', `${effectiveClusterId(cluster).number}`];
   if (!isUpgrading(cluster)) return [number];
   return [
     number,

@@ -34,7 +34,7 @@ export function isYes(attribute: Attribute | undefined): boolean {
 }
 
 /** Trims attribute values, as cman does. */
-export function withoutBlanks({ attributes, children, ...element }: ClusterElement): ClusterElement {
+export function withTrimmedValues({ attributes, children, ...element }: ClusterElement): ClusterElement {
   const values = [...attributes].map(([key, { value, origin }]) => [key, { value: value.trim(), origin }] as const);
-  return { ...element, attributes: new Map(values), children: children.map(withoutBlanks) };
+  return { ...element, attributes: new Map(values), children: children.map(withTrimmedValues) };
 }

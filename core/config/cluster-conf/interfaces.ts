@@ -1,7 +1,7 @@
 import { assignment, section } from '../directive-tree.js';
 import type { Assignment, Section } from '../directive-tree.js';
-import type { Carrier } from './carrier.js';
-import { multicastAddressByNumber } from './cluster-id.js';
+import type { TransportChoice } from './transport.js';
+import { multicastAddressById } from './cluster-id.js';
 import { assignmentsOf, keyed } from './copies.js';
 import { childrenOf, descendant } from './element.js';
 import type { ClusterElement } from './element.js';
@@ -13,29 +13,29 @@ const IDENTITY = ['ringnumber', 'bindnetaddr'];
 export function interfaceSections(
   cluster: ClusterElement,
   nodes: readonly ClusterElement[],
-  carrier: Carrier,
+  choice: TransportChoice,
 ): Section[] {
   const written = childrenOf(descendant(cluster, 'totem'), 'interface');
   const numberOf = ({ attributes }: ClusterElement): string => attributes.get('ringnumber')?.value ?? '0';
-  const rings = [...new Set(['0', ...(carrier.transport === 'knet' ? ['1'] : []), ...written.map(numberOf)])];
+  const rings = [...new Set(['0', ...(choice.transport === 'knet' ? ['1'] : []), ...written.map(numberOf)])];
   return rings.flatMap((ring) => {
     const own = written.find((element) => numberOf(element) === ring);
     const set = new Map([...(own?.attributes ?? [])].filter(([key]) => !IDENTITY.includes(key)));
-    const usual = ring === '0' ? firstRing(cluster, carrier) : ring === '1' ? secondRing(cluster, nodes) : [];
-    const keys = [...usual.filter(({ key }) => !set.has(key)), ...assignmentsOf(set)];
+    const defaults = ring === '0' ? firstRing(cluster, choice) : ring === '1' ? secondRing(cluster, nodes) : [];
+    const keys = [...defaults.filter(({ key }) => !set.has(key)), ...assignmentsOf(set)];
     if (keys.length === 0) return [];
     const { origin } = own ?? keys[0]!;
     return [section('interface', origin, [...(ring === '0' ? [] : [assignment('linknumber', ring, origin)]), ...keys])];
   });
 }
 
-function firstRing(cluster: ClusterElement, { transport, broadcast }: Carrier): Assignment[] {
+function firstRing(cluster: ClusterElement, { transport, broadcast }: TransportChoice): Assignment[] {
   const cman = descendant(cluster, 'cman');
   const multicast = descendant(cluster, 'cman', 'multicast')?.attributes;
   const port = keyed('mcastport', cman?.attributes.get('port') ?? multicast?.get('port'));
   if (transport !== 'udp') return port;
   if (broadcast) return [...port, assignment('broadcast', 'yes', cman!.origin)];
-  const group = multicast?.get('addr') ?? multicastAddressByNumber(cluster);
+  const group = multicast?.get('addr') ?? multicastAddressById(cluster);
   return [...port, ...keyed('mcastaddr', group), ...keyed('ttl', multicast?.get('ttl'))];
 }
 

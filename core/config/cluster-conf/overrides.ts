@@ -24,10 +24,10 @@ export async function override(cluster: ClusterElement, environment: Environment
     element.attributes.set(attribute, { value, origin: { file: variable, line: 0 } });
   for (const [variable, [path, attribute]] of Object.entries(FOR_CLUSTER)) {
     const value = variables[variable];
-    if (value) set(madeAt(cluster, path), attribute, value, variable);
+    if (value) set(ensureElement(cluster, path), attribute, value, variable);
   }
   if (variables['CMAN_2NODE']) {
-    const cman = madeAt(cluster, ['cman']);
+    const cman = ensureElement(cluster, ['cman']);
     for (const attribute of ['two_node', 'expected_votes']) set(cman, attribute, '1', 'CMAN_2NODE');
   }
   const forNode = Object.entries(FOR_NODE).filter(([variable]) => variables[variable]);
@@ -49,7 +49,7 @@ export async function override(cluster: ClusterElement, environment: Environment
 }
 
 /** The element at a path, created if missing. */
-function madeAt(cluster: ClusterElement, path: readonly string[]): ClusterElement {
+function ensureElement(cluster: ClusterElement, path: readonly string[]): ClusterElement {
   return path.reduce((parent, name) => {
     const known = descendant(parent, name);
     if (known !== undefined) return known;

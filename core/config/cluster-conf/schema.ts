@@ -27,11 +27,11 @@ const ELEMENTS: Readonly<Record<string, string | undefined>> = {
 
 /** Other programs define their own elements, so only a name close to one of cman's gets a warning. */
 export function warnOfMisspelt(cluster: ClusterElement, report: Report): void {
-  remark(cluster, ELEMENTS, report);
-  for (const nodes of childrenOf(cluster, 'clusternodes')) remark(nodes, { clusternode: 'nodelist.node' }, report);
+  check(cluster, ELEMENTS, report);
+  for (const nodes of childrenOf(cluster, 'clusternodes')) check(nodes, { clusternode: 'nodelist.node' }, report);
 }
 
-function remark(parent: ClusterElement, known: typeof ELEMENTS, report: Report): void {
+function check(parent: ClusterElement, known: typeof ELEMENTS, report: Report): void {
   for (const { name, origin } of parent.children) {
     if (name in known) continue;
     const meant = nearest(name, Object.keys(known), name.length < 5 ? 1 : 2);

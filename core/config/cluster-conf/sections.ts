@@ -4,7 +4,7 @@ import type { Report } from '../errors.js';
 import { checkClusterId } from './cluster-id.js';
 import { copied, keyed } from './copies.js';
 import { addedByCman, documentSections } from './document.js';
-import { childrenOf, clusterNodesOf, descendant, withoutBlanks } from './element.js';
+import { childrenOf, clusterNodesOf, descendant, withTrimmedValues } from './element.js';
 import type { ClusterElement } from './element.js';
 import { loggingSections } from './logging.js';
 import { nodelistSection } from './nodes.js';
@@ -13,7 +13,7 @@ import { warnOfMisspelt } from './schema.js';
 import { totemSection } from './totem.js';
 
 /** Built-in engines, which cman's files list nevertheless. */
-const ALWAYS_THERE = /^corosync_/;
+const BUILT_IN = /^corosync_/;
 
 /** Host-specific inputs for a start under cman; see overrides.ts for the others. */
 export interface ClusterHost {
@@ -28,7 +28,7 @@ export interface ClusterHost {
  * stored for clients under `cluster.document`.
  */
 export function clusterSections(written: ClusterElement, host: ClusterHost, report: Report): Section {
-  const cluster = withoutBlanks(written);
+  const cluster = withTrimmedValues(written);
   const { origin } = cluster;
   checkRoot(cluster, report);
   warnOfMisspelt(cluster, report);
@@ -65,7 +65,7 @@ function uidGidSection({ origin, attributes }: ClusterElement): Section {
 function serviceSections(cluster: ClusterElement, added: readonly string[]): Section[] {
   const { origin } = descendant(cluster, 'cman') ?? cluster;
   const own = childrenOf(cluster, 'service').filter(
-    ({ attributes }) => !ALWAYS_THERE.test(attributes.get('name')?.value ?? ''),
+    ({ attributes }) => !BUILT_IN.test(attributes.get('name')?.value ?? ''),
   );
   const named = new Set(own.map(({ attributes }) => attributes.get('name')?.value));
   const service = (name: string): Section =>

@@ -2,14 +2,14 @@ import { assignment, section } from '../directive-tree.js';
 import type { Assignment, Section } from '../directive-tree.js';
 import type { Report } from '../errors.js';
 import { parseInteger } from '../values.js';
-import { carrierOf } from './carrier.js';
+import { chooseTransport } from './transport.js';
 import { keyed } from './copies.js';
 import { descendant } from './element.js';
 import type { Attribute, ClusterElement } from './element.js';
 import { interfaceSections } from './interfaces.js';
 
 /** The wire format has 16 bytes for the name, including the terminating NUL. */
-const MOST_NAME_BYTES = 15;
+const MAX_NAME_BYTES = 15;
 const TOKEN_MS = 10_000;
 const JOIN_MS = 60;
 
@@ -21,22 +21,22 @@ export function totemSection(cluster: ClusterElement, nodes: readonly ClusterEle
   const cman = descendant(cluster, 'cman');
   const totem = descendant(cluster, 'totem');
   const { origin } = totem ?? cman ?? cluster;
-  const carrier = carrierOf(cman, nodes, report);
+  const choice = chooseTransport(cman, nodes, report);
   const written: ClusterElement['attributes'] = totem?.attributes ?? new Map();
   refuseTransport(written.get('transport'), report);
   const defaults = {
     // cman prefers IPv4 for names with both families.
     ip_version: 'ipv4-6',
     ...timesFor(written.get('token'), nodes.length),
-    ...(carrier.transport === 'knet' && written.get('rrp_mode')?.value === 'active' && { link_mode: 'active' }),
+    ...(choice.transport === 'knet' && written.get('rrp_mode')?.value === 'active' && { link_mode: 'active' }),
   };
   return section('totem', origin, [
     ...identityOf(cluster, report),
-    assignment('transport', carrier.transport, cman?.attributes.get('transport')?.origin ?? origin),
+    assignment('transport', choice.transport, cman?.attributes.get('transport')?.origin ?? origin),
     ...encryptionOf(cman, written, report),
     ...Object.entries(defaults).flatMap(([key, value]) => (written.has(key) ? [] : [assignment(key, value, origin)])),
     ...[...written].flatMap(([key, attribute]) => (NOT_COPIED.test(key) ? [] : keyed(key, attribute))),
-    ...interfaceSections(cluster, nodes, carrier),
+    ...interfaceSections(cluster, nodes, choice),
   ]);
 }
 
@@ -52,9 +52,9 @@ function identityOf({ attributes, origin }: ClusterElement, report: Report): Ass
   if (name === undefined) {
     report.problem('totem', { origin, key: 'cluster' }, 'the cluster needs name="NAME"');
     report.setUnusable('totem.cluster_name');
-  } else if (name.value === '' || Buffer.byteLength(name.value) > MOST_NAME_BYTES) {
+  } else if (name.value === '' || Buffer.byteLength(name.value) > MAX_NAME_BYTES) {
     const at = { origin: name.origin, key: 'cluster/@name', value: name.value };
-    report.problem('totem', at, `must have 1 to ${MOST_NAME_BYTES} characters`);
+    report.problem('totem', at, `must have 1 to ${MAX_NAME_BYTES} characters`);
   }
   if (version === undefined) {
     const text =

@@ -1,7 +1,7 @@
 import { SaxesParser } from 'saxes';
 import { ConfigError } from '../errors.js';
 import type { Origin, Report } from '../errors.js';
-import { unseenIn } from '../text/unseen.js';
+import { firstInvisible } from '../text/invisible.js';
 import type { ClusterElement } from './element.js';
 import { TextPositions } from './text-positions.js';
 
@@ -42,7 +42,7 @@ class XmlReader {
   private closed: ClusterElement | undefined;
   /** The offset at which the search for the next attribute starts. */
   private next = 0;
-  private toldOfText = false;
+  private warnedOfText = false;
 
   constructor(
     private readonly text: string,
@@ -93,8 +93,8 @@ class XmlReader {
 
   private complaint(text: string): void {
     if (TOLERATED.test(text)) {
-      if (text.includes('outside') && !this.toldOfText) {
-        this.toldOfText = true;
+      if (text.includes('outside') && !this.warnedOfText) {
+        this.warnedOfText = true;
         this.report.warn(
           { origin: this.here, key: '' },
           'text outside of <cluster> is ignored; write it as <!-- TEXT -->',
@@ -104,7 +104,7 @@ class XmlReader {
     }
     if (/^(?:unmatched closing tag|unexpected close tag)/.test(text)) this.wrongEnd();
     if (/^(?:unclosed tag|unexpected end)/.test(text)) this.endsEarly();
-    const char = unseenIn(this.text.charAt(this.parser.position - 1));
+    const char = firstInvisible(this.text.charAt(this.parser.position - 1));
     if (char !== undefined)
       this.refuse(this.here, `here is an invisible character, ${char}; replace it by a plain space`);
     const [, advice] = ADVICE.find(([complaint]) => complaint.test(text)) ?? [];

@@ -5,7 +5,7 @@ import { defaultOf } from '../directives/fields.js';
 import { findDirective } from '../directives/index.js';
 import type { Report } from '../errors.js';
 import type { ClusterConfig, TotemConfig } from '../model.js';
-import { remarkOnSectionsLeftOut, VOTE_KEYS } from './left-out-sections.js';
+import { warnOfOmittedSections, VOTE_KEYS } from './omitted-sections.js';
 
 /** Directives whose defaults differ between corosync.conf and cman. */
 const OTHER_DEFAULTS: Readonly<Record<string, readonly string[]>> = {
@@ -42,7 +42,7 @@ class Converter {
       this.report.problem('totem', at, 'a cluster.conf needs a name of 1 to 15 characters; write one');
     }
     this.report.throwIfFailed();
-    remarkOnSectionsLeftOut(this.root, this.report);
+    warnOfOmittedSections(this.root, this.report);
     return this.element('cluster', this.picked(totem, { name: 'cluster_name', config_version: 'config_version' }), [
       this.cman(totem),
       this.element('clusternodes', new Map(), this.nodes()),
@@ -53,7 +53,7 @@ class Converter {
       ),
       ...this.sections('service')
         .map(({ items }) => lastOf(items))
-        .filter((keys) => !isUsualCman(keys))
+        .filter((keys) => !isDefaultCman(keys))
         .map((keys) => this.element('service', keys)),
       ...this.sections('system').map(({ items }) => this.element('system', lastOf(items))),
     ]);
@@ -95,7 +95,7 @@ class Converter {
     const { totem, nodes } = this.config;
     // Nodes without an id count twice for the token timeout, but after conversion every node has an id.
     const token = totem.countedNodes === nodes.length ? {} : { token: `${totem.tokenMs}`, token_coefficient: '0' };
-    for (const [key, value] of Object.entries({ ...token, ...sealingOf(totem) }))
+    for (const [key, value] of Object.entries({ ...token, ...encryptionAttributes(totem) }))
       attributes.set(key, { value, origin });
     const interfaces = this.sections('totem').flatMap(({ items }) => sectionsIn(items, 'interface'));
     return this.element(
@@ -153,14 +153,19 @@ class Converter {
 }
 
 /** The encryption settings, with all defaults made explicit. */
-function sealingOf({ cryptoCipher, cryptoHash, keySource, ipVersion }: TotemConfig): Readonly<Record<string, string>> {
+function encryptionAttributes({
+  cryptoCipher,
+  cryptoHash,
+  keySource,
+  ipVersion,
+}: TotemConfig): Readonly<Record<string, string>> {
   const key =
     keySource === undefined ? {} : 'file' in keySource ? { keyfile: keySource.file } : { key: keySource.text };
   return { ip_version: ipVersion, crypto_cipher: cryptoCipher, crypto_hash: cryptoHash, ...key };
 }
 
 /** A cluster.conf implies this service. */
-function isUsualCman(keys: Attributes): boolean {
+function isDefaultCman(keys: Attributes): boolean {
   return keys.get('name')?.value === 'chorale/cman' && [...keys.keys()].every((key) => key === 'name' || key === 'ver');
 }
 

@@ -6,7 +6,7 @@ import { sourceOf } from '../sources/choose.js';
 import { sectionsOf } from '../sources/sections.js';
 import { clusterOf } from './cluster-conf.js';
 import { corosyncConfText } from './corosync-conf.js';
-import { remarkOnElementsLeftOut } from './left-out-elements.js';
+import { warnOfOmittedElements } from './omitted-elements.js';
 import { clusterConfText } from './xml-text.js';
 
 /** A configuration in the other format, and a warning for each setting that has no equivalent there. */
@@ -25,7 +25,7 @@ export async function convertConfig(name: string, environment: Environment): Pro
   const content = await source.read(report);
   const root = await sectionsOf(content, environment, report);
   const config = await buildConfig(collect(root, report), source.name, environment, report);
-  if ('cluster' in content) remarkOnElementsLeftOut(content.cluster, report);
+  if ('cluster' in content) warnOfOmittedElements(content.cluster, report);
   const text = 'cluster' in content ? corosyncConfText(root, report) : clusterConfText(clusterOf(root, config, report));
   return { text, remarks: report.warnings };
 }

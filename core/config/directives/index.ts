@@ -4,7 +4,7 @@ import { FREE_SECTIONS, OTHER_DIRECTIVES } from './other.js';
 import { SATELLITES_DIRECTIVES, SATELLITE_DIRECTIVES } from './satellites.js';
 import { SYSTEM_DIRECTIVES } from './system.js';
 import { TOTEM_DIRECTIVES } from './totem.js';
-import { nearest, plainLetters } from '../text/words.js';
+import { nearest, normalizeName } from '../text/words.js';
 import type { Directive } from './directive.js';
 
 export type { Directive, DirectiveStatus } from './directive.js';
@@ -61,7 +61,7 @@ export function isSection(path: string): boolean {
 
 /** The known section that a misspelled path most likely means. */
 export function nearestSection(path: string): string | undefined {
-  return sameLetters(path, SECTIONS) ?? sameName(path, SECTIONS) ?? nearest(path, SECTIONS, path.length < 6 ? 1 : 2);
+  return sameNormalized(path, SECTIONS) ?? sameName(path, SECTIONS) ?? nearest(path, SECTIONS, path.length < 6 ? 1 : 2);
 }
 
 const SUPPORTED = DIRECTIVES.filter(({ status }) => status === 'supported').map(({ path }) => path);
@@ -77,8 +77,8 @@ export function nearestDirective(path: string): string | undefined {
   const section = sectionOf(path);
   const inKnown = section === '' || isSection(section);
   return (
-    sameLetters(path, PATHS) ??
-    nameAround(path, section) ??
+    sameNormalized(path, PATHS) ??
+    inEnclosingSection(path, section) ??
     (inKnown
       ? (longerName(path, section) ?? sameName(path, PATHS) ?? mistypedName(path, section))
       : nearest(path, PATHS, Math.min(3, Math.floor(path.length / 4))))
@@ -91,7 +91,7 @@ function mistypedName(path: string, section: string): string | undefined {
 }
 
 /** The same key in an enclosing section. */
-function nameAround(path: string, section: string): string | undefined {
+function inEnclosingSection(path: string, section: string): string | undefined {
   return parentsOf(section)
     .map((parent) => `${parent}.${nameOf(path)}`)
     .find((candidate) => byPath.has(candidate));
@@ -99,23 +99,23 @@ function nameAround(path: string, section: string): string | undefined {
 
 /** `quorum_votes` for `votes`, `cluster_name` for `name`. */
 function longerName(path: string, section: string): string | undefined {
-  const name = plainLetters(nameOf(path));
+  const name = normalizeName(nameOf(path));
   if (name.length < 2 || section === '') return undefined;
   return SUPPORTED.find(
-    (candidate) => sectionOf(candidate) === section && plainLetters(nameOf(candidate)).includes(name),
+    (candidate) => sectionOf(candidate) === section && normalizeName(nameOf(candidate)).includes(name),
   );
 }
 
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('.') + 1);
 const sectionOf = (path: string): string => path.slice(0, Math.max(0, path.lastIndexOf('.')));
 
-function sameLetters(path: string, paths: readonly string[]): string | undefined {
-  const letters = plainLetters(path);
-  return paths.find((candidate) => plainLetters(candidate) === letters);
+function sameNormalized(path: string, paths: readonly string[]): string | undefined {
+  const letters = normalizeName(path);
+  return paths.find((candidate) => normalizeName(candidate) === letters);
 }
 
 /** The first path that ends in the same name; the tables list the common directives first. */
 function sameName(path: string, paths: readonly string[]): string | undefined {
-  const name = plainLetters(nameOf(path));
-  return paths.find((candidate) => plainLetters(nameOf(candidate)) === name);
+  const name = normalizeName(nameOf(path));
+  return paths.find((candidate) => normalizeName(nameOf(candidate)) === name);
 }

@@ -14,7 +14,7 @@ import { clusterOfEntries } from './tree.js';
 import type { DirectoryEntry } from './tree.js';
 
 /** Bounds the delay that an unresponsive server adds to startup. */
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 const POLL_MS = 5000;
 /** Names of the cluster's entry, as used by export tools and in examples. */
 const ENTRIES = ['name=cluster', 'cn=cluster'];
@@ -40,9 +40,9 @@ export class LdapSource implements ConfigSource {
   ) {
     const { variables = {} } = environment;
     const named = urlOf(url);
-    const usual = urlOf(variables['COROSYNC_LDAP_URL'] || 'ldap://localhost');
+    const fallback = urlOf(variables['COROSYNC_LDAP_URL'] || 'ldap://localhost');
     // The environment must not turn a local socket into a network connection.
-    const { protocol, host, search } = named.host === '' && named.protocol !== 'ldapi:' ? usual : named;
+    const { protocol, host, search } = named.host === '' && named.protocol !== 'ldapi:' ? fallback : named;
     this.server = `${protocol}//${host || (protocol === 'ldapi:' ? encodeURIComponent(DEFAULT_SOCKET) : 'localhost')}`;
     this.usesStartTls = protocol === 'ldap:' && [named.search, search].some((text) => START_TLS.test(text));
     this.base = named.pathname.replace(/^\//, '') || (variables['COROSYNC_LDAP_BASEDN'] ?? '');
@@ -81,16 +81,16 @@ export class LdapSource implements ConfigSource {
   }
 
   watch(running: () => bigint, changed: () => void): () => void {
-    let told: bigint | undefined;
-    const look = async (): Promise<void> => {
+    let notified: bigint | undefined;
+    const poll = async (): Promise<void> => {
       // A running node tolerates an unreachable server.
       const version = await this.version().catch(() => undefined);
-      if (version === undefined || version <= running() || version === told) return;
-      told = version;
+      if (version === undefined || version <= running() || version === notified) return;
+      notified = version;
       changed();
     };
-    let looking = look();
-    const timer = setInterval(() => (looking = looking.then(look)), this.pollMs).unref();
+    let polling = poll();
+    const timer = setInterval(() => (polling = polling.then(poll)), this.pollMs).unref();
     return () => clearInterval(timer);
   }
 
@@ -104,7 +104,7 @@ export class LdapSource implements ConfigSource {
   private async search(scope: 'base' | 'sub'): Promise<{ entries: DirectoryEntry[]; referrals: string[] }> {
     const { Client, NoSuchObjectError } = await import('ldapts');
     const trust = (this.trust ??= await this.loadTrust());
-    const client = new Client({ ...(await this.endpoint(trust)), timeout: PATIENCE_MS, connectTimeout: PATIENCE_MS });
+    const client = new Client({ ...(await this.endpoint(trust)), timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS });
     try {
       if (this.usesStartTls) await client.startTLS();
       await this.bind(client);
@@ -141,7 +141,7 @@ export class LdapSource implements ConfigSource {
       createSecureConnection: () => {
         const secure = tls.connect({ ...trust, socket, host: name, ...(isIP(name) === 0 && { servername: name }) });
         // The library has no timeout for this handshake.
-        return secure.setTimeout(PATIENCE_MS, () => secure.destroy(new Error('TLS timed out')));
+        return secure.setTimeout(TIMEOUT_MS, () => secure.destroy(new Error('TLS timed out')));
       },
     };
   }

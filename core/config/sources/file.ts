@@ -4,11 +4,11 @@ import type { Environment } from '../environment.js';
 import { ConfigError } from '../errors.js';
 import type { Report } from '../errors.js';
 import { parseCorosyncConf } from '../parser.js';
-import { MOST_BYTES, readTextFile, remarkOn, tooLarge } from '../text/read-file.js';
+import { MAX_FILE_BYTES, readTextFile, warnOfEncoding, tooLarge } from '../text/read-file.js';
 import type { ConfigSource, SourceContent } from './source.js';
 
 /** Lower than the limit for corosync.conf, because a tree takes more memory than lines. */
-const MOST_XML_BYTES = 1024 * 1024;
+const MAX_XML_BYTES = 1024 * 1024;
 
 /** A corosync.conf or a cluster.conf, regardless of the file name. */
 export class FileSource implements ConfigSource {
@@ -28,15 +28,15 @@ export class FileSource implements ConfigSource {
       const { parseClusterXml } = await import('../cluster-conf/xml.js');
       return { cluster: parseClusterXml(found.text, this.name, report) };
     }
-    remarkOn(found, this.name, report);
+    warnOfEncoding(found, this.name, report);
     return { root: parseCorosyncConf(found.text, this.name, report, found.byteLines) };
   }
 
   private async text(isCalledXml: boolean): Promise<DecodedText> {
     try {
-      const found = await readTextFile(this.name, isCalledXml ? MOST_XML_BYTES : MOST_BYTES);
+      const found = await readTextFile(this.name, isCalledXml ? MAX_XML_BYTES : MAX_FILE_BYTES);
       const size = Buffer.byteLength(found.text);
-      if (size > MOST_XML_BYTES && isXml(found.text, isCalledXml)) throw tooLarge(size, MOST_XML_BYTES);
+      if (size > MAX_XML_BYTES && isXml(found.text, isCalledXml)) throw tooLarge(size, MAX_XML_BYTES);
       return found;
     } catch (error) {
       const advice = this.environment.anyHost === true ? 'name another file' : 'write it, or name another with -c FILE';

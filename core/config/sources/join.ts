@@ -1,4 +1,4 @@
-import { reachOf } from '../addresses.js';
+import { scopeOf } from '../addresses.js';
 import type { Attribute, ClusterElement } from '../cluster-conf/element.js';
 import type { Environment } from '../environment.js';
 import { ConfigError } from '../errors.js';
@@ -41,7 +41,7 @@ export class JoinSource implements ConfigSource {
     const addresses = await resolver.all(name);
     const advice = "name this node's address in the network with --node ADDRESS";
     if (addresses.length === 0) this.refuse(`"${name}" has no address; ${advice}`);
-    if (!variables['CMAN_NODENAME'] && addresses.every(({ address }) => reachOf(address) === 'machine')) {
+    if (!variables['CMAN_NODENAME'] && addresses.every(({ address }) => scopeOf(address) === 'loopback')) {
       this.refuse(`the host name "${name}" is ${addresses[0]!.address}, a loopback address; ${advice}`);
     }
     const given = Number(variables['CMAN_NODEID']);

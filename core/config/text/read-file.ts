@@ -4,10 +4,10 @@ import type { DecodedText, Oddity } from '../../base/text-encoding.js';
 import type { Report } from '../errors.js';
 
 /** The configuration of the largest cluster is about 60 KB. */
-export const MOST_BYTES = 4 * 1024 * 1024;
+export const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
-const REMARKS: Readonly<Record<Oddity, string>> = {
+const WARNINGS: Readonly<Record<Oddity, string>> = {
   'utf-16': 'is UTF-16, which Corosync cannot read; save it as UTF-8',
   'byte-order mark': 'begins with a byte-order mark, which Corosync cannot read; save it as UTF-8 without one',
   'carriage returns':
@@ -20,12 +20,12 @@ const REMARKS: Readonly<Record<Oddity, string>> = {
  */
 export async function readConfigText(path: string, report: Report): Promise<DecodedText> {
   const decoded = await readTextFile(path);
-  remarkOn(decoded, path, report);
+  warnOfEncoding(decoded, path, report);
   return decoded;
 }
 
-export function remarkOn({ oddities, byteLines }: DecodedText, path: string, report: Report): void {
-  for (const oddity of oddities) report.warn({ origin: { file: path, line: 0 }, key: '' }, REMARKS[oddity]);
+export function warnOfEncoding({ oddities, byteLines }: DecodedText, path: string, report: Report): void {
+  for (const oddity of oddities) report.warn({ origin: { file: path, line: 0 }, key: '' }, WARNINGS[oddity]);
   const { size } = byteLines;
   if (size === 0) return;
   const [first] = byteLines;
@@ -38,22 +38,22 @@ export function remarkOn({ oddities, byteLines }: DecodedText, path: string, rep
  * Reads a text file in any common encoding. Oversized and special files are refused before reading.
  * @throws Error with the reason
  */
-export async function readTextFile(path: string, most = MOST_BYTES): Promise<DecodedText> {
+export async function readTextFile(path: string, maxBytes = MAX_FILE_BYTES): Promise<DecodedText> {
   const found = await stat(path);
   // Allow process substitution and piped standard input; any other pipe could block forever.
-  const isHandedOver = found.isFIFO() && /^\/(?:dev|proc)\//.test(path);
-  if (!found.isFile() && !isHandedOver) throw new Error(`it is ${kindOf(found)}, not a file`);
-  if (found.size > most) throw tooLarge(found.size, most);
+  const isInheritedPipe = found.isFIFO() && /^\/(?:dev|proc)\//.test(path);
+  if (!found.isFile() && !isInheritedPipe) throw new Error(`it is ${kindOf(found)}, not a file`);
+  if (found.size > maxBytes) throw tooLarge(found.size, maxBytes);
   const file = await open(path);
   try {
     const chunks: Buffer[] = [];
-    for (let length = 0; length <= most;) {
+    for (let length = 0; length <= maxBytes;) {
       const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES);
       if (bytesRead === 0) return decodeText(Buffer.concat(chunks));
       chunks.push(buffer.subarray(0, bytesRead));
       length += bytesRead;
     }
-    throw tooLarge(undefined, most);
+    throw tooLarge(undefined, maxBytes);
   } finally {
     await file.close();
   }
@@ -66,8 +66,8 @@ function kindOf(found: Awaited<ReturnType<typeof stat>>): string {
 }
 
 /** @param size undefined for a stream that exceeded the limit */
-export function tooLarge(size: number | undefined, most: number): Error {
+export function tooLarge(size: number | undefined, maxBytes: number): Error {
   const megabytes = (bytes: number): number => bytes / 1024 / 1024;
   const what = size === undefined ? 'is too long' : `has ${megabytes(size).toFixed(1)} MB`;
-  return new Error(`it ${what}, and the limit is ${megabytes(most)} MB`);
+  return new Error(`it ${what}, and the limit is ${megabytes(maxBytes)} MB`);
 }

@@ -1,29 +1,29 @@
 /** Synonyms of yes and no; a directive accepts one of each. */
-const SAME: readonly (readonly string[])[] = [
+const SYNONYMS: readonly (readonly string[])[] = [
   ['yes', 'on', 'true', '1', 'enable', 'enabled'],
   ['no', 'off', 'false', '0', 'disable', 'disabled', 'none'],
 ];
 
 /** The entry of `words` that a text most likely means, allowing for case, synonyms and typos; or undefined. */
 export function meantWord(text: string, words: readonly string[]): string | undefined {
-  const plain = plainLetters(text);
-  const exact = words.find((word) => plainLetters(word) === plain);
+  const plain = normalizeName(text);
+  const exact = words.find((word) => normalizeName(word) === plain);
   if (exact !== undefined) return exact;
-  const parts = plain.length < 4 ? [] : words.filter((word) => plainLetters(word).includes(plain));
+  const parts = plain.length < 4 ? [] : words.filter((word) => normalizeName(word).includes(plain));
   if (parts.length === 1) return parts[0];
-  const others = SAME.find((same) => same.includes(plain));
+  const others = SYNONYMS.find((same) => same.includes(plain));
   return words.find((word) => others?.includes(word)) ?? nearest(plain, words, plain.length < 5 ? 1 : 2);
 }
 
 /** Normalizes case and drops dashes, underscores and spaces. */
-export function plainLetters(text: string): string {
+export function normalizeName(text: string): string {
   return text.toLowerCase().replace(/[-_ ]/g, '');
 }
 
 /** The candidate with the smallest edit distance, up to `maxDistance`. */
-export function nearest(text: string, candidates: Iterable<string>, most: number): string | undefined {
+export function nearest(text: string, candidates: Iterable<string>, maxDistance: number): string | undefined {
   let found: string | undefined;
-  let fewest = most + 1;
+  let fewest = maxDistance + 1;
   for (const candidate of candidates) {
     const distance = editDistance(text, candidate, fewest);
     if (distance < fewest) {

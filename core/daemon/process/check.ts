@@ -5,7 +5,7 @@ import { ConfigError } from '../../config/errors.js';
 import { thisHost } from '../../config/host.js';
 import { loadConfig } from '../../config/load.js';
 import type { ClusterConfig } from '../../config/model.js';
-import { isHeld } from '../../config/node-addresses.js';
+import { isLocalAddress } from '../../config/node-addresses.js';
 import { FileDisk } from '../../platform/file-disk.js';
 import { StartError } from '../../host/errors.js';
 import type { Logging } from '../../log/logging.js';
@@ -31,7 +31,7 @@ export async function checkConfiguration(file: string, instance: string | undefi
     const { localNode } = config;
     const missing = missingOnHost(config, { instance });
     const hasAddon = !missing.some(({ exitCode }) => exitCode === DaemonExit.TRANSPORT);
-    const hasAddress = isHeld(localNode.address, host);
+    const hasAddress = isLocalAddress(localNode.address, host);
     if (!hasAddress) {
       const text = `${config.file}: the node cannot start: this machine does not have its address, ${localNode.address}`;
       missing.push(new StartError(DaemonExit.TRANSPORT, text));

@@ -1,6 +1,6 @@
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { JOIN_SCHEME } from '../../config/sources/join.js';
-import { usualSource } from '../../config/sources/usual.js';
+import { defaultSource } from '../../config/sources/default.js';
 import { Command, CommanderError, Option } from 'commander';
 
 /** The parsed command line of `choraled`. */
@@ -76,7 +76,7 @@ export function readDaemonArguments(
   const instance = flags.instance === undefined ? {} : { instance: flags.instance };
   if (flags.version) return { kind: 'version' };
   const isNamed = program.getOptionValueSource('config') !== 'default';
-  const file = isNamed ? flags.config : usualSource(environment);
+  const file = isNamed ? flags.config : defaultSource(environment);
   const config = flags.join === undefined ? file : `${JOIN_SCHEME}${flags.join}`;
   const variables = flags.join === undefined ? {} : { variables: variablesOf(flags) };
   if (flags.checkConfig) return { kind: 'check', config, ...instance, ...variables };

@@ -1,5 +1,5 @@
 import { isIPv4 } from 'node:net';
-import { reachOf } from '../../config/addresses.js';
+import { scopeOf } from '../../config/addresses.js';
 import type { ClusterConfig } from '../../config/model.js';
 import type { Peer, Transport } from '../../net/transport.js';
 import { MAX_MEMBERS } from '../../totem/wire/header.js';
@@ -33,7 +33,7 @@ export class UnlistedNodes {
     const address = [24, 16, 8, 0].map((bits) => (nodeId >>> bits) & 0xff).join('.');
     const peers = this.peersWith(config);
     const isPeer = peers.some((peer) => peer.nodeId === nodeId);
-    if (isPeer || reachOf(address) === 'nowhere' || peers.length >= MAX_MEMBERS) return;
+    if (isPeer || scopeOf(address) === 'unassignable' || peers.length >= MAX_MEMBERS) return;
     this.discovered.push({ nodeId, address });
     // Deferred because the ring is still handling this batch of frames. The node will send again soon.
     setImmediate(this.changed);

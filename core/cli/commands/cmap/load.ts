@@ -3,7 +3,7 @@ import { decodeText } from '../../../base/text-encoding.js';
 import type { DecodedText } from '../../../base/text-encoding.js';
 import type { CmapClient } from '../../../client/cmap/index.js';
 import { readTextFile } from '../../../config/text/read-file.js';
-import { unseenIn } from '../../../config/text/unseen.js';
+import { firstInvisible } from '../../../config/text/invisible.js';
 import { CommandError } from '../context.js';
 import { CommandExit } from '../exit-codes.js';
 import { checkKeyType, plainInput } from './input.js';
@@ -57,7 +57,7 @@ function parseLine(line: string, where: string): KeyCommand[] {
   const [, type, value = ''] = /^\S+\s+(\S+)(?:\s(.*))?$/.exec(words) ?? [];
   if (type === undefined)
     throw new CommandError(CommandExit.USAGE, `${where}: write "KEY TYPE VALUE", or "^KEY" to delete`);
-  const unseen = unseenIn(`${key!}${type}`);
+  const unseen = firstInvisible(`${key!}${type}`);
   if (unseen !== undefined) {
     const text = `${where}: an invisible character, ${unseen}, stands in the name of the key or its type; remove it`;
     throw new CommandError(CommandExit.USAGE, text);

@@ -6,7 +6,7 @@ const CLUSTER_CONF = '/etc/cluster/cluster.conf';
 const CLUSTER_NAME = 'RHCluster';
 
 /** The default source: Corosync's file, or the one that cman_tool selects through the environment. */
-export function usualSource(variables: NonNullable<Environment['variables']>): string {
+export function defaultSource(variables: NonNullable<Environment['variables']>): string {
   const [reader] = (variables['COROSYNC_DEFAULT_CONFIG_IFACE'] ?? '').split(':');
   if (variables['CMAN_NOCONFIG'] || reader === 'cmanpreconfig') {
     return `${JOIN_SCHEME}${variables['CMAN_CLUSTER_NAME'] || CLUSTER_NAME}`;

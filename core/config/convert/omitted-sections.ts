@@ -8,12 +8,12 @@ const NODE_KEYS = ['name', 'nodeid', 'ring0_addr', 'ring1_addr', 'quorum_votes']
 const SECTIONS = ['totem', 'nodelist', 'quorum', 'logging', 'uidgid', 'service', 'system', 'cluster'];
 
 /** Warns about corosync.conf settings that have no equivalent in cluster.conf. */
-export function remarkOnSectionsLeftOut({ items, origin: file }: Section, report: Report): void {
+export function warnOfOmittedSections({ items, origin: file }: Section, report: Report): void {
   const leave = (origin: Origin, key: string): void =>
     report.warn({ origin, key }, 'has no equivalent in cluster.conf, and is left out');
   for (const item of items) if (item.kind === 'section' && !SECTIONS.includes(item.name)) leave(item.origin, item.name);
   const quorum = sectionsIn(items, 'quorum').flatMap((section) => section.items);
-  remarkOnProvider(quorum, file, report);
+  warnOfProvider(quorum, file, report);
   for (const item of quorum) {
     const key = item.kind === 'section' ? item.name : item.key;
     if (key !== 'provider' && !VOTE_KEYS.includes(key)) leave(item.origin, `quorum.${key}`);
@@ -24,7 +24,7 @@ export function remarkOnSectionsLeftOut({ items, origin: file }: Section, report
   }
 }
 
-function remarkOnProvider(quorum: Section['items'], file: Origin, report: Report): void {
+function warnOfProvider(quorum: Section['items'], file: Origin, report: Report): void {
   const provider = assignmentsIn(quorum).findLast(({ key }) => key === 'provider');
   if (provider?.value === 'quorum_cman') return;
   const at = { origin: provider?.origin ?? file, key: 'quorum.provider', ...(provider && { value: provider.value }) };

@@ -24,23 +24,23 @@ const CONVERTED: ReadonlyMap<string, readonly string[] | undefined> = new Map([
 ]);
 
 /** Warns about cluster.conf settings that have no equivalent: once for each kind, at its first occurrence. */
-export function remarkOnElementsLeftOut(cluster: ClusterElement, report: Report): void {
+export function warnOfOmittedElements(cluster: ClusterElement, report: Report): void {
   const found = new Map<string, { readonly at: Place; count: number }>();
   const note = (path: string, at: Omit<Place, 'key'>): void => {
     const known = found.get(path);
     if (known === undefined) found.set(path, { at: { ...at, key: path.slice('cluster/'.length) }, count: 1 });
     else known.count++;
   };
-  const look = ({ name, attributes, children, origin }: ClusterElement, parent: string): void => {
+  const visit = ({ name, attributes, children, origin }: ClusterElement, parent: string): void => {
     const path = parent + name;
     if (!CONVERTED.has(path)) return note(path, { origin });
     const known = CONVERTED.get(path);
     for (const [key, { origin: place }] of attributes) {
       if (known?.includes(key) === false) note(`${path}/@${key}`, { origin: place });
     }
-    for (const child of children) look(child, `${path}/`);
+    for (const child of children) visit(child, `${path}/`);
   };
-  look(cluster, '');
+  visit(cluster, '');
   for (const { at, count } of found.values()) {
     const more = count === 1 ? '' : `, here and in ${count - 1} more places`;
     report.warn(at, `has no equivalent in corosync.conf, and is left out${more}`);

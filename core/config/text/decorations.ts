@@ -1,16 +1,16 @@
-import { trimUnseen, unseenIn } from './unseen.js';
+import { trimInvisible, firstInvisible } from './invisible.js';
 
 /** A value stripped of quotes, comments and similar decorations, which Corosync would keep. */
 export interface BareValue {
   readonly text: string;
   /** The decorations that were stripped; empty for a clean value. */
-  readonly habits: readonly Habit[];
+  readonly decorations: readonly Decoration[];
 }
 
-export type Habit = 'invisible' | 'quotes' | 'comment' | 'punctuation';
+export type Decoration = 'invisible' | 'quotes' | 'comment' | 'punctuation';
 
 /** The wording for each decoration in messages. */
-export const HABITS: Readonly<Record<Habit, { readonly what: string; readonly advice: string }>> = {
+export const DECORATIONS: Readonly<Record<Decoration, { readonly what: string; readonly advice: string }>> = {
   invisible: { what: 'an invisible character', advice: 'without the invisible character' },
   quotes: { what: 'the quotation marks', advice: 'without quotation marks' },
   comment: { what: 'the comment', advice: 'a comment needs a line of its own' },
@@ -28,28 +28,28 @@ const COMMENT = /(?:[ \t]*#|[ \t]*;|(?:^|[ \t]+)\/\/|[ \t]*\/\*).*$/s;
  * @param isText the value is free text, so a `#` within a word does not start a comment
  */
 export function bareValue(value: string, isText: boolean): BareValue {
-  const habits = new Set<Habit>();
+  const decorations = new Set<Decoration>();
   let text = value;
-  const take = (habit: Habit, rest: string): boolean => {
+  const take = (decoration: Decoration, rest: string): boolean => {
     if (rest === text) return false;
-    habits.add(habit);
+    decorations.add(decoration);
     text = rest;
     return true;
   };
   const comment = isText ? COMMENT_IN_TEXT : COMMENT;
   while (
-    take('invisible', withoutUnseen(text, isText)) ||
+    take('invisible', withoutInvisible(text, isText)) ||
     take('quotes', text.replace(QUOTED, '$1')) ||
     take('punctuation', text.replace(PUNCTUATION, '')) ||
     take('comment', text.replace(comment, ''))
   );
-  return { text, habits: [...habits] };
+  return { text, decorations: [...decorations] };
 }
 
 /** Free text is only trimmed; numbers and keywords also lose zero-width characters inside. */
-function withoutUnseen(text: string, isText: boolean): string {
-  if (unseenIn(text) === undefined) return text;
-  return trimUnseen(isText ? text : text.replace(/\p{Cf}/gu, ''));
+function withoutInvisible(text: string, isText: boolean): string {
+  if (firstInvisible(text) === undefined) return text;
+  return trimInvisible(isText ? text : text.replace(/\p{Cf}/gu, ''));
 }
 
 /** The address that the resolver reads from an IPv4 address with leading zeros, if octal notation changes it. */
@@ -61,7 +61,7 @@ export function octalAddress(text: string): string | undefined {
 }
 
 /** Detects a URL, port, prefix or list in place of an address, and returns the plain address with the reason. */
-export function addressHabit(value: string): { readonly address: string; readonly why: string } | undefined {
+export function malformedAddress(value: string): { readonly address: string; readonly why: string } | undefined {
   const found = (address: string | undefined, why: string) => (address ? { address, why } : undefined);
   const [, afterScheme] = /^[a-z]+:\/\/([^/]+)\/?$/i.exec(value) ?? [];
   const [, inBrackets] = /^\[([^\]]+)\](?::\d+)?$/.exec(value) ?? [];

@@ -4,12 +4,12 @@ import { childrenOf, isYes } from './element.js';
 import type { ClusterElement } from './element.js';
 
 /** The transport, and whether it uses broadcast. */
-export interface Carrier {
+export interface TransportChoice {
   readonly transport: TransportName;
   readonly broadcast: boolean;
 }
 
-const TRANSPORTS: Readonly<Record<string, Carrier | undefined>> = {
+const TRANSPORTS: Readonly<Record<string, TransportChoice | undefined>> = {
   udp: { transport: 'udp', broadcast: false },
   udpb: { transport: 'udp', broadcast: true },
   udpu: { transport: 'udpu', broadcast: false },
@@ -18,21 +18,25 @@ const TRANSPORTS: Readonly<Record<string, Carrier | undefined>> = {
 };
 
 /** Two rings become two knet links, because no other transport has more than one. */
-export function carrierOf(cman: ClusterElement | undefined, nodes: readonly ClusterElement[], report: Report): Carrier {
+export function chooseTransport(
+  cman: ClusterElement | undefined,
+  nodes: readonly ClusterElement[],
+  report: Report,
+): TransportChoice {
   const written = cman?.attributes.get('transport');
   const broadcast = cman?.attributes.get('broadcast');
   const word = written?.value ?? (isYes(broadcast) ? 'udpb' : 'udp');
-  const carrier = TRANSPORTS[word];
+  const choice = TRANSPORTS[word];
   const fail = (text: string): void =>
     report.problem('totem', { origin: written!.origin, key: 'cman/@transport', value: word }, text);
-  if (carrier === undefined) fail('must be udp, udpb, udpu, rdma or knet');
-  else if (isYes(broadcast) && !carrier.broadcast) {
+  if (choice === undefined) fail('must be udp, udpb, udpu, rdma or knet');
+  else if (isYes(broadcast) && !choice.broadcast) {
     fail(`contradicts broadcast="${broadcast!.value}"; remove one of them`);
   }
   const [second] = nodes.flatMap((node) => childrenOf(node, 'altname'));
-  if (second !== undefined && carrier?.transport !== 'knet') {
+  if (second !== undefined && choice?.transport !== 'knet') {
     const text = 'the two rings become two knet links, which cman does not support; set transport="knet" to confirm';
     report.warn({ origin: second.origin, key: 'clusternode/altname' }, text);
   }
-  return second === undefined ? (carrier ?? TRANSPORTS['udp']!) : TRANSPORTS['knet']!;
+  return second === undefined ? (choice ?? TRANSPORTS['udp']!) : TRANSPORTS['knet']!;
 }

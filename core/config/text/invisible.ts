@@ -1,21 +1,21 @@
 import { printable } from '../../base/printable.js';
 
 /** Invisible characters: whitespace other than space and tab, format characters and control characters. */
-const UNSEEN = '(?![ \\t])[\\p{Cc}\\p{Cf}\\p{Z}]';
-const first = new RegExp(UNSEEN, 'u');
-const all = new RegExp(UNSEEN, 'gu');
-const atStart = new RegExp(`^(?:[ \\t]|${UNSEEN})+`, 'u');
-const atEnd = new RegExp(`(?:[ \\t]|${UNSEEN})$`, 'u');
+const INVISIBLE = '(?![ \\t])[\\p{Cc}\\p{Cf}\\p{Z}]';
+const first = new RegExp(INVISIBLE, 'u');
+const all = new RegExp(INVISIBLE, 'gu');
+const atStart = new RegExp(`^(?:[ \\t]|${INVISIBLE})+`, 'u');
+const atEnd = new RegExp(`(?:[ \\t]|${INVISIBLE})$`, 'u');
 
 /** Trims whitespace and invisible characters. */
-export function trimUnseen(text: string): string {
+export function trimInvisible(text: string): string {
   let rest = text.replace(atStart, '');
   while (atEnd.test(rest)) rest = rest.slice(0, -1);
   return rest;
 }
 
 /** The first invisible character, formatted like U+00A0, or undefined. */
-export function unseenIn(text: string): string | undefined {
+export function firstInvisible(text: string): string | undefined {
   const char = first.exec(text)?.[0];
   return char === undefined ? undefined : codePoint(char);
 }
