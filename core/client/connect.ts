@@ -6,11 +6,11 @@ import { socketName } from '../protocol/libqb/names.js';
 import { instancePath } from '../protocol/socket-path.js';
 
 export interface ConnectOptions {
-  /** Of the daemon, as `socketPath` gives it; missing: the usual one, which may be Corosync's. Wins over `instance`. */
+  /** The daemon's socket path, from `socketPath`; overrides `instance`. Default: the standard socket, which may be Corosync's. */
   readonly path?: string;
-  /** Name of the daemon of this user (`system.instance`), where several run on one host. */
+  /** The daemon's instance name (`system.instance`), if this user runs several on one host. */
   readonly instance?: string;
-  /** How long the daemon may take to let this client in, including the time until it is on a ring; 5 s if not given. */
+  /** Connection timeout, including the time for the node to join a ring. Default: 5000. */
   readonly timeoutMs?: number;
 }
 
@@ -19,10 +19,10 @@ const DEFAULT_TIMEOUT_MS = 5_000;
 const RETRY_MS = 50;
 
 /**
- * Connects to a service of the daemon on this host, over libqb's shared memory or sockets, as the daemon has it. Rejects
- * with a CsError: CS_ERR_LIBRARY when no daemon listens there, CS_ERR_ACCESS when this user may not connect,
- * CS_ERR_TRY_AGAIN when the node is still not on a ring after `timeoutMs`, CS_ERR_NOT_SUPPORTED when it does not have the service,
- * CS_ERR_TIMEOUT when it does not answer, CS_ERR_INVALID_PARAM for an unknown option.
+ * Connects to a service of the daemon on this host, over libqb's shared memory or sockets as the daemon is configured. Rejects with a
+ * CsError: CS_ERR_LIBRARY if no daemon is listening, CS_ERR_ACCESS if this user may not connect, CS_ERR_TRY_AGAIN if the node has not
+ * joined a ring within `timeoutMs`, CS_ERR_NOT_SUPPORTED if it does not have the service, CS_ERR_TIMEOUT if it does not respond,
+ * CS_ERR_INVALID_PARAM for an unknown option.
  */
 export async function connect(service: string, options: ConnectOptions = {}): Promise<ServiceConnection> {
   checkOptions(options);
@@ -40,7 +40,7 @@ export async function connect(service: string, options: ConnectOptions = {}): Pr
   }
 }
 
-/** An ignored `host` or a misspelt `instance` would connect the program to another daemon than it means. */
+/** An ignored `host` or a misspelled `instance` would connect the program to the wrong daemon. */
 function checkOptions(options: ConnectOptions): void {
   const unknown = Object.entries(options).find(([name, value]) => value !== undefined && !OPTION_NAMES.includes(name));
   if (unknown === undefined) return;

@@ -19,8 +19,8 @@ import {
 import type { LogPage, Overview } from '../protocol/overview.js';
 
 /**
- * Commands a running daemon. Every method rejects with a CsError whose message says what to do; what a command was
- * refused for is CS_ERR_FAILED_OPERATION with the daemon's own text.
+ * Controls a running daemon. Methods reject with a CsError whose message gives the remedy; a refused command is
+ * CS_ERR_FAILED_OPERATION with the daemon's text.
  */
 export class ControlClient {
   private constructor(private readonly connection: ServiceConnection) {}
@@ -33,7 +33,7 @@ export class ControlClient {
     return nodeStatus(StatusReply.decode(await this.ask(ControlRequest.STATUS)));
   }
 
-  /** The node with everything around it. */
+  /** The node's status together with quorum and statistics. */
   async overview(): Promise<Overview> {
     const { status, quorum, totals, ...rest } = OverviewReply.decode(await this.ask(ControlRequest.OVERVIEW));
     if (status === undefined || quorum === undefined || totals === undefined) {
@@ -42,13 +42,13 @@ export class ControlClient {
     return { ...rest, status: nodeStatus(status), quorum, totals };
   }
 
-  /** Some of the log's last records, after the one of this number: ask again while there are more. */
+  /** A page of recent log records after the record numbered `after`. Call it again while `more` is true. */
   async log(after = 0): Promise<LogPage> {
     const { records, more, kept } = LogReply.decode(await this.ask(ControlRequest.LOG, LogRequest.encode({ after })));
     return { records, more, kept };
   }
 
-  /** Everything the node knows of itself, as plain data. */
+  /** The node's complete state as plain data. */
   async dump(): Promise<unknown> {
     return JSON.parse(DumpReply.decode(await this.ask(ControlRequest.DUMP)).json);
   }
@@ -57,7 +57,7 @@ export class ControlClient {
     return this.command(ControlRequest.RELOAD);
   }
 
-  /** `typedIn` is the directory in which a person named it: paths are looked for from there first. */
+  /** Loads a plugin. A relative path is first resolved against `typedIn`, the user's working directory. */
   load(specifier: string, typedIn?: string): Promise<string> {
     return this.command(
       ControlRequest.LOAD,

@@ -1,19 +1,19 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
-/** Who makes streams of events: told when one of them falls behind, has caught up, or is not read any more. */
+/** The producer of event streams, which is notified of back-pressure and of their end. */
 export interface StreamOwner {
-  /** The stream has as much waiting as it should, or (false) nothing: events are to be held back, or not any more. */
+  /** The stream's buffer is full (true: pause events) or has drained (false: resume them). */
   full(stream: unknown, isFull: boolean): void;
-  /** The stream is over: its reader has left, or it has ended. Called once. */
+  /** Called once, when the reader leaves or the stream ends. */
   over(stream: unknown): void | Promise<void>;
 }
 
-/** Events that wait for one reader before the service is asked to hold its events back. */
+/** The number of buffered events at which a stream applies back-pressure. */
 export const STREAM_BATCH = 64;
 
 /**
- * Events for one reader: `for await (const event of stream)`. A reader that is slower than the events holds them back at
- * the service; only a small batch waits here. Leaving the loop, `return()` or `await using` ends the stream.
+ * Events for one reader: `for await (const event of stream)`. Only a small batch is buffered here; a slow reader applies back-pressure
+ * to the service. Leaving the loop, `return()` or `await using` ends the stream.
  */
 export class EventStream<E> implements AsyncIterableIterator<E>, AsyncDisposable {
   private readonly waiting: E[] = [];
@@ -31,7 +31,7 @@ export class EventStream<E> implements AsyncIterableIterator<E>, AsyncDisposable
     else signal?.addEventListener('abort', this.aborted);
   }
 
-  /** @internal The next event. */
+  /** @internal */
   push(event: E): void {
     if (this.ended) return;
     const reader = this.readers.shift();
@@ -43,7 +43,7 @@ export class EventStream<E> implements AsyncIterableIterator<E>, AsyncDisposable
     if (this.waiting.length >= STREAM_BATCH) this.setFull(true);
   }
 
-  /** @internal No more events: the reader gets what waits, then the end, or `failure`. */
+  /** @internal Ends the stream. The reader gets the buffered events, then the end or `failure`. */
   end(failure?: Error): void {
     if (this.ended) return;
     this.ended = true;
@@ -82,7 +82,7 @@ export class EventStream<E> implements AsyncIterableIterator<E>, AsyncDisposable
     return this;
   }
 
-  /** The failure is told once; whoever reads on gets the end. */
+  /** The failure is thrown once; later reads get the end of the stream. */
   private settleReaders(): void {
     for (const reader of this.readers.splice(0)) {
       const { failure } = this;
@@ -105,7 +105,7 @@ export class EventStream<E> implements AsyncIterableIterator<E>, AsyncDisposable
   }
 }
 
-/** What an aborted signal is aborted with, as an Error. */
+/** The abort reason of a signal, as an Error. */
 export function reasonOf(signal: AbortSignal): Error {
   const { reason } = signal as { reason: unknown };
   return reason instanceof Error ? reason : new Error(String(reason));

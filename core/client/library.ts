@@ -1,11 +1,11 @@
 /**
- * What a client library stands on: `import ... from 'chorale/sdk/library'`. It is a part of `chorale/sdk` that loads nothing of
- * the daemon, so a program that links the library starts quickly.
+ * Building blocks for client libraries: `import ... from 'chorale/sdk/library'`. This part of `chorale/sdk` loads no daemon code, so
+ * programs that use such a library start quickly.
  *
  * @packageDocumentation
  */
 
-// Operations, as library and engine both know them
+// Operations, shared by library and engine
 export { Nothing, local, notice, ordered } from '../protocol/operations.js';
 export type { Codec, Notice, Operation, OrderedOptions } from '../protocol/operations.js';
 

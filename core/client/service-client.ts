@@ -6,31 +6,30 @@ import { EventStream, reasonOf } from './event-stream.js';
 import type { StreamOwner } from './event-stream.js';
 import { RESPONSE_HEADER } from '../protocol/packet.js';
 
-/** What every client of a service needs. */
 export interface ServiceClientOptions {
-  /** What waiting for a busy service is measured by. */
+  /** Times the retries while the service is busy. */
   readonly clock: Clock;
 }
 
-/** Of a call that may have to wait. */
+/** Options of a call that may have to wait. */
 export interface CallOptions {
-  /** Ends the waiting: the promise rejects with the signal's reason. What was sent already may still happen. */
+  /** Aborts the wait: the promise rejects with the signal's reason. A request that was already sent may still take effect. */
   readonly signal?: AbortSignal;
 }
 
-/** What to ask to be told (CS_TRACK_*). */
+/** Selects the events to track (CS_TRACK_*). */
 export interface TrackOptions {
-  /** The state as it is now, at once. True if not given. */
+  /** Deliver the current state at once. Default: true. */
   readonly current?: boolean;
-  /** Every change from now on. True if not given. */
+  /** Deliver every future change. Default: true. */
   readonly changes?: boolean;
 }
 
-/** Something that a call waits for. */
+/** A pending result that an event completes. */
 export interface Awaited<T> {
   readonly promise: Promise<T>;
   resolve(value: T): void;
-  /** It is not waited for any more; the promise stays open. */
+  /** Stops waiting; the promise never settles. */
   cancel(): void;
 }
 
@@ -38,28 +37,27 @@ interface AwaitedEntry extends Omit<Awaited<unknown>, 'promise'> {
   reject(error: Error): void;
 }
 
-/** Bits of a request to track (CS_TRACK_*). */
+/** CS_TRACK_* flags. */
 const Track = { CURRENT: 1, CHANGES: 2, CHANGES_ONLY: 4 } as const;
 
-/** The bits of a request to track. */
 export function trackFlags({ current = true, changes = true }: TrackOptions): number {
   if (current) return changes ? Track.CHANGES : Track.CURRENT;
   return changes ? Track.CHANGES_ONLY : 0;
 }
 
-/** What a refusal to track means. */
+/** Error hints for track requests. */
 export const trackHints: ReadonlyMap<number, string> = new Map([
   [CsErrorCode.ERR_EXIST, ': this client tracks already, or the name is taken.'],
 ]);
 
-/** Waits between tries at a busy service: the first and the longest, in milliseconds. */
+/** Bounds of the exponential backoff while the service is busy. */
 const FIRST_WAIT_MS = 1;
 const LONGEST_WAIT_MS = 64;
 
 /**
- * What the clients of all services have in common. A service that is busy, because a ring forms or its queues are full,
- * is waited for; every other refusal is a rejected promise with a CsError. Events of the service go to one `listen`er
- * and to any number of `events()` streams; a slow reader of a stream holds them back.
+ * Base class of all service clients. Calls wait while the service is busy, because a ring is forming or its queues are full; any other
+ * refusal rejects with a CsError. Events go to one `listen` callback and to any number of `events()` streams; a slow stream reader
+ * applies back-pressure.
  */
 export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
   /**
@@ -68,17 +66,17 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
   readonly ended: Promise<Error | undefined>;
   protected readonly connection: ServiceConnection;
   protected readonly clock: Clock;
-  /** Why nothing goes any more. */
+  /** Set once the connection has ended. */
   protected failure: Error | undefined;
   private readonly streams = new Set<EventStream<E>>();
   private readonly fullStreams = new Set<unknown>();
   private readonly awaited = new Set<AwaitedEntry>();
   private listener: ((event: E) => void) | undefined;
-  /** Events that came together, and which of them is told next. */
+  /** Events of a list that remain to be emitted, starting at `next`. */
   private untold: readonly E[] = [];
   private next = 0;
   private telling = false;
-  /** What a refusal means with this service, by error code: the end of a sentence. */
+  /** Service-specific endings for error messages, by error code. */
   protected abstract readonly hints: ReadonlyMap<number, string>;
 
   constructor(connection: ServiceConnection, { clock }: ServiceClientOptions) {
@@ -93,7 +91,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
       try {
         event = this.read(MessageView.over(message));
       } catch (thrown) {
-        // Thrown on, it would end the program.
+        // Rethrowing here would crash the program.
         damage = new CsError(
           'ERR_LIBRARY',
           `the daemon sent an event that is none (${messageOf(thrown)}): connect again.`,
@@ -110,20 +108,20 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     });
   }
 
-  /** Calls `listener` for each event, in order. One listener; another replaces it. It has to come back at once. */
+  /** Calls `listener` for each event, in order, replacing any previous listener. The listener must not block. */
   listen(listener: (event: E) => void): void {
     this.listener = listener;
   }
 
   /**
-   * The events from now on, for `for await`. Ends with the connection, with an error if that ended by itself; an aborted
+   * Streams future events, for `for await`. The stream ends with the connection, with an error if the connection failed; an aborted
    * signal ends it with the signal's reason.
    */
   events({ signal }: CallOptions = {}): EventStream<E> {
     return this.openStream(() => undefined, signal);
   }
 
-  /** Ends the connection; waiting promises are rejected. Closing twice is harmless. */
+  /** Closes the connection and rejects pending calls. Idempotent. */
   close(): void {
     this.connection.close();
   }
@@ -137,10 +135,10 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     return Promise.resolve();
   }
 
-  /** The event in a message, or all of a list, or undefined if it is none for the application. Throws if the message is damaged. */
+  /** Decodes a message into an event or a list of events; undefined if the application does not see it. Throws if it is malformed. */
   protected abstract read(message: MessageView): E | readonly E[] | undefined;
 
-  /** An event has come, or all of a list. A listener may end the connection among them. */
+  /** Emits an event or a list of events in order. A listener may close the connection partway through. */
   protected told(events: E | readonly E[]): void {
     const waits = this.next < this.untold.length;
     if (!waits && !isList(events)) {
@@ -158,7 +156,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
       while (this.next < this.untold.length && this.failure === undefined) this.emit(this.untold[this.next++]!);
     } finally {
       this.telling = false;
-      // A listener threw: if the program goes on it is told the others.
+      // A listener threw; deliver the remaining events later if the program survives.
       if (this.next < this.untold.length && this.failure === undefined) this.clock.timer(this.tellUntold).start(0);
     }
   };
@@ -168,7 +166,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     this.listener?.(event);
   }
 
-  /** A stream that is told all events; `over` is called when its reader has left. */
+  /** Opens a stream of all events; `over` is called when its reader leaves. */
   protected openStream(over: () => void | Promise<void>, signal?: AbortSignal): EventStream<E> {
     const stream: EventStream<E> = new EventStream<E>(
       this.streamOwner((ended) => {
@@ -182,7 +180,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     return stream;
   }
 
-  /** @internal Holds the connection's events back while one of the streams it owns is full. */
+  /** @internal Pauses the connection's events while any of its streams is full. */
   streamOwner(over: (stream: unknown) => void | Promise<void>): StreamOwner {
     return {
       full: (stream, isFull) => {
@@ -194,7 +192,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     };
   }
 
-  /** Starts to follow with `start`, and stops when the reader of the stream has left. */
+  /** Opens a stream and calls `start`; calls `stop` when the reader leaves. */
   protected async trackedStream(
     start: () => Promise<void>,
     stop: () => Promise<void>,
@@ -214,12 +212,12 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     }
   }
 
-  /** Asks, waits while the service is busy, and gives the answer if it is OK. `what` ends "the service would not". */
+  /** Sends a request, retrying while the service is busy, and returns a successful reply. `what` names the action in errors. */
   protected async ask(message: Uint8Array, what: string, options?: CallOptions): Promise<MessageView> {
     return this.check(await this.untilNotBusy(message, [CsErrorCode.ERR_TRY_AGAIN], options), what);
   }
 
-  /** Asks until the answer is none of `busy`. */
+  /** Repeats a request until its error code is not one of `busy`. */
   protected async untilNotBusy(
     message: Uint8Array,
     busy: readonly number[],
@@ -232,7 +230,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     }
   }
 
-  /** Asks once. */
+  /** Sends a request once. */
   protected async tell(message: Uint8Array): Promise<MessageView> {
     const answer = MessageView.over(await this.connection.request(message));
     if (answer.length < RESPONSE_HEADER) throw new CsError('ERR_MESSAGE_ERROR', 'the answer is not whole.');
@@ -249,7 +247,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     return new CsError(error, `the service would not ${what}${this.hints.get(error) ?? '.'}`);
   }
 
-  /** Something that an event will bring; it also ends when the connection does. Meanwhile no event is held back. */
+  /** Waits for an event, or for the end of the connection. Back-pressure is suspended meanwhile, so that the event can arrive. */
   protected await<T>(): Awaited<T> {
     let settled = false;
     const settle = (act: () => void): void => {
@@ -292,7 +290,7 @@ function isList<E>(events: E | readonly E[]): events is readonly E[] {
   return Array.isArray(events);
 }
 
-/** The promise, or the signal's reason if that comes first. */
+/** Settles like `promise`, or rejects with the signal's reason if that comes first. */
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return promise;
   return new Promise((resolve, reject) => {

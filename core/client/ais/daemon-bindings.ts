@@ -5,10 +5,10 @@ import type { LibraryBindings } from './library.js';
 import { connect } from '../connect.js';
 import type { ConnectOptions } from '../connect.js';
 
-/** What an AIS library is made with: where the daemon on this host is, or all that it needs of the program around it. */
+/** Options of an AIS library: the daemon to connect to, or a complete set of bindings. */
 export type LibraryOptions = ConnectOptions | LibraryBindings;
 
-/** What an AIS library needs to work with the daemon on this host. Bindings are given back as they are. */
+/** Creates the bindings for the daemon on this host. Existing bindings are returned unchanged. */
 export function daemonBindings(options: LibraryOptions = {}): LibraryBindings {
   if (typeof options !== 'object' || options === null) {
     throw new SaError('ERR_INVALID_PARAM', `${String(options)} names no daemon; give { instance: 'NAME' } or { path }`);

@@ -4,16 +4,15 @@ import { SaError } from '../../protocol/ais/error.js';
 export const DispatchFlags = {
   /** Run one pending callback, if there is one. */
   ONE: 1,
-  /** Run all that are pending, and those that come meanwhile. */
+  /** Run all pending callbacks, including those that are queued meanwhile. */
   ALL: 2,
-  /** Run callbacks as they come until the handle is finalized. */
+  /** Run callbacks as they arrive, until the handle is finalized. */
   BLOCKING: 3,
 } as const;
 export type DispatchFlags = (typeof DispatchFlags)[keyof typeof DispatchFlags];
 
 /**
- * SaSelectionObjectT in Node's form: readable exactly while a callback is pending. One a library handle, the same for its
- * whole life.
+ * SaSelectionObjectT for Node.js: readable exactly while a callback is pending. A library handle keeps the same one for life.
  *
  * ```ts
  * for await (const _ of handle.selectionObjectGet()) await handle.dispatch(DispatchFlags.ALL);
@@ -28,7 +27,7 @@ export interface SelectionObject extends AsyncIterable<void> {
 interface Pending {
   readonly run: () => void;
   readonly priority: number;
-  /** False: what it is about was closed meanwhile, so it does not run. */
+  /** Returns false if the callback's object was closed meanwhile; the callback is then skipped. */
   readonly valid: (() => boolean) | undefined;
 }
 
@@ -37,17 +36,16 @@ interface Waiter {
   reject(error: Error): void;
 }
 
-/** How a callback is queued. */
 export interface QueueOptions {
-  /** Lower runs first, and those of one priority in order; 0 if not given. */
+  /** Lower priorities run first, and equal ones in order. Default: 0. */
   readonly priority?: number;
-  /** Asked when its turn comes: whether it still has to run. */
+  /** Called just before the callback; false skips it. */
   readonly valid?: () => boolean;
 }
 
 /**
- * The callbacks of one library handle that wait for `dispatch`. Callbacks run inside `dispatch` only; with `automatic` they
- * run as they come, each in a turn of its own.
+ * The pending callbacks of one library handle. They run only inside `dispatch`, or with `automatic` as they arrive, each in its own
+ * microtask.
  */
 export class CallbackQueue implements SelectionObject {
   private readonly pending: Pending[] = [];
@@ -83,7 +81,7 @@ export class CallbackQueue implements SelectionObject {
     for (const waiter of this.waiters.splice(0)) waiter.resolve(true);
   }
 
-  /** Throws ERR_INVALID_PARAM for other flags. */
+  /** Runs pending callbacks. Rejects with ERR_INVALID_PARAM for unknown flags. */
   async dispatch(flags: DispatchFlags): Promise<void> {
     if (flags === DispatchFlags.ONE) this.one();
     else if (flags === DispatchFlags.ALL) while (this.one());
@@ -95,7 +93,7 @@ export class CallbackQueue implements SelectionObject {
     if (this.failure !== undefined) throw this.failure;
   }
 
-  /** The handle is finalized: nothing runs any more. With `failure` the service is gone: what is pending may still run. */
+  /** Ends the queue. Without `failure` (finalize) pending callbacks are dropped; with it (service lost) they can still run. */
   end(failure?: SaError): void {
     this.failure = failure;
     if (failure === undefined) {
@@ -115,7 +113,7 @@ export class CallbackQueue implements SelectionObject {
     return next !== undefined;
   }
 
-  /** Drops from the front what needs not run. */
+  /** Drops invalidated callbacks from the front. */
   private skip(): void {
     while (this.pending.length > 0 && this.pending[0]!.valid?.() === false) this.pending.shift();
   }

@@ -1,12 +1,12 @@
 import type { Entropy } from '../../base/entropy.js';
 import { SaError } from '../../protocol/ais/error.js';
 
-/** A kind of handle. Handles of one kind are no handles of another, whatever their number. */
+/** A type of handle. A handle of one type is invalid as any other type. */
 export class HandleType<T extends object> {
-  /** Only for the compiler: kinds with different objects are different types. */
+  /** Only for the compiler, to distinguish handle types by their objects. */
   declare readonly object: T;
 
-  /** `what` it is the handle of, in errors: "lock resource". */
+  /** @param what the name of the type in errors, such as "lock resource" */
   constructor(readonly what: string) {}
 }
 
@@ -20,8 +20,8 @@ const INDEX_BITS = 32n;
 const INDEX_MASK = (1n << INDEX_BITS) - 1n;
 
 /**
- * Handles of 64 bits: the index of an entry below, a random check value above it. A number that was never issued, or whose
- * entry was destroyed, is recognized even if the entry is in use again. 0 is never a handle.
+ * Issues 64-bit handles: an entry index in the low half and a random check value in the high half. A handle that was never issued or
+ * was destroyed is detected even if its entry has been reused. 0 is never a valid handle.
  */
 export class HandleDatabase {
   private readonly entries: (Entry | undefined)[] = [];
@@ -29,7 +29,7 @@ export class HandleDatabase {
 
   constructor(private readonly entropy: Entropy) {}
 
-  /** How many handles there are. */
+  /** The number of live handles. */
   get size(): number {
     return this.entries.length - this.free.length;
   }
@@ -41,20 +41,20 @@ export class HandleDatabase {
     return (BigInt(check) << INDEX_BITS) | BigInt(index);
   }
 
-  /** What the handle stands for, or undefined. */
+  /** The handle's object, or undefined. */
   find<T extends object>(type: HandleType<T>, handle: bigint): T | undefined {
     const entry = this.entry(handle);
     return entry !== undefined && entry.type === type ? (entry.object as T) : undefined;
   }
 
-  /** What the handle stands for. Throws ERR_BAD_HANDLE. */
+  /** The handle's object. Throws ERR_BAD_HANDLE. */
   get<T extends object>(type: HandleType<T>, handle: bigint): T {
     const object = this.find(type, handle);
     if (object === undefined) throw badHandle(type.what);
     return object;
   }
 
-  /** The handle is none from now on. Destroying it twice is harmless. */
+  /** Invalidates the handle. Idempotent. */
   destroy(handle: bigint): void {
     if (this.entry(handle) === undefined) return;
     const index = Number(handle & INDEX_MASK);
@@ -69,7 +69,7 @@ export class HandleDatabase {
   }
 }
 
-/** ERR_BAD_HANDLE for the handle of a `what`. */
+/** The ERR_BAD_HANDLE error for a handle of the type named `what`. */
 export function badHandle(what: string): SaError {
   return new SaError('ERR_BAD_HANDLE', `this is no ${what}, or it was closed or finalized; open a new one`);
 }

@@ -15,25 +15,25 @@ import type { SaTime } from '../../protocol/ais/time.js';
 import { negotiateVersion } from '../../protocol/ais/version.js';
 import type { SaVersion } from '../../protocol/ais/version.js';
 
-/** What a library needs of the program around it. */
+/** The dependencies of an AIS library. */
 export interface LibraryBindings {
   /** Connects to a service of the node. Rejects with a CsError or SaError. */
   readonly connect: (service: string) => Promise<ServiceConnection>;
   /** Measures timeouts. */
   readonly clock: Clock;
-  /** Makes handles that nobody can guess. */
+  /** Makes handles unpredictable. */
   readonly entropy: Entropy;
 }
 
 export interface InitializeOptions {
   /**
-   * `manual`, as the specification has it: callbacks wait for `dispatch`. `automatic`: they run as they come, each in a turn
-   * of its own.
+   * `manual` (the default, as in the specification): callbacks wait for `dispatch`. `automatic`: they run as they arrive, each in its
+   * own microtask.
    */
   readonly dispatch?: 'manual' | 'automatic';
 }
 
-/** What a library's `initialize` gives to the handle it makes. */
+/** The state that `initialize` passes to a new library handle. */
 export interface Session<C extends object> {
   readonly library: AisLibrary<C, AisHandle<C>>;
   readonly connection: ServiceConnection;
@@ -46,20 +46,17 @@ export interface LibraryDescription<C extends object, H extends AisHandle<C>> {
   /** The name clients connect to. */
   readonly service: string;
   readonly versions: readonly SaVersion[];
-  /** Makes the service's own handle object. */
+  /** Creates the service's handle object. */
   readonly create: (session: Session<C>) => H;
 }
 
-/**
- * One AIS library as a process has it: what makes library handles, and the numbers of all handles. `C` are its callbacks, by
- * name.
- */
+/** One AIS library in a process: it creates library handles and owns the handle database. `C` maps callback names to their types. */
 export class AisLibrary<C extends object, H extends AisHandle<C>> {
-  /** @internal All handles of the library, whatever they are of. */
+  /** @internal The library's handles of all types. */
   readonly handles: HandleDatabase;
   /** @internal */
   readonly type: HandleType<H>;
-  /** Tells this process from others of the cluster, as far as chance can: for what a service decides by process. */
+  /** A random id of this process, for services that keep state for each process. */
   readonly processId: string;
 
   constructor(
@@ -78,10 +75,9 @@ export class AisLibrary<C extends object, H extends AisHandle<C>> {
   }
 
   /**
-   * sa...Initialize. `callbacks` are copied. Rejects with an SaError: ERR_INVALID_PARAM without a version, or for what are no
-   * callbacks; SaVersionError with
-   * the version that can be served, ERR_TRY_AGAIN while the node has not joined a ring, ERR_NOT_SUPPORTED when it does not
-   * have the service, ERR_LIBRARY when no daemon is there.
+   * sa...Initialize. `callbacks` is copied. Rejects with an SaError: ERR_INVALID_PARAM for a missing version or an invalid callback,
+   * SaVersionError with the supported version, ERR_TRY_AGAIN until the node has joined a ring, ERR_NOT_SUPPORTED if the node does not
+   * have the service, ERR_LIBRARY if no daemon is running.
    */
   async initialize(
     callbacks: Partial<C> | null | undefined,
@@ -114,47 +110,47 @@ export class AisLibrary<C extends object, H extends AisHandle<C>> {
   }
 }
 
-/** How a call ended. */
+/** The result of a call: a reply or an error. */
 export type Outcome<R> =
   { readonly error?: undefined; readonly reply: R } | { readonly error: SaError; readonly reply?: undefined };
 
 export interface CallOptions<R> {
-  /** SA_TIME_END if not given. */
+  /** Default: SA_TIME_END. */
   readonly timeout?: SaTime;
-  /** Called when the reply comes in time: at once, before anything that the service sent after it. */
+  /** Called synchronously when the reply arrives in time, before any later message of the service is handled. */
   readonly arrived?: (reply: R) => void;
-  /** The call ended well, but only after its timeout: undo what it did. */
+  /** Called if the call succeeds after its timeout, to undo its effect. */
   readonly late?: (reply: R) => void;
 }
 
 type Done = (error: SaError | undefined, body: Uint8Array) => void;
 
-/** Until a busy service is asked again. */
+/** Delay before a request to a busy service is retried. */
 const BUSY_PAUSE_MS = 10;
 
-/** The first bits of a call's number are not used, so that it is a small integer everywhere. */
+/** Call numbers wrap at this value so that they remain small integers in V8. */
 const CALLS = 2 ** 30;
 
 /**
- * A library handle (Sa...HandleT) and what every AIS library does with it. A service's own class adds its functions, with
- * `call` for those that wait, `start` for those with a callback, `queue` for callbacks.
+ * Base class of library handles (Sa...HandleT). A service's subclass adds its functions, using `call` for blocking ones, `start` for
+ * asynchronous ones, and `queue` for callbacks.
  */
 export abstract class AisHandle<C extends object> {
-  /** Its number. */
+  /** The numeric handle. */
   readonly handle: bigint;
-  /** What was negotiated. */
+  /** The negotiated version. */
   readonly version: SaVersion;
   protected readonly callbacks: Readonly<Partial<C>>;
   protected readonly clock: Clock;
   protected readonly handles: HandleDatabase;
-  /** Of the process that this handle belongs to, see AisLibrary. */
+  /** See `AisLibrary.processId`. */
   protected readonly processId: string;
   private readonly connection: ServiceConnection;
   private readonly pending: CallbackQueue;
   private readonly requests = new RequestWriter();
   private readonly calls = new Map<number, Done>();
   private readonly notices = new Map<number, (body: Uint8Array) => void>();
-  /** Numbers of the handles of objects opened through this one, with what happens to each at the end. */
+  /** The handles of objects opened through this handle, with their cleanup functions. */
   private readonly objects = new Map<bigint, () => void>();
   private lastCall = 0;
   private state: 'open' | 'lost' | 'finalized' = 'open';
@@ -173,7 +169,10 @@ export abstract class AisHandle<C extends object> {
     connection.onEvent((message) => this.arrived(message));
   }
 
-  /** sa...SelectionObjectGet: readable while a callback is pending, the same each time. Throws ERR_BAD_HANDLE. */
+  /**
+   * sa...SelectionObjectGet: returns the handle's selection object, which is readable while a callback is pending. Throws
+   * ERR_BAD_HANDLE.
+   */
   selectionObjectGet(): SelectionObject {
     this.check();
     return this.pending;
@@ -189,8 +188,8 @@ export abstract class AisHandle<C extends object> {
   }
 
   /**
-   * sa...Finalize: everything opened through the handle is closed, pending callbacks are dropped, calls that wait end with
-   * ERR_BAD_HANDLE. Rejects with ERR_BAD_HANDLE when it was finalized before.
+   * sa...Finalize: closes everything opened through the handle, drops pending callbacks, and fails outstanding calls with
+   * ERR_BAD_HANDLE. Rejects with ERR_BAD_HANDLE if the handle is already finalized.
    */
   async finalize(): Promise<void> {
     this.check();
@@ -205,7 +204,7 @@ export abstract class AisHandle<C extends object> {
     if (this.state !== 'finalized') await this.finalize();
   }
 
-  /** Throws ERR_BAD_HANDLE once it is finalized. */
+  /** Throws ERR_BAD_HANDLE if the handle is finalized. */
   protected check(): void {
     if (this.state === 'finalized') throw badHandle('library handle');
   }
@@ -219,14 +218,14 @@ export abstract class AisHandle<C extends object> {
     return callback as NonNullable<C[K]>;
   }
 
-  /** A callback for the next `dispatch`. */
+  /** Queues a callback for the next `dispatch`. */
   protected queue(run: () => void, options?: QueueOptions): void {
     this.pending.add(run, options);
   }
 
   /**
-   * Makes a request and tells `done` how it ended; nothing is told after `finalize`. Throws ERR_BAD_HANDLE, ERR_LIBRARY when the
-   * service is gone, ERR_TRY_AGAIN when too many requests wait to be sent: nothing was asked then.
+   * Sends a request and passes the outcome to `done`, unless the handle is finalized first. Throws without sending: ERR_BAD_HANDLE,
+   * ERR_LIBRARY if the service is gone, ERR_TRY_AGAIN if the send queue is full.
    */
   protected start<Q, R>(operation: Operation<Q, R>, request: Q, done: (outcome: Outcome<R>) => void): void {
     this.ask(operation, request, (error, body) => {
@@ -235,9 +234,9 @@ export abstract class AisHandle<C extends object> {
   }
 
   /**
-   * Makes a request and waits for its reply. Rejects with the service's error, ERR_INVALID_PARAM for a timeout below 0,
-   * ERR_TIMEOUT when it is over, at once for 0; ERR_BAD_HANDLE when the handle is finalized meanwhile, ERR_LIBRARY when the
-   * service is gone.
+   * Sends a request and waits for its reply. Rejects with the service's error, ERR_INVALID_PARAM for a negative timeout, ERR_TIMEOUT
+   * when the timeout expires (at once for 0), ERR_BAD_HANDLE if the handle is finalized meanwhile, or ERR_LIBRARY if the service is
+   * gone.
    */
   protected async call<Q, R>(
     operation: Operation<Q, R>,
@@ -259,8 +258,8 @@ export abstract class AisHandle<C extends object> {
   }
 
   /**
-   * Has something done that nobody waits for but others count on, as taking back what a call that timed out has done: again while
-   * the service is busy. Resolves when it is done, or refused.
+   * Retries a request while the service is busy, for cleanup that others depend on, such as undoing a call that timed out. Resolves
+   * when the request succeeds or is refused.
    */
   protected async insist<Q>(operation: Operation<Q, unknown>, request: Q): Promise<void> {
     for (;;) {
@@ -274,7 +273,7 @@ export abstract class AisHandle<C extends object> {
     }
   }
 
-  /** Tells the service something that it never answers. False: nothing can be sent now. */
+  /** Sends a request that has no reply. Returns false if it cannot be sent now. */
   protected sendUnanswered<Q>(operation: Operation<Q, unknown>, request: Q): boolean {
     if (this.state !== 'open') return false;
     try {
@@ -285,19 +284,19 @@ export abstract class AisHandle<C extends object> {
     }
   }
 
-  /** Takes a kind of notice; `take` returns at once. What is malformed ends the connection. */
+  /** Registers the handler for a type of notice; `take` must not block. A malformed notice closes the connection. */
   protected onNotice<B>(what: Notice<B>, take: (body: B) => void): void {
     this.notices.set(what.id, (body) => take(viewed(what.body, body)));
   }
 
-  /** A handle for an object opened through this one: it is destroyed at `finalize`, after `ended` was called. */
+  /** Creates a handle for an object opened through this handle. `finalize` calls `ended` and then destroys it. */
   protected open<T extends object>(type: HandleType<T>, object: T, ended: () => void = () => undefined): bigint {
     const handle = this.handles.create(type, object);
     this.objects.set(handle, ended);
     return handle;
   }
 
-  /** The object was closed. */
+  /** Destroys the handle of a closed object. */
   protected closed(handle: bigint): void {
     this.objects.delete(handle);
     this.handles.destroy(handle);
@@ -383,7 +382,7 @@ export abstract class AisHandle<C extends object> {
     this.pending.end(error);
   }
 
-  /** Nothing is awaited any more, and nothing is open. */
+  /** Fails all outstanding calls and closes all objects. */
   private end(error: SaError): void {
     const calls = [...this.calls.values()];
     this.calls.clear();
@@ -422,7 +421,7 @@ function outcomeOf<R>(
   }
 }
 
-/** What the service says of the error; for one that says nothing (older ones do not), what it means as a rule. */
+/** The service's error text, or a generic one if the service sent none, as older versions do. */
 function adviceOf(error: number, cause: Uint8Array): string {
   if (cause.length > 0) return new TextDecoder().decode(cause);
   return ADVICE.get(error) ?? 'the service refused; its README says when';

@@ -1,15 +1,15 @@
 import { SaError } from '../../protocol/ais/error.js';
 
-/** Bits of the track flags that all services of B.01.01 know. */
+/** The track flags common to all B.01.01 services. */
 export const TrackFlags = { CURRENT: 0x01, CHANGES: 0x02, CHANGES_ONLY: 0x04 } as const;
 
-/** How a handle follows changes: with all entries, or with the changed ones. */
+/** Whether change notifications contain all entries or only the changed ones. */
 export type TrackMode = 'changes' | 'changes only';
 
-/** What a `...Track` call asks for. */
+/** The decoded flags of a `...Track` call. */
 export interface TrackRequest {
   readonly current: boolean;
-  /** Undefined: changes are not asked for, tracking that goes on is left alone. */
+  /** Undefined if no changes are requested; existing tracking then continues. */
   readonly mode: TrackMode | undefined;
 }
 
@@ -25,8 +25,8 @@ export function readTrackFlags(flags: number): TrackRequest {
 }
 
 /**
- * A notification buffer: what a C program passes by pointer. `capacity` missing: the library makes `notification` as long as
- * it has to be; else it is the most entries that fit.
+ * A notification buffer, which a C program passes by pointer. `capacity` is the maximum number of entries; without it the library
+ * sizes `notification` as needed.
  */
 export interface TrackBuffer<N> {
   readonly capacity?: number;
@@ -35,13 +35,13 @@ export interface TrackBuffer<N> {
   notification: N[];
 }
 
-/** Throws ERR_INVALID_PARAM for a buffer that no entry fits into. */
+/** Throws ERR_INVALID_PARAM if the buffer cannot hold at least one entry. */
 export function checkBuffer({ capacity }: { readonly capacity?: number }): void {
   if (capacity === undefined || (Number.isInteger(capacity) && capacity >= 1)) return;
   throw new SaError('ERR_INVALID_PARAM', 'the buffer has no room for an entry; give a capacity of 1 or more, or none');
 }
 
-/** Fills a buffer with the entries. Throws ERR_NO_SPACE, with how many there are in `numberOfItems`. */
+/** Fills a buffer with the entries. Throws ERR_NO_SPACE, with the required count in `numberOfItems`. */
 export function fillBuffer<N>(buffer: TrackBuffer<N>, entries: readonly N[]): void {
   const { capacity = Infinity } = buffer;
   buffer.numberOfItems = entries.length;

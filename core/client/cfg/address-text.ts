@@ -1,4 +1,4 @@
-/** An IP address of 4 or 16 bytes, in network order, as text; that of IPv6 as RFC 5952 has it. */
+/** Formats an IP address of 4 or 16 bytes in network order; IPv6 follows RFC 5952. */
 export function addressText(bytes: Uint8Array): string {
   if (bytes.length === 4) return bytes.join('.');
   const groups = Array.from({ length: 8 }, (_, i) => ((bytes[2 * i]! << 8) | bytes[2 * i + 1]!).toString(16));

@@ -7,22 +7,22 @@ import type { CallOptions } from '../service-client.js';
 import { addressText } from './address-text.js';
 import { REASON_BYTES } from '../../protocol/cfg.js';
 
-/** How a node is to shut down. */
+/** The shutdown mode. */
 export type ShutdownKind =
-  /** Those who follow cfg are asked, and one refusal is enough. */
+  /** Clients that track cfg are asked, and any of them can veto. */
   | 'request'
-  /** They are asked, but it is done whatever they say. */
+  /** Clients are asked, but cannot veto. */
   | 'regardless'
-  /** Nobody is asked. */
+  /** No client is asked. */
   | 'immediate';
 
-/** This node is asked to shut down: answer with `replyToShutdown`, soon. */
+/** A shutdown of this node was requested. Answer promptly with `replyToShutdown`. */
 export interface ShutdownQuestion {
   readonly kind: 'shutdown';
   readonly how: ShutdownKind;
 }
 
-/** The question was open for too long. */
+/** The shutdown request timed out. */
 export interface ShutdownTimeout {
   readonly kind: 'timeout';
   readonly how: ShutdownKind;
@@ -34,7 +34,7 @@ export type CfgEvent = ShutdownQuestion | ShutdownTimeout;
 export interface LinkState {
   readonly link: number;
   readonly address: string;
-  /** `OK` where the link works. */
+  /** `OK` if the link works. */
   readonly status: string;
 }
 
@@ -43,7 +43,7 @@ export interface NodeLink {
   readonly enabled: boolean;
   readonly connected: boolean;
   readonly dynamicallyConnected: boolean;
-  /** Bytes of payload in a frame. */
+  /** Maximum payload of a frame in bytes. */
   readonly mtu: number;
   readonly source: string;
   readonly destination: string;
@@ -56,7 +56,7 @@ export interface NodeState {
   readonly remote: boolean;
   readonly external: boolean;
   readonly onwire: { readonly min: number; readonly max: number; readonly version: number };
-  /** The first eight, by number. */
+  /** Links 0 to 7. */
   readonly links: readonly NodeLink[];
 }
 
@@ -101,7 +101,7 @@ export class CfgClient extends ServiceClient<CfgEvent> {
     });
   }
 
-  /** A node and the links to it. A node nobody knows is simply not reachable. */
+  /** The status of a node and of the links to it. An unknown node is reported as unreachable. */
   async nodeStatus(nodeId: number): Promise<NodeState> {
     const message = request(RequestId.NODE_STATUS, 32).u32(16, nodeId).u32(24, STATUS_VERSION);
     const answer = await this.ask(message.bytes, `tell about node ${nodeId}`);
@@ -115,7 +115,7 @@ export class CfgClient extends ServiceClient<CfgEvent> {
     };
   }
 
-  /** The addresses of a node, of this one if none is given. Rejects with ERR_NOT_EXIST for an unknown node. */
+  /** The addresses of a node, by default the local one. Rejects with ERR_NOT_EXIST for an unknown node. */
   async nodeAddresses(nodeId = 0): Promise<string[]> {
     const answer = await this.ask(request(RequestId.NODE_ADDRESSES, 24).u32(16, nodeId).bytes, 'tell the addresses');
     const length = answer.u32(24) === AF_INET ? 4 : 16;
@@ -123,8 +123,8 @@ export class CfgClient extends ServiceClient<CfgEvent> {
   }
 
   /**
-   * Kills a member: it logs the reason and ends at once, without leaving. Resolves when the order is on its way.
-   * Rejects with ERR_NOT_EXIST if the node is no member.
+   * Kills a member: it logs the reason and exits at once, without leaving gracefully. Resolves when the request has been sent. Rejects
+   * with ERR_NOT_EXIST if the node is not a member.
    */
   async killNode(nodeId: number, reason: string, options?: CallOptions): Promise<void> {
     const text = encoder.encode(reason).subarray(0, REASON_BYTES - 1);
@@ -133,19 +133,19 @@ export class CfgClient extends ServiceClient<CfgEvent> {
   }
 
   /**
-   * Shuts this node down. Resolves when all who follow cfg have agreed, or nobody had to.
-   * Rejects with ERR_BUSY if one of them refused or none answered in time, ERR_EXIST while another such question is open.
+   * Shuts this node down. Resolves when all tracking clients have agreed, or no agreement was needed. Rejects with ERR_BUSY if a
+   * client refused or none answered in time, and with ERR_EXIST while another shutdown request is pending.
    */
   async tryShutdown(how: ShutdownKind = 'request', options?: CallOptions): Promise<void> {
     await this.ask(request(RequestId.TRY_SHUTDOWN, 24).u32(16, KINDS.indexOf(how)).bytes, 'shut down', options);
   }
 
-  /** Answers a `shutdown` event. Rejects with ERR_ACCESS if no question is open. */
+  /** Answers a `shutdown` event. Rejects with ERR_ACCESS if no shutdown request is pending. */
   async replyToShutdown(agree: boolean, options?: CallOptions): Promise<void> {
     await this.ask(request(RequestId.REPLY_TO_SHUTDOWN, 24).u32(16, Number(agree)).bytes, 'take the answer', options);
   }
 
-  /** `shutdown` and `timeout` events as a stream. Leaving the loop stops the tracking: it then counts as agreeing. */
+  /** `shutdown` and `timeout` events as a stream. Leaving the loop stops tracking, which counts as agreement. */
   track(options: CallOptions = {}): Promise<EventStream<CfgEvent>> {
     return this.trackedStream(
       () => this.trackStart(options),
@@ -155,27 +155,27 @@ export class CfgClient extends ServiceClient<CfgEvent> {
   }
 
   /**
-   * From now on this client is asked before the node shuts down: `shutdown` events for `listen` and `events()`. It has to
-   * answer each; who closes or stops tracking agrees.
+   * Subscribes to `shutdown` events, for `listen` and `events()`. The client must answer each one; closing or stopping tracking counts
+   * as agreement.
    */
   async trackStart(options?: CallOptions): Promise<void> {
     await this.ask(request(RequestId.TRACK_START, 24).bytes, 'track', options);
   }
 
-  /** This client is not asked any more. */
+  /** Unsubscribes from `shutdown` events. */
   async trackStop(options?: CallOptions): Promise<void> {
     await this.ask(request(RequestId.TRACK_STOP).bytes, 'stop tracking', options);
   }
 
   /**
-   * Every node reads its configuration file again. Resolves when this one has; rejects with ERR_INVALID_PARAM if the file
-   * has errors, and nothing is changed then.
+   * Makes every node reload its configuration file. Resolves when the local node has done so. If the file has errors, rejects with
+   * ERR_INVALID_PARAM and changes nothing.
    */
   async reload(options?: CallOptions): Promise<void> {
     await this.ask(request(RequestId.RELOAD).bytes, 'reload the configuration', options);
   }
 
-  /** This node opens its log files anew, after they were rotated. */
+  /** Makes this node reopen its log files, after log rotation. */
   async reopenLogs(): Promise<void> {
     await this.ask(request(RequestId.REOPEN_LOGS).bytes, 'reopen the log files');
   }

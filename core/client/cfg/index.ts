@@ -23,7 +23,7 @@ export type * from './client.js';
 export type { EventStream } from '../event-stream.js';
 export type { CallOptions } from '../service-client.js';
 
-/** A client of the daemon on this host. Rejects with a CsError as `connect` does. */
+/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openCfg(options: ConnectOptions = {}): Promise<CfgClient> {
   return new CfgClient(await connect('cfg', options), { clock: nodeClock });
 }

@@ -12,24 +12,23 @@ import { TrackEvent, VALUE_LIMIT } from '../../protocol/cmap.js';
 
 export type * from './values.js';
 
-/** Which keys a client works on: those of the configuration and the node's state, or the statistics, which are read-only. */
+/** The map to use: configuration and runtime state (`icmap`), or read-only statistics (`stats`). */
 export type CmapMap = 'icmap' | 'stats';
 
-/** What a client of cmap needs. */
 export interface CmapClientOptions extends ServiceClientOptions {
-  /** `icmap` if not given. */
+  /** Default: `icmap`. */
   readonly map?: CmapMap;
 }
 
-/** A key as an iteration shows it. */
+/** A key returned by `keys()`. */
 export interface CmapKey {
   readonly key: string;
   readonly type: CmapTypeName;
-  /** Bytes of the value; text counts its zero byte. */
+  /** Size of the value in bytes, including the terminating NUL of a string. */
   readonly length: number;
 }
 
-/** A key has changed. What does not exist, before or after, is undefined. */
+/** A change of a key. `oldValue` or `newValue` is undefined if the key did not exist at that point. */
 export interface CmapChange {
   readonly kind: 'add' | 'modify' | 'delete';
   readonly key: string;
@@ -37,17 +36,16 @@ export interface CmapChange {
   readonly oldValue: CmapEntry | undefined;
 }
 
-/** What to follow. */
 export interface CmapTrackOptions extends CallOptions {
-  /** All keys that begin so, instead of the key itself. */
+  /** Track all keys with this prefix, instead of the exact key. */
   readonly prefix?: boolean;
-  /** Which changes; all if not given. */
+  /** The kinds of change to report. Default: all. */
   readonly changes?: readonly CmapChange['kind'][];
 }
 
-/** A tracker that runs. */
+/** An active tracker. */
 export interface CmapTracker extends AsyncDisposable {
-  /** No more changes are told. */
+  /** Stops tracking. */
   stop(): Promise<void>;
 }
 
@@ -66,22 +64,22 @@ const RequestId = {
 const NOTIFICATION = 9;
 const KEY_LIMIT = 255;
 const KEY_ROOM = 256;
-/** A value's room that is asked for at first: nearly all fit. */
+/** The buffer size first requested for a value, which fits nearly all. */
 const USUAL_VALUE = 512;
 const EVENT_BITS = { add: TrackEvent.ADD, modify: TrackEvent.MODIFY, delete: TrackEvent.DELETE } as const;
 
 const encoder = new TextEncoder();
 
 /**
- * A client of the configuration map: typed keys that are read, set, counted, listed and followed.
+ * A client of the configuration map (cmap), for getting, setting, incrementing, listing and tracking typed keys.
  *
- * A key has 3 to 255 of the characters `a-z A-Z 0-9 . _ - / :`. Calls reject with ERR_NAME_TOO_LONG for another,
- * ERR_ACCESS for a change of a key that is read-only.
+ * A key name has 3 to 255 of the characters `a-z A-Z 0-9 . _ - / :`. Calls reject with ERR_NAME_TOO_LONG for any other name, and with
+ * ERR_ACCESS for a change of a read-only key.
  */
 export class CmapClient extends ServiceClient<CmapChange> {
   protected readonly hints = hints;
   private readonly trackers = new Map<bigint, (change: CmapChange) => void>();
-  /** Who follows the key of the change that is being told. */
+  /** The listener for the change being emitted. */
   private tracker: ((change: CmapChange) => void) | undefined;
   private lastInstance = 0n;
   private chosen: Promise<void> | undefined;
@@ -107,9 +105,9 @@ export class CmapClient extends ServiceClient<CmapChange> {
   }
 
   /**
-   * Sets a key, which is made if it does not exist. A value that is the same already is no change. Rejects with
-   * ERR_INVALID_PARAM for text with a zero byte or more than 16384 bytes, and for a key of the configuration that has to have
-   * another type; other keys may change theirs.
+   * Sets a key, creating it if necessary. Setting the current value does not count as a change. Rejects with ERR_INVALID_PARAM for a
+   * string with a zero byte or more than 16384 bytes, and for a configuration key that requires another type; other keys may change
+   * their type.
    */
   async set<T extends CmapTypeName>(key: string, type: T, value: CmapInput[T]): Promise<void> {
     const bytes = toWire(type, value);
@@ -125,7 +123,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     await this.call(keyed(RequestId.DELETE, 280, key).bytes, `delete ${key}`);
   }
 
-  /** Adds to an integer, in one step for all clients; it wraps around in its type. Rejects with ERR_NOT_EXIST, ERR_INVALID_PARAM. */
+  /** Atomically adds to an integer, wrapping around within its type. Rejects with ERR_NOT_EXIST or ERR_INVALID_PARAM. */
   async adjust(key: string, step: number): Promise<void> {
     if (!Number.isInteger(step) || step < -(2 ** 31) || step >= 2 ** 31) {
       throw new CsError('ERR_INVALID_PARAM', `the step ${String(step)} is not a signed 32-bit integer.`);
@@ -143,7 +141,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     return this.adjust(key, -1);
   }
 
-  /** The keys that begin with `prefix`, in byte order. Keys that come or go meanwhile may be among them or not. */
+  /** The keys that begin with `prefix`, in byte order. Keys added or deleted during the iteration may or may not appear. */
   async *keys(prefix = ''): AsyncGenerator<CmapKey, void, undefined> {
     const handle = (await this.call(keyed(RequestId.ITERATOR_INIT, 280, prefix).bytes, 'iterate')).u64(24);
     try {
@@ -171,8 +169,8 @@ export class CmapClient extends ServiceClient<CmapChange> {
   }
 
   /**
-   * The changes of a key from now on, also those this client makes: `for await (const change of await cmap.track(key))`.
-   * The key need not exist. Leaving the loop stops the tracking.
+   * Streams the future changes of a key, including this client's own: `for await (const change of await cmap.track(key))`. The key
+   * need not exist. Leaving the loop stops tracking.
    */
   async track(key: string, options: CmapTrackOptions = {}): Promise<EventStream<CmapChange>> {
     let stop = (): Promise<void> => Promise.resolve();
@@ -188,7 +186,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     return stream;
   }
 
-  /** Calls `listener` with each change of a key from now on, until the tracker that this resolves to is stopped. */
+  /** Calls `listener` for each future change of a key, until the returned tracker is stopped. */
   async onChange(
     key: string,
     listener: (change: CmapChange) => void,
@@ -212,7 +210,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     return { stop, [Symbol.asyncDispose]: stop };
   }
 
-  /** Changes go to who follows their key, and to `listen` and `events()` besides: there, those of all trackers. */
+  /** A change goes to its tracker; `listen` and `events()` receive the changes of all trackers. */
   protected read(message: MessageView): CmapChange | undefined {
     if (message.i32(0) !== NOTIFICATION) return undefined;
     const event = message.u32(296);
@@ -232,7 +230,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     super.emit(change);
   }
 
-  /** Asks for the usual room, for the value's own if that is too little, and again if the value grows meanwhile. */
+  /** Tries the default buffer size first, then queries the value's size, and retries if the value grows meanwhile. */
   private async fetch(key: string): Promise<CmapEntry | undefined> {
     await this.choose();
     for (let room = USUAL_VALUE; ;) {
@@ -255,7 +253,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     return this.ask(message, what, options);
   }
 
-  /** A connection begins on the map of the configuration. */
+  /** Selects the map once; a connection starts on `icmap`. */
   private choose(): Promise<void> {
     const { map = 'icmap' } = this.options;
     this.chosen ??=
@@ -266,7 +264,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
   }
 }
 
-/** A request that names a key. Corosync reads it up to its zero byte. */
+/** Builds a request that names a key. Corosync reads the name up to the first zero byte. */
 function keyed(id: number, size: number, key: string): Packet {
   if (typeof key !== 'string' || key.includes('\0')) {
     throw new CsError('ERR_INVALID_PARAM', 'a key must be a string without zero bytes.');

@@ -1,5 +1,5 @@
 /**
- * The configuration map for TypeScript programs: typed keys that are read, set, counted, listed and followed.
+ * The configuration map for TypeScript programs: get, set, increment, list and track typed keys.
  *
  * ```ts
  * import { openCmap } from 'chorale/cmap';
@@ -26,7 +26,7 @@ export type { CallOptions } from '../service-client.js';
 /** Where the daemon is, and which map to open. */
 export type OpenCmapOptions = ConnectOptions & Pick<CmapClientOptions, 'map'>;
 
-/** A client of the daemon on this host. Rejects with a CsError as `connect` does. */
+/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openCmap(options: OpenCmapOptions = {}): Promise<CmapClient> {
   const { map = 'icmap', ...where } = options;
   return new CmapClient(await connect('cmap', where), { clock: nodeClock, map });

@@ -4,7 +4,7 @@ import { CsError } from '../../base/errors.js';
 import { isNumeric, NUMERIC, numberValue, readNumber, ValueType } from '../../protocol/cmap.js';
 import type { CmapValue, NumericType } from '../../protocol/cmap.js';
 
-/** What the value of each type is read as. */
+/** The JavaScript type of each cmap type. */
 export interface CmapTypes {
   readonly i8: number;
   readonly u8: number;
@@ -20,7 +20,7 @@ export interface CmapTypes {
   readonly binary: Uint8Array;
 }
 
-/** What a value of each type is set from: for 64 bits a safe integer will do. */
+/** The input accepted for each cmap type; 64-bit types also accept a safe integer. */
 export interface CmapInput extends Omit<CmapTypes, 'i64' | 'u64' | 'binary'> {
   readonly binary: Bytes;
   readonly i64: bigint | number;
@@ -29,7 +29,7 @@ export interface CmapInput extends Omit<CmapTypes, 'i64' | 'u64' | 'binary'> {
 
 export type CmapTypeName = keyof CmapTypes;
 
-/** A value with its type: comparing `type` tells TypeScript the type of `value`. */
+/** A value with its type, as a union discriminated by `type`. */
 export type CmapEntry = { [T in CmapTypeName]: { readonly type: T; readonly value: CmapTypes[T] } }[CmapTypeName];
 
 const NAMES: readonly (CmapTypeName | undefined)[] = [
@@ -53,16 +53,16 @@ const decoder = new TextDecoder();
 /** @internal The bytes of strings that are not valid UTF-8, so that the command can show them. */
 export const undecodedBytes = new WeakMap<CmapEntry, Uint8Array>();
 
-/** The name of a type by its number in the protocol; an unknown one is shown as bytes. */
+/** The name of a protocol type number; unknown types count as binary. */
 export function typeNameOf(type: number): CmapTypeName {
   return NAMES[type] ?? 'binary';
 }
 
-/** The value in the bytes of a message, the reader's to keep; undefined where there is none. */
+/** Decodes a value, or returns undefined if there is none. The result may retain `bytes`. */
 export function fromWire(type: number, bytes: Uint8Array): CmapEntry | undefined {
   const name = NAMES[type];
   if (name === undefined) return undefined;
-  // A counter that the engine itself changed is told without its old value.
+  // Notifications for counters that the engine changes itself carry no old value.
   if (bytes.length === 0 && isNumeric(type)) return undefined;
   if (isNumeric(type)) {
     const { size } = NUMERIC[type];
@@ -78,7 +78,7 @@ export function fromWire(type: number, bytes: Uint8Array): CmapEntry | undefined
   return entry;
 }
 
-/** A value as it travels to the service: text without its zero byte. */
+/** Encodes a value for the service; a string has no terminating NUL. */
 export function toWire<T extends CmapTypeName>(name: T, value: CmapInput[T]): CmapValue {
   const type = NAMES.indexOf(name);
   if (type < 0)
@@ -91,7 +91,7 @@ export function toWire<T extends CmapTypeName>(name: T, value: CmapInput[T]): Cm
   return { type: ValueType.STRING, bytes };
 }
 
-/** What does not fit is refused, not wrapped. */
+/** A value out of range is rejected instead of wrapped. */
 function number(type: NumericType, name: string, value: number | bigint): CmapValue {
   if (typeof value !== 'number' && typeof value !== 'bigint') throw wrongType(name, value);
   const isFloat = type === ValueType.FLOAT || type === ValueType.DOUBLE;

@@ -11,7 +11,7 @@ import type {
 import { EventStream } from '../event-stream.js';
 import type { CallOptions } from '../service-client.js';
 
-/** How far below an object its changes are told (confdb_track_depth_t). */
+/** The depth to which changes below an object are reported (confdb_track_depth_t). */
 export type ConfdbDepth = 'one' | 'recursive';
 
 /** A key of an object was created, replaced or deleted. */
@@ -19,43 +19,42 @@ export interface ConfdbKeyChange {
   readonly kind: 'key created' | 'key replaced' | 'key deleted';
   readonly object: ConfdbObject;
   readonly key: string;
-  /** Undefined once it is deleted. */
+  /** Undefined after a deletion. */
   readonly value: CmapEntry | undefined;
 }
 
-/** An object got its first key, or lost its last, with all below it. */
+/** An object and its descendants gained their first key or lost their last. */
 export interface ConfdbObjectChange {
   readonly kind: 'object created' | 'object destroyed';
   readonly object: ConfdbObject;
 }
 
-/** The configuration file is read again. */
+/** A phase of a configuration reload. */
 export interface ConfdbReload {
   readonly kind: 'reload started' | 'reload ended' | 'reload failed';
 }
 
 export type ConfdbEvent = ConfdbKeyChange | ConfdbObjectChange | ConfdbReload;
 
-/** What confdb stands on: the configuration map, and who can order a reload. */
 export interface ConfdbDependencies {
   readonly cmap: CmapClient;
-  /** Every node reads its configuration file again. */
+  /** Makes every node reload its configuration file. */
   reload(options?: CallOptions): Promise<void>;
-  /** Closes what this client was given. */
+  /** Closes the underlying connections. */
   close(): void;
 }
 
-/** 1 from the order to its end, whether the file is good or not. */
+/** This key is 1 during a reload, whether it succeeds or not. */
 const RELOADING = 'config.totemconfig_reload_in_progress';
 const RELOAD_STATUS = 'config.reload_status';
 
 /**
- * The object database of Corosync 1.x on today's configuration map: objects in a tree, with typed keys. The object
- * `totem.interface.0` with its key `bindnetaddr` is the map's key `totem.interface.0.bindnetaddr`, so both ways of looking
- * see the same. See the README of this folder for what that means.
+ * Corosync 1.x's object database on top of cmap: a tree of objects with typed keys. The key `bindnetaddr` of the object
+ * `totem.interface.0` is the cmap key `totem.interface.0.bindnetaddr`, so both APIs see the same data. The README of this folder has
+ * the mapping.
  */
 export class ConfdbClient implements Disposable, AsyncDisposable {
-  /** OBJECT_PARENT_HANDLE: what has no parent. */
+  /** The root object (OBJECT_PARENT_HANDLE). */
   readonly root: ConfdbObject;
 
   constructor(private readonly dependencies: ConfdbDependencies) {
@@ -72,14 +71,14 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
     return new ConfdbObject(this.dependencies.cmap, path);
   }
 
-  /** Every node reads its configuration file again (confdb_reload). Rejects with ERR_INVALID_PARAM if it has errors. */
+  /** Makes every node reload its configuration file (confdb_reload). Rejects with ERR_INVALID_PARAM if the file has errors. */
   reload(options?: CallOptions): Promise<void> {
     return this.dependencies.reload(options);
   }
 
   /**
-   * Writing the objects back to the configuration file (confdb_write) is nothing the daemon does: always rejects with
-   * ERR_NOT_SUPPORTED. Change the file and `reload`.
+   * confdb_write. Always rejects with ERR_NOT_SUPPORTED, because the daemon never writes its configuration file. Edit the file and
+   * call `reload` instead.
    */
   write(): Promise<never> {
     const advice = 'the daemon writes no configuration file: change the file on every node, then reload.';
@@ -87,8 +86,8 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
   }
 
   /**
-   * The changes of an object from now on, as a stream (confdb_track_changes). Depth `one`: its keys and its children;
-   * `recursive`: all below. Reloads are told besides. Leaving the loop stops the tracking.
+   * Streams the future changes of an object (confdb_track_changes). Depth `one` covers its keys and children, `recursive` all
+   * descendants. Reloads are reported too. Leaving the loop stops tracking.
    */
   async track(
     object: ConfdbObject = this.root,
@@ -110,7 +109,7 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
         if (depth === 'recursive' || isNear(event, object)) stream.push(event);
       }
     };
-    // What changes while the tree is read for the first time waits until it is.
+    // Changes are buffered until the initial read of the tree is complete.
     let early: CmapChange[] | undefined = [];
     const tracker = await cmap.onChange(object.prefix, (change) => (early ? early.push(change) : changed(change)), {
       prefix: true,
@@ -128,7 +127,7 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
     return stream;
   }
 
-  /** Ends the connections. Closing twice is harmless. */
+  /** Closes the connections. Idempotent. */
   close(): void {
     this.dependencies.close();
   }
@@ -148,7 +147,7 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
     return { kind: failed ? 'reload failed' : 'reload ended' };
   }
 
-  /** One change of a key, and the objects that come or go with it. */
+  /** The events for one key change, including the objects that it creates or destroys. */
   private *eventsOf({ kind, key, newValue }: CmapChange, tree: KnownObjects): Generator<ConfdbEvent> {
     const at = (path: string): ConfdbObject => this.object(path);
     const object = at(objectsOf(key).at(-1) ?? '');
@@ -159,19 +158,19 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
   }
 }
 
-/** Which objects exist, by the keys in them. */
+/** Tracks which objects exist by counting their keys. */
 class KnownObjects {
   private readonly keys = new Set<string>();
   private readonly counts = new Map<string, number>();
 
-  /** The objects that this key brings into being, the outermost first. */
+  /** Returns the objects that the key creates, outermost first. */
   add(key: string): string[] {
     if (this.keys.has(key)) return [];
     this.keys.add(key);
     return objectsOf(key).filter((path) => this.count(path, 1) === 1);
   }
 
-  /** The objects that were there by this key alone, the innermost first. */
+  /** Returns the objects that the removal destroys, innermost first. */
   remove(key: string): string[] {
     if (!this.keys.delete(key)) return [];
     return objectsOf(key)
@@ -186,24 +185,21 @@ class KnownObjects {
   }
 }
 
-/**
- * An object of the tree, named by its path. It is a name, not a thing held open: it stays valid while the object is
- * destroyed and made again.
- */
+/** An object of the tree, identified by its path. It holds no resources, and stays valid if the object is destroyed and recreated. */
 export class ConfdbObject {
   /** @internal */
   constructor(
     private readonly cmap: CmapClient,
-    /** Names from the root on, with dots between; empty for the root. */
+    /** The dotted path from the root; empty for the root. */
     readonly path: string,
   ) {}
 
-  /** @internal What the map's keys of this object begin with. */
+  /** @internal The prefix of this object's cmap keys. */
   get prefix(): string {
     return this.path === '' ? '' : `${this.path}.`;
   }
 
-  /** Its own name, the last of the path (confdb_object_name_get). */
+  /** The last component of the path (confdb_object_name_get). */
   get name(): string {
     return this.path.slice(this.path.lastIndexOf('.') + 1);
   }
@@ -214,7 +210,7 @@ export class ConfdbObject {
     return new ConfdbObject(this.cmap, this.path.slice(0, Math.max(0, this.path.lastIndexOf('.'))));
   }
 
-  /** Whether it has a key, or an object below it has. The root always exists. */
+  /** Whether this object or a descendant has a key. The root always exists. */
   async exists(): Promise<boolean> {
     if (this.path === '') return true;
     for await (const _key of this.cmap.keys(this.prefix)) return true;
@@ -222,15 +218,15 @@ export class ConfdbObject {
   }
 
   /**
-   * A new object below this one (confdb_object_create). It can be seen by others once it has a key.
-   * Throws ERR_INVALID_PARAM for a name with a dot or with other characters than keys have.
+   * Creates a child object (confdb_object_create), which becomes visible to others once it has a key. Throws ERR_INVALID_PARAM for a
+   * name with a dot or with characters that are invalid in keys.
    */
   create(name: string): ConfdbObject {
     checkName(name);
     return new ConfdbObject(this.cmap, `${this.prefix}${name}`);
   }
 
-  /** Deletes all its keys and all objects below it. Rejects with ERR_NOT_EXIST if there is nothing, ERR_ACCESS for read-only keys. */
+  /** Deletes the object with its keys and descendants. Rejects with ERR_NOT_EXIST if it does not exist, ERR_ACCESS for read-only keys. */
   async destroy(): Promise<void> {
     const keys: string[] = [];
     for await (const { key } of this.cmap.keys(this.prefix)) keys.push(key);
@@ -238,7 +234,7 @@ export class ConfdbObject {
     for (const key of keys) await this.cmap.delete(key);
   }
 
-  /** The objects right below (confdb_object_iter), or those with this name (confdb_object_find): one at most. */
+  /** The direct children (confdb_object_iter), or only the one with this name (confdb_object_find). */
   async *children(name?: string): AsyncGenerator<ConfdbObject, void, undefined> {
     if (name !== undefined) checkName(name);
     const { prefix } = this;
@@ -253,7 +249,7 @@ export class ConfdbObject {
     }
   }
 
-  /** The object right below that has this name; undefined if there is none (confdb_object_find). */
+  /** The direct child with this name, or undefined (confdb_object_find). */
   async find(name: string): Promise<ConfdbObject | undefined> {
     for await (const child of this.children(name)) return child;
     return undefined;
@@ -276,14 +272,14 @@ export class ConfdbObject {
     return type === undefined ? this.cmap.get(full) : this.cmap.get(full, type);
   }
 
-  /** A new key (confdb_key_create_typed). Rejects with ERR_EXIST if there is one of that name. */
+  /** Creates a key (confdb_key_create_typed). Rejects with ERR_EXIST if it already exists. */
   async keyCreate<T extends CmapTypeName>(key: string, type: T, value: CmapInput[T]): Promise<void> {
     const full = this.keyOf(key);
     if (await this.cmap.get(full)) throw new CsError('ERR_EXIST', `the key ${full} exists: replace it.`);
     await this.cmap.set(full, type, value);
   }
 
-  /** Another value, of the key's own type (confdb_key_replace). Rejects with ERR_NOT_EXIST if there is no such key. */
+  /** Replaces a key's value, keeping its type (confdb_key_replace). Rejects with ERR_NOT_EXIST if there is no such key. */
   async keyReplace(key: string, value: CmapInput[CmapTypeName]): Promise<void> {
     const full = this.keyOf(key);
     const entry = await this.cmap.get(full);
@@ -291,12 +287,12 @@ export class ConfdbObject {
     await this.cmap.set(full, entry.type, value as never);
   }
 
-  /** Adds one, and gives the value right after (confdb_key_increment): read in a second step, so others may have counted too. */
+  /** Adds one and returns the new value (confdb_key_increment). The value is read separately, so it may include concurrent changes. */
   keyIncrement(key: string): Promise<number | bigint> {
     return this.count(key, 1);
   }
 
-  /** Subtracts one, as `keyIncrement` adds. */
+  /** Subtracts one; see `keyIncrement`. */
   keyDecrement(key: string): Promise<number | bigint> {
     return this.count(key, -1);
   }
@@ -328,7 +324,7 @@ function checkName(name: string): void {
   );
 }
 
-/** The paths of the objects that a key of the map lies in, the outermost first. */
+/** The paths of the objects that contain a cmap key, outermost first. */
 function objectsOf(key: string): string[] {
   const names = key.split('.');
   return names.slice(0, -1).map((_, i) => names.slice(0, i + 1).join('.'));

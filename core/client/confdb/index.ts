@@ -1,5 +1,5 @@
 /**
- * The object database of Corosync 1.x for TypeScript programs, on the keys of today's configuration map.
+ * The object database of Corosync 1.x for TypeScript programs, on top of cmap.
  *
  * ```ts
  * import { openConfdb } from 'chorale/confdb';
@@ -26,7 +26,7 @@ export type { CmapEntry, CmapInput, CmapTypeName, CmapTypes } from '../cmap/clie
 export type { EventStream } from '../event-stream.js';
 export type { CallOptions } from '../service-client.js';
 
-/** A client of the daemon on this host. Rejects with a CsError as `connect` does. */
+/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openConfdb(options: ConnectOptions = {}): Promise<ConfdbClient> {
   const cmap = new CmapClient(await connect('cmap', options), { clock: nodeClock });
   return new ConfdbClient({

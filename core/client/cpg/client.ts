@@ -30,20 +30,18 @@ import { Reassembly } from './reassembly.js';
 export type { Bytes } from '../../base/bytes.js';
 export type * from './events.js';
 
-/** What a client of CPG says about itself and needs. */
 export interface CpgClientOptions extends ServiceClientOptions {
-  /** The process id the group knows this client by: with the node id and the group it names a member. */
+  /** The process id, which together with the node id identifies this member in its group. */
   readonly pid: number;
-  /** Also tell of the ring's membership at the join; later changes are told anyway. */
+  /** Also emit a `ring` event at the join; later ring changes are always reported. */
   readonly ringAtJoin?: boolean;
 }
 
-/** A group's name: text stands for its UTF-8 bytes. At most 128 bytes. */
+/** A group name of at most 128 bytes; a string is encoded as UTF-8. */
 export type GroupName = string | Uint8Array;
 
-/** How a message is sent. */
 export interface MulticastOptions extends CallOptions {
-  /** Delivered only when every member of the ring is known to have it. */
+  /** Safe delivery: deliver only once every ring member is known to have the message. */
   readonly safe?: boolean;
 }
 
@@ -53,36 +51,36 @@ export interface CpgGroup {
   readonly members: readonly CpgMember[];
 }
 
-/** A longer message goes by itself: the daemon copies it once less. */
+/** A longer message is sent outside a list, which saves the daemon a copy. */
 const LONGEST_ENTRY_BYTES = 4096;
 
-/** What nearly every multicast resolves with. */
+/** Shared result of the multicast fast path, which avoids allocating a promise. */
 const TAKEN = Promise.resolve();
 
 /**
- * A client of the closed process groups, over any connection to the service. One client is in one group at most.
+ * A client of the closed process groups (CPG) service. A client belongs to at most one group.
  *
- * Whatever the service refuses is a rejected promise with a CsError. A service that is busy, because a ring forms or its
- * queues are full, is waited for: a promise then takes longer, and no message is lost.
+ * Refused requests reject with a CsError. While the service is busy, because a ring is forming or its queues are full, calls wait
+ * instead of failing, and no message is lost.
  */
 export class CpgClient extends ServiceClient<CpgEvent> {
   protected readonly hints = hints;
   private readonly reassembly = new Reassembly();
   private readonly messages = new MessageReader();
-  /** Multicasts in the order they were asked for, while one has to wait. */
+  /** The tail of the queue of waiting multicasts, which preserves call order. */
   private sending: Promise<void> | undefined;
   private scratch = new Packet(4096);
-  /** The part of `scratch` that the last multicast took: the next is as long, most likely. */
+  /** The view of `scratch` for the last multicast, reused because the next probably has the same length. */
   private request = this.scratch.bytes;
   private joining: Awaited<CpgMembershipEvent> | undefined;
   private leaving: Awaited<CpgMembershipEvent> | undefined;
-  /** From the service's consent to a join until its consent to the leave: it takes multicasts. */
+  /** True from an accepted join to an accepted leave; multicasts are allowed meanwhile. */
   private member = false;
-  /** The daemon takes lists of multicasts. */
+  /** Whether the daemon supports message lists. */
   private lists = false;
   private readonly agreed = new MulticastEntry(CpgGuarantee.AGREED);
   private readonly safe = new MulticastEntry(CpgGuarantee.SAFE);
-  /** Its leave has come: the service goes on telling of the group, which concerns it no more. */
+  /** This client's leave was delivered; further group events from the service are ignored. */
   private left = false;
   private group: Uint8Array = new Uint8Array(0);
   private nodeId: number | undefined;
@@ -92,7 +90,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     private readonly options: CpgClientOptions,
   ) {
     super(connection, options);
-    // Of a message no more is copied than what its sender gave.
+    // Read messages in place, so that only the payload is copied.
     connection.readEvents?.<CpgMessageEvent | readonly CpgMessageEvent[]>({
       read: (message) => (this.left ? undefined : this.messages.read(message)),
       take: (events) => this.told(events),
@@ -100,8 +98,8 @@ export class CpgClient extends ServiceClient<CpgEvent> {
   }
 
   /**
-   * Joins a group, and resolves with its membership at the point of the order where this member joined.
-   * Rejects with ERR_EXIST if this client is or was in a group, or another of the same pid is; ERR_NAME_TOO_LONG.
+   * Joins a group, and resolves with the membership at the point where this member joined. Rejects with ERR_EXIST if this client is or
+   * was in a group, or another client with the same pid is in this group; or with ERR_NAME_TOO_LONG.
    */
   async join(group: GroupName, options?: CallOptions): Promise<CpgMembershipEvent> {
     const name = nameOf(group);
@@ -125,14 +123,14 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     return joining.promise;
   }
 
-  /** Leaves the group; resolves when this member's leave has come in the order. Messages sent before come before it. */
+  /** Leaves the group. Resolves when the leave has been delivered, which is after all messages that this client sent before. */
   async leave(options?: CallOptions): Promise<void> {
     await this.sending;
     const leaving = this.await<CpgMembershipEvent>();
     this.leaving = leaving;
     leaving.promise.catch(() => undefined);
     try {
-      // Corosync takes the group from the request, not from what it knows of the connection.
+      // Corosync reads the group from the request, not from the connection's state.
       const message = request(RequestId.LEAVE, 160).put(16, nameField(this.group)).u32(152, this.options.pid);
       this.check(await this.untilNotBusy(message.bytes, BUSY, options), 'leave the group');
       this.member = false;
@@ -144,10 +142,11 @@ export class CpgClient extends ServiceClient<CpgEvent> {
   }
 
   /**
-   * Sends a message to all members of the group, this one included. Resolves when the service has taken it; messages are
-   * taken in the order of the calls. The bytes may not be changed before that. Any size: a message over 1047552 bytes
-   * goes in fragments, from the start again if the group changes meanwhile.
-   * Rejects with ERR_NOT_EXIST if this client is in no group, ERR_INVALID_PARAM if the message is neither text nor binary.
+   * Sends a message to all members of the group, including this one. Resolves when the service has accepted it; do not modify the
+   * bytes before then. Messages are accepted in call order. There is no size limit: a message over 1047552 bytes is fragmented, and
+   * restarted if the group changes meanwhile.
+   *
+   * Rejects with ERR_NOT_EXIST if this client is not in a group, ERR_INVALID_PARAM if the message is neither text nor binary.
    */
   multicast(message: Bytes, options: MulticastOptions = {}): Promise<void> {
     if (this.failure) return Promise.reject(this.failure);
@@ -175,7 +174,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     return sent;
   }
 
-  /** The members of any group, now. */
+  /** The current members of any group. */
   async members(group: GroupName): Promise<CpgMember[]> {
     const message = request(RequestId.MEMBERSHIP, 152).put(16, nameField(nameOf(group)));
     const answer = await this.ask(message.bytes, 'read the members');
@@ -185,7 +184,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     }));
   }
 
-  /** All groups of the cluster with their members, now. */
+  /** All groups of the cluster with their current members. */
   async groups(): Promise<CpgGroup[]> {
     const start = request(RequestId.ITERATION_INITIALIZE, 160).u32(152, IterationType.ALL);
     const handle = (await this.ask(start.bytes, 'iterate')).u64(24);
@@ -263,7 +262,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     }
   }
 
-  /** A whole message of fragments is an event too; a change of the membership is told before it is acted upon. */
+  /** Reassembles fragments, and drops the group's events once this client has left. */
   protected read(message: MessageView): CpgEvent | readonly CpgEvent[] | undefined {
     if (message.i32(0) === ResponseId.DELIVERIES) {
       const events = this.messages.read(message);
@@ -285,7 +284,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     return data && { kind: 'message', sender: { nodeId: fragment.nodeId, pid: fragment.pid }, data };
   }
 
-  /** The first change a connection is told of is its own join: it is told of none before. */
+  /** The first membership change that a connection receives is its own join. */
   private membershipChanged(event: CpgMembershipEvent): void {
     for (const { nodeId, pid } of event.left) this.reassembly.drop(nodeId, pid);
     this.joining?.resolve(event);
@@ -308,7 +307,7 @@ function sameName(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }
 
-/** A join or a leave also waits while the one before it is on its way. */
+/** A join or leave also waits while the previous one is in flight. */
 const BUSY = [CsErrorCode.ERR_TRY_AGAIN, CsErrorCode.ERR_BUSY];
 
 const hints = new Map<number, string>([

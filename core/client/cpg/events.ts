@@ -10,23 +10,23 @@ export interface CpgMember {
   readonly pid: number;
 }
 
-/** Why a process came or went (cpg_reason_t). */
+/** The reason why a process joined or left (cpg_reason_t). */
 export type CpgReason = 'join' | 'leave' | 'node down' | 'node up' | 'process down';
 
-/** A process that came or went. */
+/** A process that joined or left. */
 export interface CpgMemberChange extends CpgMember {
   readonly reason: CpgReason;
 }
 
-/** A message of the group, in the one order all its members see. */
+/** A group message, delivered to all members in the same total order. */
 export interface CpgMessageEvent {
   readonly kind: 'message';
   readonly sender: CpgMember;
-  /** The receiver's to keep. */
+  /** Owned by the receiver. */
   readonly data: Uint8Array;
 }
 
-/** The group has changed: at the same point of the order of messages at every member. */
+/** A membership change, delivered at the same point in the message order at every member. */
 export interface CpgMembershipEvent {
   readonly kind: 'membership';
   readonly members: readonly CpgMember[];
@@ -42,10 +42,10 @@ export interface CpgRingEvent {
   readonly members: readonly number[];
 }
 
-/** What happens in the order that all members share. */
+/** An event in the total order that all members share. */
 export type CpgEvent = CpgMessageEvent | CpgMembershipEvent | CpgRingEvent;
 
-/** A fragment of a message, which the client puts together. */
+/** A message fragment, which the client reassembles. */
 export type CpgFragmentEvent = Fragment & { readonly kind: 'fragment' };
 
 const reasons = new Map<number, CpgReason>([
@@ -56,7 +56,7 @@ const reasons = new Map<number, CpgReason>([
   [Reason.PROCESS_DOWN, 'process down'],
 ]);
 
-/** Reads an event. Undefined for an event this library does not know. Throws MalformedMessage for one that is not whole. */
+/** Decodes an event. Returns undefined for an unknown event type, and throws MalformedMessage for a truncated event. */
 export function readEvent(bytes: Uint8Array): CpgEvent | CpgFragmentEvent | undefined {
   const message = MessageView.over(bytes);
   switch (message.i32(0)) {
@@ -86,12 +86,12 @@ export function readEvent(bytes: Uint8Array): CpgEvent | CpgFragmentEvent | unde
   }
 }
 
-/** Reads messages where they lie: of each it copies the data alone. */
+/** Reads messages in place and copies only their payload. */
 export class MessageReader {
   private readonly slab = new Slab();
   private sender: CpgMember = { nodeId: 0, pid: 0 };
 
-  /** Undefined if it is no whole message of the group, and no list of them. */
+  /** Returns undefined unless `message` is a complete group message or message list. */
   read(message: MessageView): CpgMessageEvent | readonly CpgMessageEvent[] | undefined {
     if (message.length < Size.DELIVERIES) return undefined;
     if (message.i32(0) === ResponseId.DELIVERIES) return this.list(message);
@@ -104,7 +104,7 @@ export class MessageReader {
     return { kind: 'message', sender: this.senderOf(nodeId, pid), data };
   }
 
-  /** One copy has the data of all. Each number is checked: undefined if they do not fit together. */
+  /** Copies the whole list at once. Returns undefined if its lengths are inconsistent. */
   private list(message: MessageView): readonly CpgMessageEvent[] | undefined {
     const length = message.length - Size.DELIVERIES;
     const { buffer, byteOffset } = this.slab.copy(message.bytes, message.offset + Size.DELIVERIES, length);
@@ -129,7 +129,7 @@ export class MessageReader {
     return events;
   }
 
-  /** Most messages have the sender of the one before. */
+  /** Reuses the previous sender object, because consecutive messages usually have the same sender. */
   private senderOf(nodeId: number, pid: number): CpgMember {
     const { sender } = this;
     if (sender.nodeId === nodeId && sender.pid === pid) return sender;
@@ -154,7 +154,7 @@ function readMembership(message: MessageView): CpgMembershipEvent {
   return { kind: 'membership', members: present, left: gone, joined: take(joined) };
 }
 
-/** A count whose elements fit in the message: checked before anything of that many is made. */
+/** Reads a count, and checks that so many elements fit in the message before anything is allocated. */
 function countAt(message: MessageView, at: number, list: number, size: number): number {
   const count = message.u32(at);
   message.subarray(list, Math.min(count * size, message.length + 1));

@@ -21,10 +21,10 @@ export { CsError } from '../../base/errors.js';
 export { CpgClient } from './client.js';
 export type * from './client.js';
 
-/** Where the daemon is, and what the client tells of itself; its process id is this process's. */
+/** Connection options and client options. The member's process id is `process.pid`. */
 export type OpenCpgOptions = ConnectOptions & Pick<CpgClientOptions, 'ringAtJoin'>;
 
-/** A client of the daemon on this host. Rejects with a CsError as `connect` does. */
+/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openCpg(options: OpenCpgOptions = {}): Promise<CpgClient> {
   const { ringAtJoin = false, ...where } = options;
   return new CpgClient(await connect('cpg', where), { pid: process.pid, clock: nodeClock, ringAtJoin });

@@ -1,7 +1,7 @@
 import { request } from '../../protocol/packet.js';
 import { RequestId, Size } from '../../protocol/cpg.js';
 
-/** A message to multicast as daemons take it that read lists: the head of a list and one entry. The same arrays are used for each. */
+/** Encodes a multicast as a message list with one entry. The arrays are reused for every message. */
 export class MulticastEntry {
   private readonly head: Int32Array;
   private readonly entry = new Int32Array(Size.ENTRY / 4);
@@ -14,7 +14,7 @@ export class MulticastEntry {
     this.parts = [bytes, new Uint8Array(this.entry.buffer), bytes];
   }
 
-  /** Valid until the next one. */
+  /** The result is valid until the next call. */
   of(data: Uint8Array): readonly Uint8Array[] {
     const { length } = data;
     this.head[2] = Size.MULTICASTS + Size.ENTRY + length;

@@ -1,11 +1,11 @@
 import { FragmentType } from '../../protocol/cpg.js';
 
-/** A fragment of a message as its event shows it; `data` is the receiver's to keep. */
+/** A message fragment; the receiver owns `data`. */
 export interface Fragment {
   readonly nodeId: number;
   readonly pid: number;
   readonly type: number;
-  /** Of the whole message. */
+  /** The length of the whole message. */
   readonly messageLength: number;
   readonly data: Uint8Array;
 }
@@ -16,11 +16,11 @@ interface Unfinished {
   length: number;
 }
 
-/** Puts messages together that were sent in fragments, one unfinished message a process. */
+/** Reassembles fragmented messages, at most one for each process at a time. */
 export class Reassembly {
   private readonly unfinished = new Map<string, Unfinished>();
 
-  /** The whole message, if this fragment ends one. A fragment that fits no message drops that process's message. */
+  /** Returns the whole message after its last fragment. An inconsistent fragment discards the sender's partial message. */
   add({ nodeId, pid, type, messageLength, data }: Fragment): Uint8Array | undefined {
     const key = `${nodeId} ${pid}`;
     if (type === FragmentType.FIRST) this.unfinished.set(key, { messageLength, parts: [], length: 0 });
@@ -44,7 +44,7 @@ export class Reassembly {
     return whole;
   }
 
-  /** A process has left: nothing more of its message will come. */
+  /** Discards the partial message of a process that has left. */
   drop(nodeId: number, pid: number): void {
     this.unfinished.delete(`${nodeId} ${pid}`);
   }

@@ -15,11 +15,11 @@ import { EventStream } from '../event-stream.js';
 export interface DirectMessageEvent {
   readonly kind: 'message';
   readonly nodeId: number;
-  /** The receiver's to keep. */
+  /** Owned by the receiver. */
   readonly data: Uint8Array;
 }
 
-/** A node can be sent to from now on, or no more. What a program sent before it left comes first. */
+/** A peer has opened or closed the channel. Its messages are delivered before its `left` event. */
 export interface DirectNodeEvent {
   readonly kind: 'joined' | 'left';
   readonly nodeId: number;
@@ -33,12 +33,12 @@ interface Sent {
   reject(error: Error): void;
 }
 
-/** Makes the carrier that hands events to the channel. */
+/** Creates the native channel, which reports batches of events. */
 export type CarrierMaker = (onEvents: (count: number) => void) => NativeDirectChannel;
 
 /**
- * Messages to and from the programs on other nodes that have opened the same name: in order between two programs, and each told of once, as
- * delivered or failed.
+ * Exchanges messages with the programs on other nodes that have opened the same name. Messages between two programs are ordered, and
+ * each is reported exactly once as delivered or failed.
  */
 export class DirectChannel implements Disposable, AsyncDisposable {
   /** Resolves when the channel has ended: to the reason, or to undefined if `close` ended it. Never rejects. */
@@ -48,7 +48,7 @@ export class DirectChannel implements Disposable, AsyncDisposable {
   private readonly streams = new Set<EventStream<DirectEvent>>();
   private readonly fullStreams = new Set<unknown>();
   private listener: ((event: DirectEvent) => void) | undefined;
-  /** By tag: what was sent and is not told of yet. */
+  /** Messages that await their outcome, by tag. */
   private readonly sent: (Sent | undefined)[] = [];
   private readonly freeTags: number[] = [];
   private outboxUsed = 0;
@@ -65,15 +65,17 @@ export class DirectChannel implements Disposable, AsyncDisposable {
     this.carrier = makeCarrier((count) => this.take(count));
   }
 
-  /** The nodes that can be sent to besides this one, ascending. */
+  /** The ids of the other nodes that have the channel open, ascending. */
   get nodes(): readonly number[] {
     return [...this.present].sort((a, b) => a - b);
   }
 
   /**
-   * Sends a message of up to 64 KiB. Resolves when the program on that node has it; rejects with ERR_TIMEOUT if it did not get through: the
-   * program may have it, but gets it no more. The bytes may be changed at once. Rejects with ERR_NOT_EXIST if no program on that node has opened
-   * the name, ERR_TOO_BIG if it is too long.
+   * Sends a message of up to 64 KiB. The bytes are copied, so they may be modified at once. Resolves when the program on that node has
+   * received it.
+   *
+   * Rejects with ERR_TIMEOUT if delivery was not confirmed: the peer may already have the message, but will not receive it later.
+   * Rejects with ERR_NOT_EXIST if no program on that node has opened the name, ERR_TOO_BIG if the message is too long.
    */
   send(nodeId: number, message: Bytes): Promise<void> {
     if (this.failure) return Promise.reject(this.failure);
@@ -105,19 +107,19 @@ export class DirectChannel implements Disposable, AsyncDisposable {
     return new Promise((resolve, reject) => (this.sent[tag] = { nodeId, resolve, reject }));
   }
 
-  /** Whether messages go to this node through an RDMA card now; else it is UDP. */
+  /** Whether messages to this node currently use RDMA instead of UDP. */
   usesRdma(nodeId: number): boolean {
     return this.carrier.usesRdma(nodeId);
   }
 
-  /** Calls `listener` for each event, in order. One listener; another replaces it. It has to come back at once. */
+  /** Calls `listener` for each event, in order, replacing any previous listener. The listener must not block. */
   listen(listener: (event: DirectEvent) => void): void {
     this.listener = listener;
   }
 
   /**
-   * The events from now on, for `for await`. While its reader is behind, the others' messages wait with them. Ends with the channel, with an error
-   * if that ended by itself; an aborted signal ends it with the signal's reason.
+   * Streams future events, for `for await`. A slow reader applies back-pressure to the senders. The stream ends with the channel, with
+   * an error if the channel failed; an aborted signal ends it with the signal's reason.
    */
   events({ signal }: { readonly signal?: AbortSignal } = {}): EventStream<DirectEvent> {
     const owner = {
@@ -134,7 +136,7 @@ export class DirectChannel implements Disposable, AsyncDisposable {
     return stream;
   }
 
-  /** Ends the channel. What was not told of by then is rejected. Closing twice is harmless. */
+  /** Closes the channel, and rejects all unconfirmed sends. Idempotent. */
   close(): void {
     this.end(undefined);
   }
@@ -148,7 +150,7 @@ export class DirectChannel implements Disposable, AsyncDisposable {
     return Promise.resolve();
   }
 
-  /** @internal It cannot go on. */
+  /** @internal Ends the channel; `reason` is undefined for `close`. */
   end(reason: Error | undefined): void {
     if (this.failure) return;
     this.failure = reason ?? new CsError('ERR_BAD_HANDLE', 'the channel is closed: open it again.');

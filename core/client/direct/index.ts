@@ -27,13 +27,12 @@ export { DirectChannel } from './channel.js';
 export type { DirectEvent, DirectMessageEvent, DirectNodeEvent } from './channel.js';
 export type { EventStream } from '../event-stream.js';
 
-/** Where the daemon is, and how messages travel. */
 export interface OpenDirectOptions extends ConnectOptions {
-  /** A message fails when nothing has got through to its node for so long: 500 ms at least; 800 if not given. */
+  /** A send fails after its node has been unreachable for this long. At least 500. Default: 800. */
   readonly failAfterMs?: number;
-  /** How long to look for an answer before sleeping, while answers come that soon: up to 1000; 50 if not given, 0 for not at all. */
+  /** Duration of busy polling for a reply before sleeping, used while replies arrive that fast. 0 (off) to 1000. Default: 50. */
   readonly lookMicroseconds?: number;
-  /** UDP port on each of the node's ring addresses; any free one if not given. */
+  /** UDP port on each of the node's ring addresses. Default: any free port. */
   readonly port?: number;
 }
 
@@ -43,8 +42,8 @@ const FAIL_AFTER_LEAST_MS = 500;
 const FAIL_AFTER_MOST_MS = 3_600_000;
 
 /**
- * Joins those who have opened the same name, one program a node, on the cluster of the daemon on this host. Rejects with a CsError as `connect`
- * does, with ERR_EXIST if another process of this node has the name open, with ERR_INVALID_PARAM for options that make no sense.
+ * Opens a channel to the programs in this cluster that have opened the same name, at most one on each node. Rejects with a CsError as
+ * `connect` does, with ERR_EXIST if another process on this node has the name open, or with ERR_INVALID_PARAM for invalid options.
  */
 export async function openDirect(name: string, options: OpenDirectOptions = {}): Promise<DirectChannel> {
   const { failAfterMs = 800, lookMicroseconds = 50, port = 0, ...where } = options;
@@ -63,7 +62,7 @@ export async function openDirect(name: string, options: OpenDirectOptions = {}):
     const settings = { nodeId, pid: process.pid, addresses, port, cipher, secauth, failAfterMs, lookMicroseconds };
     let carrier!: InstanceType<typeof native.DirectChannel>;
     channel = new DirectChannel(nodeId, name, (onEvents) => (carrier = new native.DirectChannel(settings, onEvents)));
-    // Others may be there before the answer to the join is: nothing is told before the program can listen.
+    // Peers may appear before the join completes, so hold events until the program can listen.
     carrier.pause(true);
     const announce = follow(cpg, carrier, channel);
     const { members } = await cpg.join(`chorale-direct:${name}`);
@@ -87,7 +86,7 @@ function check(holds: boolean, advice: string): void {
 
 const within = (value: number, least: number, most: number): boolean => value >= least && value <= most;
 
-/** The node's addresses on the ring, and how that is encrypted. */
+/** The node's ring addresses and encryption settings. */
 async function readNode(where: ConnectOptions): Promise<{ addresses: string[]; cipher: string; secauth: string }> {
   await using cfg = await openCfg(where);
   await using cmap = await openCmap(where);
@@ -110,8 +109,8 @@ async function hasLeft(cpg: CpgClient, group: string, { nodeId, pid }: CpgMember
 }
 
 /**
- * Has the carrier know who is in the group and what they say of themselves. It says nothing of this program before the function that it returns is
- * called.
+ * Passes the group's membership and announcements to the native channel. This program announces itself only after the returned
+ * function is called.
  */
 function follow(
   cpg: CpgClient,
@@ -121,14 +120,14 @@ function follow(
   let isIn = false;
   let isOpen = false;
   let isOver = false;
-  // What fails here ends the connection too, which is told.
+  // A failure here also ends the connection, and is reported that way.
   const announce = (): void => void cpg.multicast(carrier.announce()).catch(() => undefined);
   cpg.listen((event: CpgEvent) => {
     if (isOver) return;
     if (event.kind === 'message') carrier.announced(event.sender.nodeId, event.sender.pid, event.data);
     if (event.kind !== 'membership') return;
     for (const { nodeId, pid } of event.left) carrier.left(nodeId, pid);
-    // The first change has those who were there before.
+    // The first membership event also lists the existing members.
     const came = (isIn ? event.joined : event.members).filter(({ nodeId, pid }) => carrier.joined(nodeId, pid));
     isIn = true;
     if (isOpen && came.length > 0) announce();

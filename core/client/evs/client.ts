@@ -22,23 +22,23 @@ import {
   ResponseId,
 } from '../../protocol/evs.js';
 
-/** A group's name: text stands for its UTF-8 bytes. At most 32 bytes. */
+/** A group name of at most 32 bytes; a string is encoded as UTF-8. */
 export type EvsGroup = string | Uint8Array;
 
-/** A message to groups, in the one order that all nodes see. */
+/** A message to groups, delivered in the same total order on all nodes. */
 export interface EvsMessage {
   readonly kind: 'message';
-  /** The node it comes from. */
+  /** The sender's node. */
   readonly nodeId: number;
-  /** All groups it was sent to, as text, not only those this client has joined. */
+  /** All destination groups, including those that this client has not joined. */
   readonly groups: readonly string[];
-  /** The receiver's to keep. */
+  /** Owned by the receiver. */
   readonly data: Uint8Array;
 }
 
 /**
- * The ring's configuration has changed. First the transitional one, of those who come along from the old ring: the old
- * ring's last messages follow, which only they are known to have. Then the regular one, of the new ring.
+ * A configuration change. The transitional configuration comes first, with the surviving members of the old ring. It is followed by
+ * the old ring's last messages, which only those members are known to have, and then by the new ring's regular configuration.
  */
 export interface EvsConfiguration {
   readonly kind: 'transitional' | 'regular';
@@ -58,31 +58,30 @@ export interface EvsMembership {
   readonly members: readonly number[];
 }
 
-/** How a message is sent. */
 export interface EvsMulticastOptions extends CallOptions {
-  /** Delivered only when every member of the ring is known to have it. */
+  /** Safe delivery: deliver only once every ring member is known to have the message. */
   readonly safe?: boolean;
 }
 
 /**
- * A client of extended virtual synchrony: it joins any number of groups, sends to any set of groups, and is told messages
- * and the ring's configurations in one order. The first join brings the configuration it comes into, as an event.
+ * A client of the extended virtual synchrony (EVS) service. It joins any number of groups, sends to any set of groups, and receives
+ * messages and configuration changes in one total order. The first join also delivers the current configuration.
  */
 export class EvsClient extends ServiceClient<EvsEvent> {
   protected readonly hints = hints;
   private readonly joined = new Map<string, Uint8Array>();
-  /** Multicasts in the order they were asked for, while one has to wait. */
+  /** The tail of the queue of waiting multicasts, which preserves call order. */
   private sending: Promise<void> | undefined;
   private scratch = new Packet(4096);
 
-  /** Messages to these groups are told from now on. Rejects with ERR_TOO_MANY_GROUPS for more than 50 in one call. */
+  /** Subscribes to these groups. Rejects with ERR_TOO_MANY_GROUPS for more than 50 in one call. */
   async join(...groups: EvsGroup[]): Promise<void> {
     const keys = groups.map(groupKey);
     await this.ask(listed(RequestId.JOIN, keys).bytes, 'join');
     for (const key of keys) this.joined.set(nameOfKey(key), key);
   }
 
-  /** Messages to these groups are told no more. Rejects with ERR_NOT_EXIST, and leaves none, if it has not joined them all. */
+  /** Unsubscribes from these groups. Rejects with ERR_NOT_EXIST, and leaves none, unless the client has joined them all. */
   async leave(...groups: EvsGroup[]): Promise<void> {
     const keys = groups.map(groupKey);
     await this.ask(listed(RequestId.LEAVE, keys).bytes, 'leave');
@@ -90,9 +89,9 @@ export class EvsClient extends ServiceClient<EvsEvent> {
   }
 
   /**
-   * Sends a message to all groups this client has joined. Resolves when the service has taken it; messages are taken in
-   * the order of the calls. The bytes may not be changed before that. Rejects with ERR_NOT_EXIST if it has joined none,
-   * ERR_TOO_BIG for more than 1044480 bytes.
+   * Sends a message to all groups that this client has joined. Resolves when the service has accepted it; do not modify the bytes
+   * before then. Messages are accepted in call order. Rejects with ERR_NOT_EXIST if the client has joined no group, ERR_TOO_BIG for
+   * more than 1044480 bytes.
    */
   mcastJoined(data: Bytes, options: EvsMulticastOptions = {}): Promise<void> {
     return this.multicast([...this.joined.values()], data, options);
@@ -107,7 +106,7 @@ export class EvsClient extends ServiceClient<EvsEvent> {
     }
   }
 
-  /** The ring's members, now. */
+  /** The ring's current members. */
   async membership(): Promise<EvsMembership> {
     const answer = await this.ask(request(RequestId.MEMBERSHIP_GET).bytes, 'tell the membership');
     return {
@@ -194,7 +193,7 @@ function listed(id: number, keys: readonly Uint8Array[]): Packet {
   return message;
 }
 
-/** A key that a map can be read by: names that differ only in bytes that are no text stay apart. */
+/** A Map key that keeps names distinct even if they are not valid UTF-8. */
 function nameOfKey(key: Uint8Array): string {
   return key.join(',');
 }

@@ -1,5 +1,5 @@
 /**
- * Extended virtual synchrony for TypeScript programs: messages to groups, in one order with the changes of the ring.
+ * Extended virtual synchrony for TypeScript programs: group messages and configuration changes in one total order.
  *
  * ```ts
  * import { openEvs } from 'chorale/evs';
@@ -24,7 +24,7 @@ export type * from './client.js';
 export type { EventStream } from '../event-stream.js';
 export type { CallOptions } from '../service-client.js';
 
-/** A client of the daemon on this host. Rejects with a CsError as `connect` does. */
+/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openEvs(options: ConnectOptions = {}): Promise<EvsClient> {
   return new EvsClient(await connect('evs', options), { clock: nodeClock });
 }

@@ -16,19 +16,15 @@ import {
 } from '../../protocol/libqb/handshake.js';
 import type { ConnectionResponse } from '../../protocol/libqb/handshake.js';
 
-/** What a connection is asked for with. */
 export interface LibqbConnectOptions {
-  /** Of the service's socket, as `socketName` gives it. */
+  /** The service's socket name, from `socketName`. */
   readonly name: string;
-  /** Of the daemon's own socket: if that is there and the service's is not, the daemon does not have the service. */
+  /** The daemon's own socket. If it accepts connections and the service's does not, the daemon lacks the service. */
   readonly daemon?: string;
   readonly timeoutMs: number;
 }
 
-/**
- * Connects to a service of the daemon on this host by libqb's protocol: Corosync's or Chorale's. Rejects with a CsError:
- * see `connect`.
- */
+/** Connects to a service of Corosync or Chorale on this host by libqb's protocol. Rejects with a CsError; see `connect`. */
 export function connectLibqb(
   service: string,
   { name, daemon, timeoutMs }: LibqbConnectOptions,
@@ -73,7 +69,7 @@ export function connectLibqb(
   });
 }
 
-/** Whether anybody listens there. */
+/** Whether a server listens on the socket. */
 export function answers(name: string): boolean {
   const poller = clientPoller();
   try {
@@ -86,7 +82,7 @@ export function answers(name: string): boolean {
   }
 }
 
-/** The set-up: one message there and one back. */
+/** The connection handshake: one request and one response. */
 class Greeting {
   serverPid = 0;
   private readonly answer = new Uint8Array(CONNECTION_RESPONSE_BYTES);
@@ -151,7 +147,7 @@ function gone(): CsError {
   return new CsError('ERR_LIBRARY', 'the daemon ended the connection before it was set up; connect again');
 }
 
-/** What the server answers with. */
+/** Maps the errno of a refused handshake to an error. */
 function refusal(errno: number): CsError {
   const { EAGAIN, EACCES, ENOSYS, ENOMEM, EMFILE, EIO, ENOSPC } = constants.errno;
   const known = new Map<number, [CsErrorName, string]>([

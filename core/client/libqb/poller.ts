@@ -4,22 +4,19 @@ import type { NativeIpcPoller } from '../../platform/native-ipc.js';
 import { Wakeups } from '../../protocol/libqb/wakeups.js';
 import type { WakeupTime } from '../../protocol/libqb/wakeups.js';
 
-/** What a socket of a client's connection is told: IPC_READY bits. */
+/** Receives a socket's IPC_READY bits. */
 export type SocketListener = (ready: number) => void;
 
 /**
- * A program that awaits each of its multicasts sends the next one before the promises of this turn are done: all travel together. So does the
- * daemon begin with the first ones while a long turn goes on.
+ * Flushing on the next tick batches the multicasts of a program that awaits each one. The batch limit lets the daemon start on the
+ * first messages during a long turn.
  */
 const ONCE_A_TURN: WakeupTime = { soon: (flush) => process.nextTick(flush), maxBatch: 64 };
 
-/**
- * The one poller of all connections of this process to daemons. It runs, and keeps the process alive, while there is a
- * connection.
- */
+/** The poller shared by all daemon connections of this process. It runs, and keeps the process alive, while a connection is open. */
 class ClientPoller {
   readonly native: NativeIpcPoller;
-  /** Of all connections of this process: daemons are woken once for what a turn has sent. */
+  /** Batches the wake-ups of all connections: one for each turn of the event loop. */
   readonly wakeups: Wakeups;
   private readonly listeners = new Map<number, SocketListener>();
 
@@ -34,7 +31,7 @@ class ClientPoller {
     this.listeners.set(socket, listener);
   }
 
-  /** Closes the socket; the poller with the last. */
+  /** Closes the socket, and the poller with its last socket. */
   close(socket: number): void {
     if (!this.listeners.delete(socket)) return;
     this.native.closeSocket(socket);
@@ -44,7 +41,7 @@ class ClientPoller {
     }
   }
 
-  /** Nobody has come to watch after all. */
+  /** Closes the poller if no socket is watched. */
   closeIfIdle(): void {
     if (this.listeners.size > 0) return;
     this.idle();
@@ -53,7 +50,7 @@ class ClientPoller {
 
   private wake(count: number): void {
     const { ready } = this.native;
-    // A listener may make connections and end them: who came meanwhile is told later, who went is told nothing.
+    // A listener may open and close connections, so take a snapshot: new sockets wait for the next wake-up, closed ones are skipped.
     const told = Array.from({ length: count }, (_, i) => {
       const socket = ready[i * READY_FIELDS]!;
       return [socket, this.listeners.get(socket), ready[i * READY_FIELDS + 1]!] as const;
@@ -66,7 +63,7 @@ class ClientPoller {
 
 let shared: ClientPoller | undefined;
 
-/** The poller, made when it is needed. Throws an Error if the native addon is not built. */
+/** The shared poller, created on demand. Throws if the native addon is not built. */
 export function clientPoller(): ClientPoller {
   shared ??= new ClientPoller(() => (shared = undefined));
   return shared;

@@ -14,18 +14,18 @@ import { FlowControl } from '../../protocol/libqb/layout.js';
 import { BAD_CHUNK, RingReader, RingWriter } from '../../protocol/libqb/ring.js';
 import { RingFiles } from '../../protocol/libqb/ring-files.js';
 
-/** What the set-up has brought. */
+/** The result of the handshake. */
 export interface Offered {
   readonly socket: number;
   readonly offer: ConnectionResponse;
-  /** 0 if the kernel did not tell. */
+  /** 0 if the kernel passed no credentials. */
   readonly serverPid: number;
 }
 
-/** Entries that the program sends in one go are one request of up to so many bytes; then the daemon may begin with it. */
+/** Consecutive entries are joined into one request of up to this size; then the daemon is woken. */
 const LIST_BYTES = 8 * 1024;
 
-/** How long after the end it is looked whether the server still lives. */
+/** Delay after a hang-up before checking whether the server is still alive. */
 const SERVER_GONE_MS = 40;
 
 /** The client's side of three rings in shared memory. */
@@ -40,7 +40,7 @@ export class ShmWire extends LibqbWire {
   private readonly slab = new Slab();
   /** The message being sent. */
   private readonly parts: Uint8Array[] = [];
-  /** Of the event that lies there. */
+  /** A view of the current event in the ring. */
   private readonly view = new MessageView();
   private look: NodeJS.Immediate | undefined;
 
@@ -90,7 +90,7 @@ export class ShmWire extends LibqbWire {
   writeEntry(parts: readonly Uint8Array[]): boolean {
     const { writer, wakeup, poller } = this;
     if (wakeup.socketBytes > 0) {
-      // What the daemon has not been told of it does not read yet.
+      // The daemon does not read a request before it is woken, so the request can still grow.
       if (writer.join(parts, LIST_BYTES)) return true;
       poller.wakeups.flush();
     }
@@ -99,7 +99,7 @@ export class ShmWire extends LibqbWire {
     return true;
   }
 
-  /** A quick answer is there on the next turn; for a slow one a thread waits. */
+  /** Checks for the response on the next turn; if it is not there, a native thread waits for it. */
   protected awaitResponse(): void {
     this.look = setImmediate(() => {
       if (this.closed) return;
@@ -117,7 +117,7 @@ export class ShmWire extends LibqbWire {
     if (reader.peek(this.maxBytes) === BAD_CHUNK) return Look.BROKEN;
     const kept = connection.read(this.view.set(reader.bytes, reader.data, reader.offset, reader.length, true));
     const copy = kept === undefined ? this.slab.copy(reader.bytes, reader.offset, reader.length) : undefined;
-    // Whoever is told may end the connection, and with it the memory.
+    // Reclaim first, because a listener may close the connection and unmap the ring.
     reader.reclaim();
     if (copy === undefined) connection.taken(kept);
     else connection.occurred(copy);
@@ -141,7 +141,7 @@ export class ShmWire extends LibqbWire {
     if ((ready & IPC_READY.WAITED) !== 0) this.takeResponse();
     if (this.closed) return;
     if (isHungUp(ready)) {
-      // Not by the semaphore: the thread that waits may have taken its unit, and not told yet.
+      // Bypass the semaphore: the waiting thread may have decremented it without reporting yet.
       if (this.responseReader.hasUnread) this.takeResponse();
       this.hungUp();
       this.removeWhatIsLeft();
@@ -192,6 +192,6 @@ function attempt(act: () => void): void {
   try {
     act();
   } catch {
-    // Somebody else was faster.
+    // Another process removed it first.
   }
 }

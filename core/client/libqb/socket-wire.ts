@@ -13,7 +13,7 @@ import { LibqbWire, Look } from './wire.js';
 import { FlowControl } from '../../protocol/libqb/layout.js';
 
 const CONTROL_BYTES = 24;
-/** Words of the control file: messages under way by direction, and the flow control value. */
+/** Words of the control file: messages in flight for each direction, and the flow control value. */
 const ControlWord = { REQUESTS: 0, FLOW_CONTROL: 1, RESPONSES: 2, EVENTS: 4 } as const;
 const { EAGAIN, ENOBUFS, EMSGSIZE } = constants.errno;
 
@@ -27,7 +27,7 @@ export class SocketWire extends LibqbWire {
   private readonly buffer: Uint8Array;
   private awaiting = false;
 
-  /** Throws the system's Error if its sockets cannot be made. */
+  /** Throws the system's Error if the sockets cannot be created. */
   constructor(
     connection: ClientConnection,
     private readonly poller: ClientPoller,
@@ -105,7 +105,7 @@ export class SocketWire extends LibqbWire {
       try {
         remove();
       } catch {
-        // It is gone already, or the server still has something in it.
+        // Already removed, or the server still has files in the directory.
       }
     }
   }

@@ -1,24 +1,24 @@
 import type { ClientConnection, Wire } from '../../protocol/client-connection.js';
 import { CsError } from '../../base/errors.js';
 
-/** Events taken in one go; then others get their turn. */
+/** Maximum events read before yielding to the event loop. */
 const EVENT_BATCH = 256;
-/** How often it is looked whether the service takes requests again. libqb has no signal for it. */
+/** Polling interval while the service refuses requests; libqb has no notification for this. */
 const RETRY_MS = 1;
 
-/** What came of looking for an event. */
+/** The result of polling for an event. */
 export const Look = {
   NOTHING: 0,
-  /** The connection has got one. */
+  /** An event was passed to the connection. */
   TAKEN: 1,
-  /** What is there cannot be one. */
+  /** The data is not a valid event. */
   BROKEN: 2,
 } as const;
 export type Look = (typeof Look)[keyof typeof Look];
 
 /**
- * What connections over shared memory and over sockets have in common: a request that finds no room waits, and nothing is
- * taken behind it; events are taken in batches, and only as the listener takes them.
+ * Base class of the shared memory and socket transports. A request that does not fit is held and blocks later ones. Events are read in
+ * batches, and only while the listener keeps up.
  */
 export abstract class LibqbWire implements Wire {
   private held: { readonly message: Uint8Array; readonly answered: boolean } | undefined;
@@ -60,18 +60,18 @@ export abstract class LibqbWire implements Wire {
     this.release();
   }
 
-  /** False, and nothing is sent: the service takes nothing now. */
+  /** Returns false, without sending, if the service accepts no requests now. */
   protected abstract trySend(message: Uint8Array): boolean;
-  /** A request has been sent: `responded` will be called. */
+  /** Waits for the response to the request just sent, and then calls `responded`. */
   protected abstract awaitResponse(): void;
-  /** Gives the next event to the connection. */
+  /** Passes the next event to the connection. */
   protected abstract takeEvent(): Look;
-  /** Why the connection cannot go on, if it cannot. */
+  /** The reason why the connection is unusable, if it is. */
   protected abstract readonly fault: string | undefined;
-  /** Gives everything back. */
+  /** Releases all resources. */
   protected abstract release(): void;
 
-  /** There may be events. */
+  /** Reads a batch of pending events. */
   protected takeEvents(): void {
     for (let taken = 0; !this.paused && !this.closed; taken++) {
       if (taken === EVENT_BATCH) {
@@ -89,7 +89,7 @@ export abstract class LibqbWire implements Wire {
     if (fault !== undefined) this.broken(fault);
   }
 
-  /** The daemon is gone: what it said before is still told. */
+  /** Delivers the remaining events of a daemon that has hung up, then ends the connection. */
   protected hungUp(): void {
     while (!this.closed && this.takeEvent() === Look.TAKEN);
     this.broken('it has ended the connection');

@@ -5,17 +5,17 @@ import { request, ringIdAt, u32sAt } from '../../protocol/packet.js';
 import { ServiceClient, trackFlags, trackHints } from '../service-client.js';
 import type { CallOptions, TrackOptions } from '../service-client.js';
 
-/** Quorum has come, gone, or was decided about anew (quorum_notification). */
+/** Quorum was gained, lost or recalculated (quorum_notification). */
 export interface QuorumChange {
   readonly kind: 'quorum';
-  /** Whether this node may serve. */
+  /** Whether this node's partition has quorum. */
   readonly quorate: boolean;
   readonly ringId: RingId;
-  /** The members that this was decided for; none before the first decision. */
+  /** The members that the decision applies to; empty before the first decision. */
   readonly members: readonly number[];
 }
 
-/** The membership of the ring has changed: told before quorum is decided for it (quorum_nodelist_notification). */
+/** The ring's membership has changed. Delivered before quorum is decided for it (quorum_nodelist_notification). */
 export interface QuorumNodes {
   readonly kind: 'nodes';
   readonly ringId: RingId;
@@ -26,25 +26,25 @@ export interface QuorumNodes {
 
 export type QuorumEvent = QuorumChange | QuorumNodes;
 
-/** `free`: no provider decides, every node is always quorate. `set`: one does. */
+/** `free`: there is no quorum provider, so every node is always quorate. `set`: a provider is configured. */
 export type QuorumType = 'free' | 'set';
 
 const RequestId = { GET_QUORATE: 0, TRACK_START: 1, TRACK_STOP: 2, MODEL_GET_TYPE: 4 } as const;
 const EventId = { QUORUM: 6, NODES: 7 } as const;
-/** The model whose events name the members' ring. */
+/** The model whose events include the ring id. */
 const MODEL_V1 = 1;
 
-/** A client of the quorum service: may this node serve, and who is in its part of the cluster? */
+/** A client of the quorum service, which reports quorum and the members of this node's partition. */
 export class QuorumClient extends ServiceClient<QuorumEvent> {
   protected readonly hints = trackHints;
   private model: Promise<QuorumType> | undefined;
 
-  /** Whether this node's part of the cluster may serve, now. */
+  /** Whether this node's partition currently has quorum. */
   async quorate(options?: CallOptions): Promise<boolean> {
     return (await this.ask(request(RequestId.GET_QUORATE).bytes, 'tell about quorum', options)).u32(24) !== 0;
   }
 
-  /** Whether anybody decides about quorum on this node. */
+  /** Whether this node has a quorum provider. */
   type(): Promise<QuorumType> {
     this.model ??= this.ask(request(RequestId.MODEL_GET_TYPE, 24).u32(16, MODEL_V1).bytes, 'tell its type').then(
       (answer) => (answer.u32(24) === 0 ? 'free' : 'set'),
@@ -53,8 +53,8 @@ export class QuorumClient extends ServiceClient<QuorumEvent> {
   }
 
   /**
-   * What `trackStart` brings, as a stream: `for await (const event of await quorum.track())`. Leaving the loop stops the
-   * tracking. Rejects with ERR_EXIST while this client tracks already.
+   * The events of `trackStart` as a stream: `for await (const event of await quorum.track())`. Leaving the loop stops tracking.
+   * Rejects with ERR_EXIST if this client is already tracking.
    */
   track(options: TrackOptions & CallOptions = {}): Promise<EventStream<QuorumEvent>> {
     return this.trackedStream(
@@ -65,15 +65,15 @@ export class QuorumClient extends ServiceClient<QuorumEvent> {
   }
 
   /**
-   * Events begin: for `listen` and `events()`. The current state comes first, if it is asked for, as `nodes` without
-   * changes and `quorum`. Rejects with ERR_EXIST if this client tracks already; the current state is told even then.
+   * Starts events for `listen` and `events()`. If requested, the current state comes first, as a `nodes` event without changes and a
+   * `quorum` event. Rejects with ERR_EXIST if this client is already tracking; the current state is delivered even then.
    */
   async trackStart(options: TrackOptions & CallOptions = {}): Promise<void> {
     await this.type();
     await this.ask(request(RequestId.TRACK_START, 24).u32(16, trackFlags(options)).bytes, 'track', options);
   }
 
-  /** No more events. */
+  /** Stops the events. */
   async trackStop(): Promise<void> {
     await this.ask(request(RequestId.TRACK_STOP).bytes, 'stop tracking');
   }

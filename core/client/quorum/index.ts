@@ -1,5 +1,5 @@
 /**
- * Quorum for TypeScript programs: may this node serve, and who is in its part of the cluster?
+ * Quorum for TypeScript programs: whether this node's partition is quorate, and which nodes are in it.
  *
  * ```ts
  * import { openQuorum } from 'chorale/quorum';
@@ -23,7 +23,7 @@ export type * from './client.js';
 export type { EventStream } from '../event-stream.js';
 export type { CallOptions, TrackOptions } from '../service-client.js';
 
-/** A client of the daemon on this host. Rejects with a CsError as `connect` does. */
+/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openQuorum(options: ConnectOptions = {}): Promise<QuorumClient> {
   return new QuorumClient(await connect('quorum', options), { clock: nodeClock });
 }

@@ -1,6 +1,6 @@
 /**
- * The simple availability manager for TypeScript programs: a supervisor watches the program's heartbeats and starts it
- * again when they stop.
+ * The simple availability manager for TypeScript programs: a supervisor monitors the program's heartbeats and restarts
+ * it when they stop.
  *
  * ```ts
  * import { register } from 'chorale/sam';
@@ -10,8 +10,8 @@
  * setInterval(() => sam.heartbeat(), 250);
  * ```
  *
- * `register` runs the program a second time, as a child process, as libsam forks: in the first process it never resolves,
- * which is the supervisor from then on and ends with the child's exit code; in the child it resolves, every time anew.
+ * `register` runs the program a second time, as a child process, as libsam does by forking. The first process becomes the
+ * supervisor: there `register` never resolves, and it exits with the child's exit code. In each child `register` resolves.
  *
  * @packageDocumentation
  */
@@ -29,28 +29,28 @@ export { CsError } from '../../base/errors.js';
 export { SamProcess } from './process.js';
 export type { RecoveryPolicy, SamState } from './supervisor.js';
 
-/** How a program is watched (sam_initialize). */
+/** Supervision options (sam_initialize). */
 export interface SamOptions {
-  /** Longest time between two heartbeats, in milliseconds; 0, the default: only the end of the process counts. */
+  /** Maximum time between heartbeats in milliseconds. With 0, the default, only process exit is detected. */
   readonly intervalMs?: number;
-  /** `restart`, the default, starts the program again when it fails; `quit` ends the supervisor too. */
+  /** The action on failure: `restart` (the default) restarts the program, `quit` ends the supervisor too. */
   readonly recovery?: RecoveryPolicy;
-  /** It runs only while this node is quorate: `start` waits for quorum, and losing it is a failure. */
+  /** Run only while this node is quorate: `start` waits for quorum, and losing quorum counts as a failure. */
   readonly quorum?: boolean;
   /**
-   * It is shown as `resources.process.PID.{recovery,poll_period,last_updated,state}` in the configuration map, PID being
-   * the supervisor's; the watchdog service may act on it.
+   * Publish the process in cmap as `resources.process.PID.{recovery,poll_period,last_updated,state}`, where PID is the supervisor's.
+   * The watchdog service may act on these keys.
    */
   readonly cmap?: boolean;
-  /** Where the daemon is, for `quorum` and `cmap`. */
+  /** The daemon to connect to, for `quorum` and `cmap`. */
   readonly daemon?: ConnectOptions;
 }
 
 let registered: SamProcess | undefined;
 
 /**
- * Makes this program a supervised one. In the supervisor it does not resolve; it rejects with a CsError if the program
- * cannot be supervised: ERR_INVALID_PARAM for a bad interval, and whatever the daemon refuses for `quorum` and `cmap`.
+ * Puts this program under supervision. Resolves in the child process, and never in the supervisor. Rejects with a CsError:
+ * ERR_INVALID_PARAM for an invalid interval, or the daemon's error for `quorum` and `cmap`.
  */
 export async function register(options: SamOptions = {}): Promise<SamProcess> {
   const given = process.env[ENVIRONMENT];
@@ -74,7 +74,7 @@ export async function register(options: SamOptions = {}): Promise<SamProcess> {
   process.exit(await supervisor.run());
 }
 
-/** Losing the daemon is losing quorum. */
+/** Losing the daemon counts as losing quorum. */
 async function watchQuorum(daemon: ConnectOptions | undefined): Promise<QuorumView> {
   const client = await openQuorum(daemon);
   let quorate = await client.quorate();
@@ -107,7 +107,7 @@ async function openKeys(daemon: ConnectOptions | undefined): Promise<ProcessKeys
       await cmap.set(`${prefix}poll_period`, 'u64', Math.round(intervalMs));
     },
     state: (state) => cmap.set(`${prefix}state`, 'string', state),
-    // As libsam counts: nanoseconds of CLOCK_MONOTONIC.
+    // Nanoseconds of CLOCK_MONOTONIC, as in libsam.
     updated: () => cmap.set(`${prefix}last_updated`, 'u64', process.hrtime.bigint()),
     remove: async () => {
       for await (const { key } of cmap.keys(prefix)) await cmap.delete(key);

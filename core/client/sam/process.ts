@@ -6,14 +6,12 @@ import type { FromSupervisor, SignalName, Supervised, ToSupervisor } from './cha
 /** Health checks in one interval, so that a late one is not a failure. */
 const CHECKS = 4;
 
-/** Without the number that tells which call an answer belongs to. */
+/** A call to the supervisor, without its call number. */
 type Call = ToSupervisor extends infer T ? (T extends { call: number } ? Omit<T, 'call'> : never) : never;
 
-/**
- * A supervised process, seen from within. Every call rejects with ERR_LIBRARY when the supervisor is gone.
- */
+/** The API of a supervised process. Every call rejects with ERR_LIBRARY if the supervisor is gone. */
 export class SamProcess {
-  /** How often this program has been started: 1 the first time (instance_id of sam_register). */
+  /** The number of times this program has been started, from 1 (instance_id of sam_register). */
   readonly instance: number;
   private readonly intervalMs: number;
   private stored: Uint8Array | undefined;
@@ -30,13 +28,13 @@ export class SamProcess {
     this.stored = supervised.data === undefined ? undefined : new Uint8Array(Buffer.from(supervised.data, 'base64'));
     process.on('message', (message: FromSupervisor) => this.answered(message));
     process.on('disconnect', () => this.supervisorGone());
-    // The channel alone keeps no process alive.
+    // The channel alone must not keep the process alive.
     process.channel?.unref();
   }
 
   /**
-   * From now on heartbeats have to come (sam_start). With `quorum` it resolves when the node is quorate.
-   * Rejects with ERR_BAD_HANDLE if it has started already.
+   * Starts health checking, after which heartbeats are required (sam_start). With `quorum` it resolves once the node is quorate.
+   * Rejects with ERR_BAD_HANDLE if already started.
    */
   async start(): Promise<void> {
     if (this.started) throw new CsError('ERR_BAD_HANDLE', 'it has started already: stop it first.');
@@ -45,7 +43,7 @@ export class SamProcess {
     this.armCheck();
   }
 
-  /** Heartbeats need not come until the next `start` (sam_stop). Rejects with ERR_BAD_HANDLE if it has not started. */
+  /** Suspends health checking until the next `start` (sam_stop). Rejects with ERR_BAD_HANDLE if not started. */
   async stop(): Promise<void> {
     this.needStart();
     this.disarmCheck();
@@ -53,15 +51,15 @@ export class SamProcess {
     this.started = false;
   }
 
-  /** This process is well (sam_hc_send). At least once in each interval. Throws ERR_BAD_HANDLE if it has not started. */
+  /** Sends a heartbeat (sam_hc_send), which is required at least once in each interval. Throws ERR_BAD_HANDLE if not started. */
   heartbeat(): void {
     this.needStart();
     send({ sam: 'heartbeat' });
   }
 
   /**
-   * Sends the heartbeats by itself, as long as `healthy` says yes, about once an interval (sam_hc_callback_register).
-   * Undefined: by hand again. Throws ERR_INVALID_PARAM if there is no interval.
+   * Sends heartbeats automatically, four times in each interval, as long as `healthy` returns true (sam_hc_callback_register). Pass
+   * undefined to return to manual heartbeats. Throws ERR_INVALID_PARAM if there is no interval.
    */
   onHealthCheck(healthy: (() => boolean | Promise<boolean>) | undefined): void {
     if (this.intervalMs === 0)
@@ -72,8 +70,8 @@ export class SamProcess {
   }
 
   /**
-   * It has failed and must not be started again (sam_mark_failed); it is killed. Needs `cmap`, where it is marked as
-   * failed: rejects with ERR_INVALID_PARAM without.
+   * Marks this process as failed in cmap; it is killed and not restarted (sam_mark_failed). Rejects with ERR_INVALID_PARAM without the
+   * `cmap` option.
    */
   async markFailed(): Promise<never> {
     if (!this.supervised.cmap)
@@ -82,19 +80,19 @@ export class SamProcess {
     return new Promise<never>(() => undefined);
   }
 
-  /** Keeps data for the next instance (sam_data_store); undefined forgets them. */
+  /** Stores data for the next instance (sam_data_store); undefined clears it. */
   async storeData(data: Bytes | undefined): Promise<void> {
     const copy = data === undefined || data === null ? undefined : new Uint8Array(toBytes(data, 'the data'));
     await this.call({ sam: 'store', data: copy });
     this.stored = copy;
   }
 
-  /** What this instance or one before has stored last; undefined if nothing (sam_data_restore). The caller's to keep. */
+  /** A copy of the data last stored by this or an earlier instance, or undefined (sam_data_restore). */
   restoreData(): Uint8Array | undefined {
     return this.stored && new Uint8Array(this.stored);
   }
 
-  /** What is sent to this process when it is late, before it is killed (sam_warn_signal_set); SIGTERM at first. */
+  /** Sets the warning signal that a late process gets before it is killed (sam_warn_signal_set). Default: SIGTERM. */
   async setWarnSignal(signal: SignalName): Promise<void> {
     await this.call({ sam: 'warn signal', signal });
   }
@@ -107,7 +105,7 @@ export class SamProcess {
     return new Promise((resolve, reject) => {
       const number = ++this.calls;
       this.open.set(number, { resolve, reject });
-      // Until the answer is there the channel keeps the process.
+      // Keep the process alive until the reply arrives.
       process.channel?.ref();
       try {
         send({ ...call, call: number } as ToSupervisor);
@@ -143,7 +141,7 @@ export class SamProcess {
     this.timer = undefined;
   }
 
-  /** A check that throws or says no is the end of the heartbeats. */
+  /** Heartbeats stop once a check throws or returns false. */
   private async checkHealth(): Promise<void> {
     let healthy = false;
     try {

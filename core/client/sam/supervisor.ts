@@ -5,10 +5,10 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import { ENVIRONMENT } from './channel.js';
 import type { FromSupervisor, Supervised, ToSupervisor } from './channel.js';
 
-/** Time between a warning and the end, where no interval is given. */
+/** Time from the warning signal to SIGKILL, if there is no interval. */
 const USUAL_GRACE_MS = 1000;
 
-/** What is done when the process fails. */
+/** The action when the process fails. */
 export type RecoveryPolicy = 'quit' | 'restart';
 
 /** States of a supervised process, as cmap shows them. */
@@ -22,7 +22,7 @@ export interface QuorumView {
   close(): void;
 }
 
-/** Where the process is shown to others: `resources.process.PID.*`. */
+/** The process's cmap keys, `resources.process.PID.*`. */
 export interface ProcessKeys {
   recovery(policy: RecoveryPolicy, intervalMs: number): Promise<void>;
   state(state: SamState): Promise<void>;
@@ -32,25 +32,24 @@ export interface ProcessKeys {
 }
 
 export interface SupervisorOptions {
-  /** The program, its arguments, and Node's own. */
+  /** The program, followed by its arguments and Node's options. */
   readonly program: string;
   readonly args: readonly string[];
   readonly execArgv: readonly string[];
-  /** Longest time between heartbeats; 0: only the end of the process counts. */
+  /** Maximum time between heartbeats; with 0 only process exit is detected. */
   readonly intervalMs: number;
   readonly recovery: RecoveryPolicy;
   readonly quorum: QuorumView | undefined;
   readonly keys: ProcessKeys | undefined;
 }
 
-/** How one instance ended. */
 interface InstanceEnd {
   readonly exitCode: number;
-  /** It ended while it should have run, or was killed: not because it was done. */
+  /** The process was killed, or exited while health checking was active. */
   readonly failed: boolean;
 }
 
-/** Starts a program, watches it, and starts it again when it fails. */
+/** Runs and monitors a program, and restarts it when it fails. */
 export class Supervisor {
   private recovery: RecoveryPolicy;
   private instance = 0;
@@ -63,7 +62,7 @@ export class Supervisor {
     options.quorum?.onChange(() => this.current?.quorumChanged());
   }
 
-  /** Resolves to the program's exit code when it is not started again. Rejects with a CsError if it cannot be started. */
+  /** Resolves to the program's exit code once it is no longer restarted. Rejects with a CsError if it cannot be started. */
   async run(): Promise<number> {
     const { keys, quorum, intervalMs } = this.options;
     try {
@@ -114,11 +113,11 @@ interface InstanceEffects {
   store(data: Uint8Array | undefined): void;
   warnWith(signal: NodeJS.Signals): void;
   warning(): NodeJS.Signals;
-  /** It is not to be started again. */
+  /** Disables restarts. */
   giveUp(): void;
 }
 
-/** One life of the program. */
+/** One run of the program. */
 class Instance {
   private started = false;
   private warned = false;
@@ -139,7 +138,7 @@ class Instance {
   async ended(): Promise<InstanceEnd> {
     try {
       const [code] = (await once(this.child, 'exit')) as [number | null];
-      // Ended while it should run: by itself, too. Who wants to end well stops first.
+      // Any exit while started is a failure; a process must call `stop` before it exits normally.
       return { exitCode: code ?? 1, failed: this.failed || this.started };
     } catch (error) {
       throw new CsError('ERR_LIBRARY', `the process cannot be started: ${(error as Error).message}`);
@@ -148,7 +147,7 @@ class Instance {
     }
   }
 
-  /** Quorum is gone: what runs must not go on. It is back: who waits may begin. */
+  /** Losing quorum ends a started process; gaining it completes a pending `start`. */
   quorumChanged(): void {
     if (!this.quorum) return;
     if (!this.quorum.quorate && this.started) this.late();
@@ -201,7 +200,7 @@ class Instance {
     if (this.started && this.intervalMs > 0) this.timer = setTimeout(() => this.late(), this.intervalMs);
   }
 
-  /** First a warning; the end if that was not heeded, or the next time. */
+  /** Sends the warning signal the first time, and SIGKILL the second. */
   private late(): void {
     if (this.warned) {
       this.kill();

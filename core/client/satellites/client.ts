@@ -16,9 +16,9 @@ import { ServiceClient } from '../service-client.js';
 import type { CallOptions } from '../service-client.js';
 
 /**
- * - `attached`: linked to its parent;
- * - `orphaned`: it has no parent for the moment, and the cluster waits for it;
- * - `gone`: the cluster has given it up, or it has said goodbye. Its programs know already that they may not count on quorum.
+ * - `attached`: connected to its parent;
+ * - `orphaned`: temporarily without a parent, and the cluster waits for it;
+ * - `gone`: timed out or left gracefully. Its programs have already lost quorum.
  */
 export type SatelliteState = 'attached' | 'orphaned' | 'gone';
 
@@ -27,24 +27,24 @@ export interface SatelliteInfo {
   readonly nodeId: number;
   readonly name: string;
   readonly address: string;
-  /** The ring node that it is linked to, or was last. */
+  /** The ring node that it is, or was last, connected to. */
   readonly parent: number;
   readonly state: SatelliteState;
-  /** When it came into this state, by its parent's clock. */
+  /** The time of the last state change, by the parent's clock. */
   readonly since: Date;
 }
 
-/** Which satellites are to go elsewhere: without any of these, as many as it takes for all ring nodes to have the same number. */
+/** Selects the satellites to move. Without any field, satellites are rebalanced evenly across the ring nodes. */
 export interface MoveSatellites {
-  /** By node id; all if missing. */
+  /** Node ids. Default: all. */
   readonly satellites?: readonly number[];
-  /** Only those of this ring node. */
+  /** Move only the satellites of this ring node. */
   readonly from?: number;
-  /** The ring node to go to; if missing, the one with the fewest. */
+  /** The destination ring node. Default: the one with the fewest satellites. */
   readonly to?: number;
 }
 
-/** A client of the list of satellites, which ring nodes that take some, and satellites themselves, have. */
+/** A client of the satellite table, available on satellites and on ring nodes that accept them. */
 export class SatellitesClient extends ServiceClient<SatelliteInfo> {
   protected readonly hints = new Map<number, string>();
 
@@ -62,15 +62,15 @@ export class SatellitesClient extends ServiceClient<SatelliteInfo> {
   }
 
   /**
-   * Has satellites go to other ring nodes, which costs their programs nothing. Resolves with how many were asked to; they are there within
-   * a moment. Rejects with ERR_NOT_EXIST if one of the satellites or nodes is not there, ERR_ACCESS on a satellite.
+   * Moves satellites to other ring nodes without disrupting their programs. Resolves with the number asked to move; they reconnect
+   * shortly after. Rejects with ERR_NOT_EXIST for an unknown satellite or node, ERR_ACCESS on a satellite.
    */
   async move({ satellites = [], from = 0, to = 0 }: MoveSatellites = {}, options?: CallOptions): Promise<number> {
     const request = requestMessage(SatelliteRequest.MOVE, MoveOrder.encode({ satellites: [...satellites], from, to }));
     return MoveReply.decode(bodyOf(await this.ask(request, 'move satellites', options))).asked;
   }
 
-  /** Each satellite that changes from now on. Leaving the loop ends it. */
+  /** Streams future changes of satellites. Leaving the loop stops tracking. */
   follow({ signal }: CallOptions = {}): Promise<EventStream<SatelliteInfo>> {
     const ask = async (changes: boolean): Promise<void> => {
       await this.ask(requestMessage(SatelliteRequest.FOLLOW, FollowRequest.encode({ changes })), 'tell of changes');

@@ -1,5 +1,5 @@
 /**
- * The nodes around the ring, for TypeScript programs: which satellites there are, and which ring node each is linked to.
+ * Satellites for TypeScript programs: list them with their parent ring nodes, track them and move them.
  *
  * ```ts
  * import { openSatellites } from 'chorale/satellites';
@@ -23,7 +23,7 @@ export type * from './client.js';
 export type { EventStream } from '../event-stream.js';
 export type { CallOptions } from '../service-client.js';
 
-/** A client of the daemon on this host. Rejects with a CsError as `connect` does. */
+/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openSatellites(options: ConnectOptions = {}): Promise<SatellitesClient> {
   return new SatellitesClient(await connect(SATELLITES_SERVICE.name, options), { clock: nodeClock });
 }

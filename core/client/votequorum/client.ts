@@ -8,22 +8,21 @@ import { ServiceClient, trackFlags, trackHints } from '../service-client.js';
 import type { CallOptions, TrackOptions } from '../service-client.js';
 import { QDEVICE_NAME_BYTES, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 
-/** A node as votequorum knows it. */
 export type VotequorumNodeState = 'member' | 'dead' | 'leaving';
 
-/** What votequorum knows of a node, and of the cluster as that node sees it (votequorum_info). */
+/** The votes of a node, and the cluster's quorum state (votequorum_info). */
 export interface VotequorumInfo {
   readonly nodeId: number;
   readonly state: VotequorumNodeState;
-  /** Of the node. */
+  /** The node's votes. */
   readonly votes: number;
-  /** Of the whole cluster, as the node has it configured. */
+  /** The cluster's expected votes, as configured on the node. */
   readonly expectedVotes: number;
-  /** The most that any member expects. */
+  /** The highest expected votes of any member. */
   readonly highestExpected: number;
-  /** Of the members, with those of the quorum device if it casts them. */
+  /** The sum of the members' votes, plus the quorum device's if it casts them. */
   readonly totalVotes: number;
-  /** Votes that make a part of the cluster quorate. */
+  /** The votes that a partition needs to be quorate. */
   readonly quorum: number;
   readonly quorate: boolean;
   readonly twoNode: boolean;
@@ -43,11 +42,11 @@ export interface VotequorumInfo {
     | undefined;
 }
 
-/** Quorum was decided about. */
+/** Quorum was recalculated. */
 export interface VotequorumChange {
   readonly kind: 'quorum';
   readonly quorate: boolean;
-  /** Every node ever seen; and node 0, which stands for the quorum device, where one is registered. */
+  /** Every node ever seen, plus node 0 for the quorum device if one is registered. */
   readonly nodes: readonly { readonly nodeId: number; readonly state: VotequorumNodeState }[];
 }
 
@@ -58,7 +57,7 @@ export interface VotequorumNodes {
   readonly members: readonly number[];
 }
 
-/** The votes of the whole cluster were set, or grew. */
+/** The expected votes were set or have grown. */
 export interface VotequorumExpectedVotes {
   readonly kind: 'expected votes';
   readonly expectedVotes: number;
@@ -80,27 +79,27 @@ const RequestId = {
 } as const;
 const EventId = { QUORUM: 3, EXPECTED_VOTES: 4, NODES: 5 } as const;
 
-/** A client of votequorum: votes of nodes and of the cluster, and the side of a quorum device. */
+/** A client of votequorum: reads and sets votes, and registers a quorum device. */
 export class VotequorumClient extends ServiceClient<VotequorumEvent> {
   protected readonly hints = hints;
 
-  /** What is known of a node, of this one if none is given. Rejects with ERR_NOT_EXIST for an unknown node. */
+  /** Information about a node, by default the local one. Rejects with ERR_NOT_EXIST for an unknown node. */
   async info(nodeId = 0, options?: CallOptions): Promise<VotequorumInfo> {
     const message = request(RequestId.GET_INFO, 24).u32(16, nodeId);
     return readInfo(await this.ask(message.bytes, `tell about node ${nodeId}`, options));
   }
 
   /**
-   * Sets the votes that the whole cluster should have, on every node. Resolves when it is on its way.
-   * Rejects with ERR_INVALID_PARAM for fewer than there are, or so many that this part would lose quorum.
+   * Sets the expected votes on every node. Resolves when the request has been sent. Rejects with ERR_INVALID_PARAM for fewer than the
+   * current total, or so many that this partition would lose quorum.
    */
   async setExpectedVotes(votes: number): Promise<void> {
     await this.ask(request(RequestId.SET_EXPECTED, 24).u32(16, votes).bytes, `expect ${votes} votes`);
   }
 
   /**
-   * Sets the votes of a node. Resolves when it is on its way.
-   * Rejects with ERR_NAME_NOT_FOUND for an unknown node, ERR_INVALID_PARAM if quorum would come out impossible.
+   * Sets the votes of a node. Resolves when the request has been sent. Rejects with ERR_NAME_NOT_FOUND for an unknown node,
+   * ERR_INVALID_PARAM if the resulting quorum would be invalid.
    */
   async setVotes(nodeId: number, votes: number): Promise<void> {
     const message = request(RequestId.SET_VOTES, 24).u32(16, votes).u32(20, nodeId);
@@ -108,8 +107,8 @@ export class VotequorumClient extends ServiceClient<VotequorumEvent> {
   }
 
   /**
-   * What `trackStart` brings, as a stream: `for await (const event of await votequorum.track())`. Leaving the loop stops
-   * the tracking. Rejects with ERR_EXIST while this client tracks already.
+   * The events of `trackStart` as a stream: `for await (const event of await votequorum.track())`. Leaving the loop stops tracking.
+   * Rejects with ERR_EXIST if this client is already tracking.
    */
   track(options: TrackOptions & CallOptions = {}): Promise<EventStream<VotequorumEvent>> {
     return this.trackedStream(
@@ -119,20 +118,20 @@ export class VotequorumClient extends ServiceClient<VotequorumEvent> {
     );
   }
 
-  /** Events begin: for `listen` and `events()`. Rejects with ERR_EXIST if this client tracks already. */
+  /** Starts events for `listen` and `events()`. Rejects with ERR_EXIST if this client is already tracking. */
   async trackStart(options: TrackOptions & CallOptions = {}): Promise<void> {
     await this.ask(request(RequestId.TRACK_START, 32).u32(24, trackFlags(options)).bytes, 'track', options);
   }
 
-  /** No more events. Rejects with ERR_NOT_EXIST if this client does not track. */
+  /** Stops the events. Rejects with ERR_NOT_EXIST if this client is not tracking. */
   async trackStop(): Promise<void> {
     await this.ask(request(RequestId.TRACK_STOP).bytes, 'stop tracking');
   }
 
   /**
-   * Registers this program as the node's quorum device; resolves when the cluster knows it. The device then has to `poll`,
-   * again and again, and at once with each new ring that a `nodes` event tells of.
-   * Rejects with ERR_ACCESS where the configuration contradicts itself, ERR_EXIST where the cluster knows one by another name.
+   * Registers this program as the node's quorum device, and resolves when the cluster has accepted it. The device must then `poll`
+   * periodically, and at once after each `nodes` event. Rejects with ERR_ACCESS if the configuration conflicts with a quorum device,
+   * ERR_EXIST if the cluster has a device with another name.
    */
   async registerQdevice(name: string, options?: CallOptions): Promise<VotequorumQdevice> {
     await this.ask(withName(RequestId.QDEVICE_REGISTER, 272, name).bytes, `register the device ${name}`, options);
@@ -176,8 +175,8 @@ export class VotequorumQdevice implements AsyncDisposable {
   }
 
   /**
-   * The device is alive, and votes on this ring or not. After a new ring, the node's synchronization waits for it.
-   * Rejects with ERR_MESSAGE_ERROR if the ring is another by now: wait for the next `nodes` event.
+   * Reports that the device is alive, and whether it votes for this ring. After a ring change the node's synchronization waits for
+   * this call. Rejects with ERR_MESSAGE_ERROR if the ring id is outdated; wait for the next `nodes` event then.
    */
   async poll(ringId: RingId, castVote: boolean): Promise<void> {
     const message = withName(RequestId.QDEVICE_POLL, 296, this.currentName)
@@ -187,20 +186,20 @@ export class VotequorumQdevice implements AsyncDisposable {
     await this.ask(message.bytes, 'take the poll');
   }
 
-  /** The part of the cluster whose device says so wins, whatever its votes. */
+  /** Allows the partition that the device votes for to be quorate, regardless of its node votes. */
   async masterWins(allow: boolean): Promise<void> {
     const message = withName(RequestId.QDEVICE_MASTER_WINS, 280, this.currentName).u32(272, Number(allow));
     await this.ask(message.bytes, 'let the master win');
   }
 
-  /** The device has another name from now on, on every node. */
+  /** Renames the device on every node. */
   async rename(name: string): Promise<void> {
     const message = withName(RequestId.QDEVICE_UPDATE, 528, this.currentName).text(271, name, QDEVICE_NAME_BYTES - 1);
     await this.ask(message.bytes, 'rename the device');
     this.currentName = name;
   }
 
-  /** The device is gone, and its votes. */
+  /** Unregisters the device and removes its votes. */
   async unregister(): Promise<void> {
     await this.ask(withName(RequestId.QDEVICE_UNREGISTER, 272, this.currentName).bytes, 'unregister the device');
     this.registered = false;

@@ -1,5 +1,5 @@
 /**
- * Votequorum for TypeScript programs: votes of nodes and of the cluster, and the side of a quorum device.
+ * Votequorum for TypeScript programs: read and set votes, or act as a quorum device.
  *
  * ```ts
  * import { openVotequorum } from 'chorale/votequorum';
@@ -21,7 +21,7 @@ export type * from './client.js';
 export type { EventStream } from '../event-stream.js';
 export type { CallOptions, TrackOptions } from '../service-client.js';
 
-/** A client of the daemon on this host. Rejects with a CsError as `connect` does. */
+/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openVotequorum(options: ConnectOptions = {}): Promise<VotequorumClient> {
   return new VotequorumClient(await connect('votequorum', options), { clock: nodeClock });
 }
