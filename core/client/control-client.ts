@@ -37,7 +37,7 @@ export class ControlClient {
   async overview(): Promise<Overview> {
     const { status, quorum, totals, ...rest } = OverviewReply.decode(await this.ask(ControlRequest.OVERVIEW));
     if (status === undefined || quorum === undefined || totals === undefined) {
-      throw new CsError('ERR_MESSAGE_ERROR', 'the daemon left out parts of the overview; match the versions');
+      throw new CsError('ERR_MESSAGE_ERROR', "the daemon's overview is incomplete; use matching versions");
     }
     return { ...rest, status: nodeStatus(status), quorum, totals };
   }

@@ -47,7 +47,7 @@ export function trackFlags({ current = true, changes = true }: TrackOptions): nu
 
 /** Error hints for track requests. */
 export const trackHints: ReadonlyMap<number, string> = new Map([
-  [CsErrorCode.ERR_EXIST, ': this client tracks already, or the name is taken.'],
+  [CsErrorCode.ERR_EXIST, ': this client is already tracking, or the name is taken.'],
 ]);
 
 /** Bounds of the exponential backoff while the service is busy. */
@@ -92,10 +92,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
         event = this.read(MessageView.over(message));
       } catch (thrown) {
         // Rethrowing here would crash the program.
-        damage = new CsError(
-          'ERR_LIBRARY',
-          `the daemon sent an event that is none (${messageOf(thrown)}): connect again.`,
-        );
+        damage = new CsError('ERR_LIBRARY', `the daemon sent a malformed event (${messageOf(thrown)}): connect again.`);
         connection.close();
         return;
       }
@@ -233,7 +230,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
   /** Sends a request once. */
   protected async tell(message: Uint8Array): Promise<MessageView> {
     const answer = MessageView.over(await this.connection.request(message));
-    if (answer.length < RESPONSE_HEADER) throw new CsError('ERR_MESSAGE_ERROR', 'the answer is not whole.');
+    if (answer.length < RESPONSE_HEADER) throw new CsError('ERR_MESSAGE_ERROR', 'the response is truncated.');
     return answer;
   }
 

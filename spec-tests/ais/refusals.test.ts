@@ -121,7 +121,7 @@ describe('refusals of AIS services', () => {
   it('are understood from services that give their number alone', async () => {
     const ckpt = await ais.settled(new CkptLibrary(silent(bindings())).initialize({}, B_01_01));
     expect(await message(() => ckpt.checkpointUnlink('gone'))).to.equal(
-      'SA_AIS_ERR_NOT_EXIST: there is no such thing (any more); create it, or correct its name or id',
+      'SA_AIS_ERR_NOT_EXIST: the object does not exist; create it, or correct its name or id',
     );
     const clm = await ais.settled(new ClmLibrary(silent(bindings())).initialize({}, B_01_01));
     expect(await ais.outcome(() => clm.clusterNodeGet(9, SA_TIME_END))).to.equal('INVALID_PARAM');
@@ -129,7 +129,10 @@ describe('refusals of AIS services', () => {
 
   it('name what is no daemon', () => {
     for (const Library of [CkptLibrary, ClmLibrary, EvtLibrary, LckLibrary, MsgLibrary, TmrLibrary]) {
-      expect(() => new Library('a' as never)).to.throw(SaError, /a names no daemon; give \{ instance: 'NAME' \}/);
+      expect(() => new Library('a' as never)).to.throw(
+        SaError,
+        /a does not identify a daemon; pass \{ instance: 'NAME' \}/,
+      );
     }
   });
 });

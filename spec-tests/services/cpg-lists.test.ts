@@ -247,7 +247,7 @@ describe('CPG client with lists', () => {
       const damaged = deliveries();
       new DataView(damaged.buffer).setUint32(at, value, true);
       connection.occurred(damaged);
-      expect((await client.ended)?.message, `${value} at ${at}`).to.match(/an event that is none/);
+      expect((await client.ended)?.message, `${value} at ${at}`).to.match(/a malformed event/);
     }
   });
 });

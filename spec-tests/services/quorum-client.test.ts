@@ -14,7 +14,7 @@ describe('quorum client', () => {
     new DataView(event.buffer).setInt32(0, 6, true);
     new DataView(event.buffer).setUint32(48, 0x41414141, true);
     connection.occurred(event);
-    expect((await client.ended)?.message).to.match(/sent an event that is none .*connect again/);
+    expect((await client.ended)?.message).to.match(/sent a malformed event .*connect again/);
     expect(await refusal(stream.next())).to.equal('CS_ERR_LIBRARY');
   });
 

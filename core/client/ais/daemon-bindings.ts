@@ -11,7 +11,10 @@ export type LibraryOptions = ConnectOptions | LibraryBindings;
 /** Creates the bindings for the daemon on this host. Existing bindings are returned unchanged. */
 export function daemonBindings(options: LibraryOptions = {}): LibraryBindings {
   if (typeof options !== 'object' || options === null) {
-    throw new SaError('ERR_INVALID_PARAM', `${String(options)} names no daemon; give { instance: 'NAME' } or { path }`);
+    throw new SaError(
+      'ERR_INVALID_PARAM',
+      `${String(options)} does not identify a daemon; pass { instance: 'NAME' } or { path }`,
+    );
   }
   if ('connect' in options) return options;
   return {

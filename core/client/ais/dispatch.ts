@@ -88,7 +88,7 @@ export class CallbackQueue implements SelectionObject {
     else if (flags === DispatchFlags.BLOCKING) {
       while (await this.ready()) while (this.one());
     } else {
-      throw new SaError('ERR_INVALID_PARAM', `${String(flags)} is no dispatch flag: ONE is 1, ALL 2, BLOCKING 3`);
+      throw new SaError('ERR_INVALID_PARAM', `${String(flags)} is not a dispatch flag: ONE is 1, ALL 2, BLOCKING 3`);
     }
     if (this.failure !== undefined) throw this.failure;
   }

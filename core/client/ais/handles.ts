@@ -71,5 +71,5 @@ export class HandleDatabase {
 
 /** The ERR_BAD_HANDLE error for a handle of the type named `what`. */
 export function badHandle(what: string): SaError {
-  return new SaError('ERR_BAD_HANDLE', `this is no ${what}, or it was closed or finalized; open a new one`);
+  return new SaError('ERR_BAD_HANDLE', `this is not a valid ${what}, or it was closed or finalized; open a new one`);
 }

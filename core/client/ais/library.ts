@@ -89,7 +89,7 @@ export class AisLibrary<C extends object, H extends AisHandle<C>> {
     const copy = { ...callbacks } as Readonly<Partial<C>>;
     for (const [name, callback] of Object.entries(copy)) {
       if (callback !== undefined && callback !== null && typeof callback !== 'function') {
-        throw new SaError('ERR_INVALID_PARAM', `the callback ${name} is no function`);
+        throw new SaError('ERR_INVALID_PARAM', `the callback ${name} is not a function`);
       }
     }
     if (dispatch !== 'manual' && dispatch !== 'automatic') {
@@ -213,7 +213,7 @@ export abstract class AisHandle<C extends object> {
   protected needed<K extends keyof C & string>(name: K): NonNullable<C[K]> {
     const callback = this.callbacks[name];
     if (typeof callback !== 'function') {
-      throw new SaError('ERR_INIT', `this call answers through the callback ${name}; give it to initialize`);
+      throw new SaError('ERR_INIT', `this call needs the callback ${name}; pass it to initialize`);
     }
     return callback as NonNullable<C[K]>;
   }
@@ -369,7 +369,7 @@ export abstract class AisHandle<C extends object> {
     } catch (thrown) {
       if ((thrown as Error).name !== 'MalformedMessage') throw thrown;
       this.connection.close();
-      this.lost(new Error(`the service sent what this library cannot read (${(thrown as Error).message})`));
+      this.lost(new Error(`the service sent a malformed message (${(thrown as Error).message})`));
     }
   }
 
@@ -399,12 +399,12 @@ const nothing = new Uint8Array(0);
 
 class TooMuchWaits extends SaError {
   constructor() {
-    super('ERR_TRY_AGAIN', 'too many requests wait to be sent to the service; try again when some of them are done');
+    super('ERR_TRY_AGAIN', 'too many requests are queued for the service; try again when some have completed');
   }
 }
 
 function timedOut(): SaError {
-  return new SaError('ERR_TIMEOUT', 'the call was not done in time; what it asked for may still happen');
+  return new SaError('ERR_TIMEOUT', 'the call timed out; the operation may still take effect');
 }
 
 function outcomeOf<R>(
@@ -417,20 +417,25 @@ function outcomeOf<R>(
     return { reply: viewed(operation.reply, body) };
   } catch (thrown) {
     const why = (thrown as Error).message;
-    return { error: new SaError('ERR_LIBRARY', `the service sent what this library cannot read (${why}); match them`) };
+    return {
+      error: new SaError('ERR_LIBRARY', `the service sent a malformed message (${why}); use matching versions`),
+    };
   }
 }
 
 /** The service's error text, or a generic one if the service sent none, as older versions do. */
 function adviceOf(error: number, cause: Uint8Array): string {
   if (cause.length > 0) return new TextDecoder().decode(cause);
-  return ADVICE.get(error) ?? 'the service refused; its README says when';
+  return ADVICE.get(error) ?? 'the service refused the request; see its reference page';
 }
 
 const ADVICE = new Map<number, string>([
-  [CsErrorCode.ERR_TRY_AGAIN, 'the node is busy with a change of the membership or with other messages; try again'],
-  [CsErrorCode.ERR_NOT_EXIST, 'there is no such thing (any more); create it, or correct its name or id'],
-  [CsErrorCode.ERR_EXIST, 'there is one already; use it, or choose another name'],
-  [CsErrorCode.ERR_NO_RESOURCES, 'a limit of the service is reached; its README has them'],
-  [CsErrorCode.ERR_INVALID_PARAM, 'the service did not understand the request; match library and daemon'],
+  [CsErrorCode.ERR_TRY_AGAIN, 'the node is busy with a membership change or with other messages; try again'],
+  [CsErrorCode.ERR_NOT_EXIST, 'the object does not exist; create it, or correct its name or id'],
+  [CsErrorCode.ERR_EXIST, 'the object already exists; use it, or choose another name'],
+  [CsErrorCode.ERR_NO_RESOURCES, 'a limit of the service is reached; its reference page lists the limits'],
+  [
+    CsErrorCode.ERR_INVALID_PARAM,
+    'the service did not understand the request; use matching versions of library and daemon',
+  ],
 ]);

@@ -48,7 +48,7 @@ export function fillBuffer<N>(buffer: TrackBuffer<N>, entries: readonly N[]): vo
   if (entries.length > capacity) {
     throw new SaError(
       'ERR_NO_SPACE',
-      `there are ${entries.length} entries, the buffer takes ${capacity}; make it longer`,
+      `there are ${entries.length} entries, but the buffer holds ${capacity}; increase its capacity`,
     );
   }
   buffer.notification = [...entries];

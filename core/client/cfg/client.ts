@@ -93,7 +93,7 @@ export class CfgClient extends ServiceClient<CfgEvent> {
 
   /** The links of this node. */
   async ringStatus(options?: CallOptions): Promise<LinkState[]> {
-    const answer = await this.ask(request(RequestId.RING_STATUS).bytes, 'tell about the links', options);
+    const answer = await this.ask(request(RequestId.RING_STATUS).bytes, 'report the link status', options);
     return Array.from({ length: answer.u32(24) }, (_, i) => {
       const name = textAt(answer, 32 + 128 * i, 128);
       const [link = '', address = ''] = name.split(/\s+/, 2);
@@ -104,7 +104,7 @@ export class CfgClient extends ServiceClient<CfgEvent> {
   /** The status of a node and of the links to it. An unknown node is reported as unreachable. */
   async nodeStatus(nodeId: number): Promise<NodeState> {
     const message = request(RequestId.NODE_STATUS, 32).u32(16, nodeId).u32(24, STATUS_VERSION);
-    const answer = await this.ask(message.bytes, `tell about node ${nodeId}`);
+    const answer = await this.ask(message.bytes, `report on node ${nodeId}`);
     return {
       nodeId: answer.u32(28),
       reachable: answer.u8(32) !== 0,
@@ -117,7 +117,7 @@ export class CfgClient extends ServiceClient<CfgEvent> {
 
   /** The addresses of a node, by default the local one. Rejects with ERR_NOT_EXIST for an unknown node. */
   async nodeAddresses(nodeId = 0): Promise<string[]> {
-    const answer = await this.ask(request(RequestId.NODE_ADDRESSES, 24).u32(16, nodeId).bytes, 'tell the addresses');
+    const answer = await this.ask(request(RequestId.NODE_ADDRESSES, 24).u32(16, nodeId).bytes, 'report the addresses');
     const length = answer.u32(24) === AF_INET ? 4 : 16;
     return Array.from({ length: answer.u32(28) }, (_, i) => addressText(answer.copy(32 + 16 * i, length)));
   }
@@ -142,7 +142,7 @@ export class CfgClient extends ServiceClient<CfgEvent> {
 
   /** Answers a `shutdown` event. Rejects with ERR_ACCESS if no shutdown request is pending. */
   async replyToShutdown(agree: boolean, options?: CallOptions): Promise<void> {
-    await this.ask(request(RequestId.REPLY_TO_SHUTDOWN, 24).u32(16, Number(agree)).bytes, 'take the answer', options);
+    await this.ask(request(RequestId.REPLY_TO_SHUTDOWN, 24).u32(16, Number(agree)).bytes, 'accept the reply', options);
   }
 
   /** `shutdown` and `timeout` events as a stream. Leaving the loop stops tracking, which counts as agreement. */
@@ -199,9 +199,9 @@ function readLink(answer: MessageView, at: number): NodeLink {
 }
 
 const hints = new Map<number, string>([
-  [CsErrorCode.ERR_NOT_EXIST, ': the node is not known, or no member; see the nodelist.'],
-  [CsErrorCode.ERR_BUSY, ': somebody refused, or did not answer in time.'],
-  [CsErrorCode.ERR_EXIST, ': another question to shut down is open.'],
-  [CsErrorCode.ERR_ACCESS, ': no question to shut down is open.'],
+  [CsErrorCode.ERR_NOT_EXIST, ': the node is unknown or not a member; see the nodelist.'],
+  [CsErrorCode.ERR_BUSY, ': a client refused, or did not answer in time.'],
+  [CsErrorCode.ERR_EXIST, ': another shutdown request is pending.'],
+  [CsErrorCode.ERR_ACCESS, ': no shutdown request is pending.'],
   [CsErrorCode.ERR_INVALID_PARAM, ": the file has errors; see the daemon's log."],
 ]);

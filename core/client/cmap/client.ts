@@ -128,7 +128,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     if (!Number.isInteger(step) || step < -(2 ** 31) || step >= 2 ** 31) {
       throw new CsError('ERR_INVALID_PARAM', `the step ${String(step)} is not a signed 32-bit integer.`);
     }
-    await this.call(keyed(RequestId.ADJUST, 288, key).u32(280, step).bytes, `count ${key}`);
+    await this.call(keyed(RequestId.ADJUST, 288, key).u32(280, step).bytes, `adjust ${key}`);
   }
 
   /** Adds one. */
@@ -198,14 +198,14 @@ export class CmapClient extends ServiceClient<CmapChange> {
     const message = keyed(RequestId.TRACK_ADD, 296, key).u32(280, bits).u64(288, instance);
     let handle: bigint;
     try {
-      handle = (await this.call(message.bytes, `follow ${key}`, signal && { signal })).u64(24);
+      handle = (await this.call(message.bytes, `track ${key}`, signal && { signal })).u64(24);
     } catch (thrown) {
       this.trackers.delete(instance);
       throw thrown;
     }
     const stop = async (): Promise<void> => {
       if (!this.trackers.delete(instance) || this.failure) return;
-      await this.ask(request(RequestId.TRACK_DELETE, 24).u64(16, handle).bytes, 'stop following');
+      await this.ask(request(RequestId.TRACK_DELETE, 24).u64(16, handle).bytes, 'stop tracking');
     };
     return { stop, [Symbol.asyncDispose]: stop };
   }
@@ -259,7 +259,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     this.chosen ??=
       map === 'icmap'
         ? Promise.resolve()
-        : this.ask(request(RequestId.SET_MAP, 24).u32(16, 1).bytes, 'show the statistics').then(() => undefined);
+        : this.ask(request(RequestId.SET_MAP, 24).u32(16, 1).bytes, 'select the stats map').then(() => undefined);
     return this.chosen;
   }
 }
@@ -282,13 +282,10 @@ const hints = new Map<number, string>([
   [CsErrorCode.ERR_NAME_TOO_LONG, ': a key has 3 to 255 of the characters a-z A-Z 0-9 . _ - / :'],
   [
     CsErrorCode.ERR_INVALID_PARAM,
-    ': the value does not fit its type, the key has to have another type, or it is no integer.',
+    ': the value does not fit its type, the key requires another type, or it is not an integer.',
   ],
-  [
-    CsErrorCode.ERR_FAILED_OPERATION,
-    ': too few nodes of the cluster are here to change what they share; see "chorale quorum".',
-  ],
-  [CsErrorCode.ERR_INTERRUPT, ': nodes were lost just then. Read the key: the change may have been made.'],
-  [CsErrorCode.ERR_NO_SPACE, ': the keys that the nodes share are too many, or too long.'],
+  [CsErrorCode.ERR_FAILED_OPERATION, ': too few nodes are present to change replicated keys; see "chorale quorum".'],
+  [CsErrorCode.ERR_INTERRUPT, ': nodes were lost during the change. Read the key: the change may have been made.'],
+  [CsErrorCode.ERR_NO_SPACE, ': the replicated keys exceed their count or size limit.'],
   [CsErrorCode.ERR_NOT_SUPPORTED, ': statistics can only be read, and cleared by setting a stats.clear key.'],
 ]);

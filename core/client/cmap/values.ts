@@ -82,12 +82,12 @@ export function fromWire(type: number, bytes: Uint8Array): CmapEntry | undefined
 export function toWire<T extends CmapTypeName>(name: T, value: CmapInput[T]): CmapValue {
   const type = NAMES.indexOf(name);
   if (type < 0)
-    throw new CsError('ERR_INVALID_PARAM', `${name} is no type of a key: use one of ${NAMES.slice(1).join(', ')}.`);
+    throw new CsError('ERR_INVALID_PARAM', `${name} is not a key type: use one of ${NAMES.slice(1).join(', ')}.`);
   if (isNumeric(type)) return number(type, name, value as number | bigint);
   if (name === 'binary') return { type: ValueType.BINARY, bytes: toBytes(value, 'a binary value') };
   if (typeof value !== 'string') throw wrongType(name, value);
   const bytes = encoder.encode(value);
-  if (bytes.includes(0)) throw new CsError('ERR_INVALID_PARAM', 'text in the map has no zero bytes: use binary.');
+  if (bytes.includes(0)) throw new CsError('ERR_INVALID_PARAM', 'a string cannot contain zero bytes: use binary.');
   return { type: ValueType.STRING, bytes };
 }
 
@@ -96,7 +96,7 @@ function number(type: NumericType, name: string, value: number | bigint): CmapVa
   if (typeof value !== 'number' && typeof value !== 'bigint') throw wrongType(name, value);
   const isFloat = type === ValueType.FLOAT || type === ValueType.DOUBLE;
   const whole = typeof value === 'bigint' || Number.isSafeInteger(value);
-  if (!isFloat && !whole) throw new CsError('ERR_INVALID_PARAM', `${value} is no whole number, ${name} is one.`);
+  if (!isFloat && !whole) throw new CsError('ERR_INVALID_PARAM', `${value} is not an integer, which ${name} requires.`);
   const written = numberValue(type, value);
   if (!isFloat && BigInt(readNumber(written)) !== BigInt(value)) {
     throw new CsError('ERR_INVALID_PARAM', `${value} does not fit in ${name}.`);

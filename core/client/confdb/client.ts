@@ -81,7 +81,7 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
    * call `reload` instead.
    */
   write(): Promise<never> {
-    const advice = 'the daemon writes no configuration file: change the file on every node, then reload.';
+    const advice = 'the daemon does not write its configuration file: change the file on every node, then reload.';
     return Promise.reject(new CsError('ERR_NOT_SUPPORTED', advice));
   }
 
@@ -320,7 +320,7 @@ function checkName(name: string): void {
   if (NAME.test(name)) return;
   throw new CsError(
     'ERR_INVALID_PARAM',
-    `"${name}" is no name of an object or key: use a-z A-Z 0-9 _ - / : and no dot.`,
+    `"${name}" is not a valid object or key name: use a-z A-Z 0-9 _ - / : and no dot.`,
   );
 }
 

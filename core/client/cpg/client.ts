@@ -266,7 +266,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
   protected read(message: MessageView): CpgEvent | readonly CpgEvent[] | undefined {
     if (message.i32(0) === ResponseId.DELIVERIES) {
       const events = this.messages.read(message);
-      if (events === undefined) throw new MalformedMessage('a list of messages is not whole');
+      if (events === undefined) throw new MalformedMessage('a message list is truncated');
       return this.left ? undefined : events;
     }
     const event = readEvent(message.bytes);
@@ -311,10 +311,10 @@ function sameName(a: Uint8Array, b: Uint8Array): boolean {
 const BUSY = [CsErrorCode.ERR_TRY_AGAIN, CsErrorCode.ERR_BUSY];
 
 const hints = new Map<number, string>([
-  [CsErrorCode.ERR_NOT_EXIST, ': this client is in no group; join first.'],
+  [CsErrorCode.ERR_NOT_EXIST, ': this client is not in a group; join first.'],
   [
     CsErrorCode.ERR_EXIST,
-    ': a connection joins one group in its life, a process each group once; open another client.',
+    ': a connection can join only one group, and a process each group only once; open another client.',
   ],
   [CsErrorCode.ERR_NAME_TOO_LONG, ': use a name of at most 128 bytes.'],
   [CsErrorCode.ERR_INVALID_PARAM, ': check the size of the message and the name.'],

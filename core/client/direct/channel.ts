@@ -194,7 +194,7 @@ export class DirectChannel implements Disposable, AsyncDisposable {
   private silent(nodeId: number): CsError {
     return new CsError(
       'ERR_TIMEOUT',
-      `node ${nodeId} did not answer in time: it may have the message, but gets it no more. See whether UDP gets through to it.`,
+      `node ${nodeId} did not answer in time: it may have the message, but will not receive it later. Check that UDP reaches it.`,
     );
   }
 

@@ -108,7 +108,7 @@ export class EvsClient extends ServiceClient<EvsEvent> {
 
   /** The ring's current members. */
   async membership(): Promise<EvsMembership> {
-    const answer = await this.ask(request(RequestId.MEMBERSHIP_GET).bytes, 'tell the membership');
+    const answer = await this.ask(request(RequestId.MEMBERSHIP_GET).bytes, 'report the membership');
     return {
       localNode: answer.u32(24),
       ringId: ringIdAt(answer, 32),

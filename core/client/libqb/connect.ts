@@ -124,7 +124,7 @@ class Greeting {
   private read(): ConnectionResponse | CsError {
     const response = readConnectionResponse(this.answer);
     if (response === undefined)
-      return new CsError('ERR_MESSAGE_ERROR', 'what listens there does not speak this protocol');
+      return new CsError('ERR_MESSAGE_ERROR', 'the server on this socket does not speak the libqb protocol');
     if (response.error !== 0) return refusal(-response.error);
     if (response.type !== ConnectionType.SHM && response.type !== ConnectionType.SOCKET) {
       return new CsError(
@@ -159,7 +159,7 @@ function refusal(errno: number): CsError {
     [ENOSYS, ['ERR_NOT_SUPPORTED', 'this node does not have the service']],
     [ENOMEM, ['ERR_NO_MEMORY', 'the daemon has no memory left for another client']],
     [ENOSPC, ['ERR_NO_SPACE', 'the shared memory of this host is full: remove what fills /dev/shm, or make it larger']],
-    [EIO, ['ERR_LIBRARY', "the service cannot take clients on this node; chorale status and the daemon's log say why"]],
+    [EIO, ['ERR_LIBRARY', "the service cannot accept clients on this node; see chorale status and the daemon's log"]],
     [EMFILE, ['ERR_LIBRARY', 'the daemon has no file descriptors left for another client']],
   ]);
   const [name, advice] = known.get(errno) ?? ['ERR_LIBRARY', `the daemon refused (errno ${errno}); see its log`];

@@ -127,7 +127,7 @@ export class ShmWire extends LibqbWire {
   protected get fault(): string | undefined {
     if (this.writer.broken) return 'its read pointer is outside the ring';
     const cut = this.requests.faulted || this.responses.faulted || this.events.faulted;
-    return cut ? 'it made a file of the connection shorter' : undefined;
+    return cut ? 'it truncated a shared memory file' : undefined;
   }
 
   protected release(): void {
@@ -153,7 +153,7 @@ export class ShmWire extends LibqbWire {
   private takeResponse(): void {
     const response = this.take(this.responseReader);
     if (response) this.connection.responded(response);
-    else this.broken('it sent a response that is none');
+    else this.broken('it sent a malformed response');
   }
 
   private take(reader: RingReader): Uint8Array | undefined {

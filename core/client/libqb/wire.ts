@@ -81,7 +81,7 @@ export abstract class LibqbWire implements Wire {
       const look = this.takeEvent();
       if (look === Look.NOTHING) break;
       if (look === Look.BROKEN) {
-        this.broken('it sent an event that is none');
+        this.broken('it sent a malformed event');
         return;
       }
     }
@@ -92,11 +92,11 @@ export abstract class LibqbWire implements Wire {
   /** Delivers the remaining events of a daemon that has hung up, then ends the connection. */
   protected hungUp(): void {
     while (!this.closed && this.takeEvent() === Look.TAKEN);
-    this.broken('it has ended the connection');
+    this.broken('the daemon closed it');
   }
 
   protected broken(why: string): void {
-    this.connection.ended(new CsError('ERR_LIBRARY', `the daemon is not there any more (${why}): connect again.`));
+    this.connection.ended(new CsError('ERR_LIBRARY', `the connection to the daemon was lost (${why}): connect again.`));
   }
 
   private takeEventsSoon(): void {

@@ -41,12 +41,12 @@ export class QuorumClient extends ServiceClient<QuorumEvent> {
 
   /** Whether this node's partition currently has quorum. */
   async quorate(options?: CallOptions): Promise<boolean> {
-    return (await this.ask(request(RequestId.GET_QUORATE).bytes, 'tell about quorum', options)).u32(24) !== 0;
+    return (await this.ask(request(RequestId.GET_QUORATE).bytes, 'report quorum', options)).u32(24) !== 0;
   }
 
   /** Whether this node has a quorum provider. */
   type(): Promise<QuorumType> {
-    this.model ??= this.ask(request(RequestId.MODEL_GET_TYPE, 24).u32(16, MODEL_V1).bytes, 'tell its type').then(
+    this.model ??= this.ask(request(RequestId.MODEL_GET_TYPE, 24).u32(16, MODEL_V1).bytes, 'report its type').then(
       (answer) => (answer.u32(24) === 0 ? 'free' : 'set'),
     );
     return this.model;

@@ -60,7 +60,7 @@ export async function register(options: SamOptions = {}): Promise<SamProcess> {
   }
   const { intervalMs = 0, recovery = 'restart' } = options;
   if (!Number.isFinite(intervalMs) || intervalMs < 0) {
-    throw new CsError('ERR_INVALID_PARAM', `an interval of ${intervalMs} ms is none: give 0 or more.`);
+    throw new CsError('ERR_INVALID_PARAM', `an interval of ${intervalMs} ms is invalid: use 0 or more.`);
   }
   const supervisor = new Supervisor({
     program: process.argv[1]!,

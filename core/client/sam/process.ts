@@ -37,7 +37,7 @@ export class SamProcess {
    * Rejects with ERR_BAD_HANDLE if already started.
    */
   async start(): Promise<void> {
-    if (this.started) throw new CsError('ERR_BAD_HANDLE', 'it has started already: stop it first.');
+    if (this.started) throw new CsError('ERR_BAD_HANDLE', 'health checking has already started: call stop() first.');
     await this.call({ sam: 'start' });
     this.started = true;
     this.armCheck();
@@ -63,7 +63,7 @@ export class SamProcess {
    */
   onHealthCheck(healthy: (() => boolean | Promise<boolean>) | undefined): void {
     if (this.intervalMs === 0)
-      throw new CsError('ERR_INVALID_PARAM', 'there is no interval to check in: give intervalMs.');
+      throw new CsError('ERR_INVALID_PARAM', 'health checks need an interval: register with intervalMs.');
     this.disarmCheck();
     this.check = healthy;
     if (this.started) this.armCheck();
@@ -98,7 +98,7 @@ export class SamProcess {
   }
 
   private needStart(): void {
-    if (!this.started) throw new CsError('ERR_BAD_HANDLE', 'it has not started: call start().');
+    if (!this.started) throw new CsError('ERR_BAD_HANDLE', 'health checking has not started: call start().');
   }
 
   private call(call: Call): Promise<void> {

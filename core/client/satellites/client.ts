@@ -73,7 +73,7 @@ export class SatellitesClient extends ServiceClient<SatelliteInfo> {
   /** Streams future changes of satellites. Leaving the loop stops tracking. */
   follow({ signal }: CallOptions = {}): Promise<EventStream<SatelliteInfo>> {
     const ask = async (changes: boolean): Promise<void> => {
-      await this.ask(requestMessage(SatelliteRequest.FOLLOW, FollowRequest.encode({ changes })), 'tell of changes');
+      await this.ask(requestMessage(SatelliteRequest.FOLLOW, FollowRequest.encode({ changes })), 'track changes');
     };
     return this.trackedStream(
       () => ask(true),

@@ -86,7 +86,7 @@ export class VotequorumClient extends ServiceClient<VotequorumEvent> {
   /** Information about a node, by default the local one. Rejects with ERR_NOT_EXIST for an unknown node. */
   async info(nodeId = 0, options?: CallOptions): Promise<VotequorumInfo> {
     const message = request(RequestId.GET_INFO, 24).u32(16, nodeId);
-    return readInfo(await this.ask(message.bytes, `tell about node ${nodeId}`, options));
+    return readInfo(await this.ask(message.bytes, `report on node ${nodeId}`, options));
   }
 
   /**
@@ -183,13 +183,13 @@ export class VotequorumQdevice implements AsyncDisposable {
       .u32(272, Number(castVote))
       .u32(280, ringId.representative)
       .u64(288, ringId.seq);
-    await this.ask(message.bytes, 'take the poll');
+    await this.ask(message.bytes, 'accept the poll');
   }
 
   /** Allows the partition that the device votes for to be quorate, regardless of its node votes. */
   async masterWins(allow: boolean): Promise<void> {
     const message = withName(RequestId.QDEVICE_MASTER_WINS, 280, this.currentName).u32(272, Number(allow));
-    await this.ask(message.bytes, 'let the master win');
+    await this.ask(message.bytes, 'set master_wins');
   }
 
   /** Renames the device on every node. */
@@ -271,9 +271,15 @@ function readInfo(answer: MessageView): VotequorumInfo {
 
 const hints = new Map<number, string>([
   ...trackHints,
-  [CsErrorCode.ERR_ACCESS, ': take what contradicts quorum.device out of the configuration of this node first.'],
+  [
+    CsErrorCode.ERR_ACCESS,
+    ': remove the options that conflict with quorum.device from the configuration of this node first.',
+  ],
   [CsErrorCode.ERR_NOT_EXIST, ': the node is not known, or nothing is registered or tracked.'],
   [CsErrorCode.ERR_NAME_NOT_FOUND, ': the node is not known; see the nodes of a `quorum` event.'],
-  [CsErrorCode.ERR_INVALID_PARAM, ': the number of votes does not fit the votes there are, or the name is another.'],
-  [CsErrorCode.ERR_MESSAGE_ERROR, ': the ring is another by now; wait for the next `nodes` event.'],
+  [
+    CsErrorCode.ERR_INVALID_PARAM,
+    ': the number of votes is invalid for the current cluster, or the device name does not match.',
+  ],
+  [CsErrorCode.ERR_MESSAGE_ERROR, ': the ring id is outdated; wait for the next `nodes` event.'],
 ]);
