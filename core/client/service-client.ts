@@ -52,7 +52,7 @@ export const trackHints: ReadonlyMap<number, string> = new Map([
 
 /** Bounds of the exponential backoff while the service is busy. */
 const FIRST_WAIT_MS = 1;
-const LONGEST_WAIT_MS = 64;
+const MAX_WAIT_MS = 64;
 
 /**
  * Base class of all service clients. Calls wait while the service is busy, because a ring is forming or its queues are full; any other
@@ -73,9 +73,9 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
   private readonly awaited = new Set<AwaitedEntry>();
   private listener: ((event: E) => void) | undefined;
   /** Events of a list that remain to be emitted, starting at `next`. */
-  private untold: readonly E[] = [];
+  private undelivered: readonly E[] = [];
   private next = 0;
-  private telling = false;
+  private delivering = false;
   /** Service-specific endings for error messages, by error code. */
   protected abstract readonly hints: ReadonlyMap<number, string>;
 
@@ -137,24 +137,26 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
 
   /** Emits an event or a list of events in order. A listener may close the connection partway through. */
   protected told(events: E | readonly E[]): void {
-    const waits = this.next < this.untold.length;
+    const waits = this.next < this.undelivered.length;
     if (!waits && !isList(events)) {
       this.emit(events);
       return;
     }
-    this.untold = waits ? this.untold.slice(this.next).concat(events) : isList(events) ? events : [events];
+    this.undelivered = waits ? this.undelivered.slice(this.next).concat(events) : isList(events) ? events : [events];
     this.next = 0;
-    if (!this.telling) this.tellUntold();
+    if (!this.delivering) this.deliverPending();
   }
 
-  private readonly tellUntold = (): void => {
-    this.telling = true;
+  private readonly deliverPending = (): void => {
+    this.delivering = true;
     try {
-      while (this.next < this.untold.length && this.failure === undefined) this.emit(this.untold[this.next++]!);
+      while (this.next < this.undelivered.length && this.failure === undefined)
+        this.emit(this.undelivered[this.next++]!);
     } finally {
-      this.telling = false;
+      this.delivering = false;
       // A listener threw; deliver the remaining events later if the program survives.
-      if (this.next < this.untold.length && this.failure === undefined) this.clock.timer(this.tellUntold).start(0);
+      if (this.next < this.undelivered.length && this.failure === undefined)
+        this.clock.timer(this.deliverPending).start(0);
     }
   };
 
@@ -183,7 +185,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
       full: (stream, isFull) => {
         if (isFull) this.fullStreams.add(stream);
         else this.fullStreams.delete(stream);
-        this.holdBack();
+        this.updateBackPressure();
       },
       over,
     };
@@ -220,7 +222,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     busy: readonly number[],
     { signal }: CallOptions = {},
   ): Promise<MessageView> {
-    for (let wait = FIRST_WAIT_MS; ; wait = Math.min(2 * wait, LONGEST_WAIT_MS)) {
+    for (let wait = FIRST_WAIT_MS; ; wait = Math.min(2 * wait, MAX_WAIT_MS)) {
       const answer = await abortable(this.tell(message), signal);
       if (!busy.includes(answer.i32(16))) return answer;
       await abortable(new Promise<void>((resolve) => this.clock.timer(resolve).start(wait)), signal);
@@ -251,7 +253,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
       if (settled) return;
       settled = true;
       this.awaited.delete(entry);
-      this.holdBack();
+      this.updateBackPressure();
       act();
     };
     let entry!: AwaitedEntry;
@@ -264,11 +266,11 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     });
     if (this.failure) entry.reject(this.failure);
     else this.awaited.add(entry);
-    this.holdBack();
+    this.updateBackPressure();
     return { promise, resolve: entry.resolve, cancel: entry.cancel };
   }
 
-  private holdBack(): void {
+  private updateBackPressure(): void {
     if (this.failure) return;
     if (this.fullStreams.size > 0 && this.awaited.size === 0) this.connection.pauseEvents();
     else this.connection.resumeEvents();

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { parseClusterXml } from '../../core/config/cluster-conf/xml.js';
 import { clusterOf } from '../../core/config/convert/cluster-conf.js';
 import { corosyncConfText } from '../../core/config/convert/corosync-conf.js';
-import { remarkOnElementsLeftOut } from '../../core/config/convert/omitted-elements.js';
+import { warnOfOmittedElements } from '../../core/config/convert/omitted-elements.js';
 import { clusterConfText } from '../../core/config/convert/xml-text.js';
 import { effectiveSettings } from '../../core/config/effective.js';
 import { Report } from '../../core/config/errors.js';
@@ -108,7 +108,7 @@ describe('converting configurations', () => {
       nodes: nodeElements(3, inside),
     });
     const report = new Report();
-    remarkOnElementsLeftOut(parseClusterXml(text, 'a.xml', report), report);
+    warnOfOmittedElements(parseClusterXml(text, 'a.xml', report), report);
     expect(report.warnings).to.deep.equal([
       'a.xml:3:7: cman/@disallowed: has no equivalent in corosync.conf, and is left out',
       'a.xml:3:22: cman/@cluster_id: has no equivalent in corosync.conf, and is left out',

@@ -126,7 +126,7 @@ export interface CallOptions<R> {
 type Done = (error: SaError | undefined, body: Uint8Array) => void;
 
 /** Delay before a request to a busy service is retried. */
-const BUSY_PAUSE_MS = 10;
+const BUSY_RETRY_MS = 10;
 
 /** Call numbers wrap at this value so that they remain small integers in V8. */
 const CALLS = 2 ** 30;
@@ -251,7 +251,7 @@ export abstract class AisHandle<C extends object> {
       try {
         return await this.attempt(operation, request, deadline, hooks);
       } catch (error) {
-        if (!(error instanceof TooMuchWaits)) throw error;
+        if (!(error instanceof SendQueueFull)) throw error;
         await this.within(deadline, this.connection.writable());
       }
     }
@@ -268,7 +268,7 @@ export abstract class AisHandle<C extends object> {
         return;
       } catch (thrown) {
         if (saErrorOf(thrown).spec !== 'SA_AIS_ERR_TRY_AGAIN') return;
-        await new Promise<void>((resolve) => this.clock.timer(resolve).start(BUSY_PAUSE_MS));
+        await new Promise<void>((resolve) => this.clock.timer(resolve).start(BUSY_RETRY_MS));
       }
     }
   }
@@ -350,7 +350,7 @@ export abstract class AisHandle<C extends object> {
       this.connection.send(message);
     } catch (thrown) {
       const error = saErrorOf(thrown);
-      throw error.spec === 'SA_AIS_ERR_TRY_AGAIN' ? new TooMuchWaits() : error;
+      throw error.spec === 'SA_AIS_ERR_TRY_AGAIN' ? new SendQueueFull() : error;
     }
     this.calls.set(call, done);
   }
@@ -397,7 +397,7 @@ export abstract class AisHandle<C extends object> {
 
 const nothing = new Uint8Array(0);
 
-class TooMuchWaits extends SaError {
+class SendQueueFull extends SaError {
   constructor() {
     super('ERR_TRY_AGAIN', 'too many requests are queued for the service; try again when some have completed');
   }

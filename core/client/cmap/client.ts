@@ -63,9 +63,9 @@ const RequestId = {
 } as const;
 const NOTIFICATION = 9;
 const KEY_LIMIT = 255;
-const KEY_ROOM = 256;
+const KEY_FIELD_BYTES = 256;
 /** The buffer size first requested for a value, which fits nearly all. */
-const USUAL_VALUE = 512;
+const DEFAULT_VALUE_BYTES = 512;
 const EVENT_BITS = { add: TrackEvent.ADD, modify: TrackEvent.MODIFY, delete: TrackEvent.DELETE } as const;
 
 const encoder = new TextEncoder();
@@ -150,7 +150,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
         if (answer.i32(16) === CsErrorCode.ERR_NO_SECTIONS) return;
         this.check(answer, 'iterate');
         yield {
-          key: textAt(answer, 32, KEY_ROOM),
+          key: textAt(answer, 32, KEY_FIELD_BYTES),
           type: typeNameOf(answer.u8(296)),
           length: Number(answer.u64(288)),
         };
@@ -217,7 +217,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     const newLength = Number(message.u64(320));
     const change: CmapChange = {
       kind: event === TrackEvent.ADD ? 'add' : event === TrackEvent.DELETE ? 'delete' : 'modify',
-      key: textAt(message, 40, KEY_ROOM),
+      key: textAt(message, 40, KEY_FIELD_BYTES),
       newValue: fromWire(message.u8(304), message.copy(336, newLength)),
       oldValue: fromWire(message.u8(312), message.copy(336 + newLength, Number(message.u64(328)))),
     };
@@ -233,18 +233,18 @@ export class CmapClient extends ServiceClient<CmapChange> {
   /** Tries the default buffer size first, then queries the value's size, and retries if the value grows meanwhile. */
   private async fetch(key: string): Promise<CmapEntry | undefined> {
     await this.choose();
-    for (let room = USUAL_VALUE; ;) {
-      const answer = await this.tell(keyed(RequestId.GET, 288, key).u64(280, room).bytes);
+    for (let capacity = DEFAULT_VALUE_BYTES; ;) {
+      const answer = await this.tell(keyed(RequestId.GET, 288, key).u64(280, capacity).bytes);
       const error = answer.i32(16);
       if (error === CsErrorCode.ERR_NOT_EXIST) return undefined;
-      if (error === CsErrorCode.ERR_INVALID_PARAM && room > 0 && room < VALUE_LIMIT) {
-        room = 0;
+      if (error === CsErrorCode.ERR_INVALID_PARAM && capacity > 0 && capacity < VALUE_LIMIT) {
+        capacity = 0;
         continue;
       }
       this.check(answer, `get ${key}`);
       const length = Number(answer.u64(24));
-      if (length <= room) return fromWire(answer.u8(32), answer.copy(40, length));
-      room = length;
+      if (length <= capacity) return fromWire(answer.u8(32), answer.copy(40, length));
+      capacity = length;
     }
   }
 

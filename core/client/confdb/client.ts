@@ -106,7 +106,7 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
     const tree = new KnownObjects();
     const changed = (change: CmapChange): void => {
       for (const event of this.eventsOf(change, tree)) {
-        if (depth === 'recursive' || isNear(event, object)) stream.push(event);
+        if (depth === 'recursive' || isAtDepthOne(event, object)) stream.push(event);
       }
     };
     // Changes are buffered until the initial read of the tree is complete.
@@ -330,7 +330,7 @@ function objectsOf(key: string): string[] {
   return names.slice(0, -1).map((_, i) => names.slice(0, i + 1).join('.'));
 }
 
-function isNear(event: ConfdbEvent, object: ConfdbObject): boolean {
+function isAtDepthOne(event: ConfdbEvent, object: ConfdbObject): boolean {
   if (!('object' in event)) return true;
   if ('key' in event) return event.object.path === object.path;
   return event.object.parent?.path === object.path;

@@ -52,10 +52,10 @@ export interface CpgGroup {
 }
 
 /** A longer message is sent outside a list, which saves the daemon a copy. */
-const LONGEST_ENTRY_BYTES = 4096;
+const MAX_ENTRY_BYTES = 4096;
 
 /** Shared result of the multicast fast path, which avoids allocating a promise. */
-const TAKEN = Promise.resolve();
+const ACCEPTED = Promise.resolve();
 
 /**
  * A client of the closed process groups (CPG) service. A client belongs to at most one group.
@@ -156,7 +156,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     try {
       data = toBytes(message, 'a message');
       const goes = !this.sending && data.length <= FRAGMENT_LIMIT && this.connection.goesOut?.() === undefined;
-      if (goes && this.trySend(data, guarantee)) return TAKEN;
+      if (goes && this.trySend(data, guarantee)) return ACCEPTED;
     } catch (thrown) {
       return Promise.reject(thrown as Error);
     }
@@ -214,7 +214,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
   }
 
   private trySend(data: Uint8Array, guarantee: number): boolean {
-    if (this.lists && data.length <= LONGEST_ENTRY_BYTES) {
+    if (this.lists && data.length <= MAX_ENTRY_BYTES) {
       const entry = guarantee === CpgGuarantee.SAFE ? this.safe : this.agreed;
       if (this.connection.sendEntry?.(entry.of(data)) === true) return true;
     }

@@ -89,7 +89,7 @@ export class DirectChannel implements Disposable, AsyncDisposable {
       const advice = `the message has ${data.length} bytes: send at most ${MAX_DIRECT_MESSAGE_BYTES}, or several.`;
       return Promise.reject(new CsError('ERR_TOO_BIG', advice));
     }
-    if (nodeId !== this.nodeId && !this.present.has(nodeId)) return Promise.reject(this.absent(nodeId));
+    if (nodeId !== this.nodeId && !this.present.has(nodeId)) return Promise.reject(this.absentError(nodeId));
     const { sends, outbox } = this.carrier;
     if (sends[0] === MAX_DIRECT_SENDS || this.outboxUsed + data.length > outbox.length) this.carrier.flush();
     const place = sends[0]!;
@@ -176,29 +176,29 @@ export class DirectChannel implements Disposable, AsyncDisposable {
         this.present.delete(nodeId);
         this.emit({ kind: 'left', nodeId });
       } else {
-        this.told(events[at + 2]!, kind === DIRECT_EVENT.delivered);
+        this.settleSend(events[at + 2]!, kind === DIRECT_EVENT.delivered);
       }
     }
   }
 
-  private told(tag: number, isDelivered: boolean): void {
+  private settleSend(tag: number, isDelivered: boolean): void {
     const message = this.sent[tag];
     if (message === undefined) return;
     this.sent[tag] = undefined;
     this.freeTags.push(tag);
     if (isDelivered) message.resolve();
-    else if (this.present.has(message.nodeId)) message.reject(this.silent(message.nodeId));
-    else message.reject(this.absent(message.nodeId));
+    else if (this.present.has(message.nodeId)) message.reject(this.timeoutError(message.nodeId));
+    else message.reject(this.absentError(message.nodeId));
   }
 
-  private silent(nodeId: number): CsError {
+  private timeoutError(nodeId: number): CsError {
     return new CsError(
       'ERR_TIMEOUT',
       `node ${nodeId} did not answer in time: it may have the message, but will not receive it later. Check that UDP reaches it.`,
     );
   }
 
-  private absent(nodeId: number): CsError {
+  private absentError(nodeId: number): CsError {
     return new CsError(
       'ERR_NOT_EXIST',
       `no program on node ${nodeId} has "${this.name}" open: wait for its "joined" event.`,

@@ -36,10 +36,10 @@ export interface OpenDirectOptions extends ConnectOptions {
   readonly port?: number;
 }
 
-const NAME_MOST = 112;
+const MAX_NAME_BYTES = 112;
 const LEAVING_MS = 1000;
-const FAIL_AFTER_LEAST_MS = 500;
-const FAIL_AFTER_MOST_MS = 3_600_000;
+const MIN_FAIL_AFTER_MS = 500;
+const MAX_FAIL_AFTER_MS = 3_600_000;
 
 /**
  * Opens a channel to the programs in this cluster that have opened the same name, at most one on each node. Rejects with a CsError as
@@ -48,8 +48,8 @@ const FAIL_AFTER_MOST_MS = 3_600_000;
 export async function openDirect(name: string, options: OpenDirectOptions = {}): Promise<DirectChannel> {
   const { failAfterMs = 800, lookMicroseconds = 50, port = 0, ...where } = options;
   check(typeof name === 'string', 'the name must be a string.');
-  check(name !== '' && Buffer.byteLength(name) <= NAME_MOST, `a name has 1 to ${NAME_MOST} bytes.`);
-  check(within(failAfterMs, FAIL_AFTER_LEAST_MS, FAIL_AFTER_MOST_MS), 'failAfterMs is 500 to 3600000.');
+  check(name !== '' && Buffer.byteLength(name) <= MAX_NAME_BYTES, `a name has 1 to ${MAX_NAME_BYTES} bytes.`);
+  check(within(failAfterMs, MIN_FAIL_AFTER_MS, MAX_FAIL_AFTER_MS), 'failAfterMs is 500 to 3600000.');
   check(within(lookMicroseconds, 0, 1000), 'lookMicroseconds is 0 to 1000.');
   check(Number.isInteger(port) && within(port, 0, 65535), 'port is 0 to 65535.');
 
@@ -84,7 +84,7 @@ function check(holds: boolean, advice: string): void {
   if (!holds) throw new CsError('ERR_INVALID_PARAM', advice);
 }
 
-const within = (value: number, least: number, most: number): boolean => value >= least && value <= most;
+const within = (value: number, min: number, max: number): boolean => value >= min && value <= max;
 
 /** The node's ring addresses and encryption settings. */
 async function readNode(where: ConnectOptions): Promise<{ addresses: string[]; cipher: string; secauth: string }> {

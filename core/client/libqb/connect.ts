@@ -19,7 +19,7 @@ import type { ConnectionResponse } from '../../protocol/libqb/handshake.js';
 export interface LibqbConnectOptions {
   /** The service's socket name, from `socketName`. */
   readonly name: string;
-  /** The daemon's own socket. If it accepts connections and the service's does not, the daemon lacks the service. */
+  /** The daemon's own socket. If it accepts connections and the service's does not, the daemon missingService the service. */
   readonly daemon?: string;
   readonly timeoutMs: number;
 }
@@ -38,10 +38,10 @@ export function connectLibqb(
       poller.closeIfIdle();
       const refused = connectError(name, error);
       const withoutService = refused.code === CsErrorCode.ERR_LIBRARY && daemon !== undefined && answers(daemon);
-      reject(withoutService ? lacks(service) : refused);
+      reject(withoutService ? missingService(service) : refused);
       return;
     }
-    const greeting = new Greeting(poller, socket, (outcome) => {
+    const handshake = new Handshake(poller, socket, (outcome) => {
       clearTimeout(timer);
       if (outcome instanceof CsError) {
         poller.close(socket);
@@ -51,7 +51,7 @@ export function connectLibqb(
       const connection = new ClientConnection(service);
       try {
         const Wire = outcome.type === ConnectionType.SHM ? ShmWire : SocketWire;
-        const wire = new Wire(connection, poller, { socket, offer: outcome, serverPid: greeting.serverPid });
+        const wire = new Wire(connection, poller, { socket, offer: outcome, serverPid: handshake.serverPid });
         connection.attach(wire);
         resolve(connection);
       } catch (error) {
@@ -60,12 +60,12 @@ export function connectLibqb(
       }
     });
     const timer = setTimeout(() => {
-      greeting.settle(
+      handshake.settle(
         new CsError('ERR_TIMEOUT', `the daemon at ${name} did not answer within ${timeoutMs} ms; see its log`),
       );
     }, timeoutMs);
-    poller.watch(socket, (ready) => greeting.ready(ready));
-    greeting.begin();
+    poller.watch(socket, (ready) => handshake.ready(ready));
+    handshake.begin();
   });
 }
 
@@ -83,7 +83,7 @@ export function answers(name: string): boolean {
 }
 
 /** The connection handshake: one request and one response. */
-class Greeting {
+class Handshake {
   serverPid = 0;
   private readonly answer = new Uint8Array(CONNECTION_RESPONSE_BYTES);
   private received = 0;
@@ -139,7 +139,7 @@ class Greeting {
   }
 }
 
-function lacks(service: string): CsError {
+function missingService(service: string): CsError {
   return new CsError('ERR_NOT_SUPPORTED', `this node has no service "${service}" for clients: see "chorale status"`);
 }
 

@@ -11,7 +11,7 @@ export type SocketListener = (ready: number) => void;
  * Flushing on the next tick batches the multicasts of a program that awaits each one. The batch limit lets the daemon start on the
  * first messages during a long turn.
  */
-const ONCE_A_TURN: WakeupTime = { soon: (flush) => process.nextTick(flush), maxBatch: 64 };
+const ONCE_PER_TURN: WakeupTime = { soon: (flush) => process.nextTick(flush), maxBatch: 64 };
 
 /** The poller shared by all daemon connections of this process. It runs, and keeps the process alive, while a connection is open. */
 class ClientPoller {
@@ -24,7 +24,7 @@ class ClientPoller {
     const addon = loadNative();
     this.native = new addon.IpcPoller((count) => this.wake(count));
     this.native.start();
-    this.wakeups = new Wakeups(this.native, ONCE_A_TURN);
+    this.wakeups = new Wakeups(this.native, ONCE_PER_TURN);
   }
 
   watch(socket: number, listener: SocketListener): void {
@@ -51,11 +51,11 @@ class ClientPoller {
   private wake(count: number): void {
     const { ready } = this.native;
     // A listener may open and close connections, so take a snapshot: new sockets wait for the next wake-up, closed ones are skipped.
-    const told = Array.from({ length: count }, (_, i) => {
+    const snapshot = Array.from({ length: count }, (_, i) => {
       const socket = ready[i * READY_FIELDS]!;
       return [socket, this.listeners.get(socket), ready[i * READY_FIELDS + 1]!] as const;
     });
-    for (const [socket, listener, bits] of told) {
+    for (const [socket, listener, bits] of snapshot) {
       if (listener && this.listeners.get(socket) === listener) listener(bits);
     }
   }

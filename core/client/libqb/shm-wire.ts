@@ -8,7 +8,7 @@ import { IPC_READY } from '../../platform/native-ipc.js';
 import { PeerWakeup } from '../../protocol/libqb/wakeups.js';
 import type { ClientPoller } from './poller.js';
 import { isHungUp } from './poller.js';
-import { LibqbWire, Look } from './wire.js';
+import { LibqbWire, PollResult } from './wire.js';
 import type { ConnectionResponse } from '../../protocol/libqb/handshake.js';
 import { FlowControl } from '../../protocol/libqb/layout.js';
 import { BAD_CHUNK, RingReader, RingWriter } from '../../protocol/libqb/ring.js';
@@ -42,7 +42,7 @@ export class ShmWire extends LibqbWire {
   private readonly parts: Uint8Array[] = [];
   /** A view of the current event in the ring. */
   private readonly view = new MessageView();
-  private look: NodeJS.Immediate | undefined;
+  private responseCheck: NodeJS.Immediate | undefined;
 
   /** Throws the system's Error if the rings cannot be opened. */
   constructor(
@@ -101,7 +101,7 @@ export class ShmWire extends LibqbWire {
 
   /** Checks for the response on the next turn; if it is not there, a native thread waits for it. */
   protected awaitResponse(): void {
-    this.look = setImmediate(() => {
+    this.responseCheck = setImmediate(() => {
       if (this.closed) return;
       if (this.responseReader.tryWait()) {
         this.takeResponse();
@@ -111,17 +111,17 @@ export class ShmWire extends LibqbWire {
     });
   }
 
-  protected takeEvent(): Look {
+  protected takeEvent(): PollResult {
     const { eventReader: reader, connection } = this;
-    if (!reader.tryWait()) return Look.NOTHING;
-    if (reader.peek(this.maxBytes) === BAD_CHUNK) return Look.BROKEN;
+    if (!reader.tryWait()) return PollResult.NOTHING;
+    if (reader.peek(this.maxBytes) === BAD_CHUNK) return PollResult.BROKEN;
     const kept = connection.read(this.view.set(reader.bytes, reader.data, reader.offset, reader.length, true));
     const copy = kept === undefined ? this.slab.copy(reader.bytes, reader.offset, reader.length) : undefined;
     // Reclaim first, because a listener may close the connection and unmap the ring.
     reader.reclaim();
     if (copy === undefined) connection.taken(kept);
     else connection.occurred(copy);
-    return Look.TAKEN;
+    return PollResult.TAKEN;
   }
 
   protected get fault(): string | undefined {
@@ -131,7 +131,7 @@ export class ShmWire extends LibqbWire {
   }
 
   protected release(): void {
-    clearImmediate(this.look);
+    clearImmediate(this.responseCheck);
     if (this.wakeup.listed) this.poller.wakeups.flush();
     this.poller.close(this.offered.socket);
     for (const files of [this.requests, this.responses, this.events]) files.close();
@@ -144,7 +144,7 @@ export class ShmWire extends LibqbWire {
       // Bypass the semaphore: the waiting thread may have decremented it without reporting yet.
       if (this.responseReader.hasUnread) this.takeResponse();
       this.hungUp();
-      this.removeWhatIsLeft();
+      this.removeStaleFiles();
     } else if ((ready & IPC_READY.READABLE) !== 0) {
       this.takeEvents();
     }
@@ -165,17 +165,17 @@ export class ShmWire extends LibqbWire {
   }
 
   /** A server that was killed leaves the files of its connections behind; their clients remove them, as libqb's do. */
-  private removeWhatIsLeft(): void {
+  private removeStaleFiles(): void {
     const { offer, serverPid } = this.offered;
     if (serverPid <= 0) return;
-    const look = (): void => {
+    const remove = (): void => {
       if (isAlive(serverPid)) return;
       for (const base of [offer.request, offer.response, offer.event]) {
         for (const kind of ['header', 'data']) attempt(() => unlinkSync(`${base}-${kind}`));
       }
       attempt(() => rmdirSync(dirname(offer.request)));
     };
-    setTimeout(look, SERVER_GONE_MS);
+    setTimeout(remove, SERVER_GONE_MS);
   }
 }
 

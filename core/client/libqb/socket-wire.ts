@@ -9,7 +9,7 @@ import type { NativeSharedMemory } from '../../platform/native-ipc.js';
 import type { ClientPoller } from './poller.js';
 import { isHungUp } from './poller.js';
 import type { Offered } from './shm-wire.js';
-import { LibqbWire, Look } from './wire.js';
+import { LibqbWire, PollResult } from './wire.js';
 import { FlowControl } from '../../protocol/libqb/layout.js';
 
 const CONTROL_BYTES = 24;
@@ -87,11 +87,11 @@ export class SocketWire extends LibqbWire {
     this.takeResponse();
   }
 
-  protected takeEvent(): Look {
+  protected takeEvent(): PollResult {
     const event = this.receive(this.events, ControlWord.EVENTS);
-    if (event === undefined) return Look.NOTHING;
+    if (event === undefined) return PollResult.NOTHING;
     this.connection.occurred(event);
-    return Look.TAKEN;
+    return PollResult.TAKEN;
   }
 
   protected release(): void {

@@ -7,14 +7,14 @@ const EVENT_BATCH = 256;
 const RETRY_MS = 1;
 
 /** The result of polling for an event. */
-export const Look = {
+export const PollResult = {
   NOTHING: 0,
   /** An event was passed to the connection. */
   TAKEN: 1,
   /** The data is not a valid event. */
   BROKEN: 2,
 } as const;
-export type Look = (typeof Look)[keyof typeof Look];
+export type PollResult = (typeof PollResult)[keyof typeof PollResult];
 
 /**
  * Base class of the shared memory and socket transports. A request that does not fit is held and blocks later ones. Events are read in
@@ -65,7 +65,7 @@ export abstract class LibqbWire implements Wire {
   /** Waits for the response to the request just sent, and then calls `responded`. */
   protected abstract awaitResponse(): void;
   /** Passes the next event to the connection. */
-  protected abstract takeEvent(): Look;
+  protected abstract takeEvent(): PollResult;
   /** The reason why the connection is unusable, if it is. */
   protected abstract readonly fault: string | undefined;
   /** Releases all resources. */
@@ -78,9 +78,9 @@ export abstract class LibqbWire implements Wire {
         this.takeEventsSoon();
         return;
       }
-      const look = this.takeEvent();
-      if (look === Look.NOTHING) break;
-      if (look === Look.BROKEN) {
+      const result = this.takeEvent();
+      if (result === PollResult.NOTHING) break;
+      if (result === PollResult.BROKEN) {
         this.broken('it sent a malformed event');
         return;
       }
@@ -91,7 +91,7 @@ export abstract class LibqbWire implements Wire {
 
   /** Delivers the remaining events of a daemon that has hung up, then ends the connection. */
   protected hungUp(): void {
-    while (!this.closed && this.takeEvent() === Look.TAKEN);
+    while (!this.closed && this.takeEvent() === PollResult.TAKEN);
     this.broken('the daemon closed it');
   }
 

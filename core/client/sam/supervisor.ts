@@ -6,7 +6,7 @@ import { ENVIRONMENT } from './channel.js';
 import type { FromSupervisor, Supervised, ToSupervisor } from './channel.js';
 
 /** Time from the warning signal to SIGKILL, if there is no interval. */
-const USUAL_GRACE_MS = 1000;
+const DEFAULT_GRACE_MS = 1000;
 
 /** The action when the process fails. */
 export type RecoveryPolicy = 'quit' | 'restart';
@@ -132,7 +132,7 @@ class Instance {
     private readonly keys: ProcessKeys | undefined,
     private readonly effects: InstanceEffects,
   ) {
-    child.on('message', (message: ToSupervisor) => void this.told(message));
+    child.on('message', (message: ToSupervisor) => void this.handleMessage(message));
   }
 
   async ended(): Promise<InstanceEnd> {
@@ -158,7 +158,7 @@ class Instance {
     }
   }
 
-  private async told(message: ToSupervisor): Promise<void> {
+  private async handleMessage(message: ToSupervisor): Promise<void> {
     switch (message.sam) {
       case 'heartbeat':
         this.beat();
@@ -209,7 +209,7 @@ class Instance {
     this.warned = true;
     this.child.kill(this.effects.warning());
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => this.late(), this.intervalMs > 0 ? this.intervalMs : USUAL_GRACE_MS);
+    this.timer = setTimeout(() => this.late(), this.intervalMs > 0 ? this.intervalMs : DEFAULT_GRACE_MS);
   }
 
   private kill(): void {
