@@ -28,7 +28,7 @@ export function parseProto(proto: string, fileName: string, { keepCase = false }
   const types: protobuf.Type[] = [];
   const enums: protobuf.Enum[] = [];
   collect(root, types, enums, fileName);
-  if (types.length === 0) throw new ProtoError(`${fileName}: there is no message in it`);
+  if (types.length === 0) throw new ProtoError(`${fileName}: it declares no message`);
   return { types, enums };
 }
 
@@ -55,5 +55,6 @@ function collect(
   }
   const names = [...types, ...enums].map((one) => one.name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (twice !== undefined) throw new ProtoError(`${fileName}: ${twice} is there twice; names are global, rename one`);
+  if (twice !== undefined)
+    throw new ProtoError(`${fileName}: ${twice} is declared twice; names are global, rename one`);
 }

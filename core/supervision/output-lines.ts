@@ -19,7 +19,7 @@ export class OutputLines {
     }
     const printed = lines.filter((line) => line.trim() !== '');
     for (const line of printed.slice(0, MAX_LINES)) this.onLine(line.slice(0, MAX_LINE_LENGTH));
-    if (printed.length > MAX_LINES) this.onLine(`(${printed.length - MAX_LINES} lines more are left out)`);
+    if (printed.length > MAX_LINES) this.onLine(`(${printed.length - MAX_LINES} more lines omitted)`);
   }
 
   end(): void {

@@ -213,5 +213,5 @@ export class ProgramSupervisor {
 
 function endOf({ exitCode, signal, failure }: ProcessEvent & { readonly kind: 'ended' }): string {
   if (failure !== undefined) return `could not be started: ${failure}`;
-  return signal === undefined ? `has ended with exit code ${exitCode}` : `was ended by ${signal}`;
+  return signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`;
 }

@@ -41,7 +41,7 @@ function print(event: EvtEvent): void {
 
 program
   .command('raise <source> <text...>')
-  .description('raise an alarm, which stands for an hour or until it is cleared')
+  .description('raise an alarm, which stays active for an hour or until it is cleared')
   .action(async (source: string, words: string[]) => {
     const channel = await openAlarms(() => undefined);
     const alarm = channel.eventAllocate();
@@ -53,7 +53,7 @@ program
 
 program
   .command('list [source]')
-  .description('print the alarms that stand')
+  .description('print the active alarms')
   .action(async (source: string | undefined) => {
     const { channel, alarms } = await activeAlarms(source);
     alarms.forEach(print);
@@ -73,7 +73,7 @@ program
 
 program
   .command('watch [source]')
-  .description('print alarms as they are raised, those that stand first, until Ctrl-C')
+  .description('print the active alarms, then new ones until Ctrl-C')
   .action(async (source: string | undefined) => {
     const channel = await openAlarms(print);
     await channel.eventSubscribe(from(source), 1);

@@ -76,7 +76,7 @@ export class CounterEngine implements ServiceEngine, SyncParticipant {
       const { counter, amount } = AddRequest.decode(bodyOf(message));
       checkName(counter);
       if (amount === 0 || Math.abs(amount) > MAX_AMOUNT) {
-        throw new CsError('ERR_INVALID_PARAM', `an amount is not 0 and at most ${MAX_AMOUNT}`);
+        throw new CsError('ERR_INVALID_PARAM', `an amount must be nonzero, with a magnitude of at most ${MAX_AMOUNT}`);
       }
       const request = (this.lastRequest = (this.lastRequest + 1) >>> 0);
       const add = Add.encode({ counter, amount, run: this.run, request });

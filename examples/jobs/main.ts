@@ -16,7 +16,7 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (data: Uint8Array): string => new TextDecoder().decode(data);
 
 const program = new Command('jobs')
-  .description('A work queue: add jobs on any node, have them done on any node, once each.')
+  .description('A work queue: add jobs on any node, and process each once on any node.')
   .option('--instance <name>', 'the daemon to talk to, if there are several on this host');
 
 function connect(): Promise<Msg> {
@@ -31,7 +31,7 @@ function openJobs(msg: Msg): Promise<MsgQueue> {
 program
   .command('add <job...>')
   .description('add a job')
-  .option('--urgent', 'before all that are not')
+  .option('--urgent', 'queue it ahead of normal jobs')
   .action(async (words: string[], { urgent }: { urgent?: true }) => {
     const msg = await connect();
     await msg.messageSend(JOBS, { priority: urgent ? 0 : 3, data: bytes(words.join(' ')) }, TIMEOUT);
@@ -41,7 +41,7 @@ program
 
 program
   .command('ask <job...>')
-  .description('have a job done and wait for the result')
+  .description('submit a job and wait for the result')
   .action(async (words: string[]) => {
     const msg = await connect();
     const { message } = await msg.messageSendReceive(JOBS, { priority: 0, data: bytes(words.join(' ')) }, TIMEOUT);
@@ -62,8 +62,8 @@ program
 
 program
   .command('work')
-  .description('do the jobs: here, print them')
-  .option('--jobs <number>', 'stop after so many; 0: only make the queue')
+  .description('process jobs; this example prints them')
+  .option('--jobs <number>', 'exit after this many jobs; 0 only creates the queue')
   .action(async ({ jobs }: { jobs?: string }) => {
     const msg = await connect();
     const queue = await openJobs(msg);

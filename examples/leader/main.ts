@@ -4,7 +4,7 @@ import type { LckCallbacks, LckResource } from 'chorale/lck';
 import { Command } from 'commander';
 
 const program = new Command('leader')
-  .description('Have one program of the cluster lead, and another one when it is gone.')
+  .description('Elect one leader in the cluster, and another one when it exits.')
   .option('--instance <name>', 'the daemon to talk to, if there are several on this host');
 
 async function openLeader(callbacks: Partial<LckCallbacks> = {}): Promise<LckResource> {
@@ -44,7 +44,7 @@ program
 
 program
   .command('status')
-  .description('tell whether somebody leads')
+  .description('print whether there is a leader')
   .action(async () => {
     const leader = await openLeader();
     // A shared lock is granted only while nobody holds the exclusive one.

@@ -4,7 +4,7 @@ import type { Clm, ClmCallbacks, ClusterNotification } from 'chorale/clm';
 import { Command } from 'commander';
 
 const program = new Command('members')
-  .description('Tell which nodes the cluster has, and which come and go.')
+  .description('List the members of the cluster, and watch nodes join and leave.')
   .option('--instance <name>', 'the daemon to talk to, if there are several on this host');
 
 function initialize(callbacks: Partial<ClmCallbacks>): Promise<Clm> {
@@ -35,7 +35,7 @@ program
 
 program
   .command('watch')
-  .description('print the members, then who comes and goes, until Ctrl-C')
+  .description('print the members, then each change until Ctrl-C')
   .action(async () => {
     const clm = await initialize({ clusterTrack: ({ notification }) => notification.forEach(print) });
     await clm.clusterTrack(TrackFlags.CURRENT | TrackFlags.CHANGES_ONLY);

@@ -5,7 +5,7 @@ import type { TimerAttributes } from 'chorale/tmr';
 import { Command } from 'commander';
 
 const program = new Command('reports')
-  .description('Say when a report is due: every night, or every few seconds.')
+  .description('Print a line when a report is due: every night, or every few seconds.')
   .option('--instance <name>', 'the daemon to talk to, if there are several on this host');
 
 /** Prints the report each time the timer expires, up to `times` times. */
@@ -33,9 +33,10 @@ function next(hour: number, minute: number): SaTime {
 
 program
   .command('nightly <time> <title...>')
-  .description('every day at this time, as 02:30')
+  .description('every day at this time, such as 02:30')
   .action((time: string, title: string[]) => {
-    const [, hour, minute] = /^([01]\d|2[0-3]):([0-5]\d)$/.exec(time) ?? program.error(`${time} is no time as 02:30`);
+    const [, hour, minute] =
+      /^([01]\d|2[0-3]):([0-5]\d)$/.exec(time) ?? program.error(`${time} is not a time such as 02:30`);
     const first = next(Number(hour), Number(minute));
     const { ABSOLUTE: type } = TimeType;
     return report(
@@ -47,8 +48,8 @@ program
 
 program
   .command('every <seconds> <title...>')
-  .description('every so many seconds')
-  .option('--times <n>', 'end after so many reports', Number, Infinity)
+  .description('at this interval')
+  .option('--times <n>', 'exit after this many reports', Number, Infinity)
   .action((seconds: string, title: string[], { times }: { times: number }) => {
     const period = fromMilliseconds(Number(seconds) * 1000);
     const { DURATION: type } = TimeType;

@@ -29,7 +29,7 @@ async function lastTicket(tickets: CkptCheckpoint): Promise<bigint> {
 }
 
 new Command('tickets')
-  .description('A ticket machine that never gives a number twice, until Ctrl-C or worse.')
+  .description('A ticket machine that never issues a number twice, even after a crash.')
   .option('--instance <name>', 'the daemon to talk to, if there are several on this host')
   .action(async (daemon: { instance?: string }) => {
     const tickets = await openTickets(daemon);

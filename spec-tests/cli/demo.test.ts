@@ -38,7 +38,7 @@ describe('cli: chorale demo', function () {
     for (const line of [
       /A new membership \(.*\) was formed\. Members left: 3/,
       /Failed to receive the leave message\. failed: 3/,
-      /node 3 is started again/,
+      /node 3 is restarted/,
       /1 2 3: operational on ring 1\.[0-9a-f]+ \[1 2 3\], token [\d. ]+ ms, sent\/s .* delivered\/s .* digest #\d+ /,
     ]) {
       expect(stdout).to.match(line);
@@ -107,11 +107,11 @@ describe('cli: chorale demo', function () {
       await shows(/Failed to receive the leave message\. failed: 3/, mark);
       mark = seen.length;
       demo.stdin.write('3');
-      await shows(/node 3 is started again/, mark);
+      await shows(/node 3 is restarted/, mark);
       await shows(ALL_THREE, mark);
       mark = seen.length;
       demo.stdin.write('t');
-      await shows(/Which node leaves politely/, mark);
+      await shows(/Which node leaves gracefully/, mark);
       demo.stdin.write('2');
       await shows(/Members left: 2/, mark);
       mark = seen.length;

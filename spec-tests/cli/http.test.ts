@@ -41,7 +41,9 @@ describe('cli: system.http', function () {
     for (const words of [['-t'], ['-f']]) {
       const { code, stdout, stderr } = await run(CHORALED, [...words, ...cluster.daemonArguments(1)], cluster.env);
       expect(code).to.equal(8);
-      expect(stdout + stderr).to.match(/system\.http_token_file: ENOENT.*: make the file, readable for the daemon/);
+      expect(stdout + stderr).to.match(
+        /system\.http_token_file: ENOENT.*: create the file and make it readable for the daemon/,
+      );
     }
   });
 
@@ -73,10 +75,10 @@ describe('cli: system.http', function () {
     const wrong = await post('EXPLODE');
     expect([wrong.status, await wrong.text()]).to.deep.equal([
       409,
-      '"EXPLODE" is no operation: give UNLOCK, LOCK, LOCK_INSTANTIATION, UNLOCK_INSTANTIATION, SHUTDOWN, RESTART, SI_SWAP, SG_ADJUST, REPAIRED\n',
+      '"EXPLODE" is not an operation: give UNLOCK, LOCK, LOCK_INSTANTIATION, UNLOCK_INSTANTIATION, SHUTDOWN, RESTART, SI_SWAP, SG_ADJUST, REPAIRED\n',
     ]);
     expect((await post('LOCK')).status).to.equal(202);
-    await daemon!.log.find(/AMF: LOCK of safSu=n1,safSg=shop,safApp=shop was asked for over HTTP by 127\.0\.0\.1/);
+    await daemon!.log.find(/AMF: LOCK of safSu=n1,safSg=shop,safApp=shop was requested over HTTP by 127\.0\.0\.1/);
     const { stdout } = await cluster.command(1, 'amf', '--json');
     const { applications } = JSON.parse(stdout) as { applications: readonly AmfApplication[] };
     expect(applications[0]!.groups[0]!.units[0]).to.include({ name, admin: 'LOCKED' });

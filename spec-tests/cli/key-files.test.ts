@@ -39,9 +39,9 @@ describe('cli: values of cmap keys', () => {
       expect(
         failure(() => plainInput('u32', wrong)),
         wrong,
-      ).to.contain('no u32');
+      ).to.contain('not a valid u32');
     }
-    expect(failure(() => plainInput('dbl', 'x'))).to.contain('no number');
+    expect(failure(() => plainInput('dbl', 'x'))).to.contain('not a number');
     expect(failure(() => plainInput('u9', '1'))).to.contain('use one of i8, u8');
   });
 
@@ -84,8 +84,8 @@ describe('cli: key files', () => {
   for (const [line, problem] of [
     ['my.key', /KEY TYPE VALUE/],
     ['my.key u8 256', /from 0 to 255/],
-    ['^', /no key/],
-    ['totem.token u16 5000', /totem\.token has to be u32, not u16: write "totem\.token u32 VALUE"/],
+    ['^', /key is missing/],
+    ['totem.token u16 5000', /totem\.token must be u32, not u16: write "totem\.token u32 VALUE"/],
     ['my.key bin x', /cmap set KEY bin FILE/],
   ] as const) {
     it(`are refused whole, with the line, for "${line}"`, async () => {

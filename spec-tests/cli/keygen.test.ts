@@ -71,7 +71,7 @@ describe('cli: chorale keygen', () => {
   it('says what to do where it cannot write', async () => {
     writeFileSync(join(directory, 'etc'), '');
     const error = (await refusal()) as CommandError;
-    expect(error.message).to.match(/cannot be written: .*Be root, or name another file with --key-file/);
+    expect(error.message).to.match(/cannot be written: .*Run as root, or name another file with --key-file/);
   });
 
   it('tells programs what it did', async () => {

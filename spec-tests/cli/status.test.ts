@@ -23,7 +23,7 @@ describe('cli: chorale status', () => {
     expect(text).to.match(/^ring +1\.9$/m);
     expect(text).to.match(/^members +1 2 3$/m);
     expect(text).to.match(/^change +joined 1 3, 1 h 0 min ago \(.*\); 2 since the start$/m);
-    expect(text).to.match(/^token +rotation 0\.25 ms, seen 12 ms ago, lost after 1000 ms \(never so far\)$/m);
+    expect(text).to.match(/^token +rotation 0\.25 ms, seen 12 ms ago, timeout 1000 ms \(0 lost so far\)$/m);
     expect(text).to.match(/^link 0 +udpu at 10\.0\.0\.2 port 5405, 2 of 2 other nodes reached$/m);
     expect(text).to.match(/^ +2 +n2 +10\.0\.0\.2 +1 +member, this node$/m);
     expect(text).to.match(/^cpg +1007 +app +100 +400 +0 +g$/m);
@@ -43,7 +43,7 @@ describe('cli: chorale status', () => {
     const status = without(withStatus({ state: 'gather', members: [], rotationMs: 0 }).status, 'ringId');
     const rest = without(overview(), 'lastChange', 'tokenAgeMs');
     const text = statusText({ ...rest, status }, plainStyle);
-    expect(text).to.match(/^state +gather \(looks for other nodes\)$/m);
+    expect(text).to.match(/^state +gather \(looking for other nodes\)$/m);
     expect(text).to.match(/^ring +none yet$/m);
     expect(text).to.match(/^token +not seen yet$/m);
   });
@@ -153,7 +153,7 @@ describe('cli: what is worth attention', () => {
       plainStyle,
     );
     expect(text).to.match(/encryption +aes256\/sha256/);
-    expect(text).to.match(/1 +in use, 0\.12 ms, 1397 bytes a packet +up, 0\.12 ms/);
+    expect(text).to.match(/1 +in use, 0\.12 ms, MTU 1397 +up, 0\.12 ms/);
     expect(text).to.match(/3 +down +in use/);
     expect(text).to.contain('! link 0 to node 3 is down, and the ring uses other links');
   });

@@ -105,7 +105,7 @@ describe('cli: what the tools of Corosync do', function () {
     while ((await voting()) !== 2) await new Promise(setImmediate);
     expect(await json('quorum', 'expected', '2')).to.include({ done: true, expectedVotes: 2 });
     expect((await chorale('quorum', 'votes', 'n9', '1')).error).to.equal(
-      'no node is called n9: the nodelist has 1 (n1), 2 (n2)',
+      'no node is named n9: the nodelist has 1 (n1), 2 (n2)',
     );
     expect((await chorale('quorum', 'remove-qdevice', '--force')).error).to.contain('no quorum device is registered');
   });
@@ -128,7 +128,7 @@ describe('cli: what the tools of Corosync do', function () {
       { key: 'test.number', type: 'u64', value: '18446744073709551615' },
     ]);
     const missing = await chorale('cmap', 'get', 'test.text', 'test.none');
-    expect(missing).to.include({ exitCode: 1, error: 'no such key: test.none. "chorale cmap list" has all' });
+    expect(missing).to.include({ exitCode: 1, error: 'no such key: test.none. "chorale cmap list" lists all keys' });
     expect(missing.out).to.have.length(1);
     const file = join(cluster.directory, 'keys');
     writeFileSync(file, 'test.more i8 -1\n^test.text\n');

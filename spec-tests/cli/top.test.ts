@@ -77,8 +77,8 @@ describe('cli: the picture of chorale top', () => {
   });
 
   it('says that the daemon is gone and keeps the last picture', () => {
-    const text = topView(model({ problem: 'no daemon listens; trying again' }), 80, 24, plainStyle).join('\n');
-    expect(text).to.contain('no daemon listens; trying again').and.to.contain('ring 1.9');
+    const text = topView(model({ problem: 'no daemon listens; retrying' }), 80, 24, plainStyle).join('\n');
+    expect(text).to.contain('no daemon listens; retrying').and.to.contain('ring 1.9');
   });
 
   it('shows help and pause', () => {

@@ -70,7 +70,7 @@ describe('daemon: HTTP', () => {
     expect(metrics.text)
       .to.match(/^chorale_ring_members 3$/m)
       .and.to.match(/^process_cpu_seconds_total \d/m);
-    expect(await ask('/healthz')).to.deep.include({ status: 200, text: 'the daemon runs\n' });
+    expect(await ask('/healthz')).to.deep.include({ status: 200, text: 'the daemon is running\n' });
     expect((await ask('/readyz')).status).to.equal(200);
     expect(JSON.parse((await ask('/cluster.json')).text)).to.have.nested.property('overview.clusterName', 'home');
     const page = await ask('/');
@@ -83,7 +83,7 @@ describe('daemon: HTTP', () => {
     daemon.notReady = 'not quorate: 1 of 2 votes needed';
     const { status, text } = await ask('/readyz');
     expect({ status, text }).to.deep.equal({ status: 503, text: 'not quorate: 1 of 2 votes needed\n' });
-    daemon.failure = "the daemon's loop has not answered for 2000 ms";
+    daemon.failure = "the daemon's event loop has not responded for 2000 ms";
     expect(await ask('/healthz')).to.deep.include({ status: 503, text: `${daemon.failure}\n` });
   });
 
@@ -211,7 +211,7 @@ describe('daemon: HTTP', () => {
     const { port1: here, port2: there } = new MessageChannel();
     const asking = new DaemonPort(here, 50);
     expect(await asking.ask('alive', null).catch((error: Error) => error.message)).to.equal(
-      "the daemon's loop has not answered for 50 ms",
+      "the daemon's event loop has not responded for 50 ms",
     );
     there.on('message', ({ id }: QueryMessage) => there.postMessage({ id, answer: null } satisfies AnswerMessage));
     expect(await new DaemonPort(here).ask('alive', null)).to.equal(null);

@@ -33,7 +33,7 @@ describe('daemon: the thread that serves HTTP', () => {
       };
       expect(await ask('/readyz')).to.equal('503 nobody knows\n');
       expect(await ask('/metrics')).to.match(/^503 .*could not be cloned/);
-      expect(await ask('/healthz')).to.equal('200 the daemon runs\n');
+      expect(await ask('/healthz')).to.equal('200 the daemon is running\n');
     } finally {
       service.close();
     }

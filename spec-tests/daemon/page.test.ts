@@ -56,14 +56,14 @@ describe('daemon: the page (needs chromium)', () => {
     await open();
     await page.getByRole('heading', { level: 1, name: 'home' }).waitFor();
     const rowOf = (name: string): Promise<string> => page.getByRole('row', { name }).first().innerText();
-    expect(await rowOf('berlin-3')).to.match(/away\s+for 8 min: its host has been silent for 350 ms/);
+    expect(await rowOf('berlin-3')).to.match(/offline\s+for 8 min: its host has been silent for 350 ms/);
     expect(await rowOf('berlin-4')).to.contain('Corosync, or an older version');
     const text = await page.locator('main').innerText();
     for (const part of [
       '3 of 4 votes, 3 needed',
       'reaches 1 of 2',
-      'berlin-4 is gone: it left gracefully',
-      'served after 480 ms',
+      'berlin-4 left: it left gracefully',
+      'services resumed after 480 ms',
       'link 1 to berlin-4 is down',
       'orders',
       'printer',
@@ -106,7 +106,7 @@ describe('daemon: the page (needs chromium)', () => {
     await open();
     await page.getByText('seen from berlin-2').waitFor();
     served.daemon.failure = 'the loop stands still';
-    await page.getByText(/^no answer since .*; tries again$/).waitFor();
+    await page.getByText(/^no response since .*; retrying$/).waitFor();
     served.daemon.failure = undefined;
     await page.getByText('seen from berlin-2').waitFor();
   });
@@ -147,7 +147,7 @@ describe('daemon: the page (needs chromium)', () => {
     await field.waitFor();
     await page.keyboard.type('wrong');
     await page.keyboard.press('Enter');
-    await page.getByText('That is not the token').waitFor();
+    await page.getByText('The token is not valid').waitFor();
     await field.fill('');
     await page.keyboard.type(TOKEN);
     await page.keyboard.press('Enter');

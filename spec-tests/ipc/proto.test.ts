@@ -177,12 +177,12 @@ describe('codecs from .proto files', () => {
 
   const refusals: readonly [what: string, proto: string, text: RegExp][] = [
     ['a syntax error', 'message {', /x\.proto: /],
-    ['a file without messages', '', /there is no message/],
+    ['a file without messages', '', /declares no message/],
     ['a map', 'message A { map<string, int32> m = 1; }', /A\.m is a map; use a repeated message/],
     ['a service', 'message A {} service S {}', /"service S" is not supported/],
     ['an import', 'import "other.proto"; message A {}', /imports other\.proto/],
     ['a type that is not there', 'message A { Missing m = 1; }', /Missing/],
-    ['a name twice', 'message A { message B {} } message C { message B {} }', /B is there twice/],
+    ['a name twice', 'message A { message B {} } message C { message B {} }', /B is declared twice/],
   ];
   for (const [what, proto, text] of refusals) {
     it(`cannot be made from ${what}`, () => {

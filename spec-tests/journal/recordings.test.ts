@@ -46,8 +46,8 @@ describe('recordings of version 0.1.0', () => {
     const lines: string[] = [];
     const output = { out: (line: string) => void lines.push(line), err: () => undefined };
     const ended = await replay(logs[0]!, {}, output).catch((error: unknown) => String(error));
-    expect(ended).to.match(/differs.*The version of Chorale that recorded it can replay all of it/);
-    const told = lines.filter((line) => line.includes('-- told: '));
+    expect(ended).to.match(/differs.*Replay it with the version of Chorale that recorded it/);
+    const told = lines.filter((line) => line.includes('-- input: '));
     // The replay may differ at any input before the first ring.
     expect(told.find((line) => line.includes('Ring '))).to.match(/\[TOTEM\] Ring 1\.5 is being formed/);
     expect(told.at(-1)).to.match(/\[MAIN\] The node is asked to leave$/);

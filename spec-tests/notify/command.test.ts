@@ -25,8 +25,10 @@ describe('cli: notify', () => {
   };
 
   it('says at once what is wrong with its options, and shows no secret', async () => {
-    expect(await refusal('-f')).to.match(/nobody would be told: give -l, -o, -s, -m HOST, -d or --webhook URL/);
-    expect(await refusal('-o')).to.match(/give -f, too/);
+    expect(await refusal('-f')).to.match(
+      /no notification target is selected: give -l, -o, -s, -m HOST, -d or --webhook URL/,
+    );
+    expect(await refusal('-o')).to.match(/add -f/);
     expect(await refusal('-f', '-m', 'tcp:x')).to.match(/tcp:x is not a valid SNMP manager/);
     expect(await refusal('-f', '--webhook', 'ftp://x/')).to.match(/begins with ftp:/);
     const missing = await refusal('--webhook', 'http://127.0.0.1/', '--webhook-secret-file', join(directory, 'none'));
@@ -43,7 +45,7 @@ describe('cli: notify', () => {
     const words = programFile(CHORALE);
     symlinkSync(words.pop()!, link);
     const { status, stderr } = spawnSync(process.execPath, [...words, link, '-f'], { encoding: 'utf8' });
-    expect(stderr).to.match(/nobody would be told/);
+    expect(stderr).to.match(/no notification target is selected/);
     expect(status).to.equal(2);
   });
 });

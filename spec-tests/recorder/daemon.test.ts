@@ -165,7 +165,7 @@ describe('the flight recorder of choraled', function () {
     for (const until of ['tomorrow', '-5']) {
       const wrong = await replay(1, `--until=${until}`);
       expect(wrong.code).to.equal(2);
-      expect(wrong.stderr).to.contain('give seconds after the beginning');
+      expect(wrong.stderr).to.contain('give seconds since the start');
     }
   });
 });

@@ -16,8 +16,8 @@ import type { Command } from 'commander';
 export const cfgFamily: CommandFamily = (program, context) => {
   const cfg = program
     .command('cfg')
-    .summary('nodes and links; reload, kill, shut down')
-    .description('Shows nodes and links, and gives orders to this daemon or to all, as corosync-cfgtool does.');
+    .summary('show nodes and links; reload, kill or shut down daemons')
+    .description('Shows nodes and links, and controls the local daemon or all daemons, like corosync-cfgtool.');
   addQueries(cfg, context);
   addActions(cfg, context);
 };
@@ -33,9 +33,9 @@ function addQueries(cfg: Command, { io, daemon }: CommandContext): void {
     cfg
       .command('rings')
       .alias('links')
-      .summary('the links of this node, and whom they reach')
+      .summary('show the status of the local links')
       .description('Shows each link of this node with its address, and whether each node is connected over it.')
-      .argument('[link]', 'only the link of this number, or with this address'),
+      .argument('[link]', 'only the link with this number or address'),
   ).action(async (wanted: string | undefined, json: JsonOption) => {
     const { links, nodes } = await withService(daemon(), openCfg, async (client) => ({
       links: await client.ringStatus(),
@@ -65,7 +65,7 @@ function addQueries(cfg: Command, { io, daemon }: CommandContext): void {
   withJson(
     cfg
       .command('nodes')
-      .summary('all nodes with the state of their links')
+      .summary('show all nodes and the state of their links')
       .description('Shows every node of the nodelist: whether it is reachable, and its links.'),
   ).action(async (json: JsonOption) => {
     const nodes = await withService(daemon(), openCfg, (client) => readStates(client, daemon()));
@@ -73,7 +73,7 @@ function addQueries(cfg: Command, { io, daemon }: CommandContext): void {
     show(io, json, data, () => nodeRows(nodes, io.style).join('\n'));
   });
   withJson(
-    cfg.command('address').description('the addresses of a node').argument('<node>', 'its id or its name'),
+    cfg.command('address').description('print the addresses of a node').argument('<node>', 'node id or name'),
   ).action(async (node: string, json: JsonOption) => {
     const nodeId = await nodeIdOf(daemon(), node);
     const addresses = await withService(daemon(), openCfg, (client) => client.nodeAddresses(nodeId));
@@ -85,44 +85,44 @@ function addActions(cfg: Command, { io, daemon }: CommandContext): void {
   withJson(
     cfg
       .command('reload')
-      .summary('every node reads its configuration again')
+      .summary('reload the configuration on all nodes')
       .description(
-        'Every node of the cluster reads its own corosync.conf again and applies what can change while it runs. Ends when this ' +
-          'node has; a file with errors changes nothing on its node.',
+        'Makes every node reload its own corosync.conf and apply the settings that can change at run time. Returns when the ' +
+          'local node has reloaded. A node whose file has errors keeps its configuration.',
       ),
   ).action(async (json: JsonOption) => {
     await withService(daemon(), openCfg, (client) => client.reload());
-    done(io, json, 'the configuration is reloaded on this node, and ordered on all others');
+    done(io, json, 'the configuration is reloaded on this node, and a reload is requested on all others');
   });
-  withJson(
-    cfg.command('reopen-logs').description('this daemon opens its log files anew, after they were rotated'),
-  ).action(async (json: JsonOption) => {
-    await withService(daemon(), openCfg, (client) => client.reopenLogs());
-    done(io, json, 'the log files are opened anew');
-  });
+  withJson(cfg.command('reopen-logs').description('reopen the log files after log rotation')).action(
+    async (json: JsonOption) => {
+      await withService(daemon(), openCfg, (client) => client.reopenLogs());
+      done(io, json, 'the log files are reopened');
+    },
+  );
   withJson(
     cfg
       .command('kill')
-      .summary('end the daemon of a node at once')
-      .description('Ends the daemon of a node at once, without leaving politely: the others see a failure.')
-      .argument('<node>', 'its id or its name')
-      .option('--reason <text>', 'for its log', 'Killed by chorale cfg kill'),
+      .summary('kill the daemon of a node')
+      .description('Kills the daemon of a node without a graceful leave. The other nodes see a failure.')
+      .argument('<node>', 'node id or name')
+      .option('--reason <text>', 'the reason that the node logs', 'Killed by chorale cfg kill'),
   ).action(async (node: string, { reason, json }: JsonOption & { reason: string }) => {
     const nodeId = await nodeIdOf(daemon(), node);
     await withService(daemon(), openCfg, (client) => client.killNode(nodeId, reason));
-    done(io, { ...(json && { json }) }, `node ${nodeId} is told to end`, { nodeId });
+    done(io, { ...(json && { json }) }, `node ${nodeId} is being killed`, { nodeId });
   });
   withJson(
     cfg
       .command('shutdown')
-      .summary('end this daemon, after asking who follows cfg')
+      .summary('shut down the local daemon if its cfg clients agree')
       .description(
-        'Asks the programs that follow cfg, such as Pacemaker, whether this daemon may end, and ends it if none refuses.',
+        'Asks the programs that track cfg, such as Pacemaker, for permission, and shuts down the local daemon if none refuses.',
       )
-      .option('--force', 'whatever they say'),
+      .option('--force', 'shut down even if a program refuses'),
   ).action(async ({ force, json }: JsonOption & { force?: true }) => {
     await withService(daemon(), openCfg, (client) => shutDown(client, force === true));
-    done(io, { ...(json && { json }) }, 'the daemon leaves the ring and ends');
+    done(io, { ...(json && { json }) }, 'the daemon is leaving the ring and shutting down');
   });
 }
 
@@ -133,7 +133,7 @@ async function shutDown(client: CfgClient, force: boolean): Promise<void> {
     await Promise.race([client.tryShutdown(force ? 'regardless' : 'request'), gone]);
   } catch (error) {
     if (!(error instanceof CsError) || error.code !== CsErrorCode.ERR_BUSY) throw error;
-    const text = 'a program that follows cfg refused, or did not answer in time. Stop it first, or use --force';
+    const text = 'a program that tracks cfg refused the shutdown or timed out. Stop it first, or use --force';
     throw new CommandError(CommandExit.FAILED, text, error.spec);
   }
 }

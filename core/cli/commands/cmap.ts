@@ -23,16 +23,16 @@ interface ReadOptions extends JsonOption, MapOption {
   readonly binary?: true;
 }
 
-const KEY = 'as "totem.token"; 3 to 255 characters of a-z A-Z 0-9 . _ - / :';
+const KEY = 'a key name such as "totem.token": 3 to 255 characters of a-z A-Z 0-9 . _ - / :';
 
 /** `chorale cmap`, the equivalent of corosync-cmapctl. */
 export const cmapFamily: CommandFamily = (program, context) => {
   const cmap = program
     .command('cmap')
-    .summary('the configuration map: read, set and follow keys')
+    .summary('read, set and watch keys of the configuration map')
     .description(
-      'Reads, sets and follows the keys of the configuration map, as corosync-cmapctl does. The map "icmap" has the ' +
-        'configuration and the state of the node; the map "stats" has counters of ring and clients.',
+      'Reads, sets and watches the keys of the configuration map, like corosync-cmapctl. The map "icmap" holds the ' +
+        'configuration and the state of the node; the map "stats" holds ring and client statistics.',
     );
   addReading(cmap, context);
   addWriting(cmap, context);
@@ -55,17 +55,17 @@ function addReading(cmap: Command, { io, daemon }: CommandContext): void {
   withReading(
     cmap
       .command('list')
-      .summary('keys with their types and values')
+      .summary('list keys with their types and values')
       .description('Prints keys in order, as "key (type) = value".')
-      .argument('[prefix...]', 'only keys that begin so'),
+      .argument('[prefix...]', 'only keys with these prefixes'),
   ).action(list);
   withReading(
     cmap
       .command('get')
-      .summary('the value of keys')
-      .description('Prints keys as "key (type) = value". Ends with 1 if there is no such key.')
+      .summary('print the values of keys')
+      .description('Prints keys as "key (type) = value". Exits with 1 if a key does not exist.')
       .argument('<key...>', KEY)
-      .option('-q, --quiet', 'the value alone'),
+      .option('-q, --quiet', 'print only the value'),
   ).action(async (keys: string[], options: ReadOptions & { quiet?: true }) => {
     await withService(daemon(), opener(options), async (client) => {
       const found: unknown[] = [];
@@ -80,12 +80,12 @@ function addReading(cmap: Command, { io, daemon }: CommandContext): void {
       if (missing.length > 0) throw noKey(missing, options);
     });
   });
-  withMap(withJson(cmap.command('watch'), 'one JSON object a change'))
+  withMap(withJson(cmap.command('watch'), 'one JSON object per change'))
     .summary('print keys as they change')
     .description('Prints each change of keys, until Ctrl-C. A key need not exist yet.')
     .argument('<key...>', KEY)
-    .option('-p, --prefix', 'all keys that begin so')
-    .addOption(countOption('end after so many changes'))
+    .option('-p, --prefix', 'treat each key as a prefix')
+    .addOption(countOption('exit after this many changes'))
     .action((keys: string[], options: WatchOptions & MapOption) =>
       watchKeys(daemon(), opener(options), keys, options, io, io.untilInterrupted()),
     );
@@ -97,12 +97,12 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
       .command('set')
       .summary('set a key')
       .description(
-        'Sets a key, which is made if it does not exist. Most keys change only this daemon, until it ends: what should last ' +
-          'belongs into corosync.conf.',
+        'Sets a key, and creates it if necessary. Most changes affect only the local daemon and are lost when it restarts: ' +
+          'put permanent settings in corosync.conf.',
       )
       .argument('<key>', KEY)
       .argument('<type>', KEY_TYPES.join(', '))
-      .argument('<value>', 'for bin: a file that holds it, or - for standard input'),
+      .argument('<value>', 'the value; for bin, a file that contains it, or - for standard input'),
   ).action(async (key: string, type: string, value: string, json: JsonOption) => {
     const input = await inputOf(type, value, io.stdin);
     checkKeyType(key, input);
@@ -114,7 +114,7 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
       .command('delete')
       .description('delete keys')
       .argument('<key...>', KEY)
-      .option('-p, --prefix', 'all keys that begin so'),
+      .option('-p, --prefix', 'treat each key as a prefix'),
   ).action(async (keys: string[], { prefix, json }: JsonOption & { prefix?: true }) => {
     const deleted = await withService(daemon(), openCmap, (client) => removeKeys(client, keys, prefix === true));
     const text = deleted.length === 1 ? `${deleted[0]!} is deleted` : `${deleted.length} keys are deleted`;
@@ -123,10 +123,11 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
   withJson(
     cmap
       .command('load')
-      .summary('set and delete keys as a file says')
+      .summary('set and delete keys from a file')
       .description(
-        'Does what each line of a file says: "KEY TYPE VALUE" sets a key, "^KEY" deletes it, "^^PREFIX" deletes all keys that ' +
-          'begin so. Empty lines and lines that begin with # mean nothing. The file is checked before the first change.',
+        'Applies each line of a file: "KEY TYPE VALUE" sets a key, "^KEY" deletes it, and "^^PREFIX" deletes all keys with ' +
+          'that prefix. Empty lines and lines that start with # are ignored. The whole file is validated before the first ' +
+          'change.',
       )
       .argument('<file>', 'the file, or - for standard input'),
   ).action(async (file: string, json: JsonOption) => {
@@ -140,9 +141,9 @@ function addStatistics(cmap: Command, { io, daemon }: CommandContext): void {
   withJson(
     cmap
       .command('stats')
-      .summary('counters of ring and clients')
+      .summary('print ring and client statistics')
       .description('Prints the keys of the map "stats". The same as "cmap list --map stats".')
-      .argument('[prefix...]', 'only keys that begin so, as stats.srp'),
+      .argument('[prefix...]', 'only keys with these prefixes, such as stats.srp'),
   ).action(async (prefixes: string[], { json }: JsonOption) => {
     await withService(daemon(), opener({ map: 'stats' }), async (client) => {
       const entries: unknown[] = [];
@@ -158,12 +159,12 @@ function addStatistics(cmap: Command, { io, daemon }: CommandContext): void {
   withJson(
     cmap
       .command('clear')
-      .summary('let counters begin at 0 again')
-      .description('Lets counters of the map "stats" begin at 0 again.')
+      .summary('reset statistics')
+      .description('Resets counters of the map "stats" to 0.')
       .argument('<what>', CLEARABLE.join(', ')),
   ).action(async (what: string, json: JsonOption) => {
     await clearStatistics(daemon(), what);
-    done(io, json, `the counters (${what}) begin at 0`, { cleared: what });
+    done(io, json, `the counters (${what}) are reset`, { cleared: what });
   });
 }
 
@@ -172,7 +173,9 @@ function withReading(command: Command): Command {
 }
 
 function withMap(command: Command): Command {
-  return command.addOption(new Option('-m, --map <map>', 'which map').choices(['icmap', 'stats']).default('icmap'));
+  return command.addOption(
+    new Option('-m, --map <map>', 'the map to use').choices(['icmap', 'stats']).default('icmap'),
+  );
 }
 
 function opener({ map }: MapOption) {
@@ -183,7 +186,7 @@ function noKey(keys: readonly string[], { map }: MapOption): CommandError {
   const other = map === 'stats' ? 'chorale cmap stats' : 'chorale cmap list';
   return new CommandError(
     CommandExit.FAILED,
-    `no such key: ${keys.join(', ')}. "${other}" has all`,
+    `no such key: ${keys.join(', ')}. "${other}" lists all keys`,
     'CS_ERR_NOT_EXIST',
   );
 }

@@ -22,12 +22,12 @@ const TIMEOUT_S = 2;
 export const completionFamily: CommandFamily = (program, { io, daemon }) => {
   program
     .command('completion')
-    .summary('the completion script of a shell')
+    .summary('print a shell completion script')
     .description(
-      'Prints the completion script of a shell. For bash: source <(chorale completion bash), or write it to ' +
+      'Prints a shell completion script. For bash: source <(chorale completion bash), or write it to ' +
         '/etc/bash_completion.d/chorale. For zsh: write it to a file _chorale in a directory of fpath, or source it after ' +
-        'compinit. For fish: write it to ~/.config/fish/completions/chorale.fish. Keys of cmap, services, groups and nodes ' +
-        'are completed if a daemon runs.',
+        'compinit. For fish: write it to ~/.config/fish/completions/chorale.fish. If a daemon is running, the script also ' +
+        'completes cmap keys, services, groups and nodes.',
     )
     .addArgument(new Argument('<shell>').choices(Object.keys(SHELLS)))
     .action((shell: Shell) => io.write(completionScript(program, shell)));

@@ -10,14 +10,14 @@ export const configFamily: CommandFamily = (program, context) => {
   const config = withJson(
     program
       .command('config')
-      .summary('what a configuration amounts to, or how two differ')
+      .summary('print the effective configuration, or compare two')
       .description(
-        'Reads a configuration as the daemon does and prints every setting that then holds, defaults and computed values ' +
-          'included: times are those in use, as "runtime.config." in cmap. Of two files it prints what differs in effect, whatever ' +
-          'their comments and order are, and ends as diff does: with 0 if nothing does, with 1 if something does, with 2 if one ' +
-          'of them cannot be used.',
+        'Reads a configuration as the daemon does and prints the effective settings, including defaults and computed values. ' +
+          'Timeouts are the values in effect, as under "runtime.config." in cmap. Given two files, it prints the differences ' +
+          'between their effective settings, ignoring comments and order, and exits like diff: with 0 if they are equal, 1 if ' +
+          'they differ, and 2 if a file is invalid.',
       )
-      .argument('[file...]', `one file, ${DEFAULT_CONFIG_FILE} if none is given, or two to compare`),
+      .argument('[file...]', `one file (default: ${DEFAULT_CONFIG_FILE}), or two to compare`),
   ).action(async (files: string[], options: JsonOption) => {
     const [file = DEFAULT_CONFIG_FILE, other, ...more] = files;
     if (more.length > 0) throw new CommandError(CommandExit.USAGE, 'name one file, or two to compare them');
@@ -27,11 +27,11 @@ export const configFamily: CommandFamily = (program, context) => {
   });
   config
     .command('convert')
-    .summary('a cluster.conf as a corosync.conf, or the other way round')
+    .summary('convert between cluster.conf and corosync.conf')
     .description(
-      'Prints a cluster.conf as a corosync.conf, and a corosync.conf as a cluster.conf. On standard error it has a line for each ' +
-        'thing that the other format has no words for.',
+      'Prints a cluster.conf as a corosync.conf, and a corosync.conf as a cluster.conf. Each setting that the other format ' +
+        'cannot express is reported on standard error.',
     )
-    .argument('<file>', 'its content says which of the two it is')
+    .argument('<file>', 'the file to convert; its format is detected')
     .action(async (file: string) => (await import('./config/convert.js')).printConverted(file, context));
 };

@@ -91,8 +91,8 @@ function deadline(choice: DaemonChoice): { readonly passed: Promise<never>; canc
     timer = setTimeout(() => {
       const seconds = timeoutOf(choice) / 1000;
       const text =
-        `the daemon did not finish this within ${seconds} s, probably because it forms a ring: see "chorale status", ` +
-        'and wait longer with --timeout SECONDS';
+        `the request timed out after ${seconds} s, probably because the daemon is forming a ring: see "chorale status", ` +
+        'or wait longer with --timeout SECONDS';
       reject(new CommandError(CommandExit.FAILED, text, 'CS_ERR_TIMEOUT'));
     }, timeoutOf(choice));
   });
@@ -111,7 +111,7 @@ export function explained(error: unknown, choice: DaemonChoice, connected: boole
       return failed(
         CommandExit.NO_DAEMON,
         `no daemon listens at ${socketOf(choice)}. Start it with "choraled" (or "systemctl start choraled"); ` +
-          'name another one with --instance NAME or --socket PATH; or see it at work first: "chorale demo"',
+          'select another one with --instance NAME or --socket PATH; or try "chorale demo"',
       );
     case CsErrorCode.ERR_ACCESS:
     case CsErrorCode.ERR_TIMEOUT:

@@ -9,23 +9,25 @@ import type { CommandFamily } from './command-io.js';
 export const cpgFamily: CommandFamily = (program, { io, daemon }) => {
   const cpg = program
     .command('cpg')
-    .summary('closed process groups: show, hear, send')
-    .description('Shows the closed process groups of the cluster, as corosync-cpgtool does, hears one, sends to one.');
+    .summary('list, listen to and send to closed process groups')
+    .description(
+      'Lists the closed process groups of the cluster, like corosync-cpgtool, and receives or sends group messages.',
+    );
   withJson(
     cpg
       .command('groups')
-      .summary('all groups of the cluster with their members')
+      .summary('list the groups and their members')
       .description('Shows the groups of the cluster with the process id and the node of each member.')
-      .argument('[group...]', 'only these')
-      .option('--names', 'names alone, a line each')
-      .option('-d, --delimiter <text>', 'a line "GROUP PID NODEID" a member, with this between them and no head')
-      .option('-e, --raw', 'names as they are; usually unprintable characters are shown as \\xNN'),
+      .argument('[group...]', 'only these groups')
+      .option('--names', 'print only the names, one per line')
+      .option('-d, --delimiter <text>', 'print "GROUP PID NODEID" for each member, with this delimiter and no header')
+      .option('-e, --raw', 'do not escape unprintable characters in names as \\xNN'),
   ).action((wanted: string[], options: GroupsOptions) => showGroups(daemon(), wanted, options, io));
-  withJson(cpg.command('listen'), 'one JSON object an event')
-    .summary('print the messages and changes of a group')
-    .description('Joins a group and prints its messages, who comes and who goes, until Ctrl-C.')
-    .argument('<group>', 'its name, up to 128 bytes')
-    .addOption(countOption('end after so many messages'))
+  withJson(cpg.command('listen'), 'one JSON object per event')
+    .summary('print the messages and membership changes of a group')
+    .description('Joins a group and prints its messages and membership changes until Ctrl-C.')
+    .argument('<group>', 'group name, up to 128 bytes')
+    .addOption(countOption('exit after this many messages'))
     .action(async (group: string, { json, count }: JsonOption & CountOption) => {
       const options = { json: json === true, stop: io.untilInterrupted(), ...(count === undefined ? {} : { count }) };
       await listen(daemon(), group, options, io);
@@ -34,10 +36,10 @@ export const cpgFamily: CommandFamily = (program, { io, daemon }) => {
     cpg
       .command('send')
       .summary('multicast to a group')
-      .description('Joins a group, multicasts to it, and ends when this node has delivered all of it.')
-      .argument('<group>', 'its name, up to 128 bytes')
-      .argument('[text...]', 'a message each; none: the lines of standard input')
-      .option('--safe', 'deliver only what every node has'),
+      .description('Joins a group, multicasts to it, and exits when the local node has delivered all the messages.')
+      .argument('<group>', 'group name, up to 128 bytes')
+      .argument('[text...]', 'one message per argument (default: one per line of standard input)')
+      .option('--safe', 'safe delivery: deliver a message only when every node has received it'),
   ).action(async (group: string, texts: string[], { safe, json }: JsonOption & { safe?: true }) => {
     const messages = texts.length > 0 ? texts : await linesOf(io.stdin);
     await send(daemon(), group, messages, { safe: safe === true });

@@ -13,9 +13,9 @@ export const CommandExit = {
 
 /** For the help text and the manual pages. */
 export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[] = [
-  [CommandExit.OK, 'done'],
-  [CommandExit.FAILED, 'refused or failed; the message says why'],
-  [CommandExit.USAGE, 'wrong use'],
-  [CommandExit.NO_DAEMON, 'no daemon answers'],
-  [CommandExit.UNHEALTHY, 'done, and the node is not quorate, or "status --check" found something'],
+  [CommandExit.OK, 'success'],
+  [CommandExit.FAILED, 'the request was refused or failed'],
+  [CommandExit.USAGE, 'usage error'],
+  [CommandExit.NO_DAEMON, 'no daemon responds'],
+  [CommandExit.UNHEALTHY, 'the node is not quorate, or "status --check" found a warning'],
 ];

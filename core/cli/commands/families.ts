@@ -14,8 +14,8 @@ interface Family {
   load(): Promise<CommandFamily>;
 }
 
-const NODE = 'The node:';
-const TOOLS = 'As the tools of Corosync:';
+const NODE = 'Node:';
+const TOOLS = 'Equivalents of the Corosync tools:';
 const SERVICES = 'Services:';
 const OFFLINE = 'Without a daemon:';
 

@@ -41,24 +41,24 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
   const command = withJson(
     program
       .command('keygen')
-      .summary('make the key of an encrypted cluster')
+      .summary('generate the key of an encrypted cluster')
       .description(
-        'Makes the secret key that the nodes of a cluster with crypto_cipher and crypto_hash share, as corosync-keygen does: ' +
-          'random bytes in a file that its owner alone can read. Copy it to every node, as the same user and with mode 0400. ' +
-          'Every node and every tool of Corosync reads it as well.',
+        'Generates the shared secret key for a cluster that uses crypto_cipher and crypto_hash, like corosync-keygen: random ' +
+          'bytes in a file that only its owner can read. Copy it to every node, with the same owner and mode 0400. Corosync ' +
+          'reads the same format.',
       )
-      .option('-k, --key-file <file>', 'where to write it', DEFAULT_KEY_FILE)
+      .option('-k, --key-file <file>', 'the file to write', DEFAULT_KEY_FILE)
       .addOption(
         new Option('-s, --size <bytes>', `${MIN_SIZE} to ${MAX_SIZE}`).argParser(keySize).default(DEFAULT_SIZE),
       )
-      .option('-f, --force', 'put it in the place of a key that is there')
+      .option('-f, --force', 'overwrite an existing key')
       .addOption(
         new Option(
           '--satellites <ids>',
-          `make keys of satellites from that of the ring nodes (${MASTER_FILE}, or that of --key-file): 1001, or 1001-1100`,
+          `derive the keys of these satellites (1001, or 1001-1100) from the master key in ${MASTER_FILE} or --key-file`,
         ).argParser(nodeIds),
       )
-      .option('--out <dir>', "where satellites' keys go, as satellite-ID.key", '.'),
+      .option('--out <dir>', 'the directory for the satellite keys, satellite-ID.key', '.'),
   ).action((options: KeygenOptions) => {
     if (options.satellites !== undefined) {
       const isNamed = command.getOptionValueSource('keyFile') !== 'default';
@@ -66,7 +66,7 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
       const files = writeSatelliteKeys(master, options.satellites, resolve(options.out), options.force === true);
       const what =
         files.length === 1
-          ? `the key of a satellite is ${files[0]}`
+          ? `the satellite key is in ${files[0]}`
           : `${files.length} keys are in ${resolve(options.out)}`;
       done(io, options, `${what}; give each satellite its own, and delete them here`, { files });
       return;
@@ -126,7 +126,7 @@ function writable(act: () => unknown, option = '--key-file'): void {
   try {
     act();
   } catch (error) {
-    const text = `the key cannot be written: ${messageOf(error)}. Be root, or name another ${option === '--out' ? 'directory' : 'file'} with ${option}`;
+    const text = `the key cannot be written: ${messageOf(error)}. Run as root, or name another ${option === '--out' ? 'directory' : 'file'} with ${option}`;
     throw new CommandError(CommandExit.FAILED, text);
   }
 }

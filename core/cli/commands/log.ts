@@ -42,24 +42,24 @@ export const logFamily: CommandFamily = (program, { io, daemon }) => {
   shownLines(
     program
       .command('log')
-      .summary('the log of one node, or of several in the order of the ring')
+      .summary('print the log of a node, or merge several in ring order')
       .description(
-        'Prints the last lines that the daemon keeps in memory, debug lines included, or the lines of the logs given: a recording ' +
-          'of the flight recorder, the file "blackbox" that a daemon wrote when it failed, a log file, or the socket of a running ' +
-          'daemon. Several are merged in the order of the ring, whatever their clocks say. What is damaged or cut off is read as ' +
-          'far as it goes, and said on standard error.',
+        'Prints the recent log lines that the daemon keeps in memory, including debug lines, or the lines of the given logs. ' +
+          'A log is a flight recorder file, the "blackbox" file of a failed daemon, a log file, or the socket of a running ' +
+          'daemon. Several logs are merged in ring order, regardless of clock differences. A corrupt or truncated log is read ' +
+          'as far as possible and reported on standard error.',
       )
-      .argument('[log...]', 'files or sockets; none: the running daemon')
-      .option('--subsystem <names>', 'only lines of these, as TOTEM,QUORUM', listed)
+      .argument('[log...]', 'files or sockets (default: the running daemon)')
+      .option('--subsystem <names>', 'only lines of these subsystems, such as TOTEM,QUORUM', listed)
       .option(
         '--since <time>',
-        'only lines from then on: "2026-01-31 12:00", 12:30, yesterday, or -10m for ten minutes ago',
+        'only lines since this time: "2026-01-31 12:00", 12:30, yesterday, or -10m for ten minutes ago',
         time,
       )
-      .option('--until <time>', 'only lines up to then', time)
-      .option('--node <nodes>', 'only lines of these nodes, as 1,3; in log files machines have names', listed)
+      .option('--until <time>', 'only lines up to this time', time)
+      .option('--node <nodes>', 'only lines of these nodes, such as 1,3; use host names for log files', listed)
       .option('--plugins', 'import the service engines that a recording names, and run them'),
-    'one JSON object a line of the log',
+    'one JSON object per log line',
   ).action((logs: string[], { subsystem, node, severity, since, until, plugins, ...shown }: LogOptions) =>
     showLog(logs, shown, io, daemon(), {
       ...(subsystem && { subsystems: subsystem }),
@@ -77,15 +77,15 @@ export const blackboxFamily: CommandFamily = (program, { io, daemon }) => {
   shownLines(
     program
       .command('blackbox')
-      .summary("the daemon's last log lines, debug lines included")
+      .summary('print the in-memory log, including debug lines')
       .description(
-        'Prints the last lines of the log, debug lines included, that the daemon keeps in memory whatever its log files take ' +
-          '(up to 4096; "logging { blackbox: off }" keeps none). A daemon that fails writes them to the file "blackbox" in its ' +
-          'state directory: read that with --file. "chorale log" reads the logs of several nodes.',
+        'Prints the recent log lines that the daemon keeps in memory, including debug lines, regardless of the log level (up ' +
+          'to 4096; none with "logging { blackbox: off }"). A failing daemon writes them to the file "blackbox" in its state ' +
+          'directory, which --file reads. "chorale log" merges the logs of several nodes.',
       )
-      .option('--subsystem <name>', 'only lines of this subsystem, as TOTEM')
-      .addOption(new Option('--file <file>', 'read what a daemon wrote when it failed').conflicts('follow')),
-    'one JSON object a line of the log',
+      .option('--subsystem <name>', 'only lines of this subsystem, such as TOTEM')
+      .addOption(new Option('--file <file>', 'read the blackbox file of a failed daemon').conflicts('follow')),
+    'one JSON object per log line',
   ).action(({ subsystem, severity, file, ...shown }: BlackboxOptions) =>
     showLog(file === undefined ? [] : [file], shown, io, daemon(), {
       ...(subsystem !== undefined && { subsystems: [subsystem] }),
@@ -96,9 +96,9 @@ export const blackboxFamily: CommandFamily = (program, { io, daemon }) => {
 
 function shownLines(command: Command, json: string): Command {
   command
-    .addOption(new Option('-n, --lines <number>', 'only so many, the newest').argParser(positive))
-    .addOption(new Option('--severity <severity>', 'only lines this severe and more').choices(SEVERITIES))
-    .option('-f, --follow', "go on with a running daemon's new lines until Ctrl-C");
+    .addOption(new Option('-n, --lines <number>', 'print only this many of the newest lines').argParser(positive))
+    .addOption(new Option('--severity <severity>', 'only lines of this severity or higher').choices(SEVERITIES))
+    .option('-f, --follow', 'follow the log of a running daemon until Ctrl-C');
   return withJson(command, json);
 }
 

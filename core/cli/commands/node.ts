@@ -19,13 +19,13 @@ export const nodeFamily: CommandFamily = (program, { io, daemon, finish }) => {
   withJson(
     program
       .command('status')
-      .summary('the whole picture on one screen')
+      .summary('show the status of the node and the cluster')
       .description(
-        'Shows the node, its ring and members with their votes, quorum, links, rates and totals, services, clients and groups, ' +
-          'and what is worth attention (lines with an exclamation mark).',
+        'Shows the node, its ring and members with their votes, quorum, links, rates and totals, services, clients and ' +
+          'groups, and warnings (lines that start with "!").',
       )
-      .option('-a, --all', 'all clients and groups, however many')
-      .option('--check', 'end with 4 if anything is worth attention; for monitoring'),
+      .option('-a, --all', 'show all clients and groups')
+      .option('--check', 'exit with 4 if there is a warning, for monitoring'),
   ).action(async ({ json, all, check }: StatusFlags) => {
     const overview = await withControl(daemon(), (control) => control.overview());
     show(io, { ...(json && { json }) }, statusData(overview), () =>
@@ -36,39 +36,39 @@ export const nodeFamily: CommandFamily = (program, { io, daemon, finish }) => {
   withJson(
     program
       .command('top')
-      .summary('the picture, live')
+      .summary('show the status continuously')
       .description(
-        'Shows status with rates of groups and clients, again and again. Keys: q quits, p pauses, s sorts, + and - change the ' +
-          'interval, h helps. Without a terminal it prints a line each time.',
+        'Shows the status continuously, with the rates of groups and clients. Keys: q quits, p pauses, s sorts, + and - ' +
+          'change the interval, h shows help. Without a terminal it prints one line per update.',
       )
-      .addOption(new Option('-d, --delay <seconds>', 'between two pictures').argParser(seconds).default(1))
-      .addOption(countOption('end after so many pictures')),
-    'one JSON object a picture, as "status --json" with "perSecond" besides',
+      .addOption(new Option('-d, --delay <seconds>', 'interval between updates').argParser(seconds).default(1))
+      .addOption(countOption('exit after this many updates')),
+    'one JSON object per update: that of "status --json" plus "perSecond"',
   ).action((options: JsonOption & CountOption & { delay: number }) => top(daemon(), options, io));
   program
     .command('dump')
-    .summary('everything the node knows of itself, as JSON')
-    .description('Prints all counters and the state of every service as JSON over several lines. Its shape may change.')
-    .option('--json', 'on one line')
+    .summary('dump the internal state of the node as JSON')
+    .description('Prints all counters and the state of every service as indented JSON. The format is not stable.')
+    .option('--json', 'print it on one line')
     .action(async ({ json }: JsonOption) => {
       io.out(plainJson(await withControl(daemon(), (control) => control.dump()), json ? undefined : 2));
     });
   withJson(
     program
       .command('reload')
-      .summary('this node reads its configuration again')
+      .summary('reload the configuration of this node')
       .description(
-        'Reads the configuration file of this node again and applies what can change while it runs. A file with errors changes ' +
-          'nothing. "chorale cfg reload" does this on every node.',
+        'Reloads the configuration file of this node and applies the settings that can change at run time. A file with errors ' +
+          'changes nothing. "chorale cfg reload" does this on every node.',
       ),
   ).action(async (json: JsonOption) => done(io, json, await withControl(daemon(), (control) => control.reload())));
   withJson(
     program
       .command('leave')
-      .summary('leave the ring politely and end the daemon')
+      .summary('leave the ring gracefully and stop the daemon')
       .description(
-        'Tells the other nodes that this one leaves, so that they go on at once, and ends the daemon. "chorale cfg shutdown" ' +
-          'asks those who follow cfg first.',
+        'Leaves the ring gracefully, so that the other nodes need not wait for a timeout, and stops the daemon. "chorale cfg ' +
+          'shutdown" first asks the programs that track cfg.',
       ),
   ).action(async (json: JsonOption) => done(io, json, await withControl(daemon(), (control) => control.leave())));
 };

@@ -25,34 +25,30 @@ const several = (text: string, before: readonly string[] = []): string[] => [...
 export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
   program
     .command('notify')
-    .summary('tell others what happens: SNMP traps, D-Bus signals, webhooks')
+    .summary('send cluster events as SNMP traps, D-Bus signals or webhooks')
     .description(
-      'Follows the daemon of this host, and tells when nodes join or leave, quorum is won or lost, and links fail or work again. It ' +
-        'takes the flags of corosync-notifyd, and does the same where it is called by that name. Without -f it goes on in the ' +
-        'background. A daemon that is started again is followed again.',
+      'Monitors the local daemon and sends a notification when a node joins or leaves, quorum is gained or lost, or a link ' +
+        'fails or recovers. It accepts the options of corosync-notifyd, and replaces that program when invoked under its name. ' +
+        'Without -f it runs in the background. It reconnects when the daemon restarts.',
     )
     .option('-f, --foreground', 'stay in the foreground')
     .option('-l, --log', 'write events to the system log')
     .option('-o, --print', 'print events, and write them to the system log; needs -f')
     .option('-s, --snmp', 'send SNMP traps')
-    .option('-m, --manager <host>', 'send SNMP traps to this host, or host:port (localhost if not given)')
-    .option('-c, --community <name>', 'the SNMP community; empty if not given')
-    .option('-d, --dbus', 'send signals on the system bus of D-Bus')
-    .option('-n, --numeric', 'show addresses of nodes, and ask no name server')
-    .option(
-      '--webhook <url>',
-      'post events as JSON to this address, or to that in a file: @FILE; may be given again',
-      several,
-    )
-    .option('--webhook-secret-file <file>', 'sign what is posted with the secret in this file')
+    .option('-m, --manager <host>', 'send SNMP traps to this host, or host:port (default: localhost)')
+    .option('-c, --community <name>', 'the SNMP community (default: empty)')
+    .option('-d, --dbus', 'send signals on the D-Bus system bus')
+    .option('-n, --numeric', 'show node addresses without DNS lookups')
+    .option('--webhook <url>', 'post events as JSON to this URL, or to the URL in @FILE; repeatable', several)
+    .option('--webhook-secret-file <file>', 'sign webhook requests with the secret in this file')
     .action(async (flags: NotifyFlags) => {
       const { foreground, print, manager, community, webhook: webhooks = [], webhookSecretFile: secretFile } = flags;
       const wrong = (text: string): CommandError => new CommandError(CommandExit.USAGE, text);
       const snmpManager = manager ?? (flags.snmp && 'localhost');
       if (!flags.log && !print && snmpManager === undefined && !flags.dbus && webhooks.length === 0) {
-        throw wrong('nobody would be told: give -l, -o, -s, -m HOST, -d or --webhook URL');
+        throw wrong('no notification target is selected: give -l, -o, -s, -m HOST, -d or --webhook URL');
       }
-      if (print && !foreground) throw wrong('-o prints, which nobody sees in the background: give -f, too');
+      if (print && !foreground) throw wrong('-o cannot print in the background: add -f');
       const stop = new AbortController();
       const notifier = await Notifier.create(
         {

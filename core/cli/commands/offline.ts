@@ -8,37 +8,42 @@ import type { CommandFamily } from './command-io.js';
 export const offlineFamily: CommandFamily = (program, { io, finish }) => {
   program
     .command('demo')
-    .summary('a cluster of three nodes on this machine')
+    .summary('run a three-node cluster on this machine')
     .description(
-      'Starts a cluster of three nodes on this machine: see it agree, kill a node, start it again. It needs neither root nor ' +
-        'a configuration, and removes everything it made when it ends.',
+      'Runs a three-node cluster on this machine, in which you can watch the total order, kill a node and restart it. It ' +
+        'needs neither root nor a configuration, and removes its files on exit.',
     )
-    .option('--plain', 'plain lines and a bounded run, as without a terminal')
+    .option('--plain', 'run non-interactively for a limited time (the default without a terminal)')
     .addOption(new Option('--seconds <n>', 'how long the plain run sends').argParser(positive).default(15))
-    .addOption(new Option('--rate <n>', 'messages per second and node').argParser(positive).default(100))
+    .addOption(new Option('--rate <n>', 'messages per second per node').argParser(positive).default(100))
     .action(async (options: { plain?: true; seconds: number; rate: number }) => {
       const good = await io.demo({ plain: options.plain === true, seconds: options.seconds, rate: options.rate });
       if (!good) finish(CommandExit.FAILED);
     });
   program
     .command('replay')
-    .summary('repeat what a node did, from its flight recorder')
+    .summary('replay a flight recorder file')
     .description(
-      'Repeats what a node did, in this process, from what its flight recorder wrote: prints its log, its membership changes ' +
-        'and its state at the end.',
+      'Replays a flight recorder file in this process, and prints the log, the membership changes and the final state of the ' +
+        'recorded node.',
     )
-    .argument('<file>', 'the recording: system.flight_recorder of its configuration')
-    .option('--until <time>', 'stop there: seconds after the beginning, or a date with a time')
+    .argument('<file>', 'the recording, as configured by system.flight_recorder')
+    .option('--until <time>', 'stop at this point: seconds since the start, or a date and time')
     .option('--verify', 'compare with what the recorded node sent, answered and stored')
     .option('--plugins', 'import the service engines that the recording names, and run them')
-    .option('--json', 'one JSON object an event')
+    .option('--json', 'one JSON object per event')
     .action(async (file: string, options: ReplayOptions) => (await import('./replay.js')).replay(file, options, io));
   program
     .command('proto')
-    .summary('make TypeScript codecs of .proto files')
-    .description('Makes the TypeScript codecs of .proto files, beside them: what a plugin needs for its messages.')
+    .summary('generate TypeScript codecs from .proto files')
+    .description(
+      'Generates the TypeScript codecs for the messages of a plugin, and writes each beside its .proto file.',
+    )
     .argument('<file...>', 'messages.proto, for example')
-    .option('--c <path>', 'structures and tables for C instead, PATH.h and PATH.c, for the runtime in native/ais/src')
+    .option(
+      '--c <path>',
+      'generate C structures and tables instead, in PATH.h and PATH.c, for the runtime in native/ais/src',
+    )
     .action(async (files: string[], options: { c?: string }) =>
       (await import('./proto.js')).makeCodecs(files, options, io),
     );

@@ -33,7 +33,7 @@ export function done(
 }
 
 /** The option `--json`. */
-export function withJson(command: Command, what = 'as JSON, on one line'): Command {
+export function withJson(command: Command, what = 'print JSON on one line'): Command {
   return command.option('--json', what);
 }
 
@@ -57,18 +57,19 @@ export function countOption(what: string): Option {
 }
 
 export function positive(text: string): number {
-  return whole(text, 1, 'It has to be a whole number above 0.');
+  return whole(text, 1, 'It must be a positive integer.');
 }
 
 /** A number of votes. */
 export function votes(text: string): number {
-  return whole(text, 0, 'It has to be a whole number, 0 or more.');
+  return whole(text, 0, 'It must be a non-negative integer.');
 }
 
 /** Seconds; fractions are allowed. */
 export function seconds(text: string): number {
   const number = Number(text);
-  if (!(number > 0) || number > 86_400) throw new InvalidArgumentError('It has to be a number of seconds above 0.');
+  if (!(number > 0) || number > 86_400)
+    throw new InvalidArgumentError('It must be a positive number of seconds, at most 86400.');
   return number;
 }
 

@@ -7,9 +7,9 @@ import type { CommandFamily } from './command-io.js';
 export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
   const plugin = program
     .command('plugin')
-    .summary('the services of the running node')
+    .summary('manage the services of the running node')
     .description('Shows, loads, unloads and restarts the services of the running node.');
-  withJson(plugin.command('list').description('all services with their state, clients and ring messages')).action(
+  withJson(plugin.command('list').description('list the services with their state, clients and message counts')).action(
     async (json: JsonOption) => {
       const { services } = await withControl(daemon(), (control) => control.status());
       show(io, json, services, () => pluginTable(services, io.style).join('\n'));
@@ -19,21 +19,24 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
     plugin
       .command('load')
       .description('load a plugin into the running node')
-      .argument('<plugin>', 'its file or folder, or the name of its package'),
+      .argument('<plugin>', 'a file, a directory or a package name'),
   ).action(async (name: string, json: JsonOption) => {
     done(io, json, await withControl(daemon(), (control) => control.load(name, process.cwd())));
   });
   withJson(
-    plugin.command('unload').description('take a service out of the running node').argument('<service>', 'its name'),
+    plugin
+      .command('unload')
+      .description('unload a service from the running node')
+      .argument('<service>', 'service name'),
   ).action(async (name: string, json: JsonOption) => {
     done(io, json, await withControl(daemon(), (control) => control.unload(name)));
   });
   withJson(
     plugin
       .command('restart')
-      .description('make the engine of a service anew; the others give it its state')
-      .argument('<service>', 'its name')
-      .option('--fresh', 'with the plugin as it is on disk now: for a new version'),
+      .description('restart a service, which gets its state from the other nodes')
+      .argument('<service>', 'service name')
+      .option('--fresh', 'reload the plugin from disk, to upgrade it'),
   ).action(async (name: string, { fresh, json }: JsonOption & { fresh?: true }) => {
     done(
       io,

@@ -9,9 +9,9 @@ import type { CommandContext, Finish, CommandIo } from './command-io.js';
 /** Builds the `chorale` command line from `families`. A command rejects with an error to show to the user. */
 export function choraleProgram(io: CommandIo, finish: Finish, families: readonly LoadedFamily[]): Command {
   const program = new Command('chorale')
-    .description('Commands a running choraled, and shows what Chorale does.')
+    .description('Controls and monitors a running choraled.')
     .version(packageVersion(), '-v, --version', 'print the version')
-    .helpOption('-h, --help', 'print this')
+    .helpOption('-h, --help', 'print this help')
     .helpCommand('help [command]', 'print the help of a command')
     .enablePositionalOptions()
     .showHelpAfterError('(chorale -h lists the commands)')
@@ -50,9 +50,9 @@ function choiceOf(command: Command): DaemonChoice {
 /** The options that select the daemon. */
 export function daemonOptions(): Option[] {
   return [
-    new Option('-i, --instance <name>', 'the daemon of this name, where several run on one host'),
-    new Option('-s, --socket <path>', 'the daemon that listens here'),
-    new Option('--timeout <seconds>', 'how long the daemon may take to answer (10 if not given)').argParser(seconds),
+    new Option('-i, --instance <name>', 'select a daemon by name, if several run on this host'),
+    new Option('-s, --socket <path>', 'select a daemon by its socket'),
+    new Option('--timeout <seconds>', 'timeout for responses of the daemon (default: 10)').argParser(seconds),
   ];
 }
 
@@ -70,6 +70,6 @@ const HELP_END = [
   'Exit codes:',
   ...EXIT_MEANINGS.map(([code, meaning]) => `  ${code}  ${meaning}`),
   '',
-  'Commands that print something print it for programs with --json. NO_COLOR turns colors off.',
-  'An administrator of Corosync finds his tools in docs/reference/commands.md, and in chorale(1).',
+  'Use --json for machine-readable output. NO_COLOR disables colors.',
+  'The equivalents of the Corosync tools are listed in chorale(1) and docs/reference/commands.md.',
 ].join('\n');

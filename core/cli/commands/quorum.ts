@@ -18,19 +18,19 @@ import type { Command } from 'commander';
 export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => {
   const quorum = program
     .command('quorum')
-    .summary('quorum, votes and members')
-    .description('Shows and changes quorum and votes, as corosync-quorumtool does.');
+    .summary('show and change quorum and votes')
+    .description('Shows and changes quorum and votes, like corosync-quorumtool.');
   withStatusOptions(
     quorum
       .command('status')
-      .summary('may this node serve, and with whom?')
-      .description('Shows quorum, votes and members. Ends with 0 if the node is quorate, with 4 if it is not.'),
+      .summary('show quorum, votes and members')
+      .description('Shows quorum, votes and members. Exits with 0 if the node is quorate, and with 4 if it is not.'),
   ).action(async (options: QuorumStatusOptions & JsonOption) => {
     const status = await readQuorum(daemon());
     show(io, options, status, () => statusLines(status, options, io.style).join('\n'));
     if (!status.quorate) finish(CommandExit.UNHEALTHY);
   });
-  withStatusOptions(quorum.command('nodes').description('the members, a row each')).action(
+  withStatusOptions(quorum.command('nodes').description('list the members')).action(
     async (options: QuorumStatusOptions & JsonOption) => {
       const status = await readQuorum(daemon());
       show(io, options, status.nodes, () => nodeRows(status, options, io.style).join('\n'));
@@ -39,12 +39,12 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
   withJson(
     quorum
       .command('expected')
-      .summary('set the votes the whole cluster should have')
+      .summary('set the expected votes of the cluster')
       .description(
-        'Sets expected votes on every node, until they start again. Refused if it is fewer than there are, or if this part of ' +
-          'the cluster would not be quorate any more.',
+        'Sets expected votes on every node, until the nodes restart. Refused if the value is below the current total votes, ' +
+          'or if this partition would lose quorum.',
       )
-      .argument('<votes>', 'more than half of them are needed then', votes),
+      .argument('<votes>', 'expected votes; quorum is more than half of them', votes),
   ).action(async (number: number, json: JsonOption) => {
     await withService(daemon(), openVotes, (client) => expectVotes(client, number));
     done(io, json, `${number} votes are expected`, { expectedVotes: number });
@@ -53,9 +53,9 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
     quorum
       .command('votes')
       .summary('set the votes of a node')
-      .description('Sets the votes of a node, until it starts again.')
-      .argument('<node>', 'its id or its name')
-      .argument('<votes>', 'its votes from now on', votes),
+      .description('Sets the votes of a node, until it restarts.')
+      .argument('<node>', 'node id or name')
+      .argument('<votes>', 'the new number of votes', votes),
   ).action(async (node: string, number: number, json: JsonOption) => {
     const nodeId = await nodeIdOf(daemon(), node);
     await withService(daemon(), openVotes, (client) => client.setVotes(nodeId, number));
@@ -64,22 +64,23 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
   withStatusOptions(
     quorum
       .command('watch')
-      .summary('quorum now, and at each change')
+      .summary('print the quorum status at each change')
       .description('Prints quorum now and after each change of quorum or membership, until Ctrl-C.'),
-    'one JSON object a change, each as "quorum status --json"',
+    'one JSON object per change, as in "quorum status --json"',
   )
-    .addOption(countOption('end after so many, the first included'))
+    .addOption(countOption('exit after this many reports, including the initial one'))
     .action((options: QuorumStatusOptions & JsonOption & CountOption) =>
       watchQuorum(daemon(), options, io, io.untilInterrupted()),
     );
   withJson(
     quorum
       .command('remove-qdevice')
-      .summary('unregister the quorum device of this node by force')
+      .summary('forcibly unregister the quorum device of this node')
       .description(
-        'Unregisters the quorum device of this node, whatever it is doing. Dangerous: the device may still believe that it votes.',
+        'Unregisters the quorum device of this node unconditionally. This is dangerous if the device is still running, ' +
+          'because it may assume that its vote counts.',
       )
-      .requiredOption('--force', 'yes, I know that the device is gone'),
+      .requiredOption('--force', 'confirm that the device is no longer running'),
   ).action(async ({ json }: JsonOption) => {
     const name = await removeQdevice(daemon());
     done(io, { ...(json && { json }) }, `the quorum device ${name} is unregistered`, { name });
@@ -94,7 +95,7 @@ async function expectVotes(client: VotequorumClient, number: number): Promise<vo
     const { totalVotes, expectedVotes } = await client.info();
     const text =
       `${number} votes cannot be expected: there are ${totalVotes} (${expectedVotes} are expected). ` +
-      `Give at least ${totalVotes}, and fewer than ${2 * totalVotes} if this part of the cluster is to stay quorate`;
+      `Give at least ${totalVotes}, and fewer than ${2 * totalVotes} to keep this partition quorate`;
     throw new CommandError(CommandExit.FAILED, text, error.spec);
   }
 }
@@ -102,5 +103,5 @@ async function expectVotes(client: VotequorumClient, number: number): Promise<vo
 function withStatusOptions(command: Command, json?: string): Command {
   return withJson(command, json)
     .option('--hex', 'node ids in hexadecimal')
-    .addOption(new Option('-o, --order <by>', 'order of the nodes').choices(NODE_ORDERS).default('id'));
+    .addOption(new Option('-o, --order <by>', 'sort order of the nodes').choices(NODE_ORDERS).default('id'));
 }

@@ -36,7 +36,7 @@ export async function replay(file: string, options: ReplayOptions, output: Outpu
       throw new CommandError(
         CommandExit.FAILED,
         `the replay differs from the recording at ${(timeUs / 1e6).toFixed(6)} s, in ${kind}: ${text}. ` +
-          'The version of Chorale that recorded it can replay all of it',
+          'Replay it with the version of Chorale that recorded it',
       );
     }
   } catch (error) {
@@ -79,7 +79,7 @@ function readUntil(text: string, startedMs: number): number {
   if (Number.isNaN(seconds) && !Number.isNaN(time)) return (time - startedMs) * 1000;
   throw new CommandError(
     CommandExit.USAGE,
-    `--until ${text}: give seconds after the beginning (12.5) or a date with a time (2026-01-31T12:00:00)`,
+    `--until ${text}: give seconds since the start (12.5) or a date and time (2026-01-31T12:00:00)`,
   );
 }
 
@@ -101,7 +101,9 @@ class TextReport implements Report {
       `-- node ${header.options.nodeId}, from ${from}, ${(durationUs / 1e6).toFixed(3)} s; ${STOP_REASONS[stop]}`,
     );
     if (header.version !== packageVersion()) {
-      this.output.err(`warning: Chorale ${header.version} recorded this, and ${packageVersion()} may do otherwise`);
+      this.output.err(
+        `warning: Chorale ${header.version} recorded this, and ${packageVersion()} may behave differently`,
+      );
     }
   }
 
@@ -120,7 +122,7 @@ class TextReport implements Report {
   }
 
   unreplayedInput(timeMs: number, subsystem: string, text: string): void {
-    this.output.out(`${formatTime(timeMs, 'hires')} -- told: [${subsystem}] ${text}`);
+    this.output.out(`${formatTime(timeMs, 'hires')} -- input: [${subsystem}] ${text}`);
   }
 
   ends(_recording: Recording, outcome: ReplayOutcome, timeMs: number, dump: unknown, verified: boolean): void {
@@ -164,10 +166,10 @@ class JsonReport implements Report {
 }
 
 const STOP_REASONS: Readonly<Record<Recording['stop'], string>> = {
-  closed: 'to the end of the daemon',
-  full: 'until the file had all the bytes it may have',
-  behind: 'until the disk did not keep up',
-  'write failed': 'until the disk took no more',
-  reentered: 'until the recorder lost the thread',
-  'cut off': 'cut off: the process or the machine ended without a word',
+  closed: 'until the daemon exited',
+  full: 'until the file reached its size limit',
+  behind: 'until the disk fell behind',
+  'write failed': 'until a write failed',
+  reentered: 'until the recorder was reentered',
+  'cut off': 'truncated: the process was killed or the machine crashed',
 };

@@ -14,15 +14,15 @@ import { tableLines } from './table.js';
 export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
   const satellites = program
     .command('satellites')
-    .summary('the nodes around the ring')
-    .description('Lists satellites, and has some go to other ring nodes.');
+    .summary('list and move satellites')
+    .description('Lists satellites, and moves them to other ring nodes.');
   withJson(
     satellites
       .command('list', { isDefault: true })
-      .summary('which there are, and the ring node of each (also without "list")')
+      .summary('list the satellites and their parents (the default)')
       .description(
-        'Lists the satellites of the cluster, and the ring node that each is linked to. It works on ring nodes that take satellites, ' +
-          'and on satellites.',
+        'Lists the satellites of the cluster, and the parent of each. It works on ring nodes that accept satellites, and on ' +
+          'satellites.',
       ),
   ).action(async (json: JsonOption) => {
     const all = await withService(daemon(), open, (client) => client.list());
@@ -30,18 +30,18 @@ export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
   });
   satellites
     .command('move')
-    .argument('[satellite...]', 'their node ids; all satellites if there are none', several)
-    .option('--from <node>', 'only those of this ring node: before it is stopped, for instance', positive)
-    .option('--to <node>', 'the ring node to go to; if not given, each to the one with the fewest', positive)
-    .summary('have satellites go to other ring nodes')
+    .argument('[satellite...]', 'node ids (default: all satellites)', several)
+    .option('--from <node>', 'only the satellites of this ring node, for example before stopping it', positive)
+    .option('--to <node>', 'the new parent (default: the ring node with the fewest satellites)', positive)
+    .summary('move satellites to other ring nodes')
     .description(
-      'Has satellites go to other ring nodes; their programs do not notice. Without satellites and nodes, as many go as it takes for ' +
-        'all ring nodes to have the same number.',
+      'Moves satellites to other ring nodes, transparently to their programs. Without arguments or options, it balances the ' +
+        'satellites evenly across the ring nodes.',
     )
     .action(async (ids: readonly number[], { from, to }: { readonly from?: number; readonly to?: number }) => {
       const wanted = { satellites: ids, ...(from !== undefined && { from }), ...(to !== undefined && { to }) };
       const asked = await withService(daemon(), open, (client) => client.move(wanted));
-      io.out(asked === 0 ? 'all are where they should be' : `${asked} go elsewhere: see chorale satellites`);
+      io.out(asked === 0 ? 'no satellite needs to move' : `moving ${asked}: see chorale satellites`);
     });
 };
 
@@ -55,8 +55,7 @@ async function open(where: ConnectOptions): Promise<SatellitesClient> {
     return await openSatellites(where);
   } catch (error) {
     if (!(error instanceof CsError) || error.code !== CsErrorCode.ERR_NOT_SUPPORTED) throw error;
-    const text =
-      'this node takes no satellites: write a "satellites" section into its configuration and start it again';
+    const text = 'this node does not accept satellites: add a "satellites" section to its configuration and restart it';
     throw new CsError('ERR_NOT_SUPPORTED', text);
   }
 }

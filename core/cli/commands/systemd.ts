@@ -13,10 +13,10 @@ export const systemdFamily: CommandFamily = (program, { io }) => {
     .command('systemd')
     .summary("print the daemon's systemd unit")
     .description(
-      'Prints the systemd unit of the daemon, or that of "chorale notify", with the paths of this installation and of the Node.js ' +
-        'that runs it. Print it anew after either has moved.',
+      'Prints the systemd unit of the daemon, or that of "chorale notify", with the paths of this installation and of the ' +
+        'Node.js that runs it. Regenerate it if either path changes.',
     )
-    .addArgument(new Argument('[unit]', 'which of them').choices(UNITS).default(UNITS[0]))
+    .addArgument(new Argument('[unit]', 'the unit to print').choices(UNITS).default(UNITS[0]))
     .action((unit: UnitName) => io.write(systemdUnit(process.execPath, packageFolder(), unit)));
 };
 

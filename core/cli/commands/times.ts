@@ -34,6 +34,6 @@ function inDay(year: number, month: number, day: number, parts: RegExpExecArray,
 
 function wrong(): InvalidArgumentError {
   return new InvalidArgumentError(
-    'Give a time as "2026-01-31 12:00", "12:30", "yesterday", or how long ago: "-10m", "-2h".',
+    'Give a time as "2026-01-31 12:00", "12:30", "yesterday", or relative to now: "-10m", "-2h".',
   );
 }

@@ -56,7 +56,7 @@ export class DemoCluster {
   }
 
   kill(id: number): void {
-    this.report(`node ${id} is killed (SIGKILL): it says nothing to the others`);
+    this.report(`node ${id} is killed (SIGKILL), without notice to the others`);
     this.node(id).kill();
   }
 
@@ -66,7 +66,7 @@ export class DemoCluster {
   }
 
   restart(id: number): void {
-    this.report(`node ${id} is started again`);
+    this.report(`node ${id} is restarted`);
     this.node(id).start();
   }
 
@@ -91,7 +91,7 @@ export class DemoCluster {
     const { faults, compared } = this.check;
     if (faults.length > 0) return { good: false, text: `result: the order is not the same everywhere: ${faults[0]}` };
     if (!settled()) {
-      return { good: false, text: `result: not everything that was sent came to every node; ${this.places(ids)}` };
+      return { good: false, text: `result: some messages did not reach every node; ${this.places(ids)}` };
     }
     if (compared === 0) return { good: true, text: 'result: no messages were compared' };
     const digest = ids.length > 0 ? `, digest ${this.check.progress(ids[0]!)?.digest}` : '';
@@ -138,7 +138,7 @@ export class DemoCluster {
     ended: (node, failure) => {
       this.check.gone(node);
       if (failure === undefined) return;
-      for (const line of `node ${node} has ended by itself: ${failure}`.split('\n')) this.report(line);
+      for (const line of `node ${node} exited unexpectedly: ${failure}`.split('\n')) this.report(line);
     },
   };
 }

@@ -88,7 +88,7 @@ export class OrderCheck {
     const epoch = this.epochOf(node);
     const track = epoch?.tracks.get(node);
     if (epoch === undefined || track === undefined) {
-      this.proven.push(`node ${node} delivered a message before it was told who is there`);
+      this.proven.push(`node ${node} delivered a message before its first membership event`);
       return;
     }
     this.checkNumber(node, sender, number);

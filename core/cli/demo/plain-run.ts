@@ -41,10 +41,15 @@ export async function runPlain(
     cluster.rate = options.rate;
     await sending(phaseMs, stop);
     cluster.kill(VICTIM);
-    await until(cluster, () => cluster.isCluster(survivors), `nodes ${survivors.join(' and ')} to go on alone`, stop);
+    await until(
+      cluster,
+      () => cluster.isCluster(survivors),
+      `nodes ${survivors.join(' and ')} to form a new ring`,
+      stop,
+    );
     await sending(phaseMs, stop);
     cluster.restart(VICTIM);
-    await until(cluster, () => cluster.isCluster(NODE_IDS), `node ${VICTIM} to come back`, stop);
+    await until(cluster, () => cluster.isCluster(NODE_IDS), `node ${VICTIM} to rejoin`, stop);
     await sending(phaseMs, stop);
     const verdict = await cluster.judge();
     print(cluster.elapsedMs, summary(cluster));
@@ -88,9 +93,9 @@ function figures(cluster: DemoCluster, nodes: readonly DemoNode[]): string {
 async function until(cluster: DemoCluster, holds: () => boolean, what: string, stop: AbortSignal): Promise<void> {
   for (const end = performance.now() + CHANGE_MS; !holds();) {
     const failed = cluster.nodes.find(({ life }) => life === 'failed');
-    if (failed !== undefined) throw new Error(`node ${failed.id} has ended by itself; its log is above`);
+    if (failed !== undefined) throw new Error(`node ${failed.id} exited unexpectedly; its log is above`);
     if (performance.now() > end) {
-      throw new Error(`waited ${CHANGE_MS / 1000} s in vain for ${what} (${summary(cluster)})`);
+      throw new Error(`timed out after ${CHANGE_MS / 1000} s waiting for ${what} (${summary(cluster)})`);
     }
     await pause(POLL_MS, stop);
   }
@@ -103,6 +108,6 @@ async function pause(ms: number, stop: AbortSignal): Promise<void> {
     await sleep(ms, undefined, { signal: stop });
   } catch {
     const late = (stop.reason as Error).name === 'TimeoutError';
-    throw new Error(late ? 'it took too long: this machine is too busy for it' : 'interrupted');
+    throw new Error(late ? 'timed out: this machine is overloaded' : 'interrupted');
   }
 }

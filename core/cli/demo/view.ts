@@ -100,8 +100,7 @@ function fitting(width: number): readonly Column[] {
 
 function orderLines({ nodes, compared, faults }: DemoModel, style: Style): string[] {
   const judgement = faults.length > 0 ? style.red(faults[0]!) : style.green('the same order everywhere');
-  const verdict =
-    compared === 0 ? ' the nodes look for each other ...' : ` ${compared} messages compared: ${judgement}`;
+  const verdict = compared === 0 ? ' the nodes are forming a ring ...' : ` ${compared} messages compared: ${judgement}`;
   return [
     style.dim(' order: message number and digest of all messages up to it'),
     ...nodes.map((node) => orderLine(node, nodes, style)),
@@ -127,7 +126,7 @@ function eventText({ atMs, nodes, text }: DemoEvent, style: Style): string {
 }
 
 function keys({ nodes, rate: speed, leaving }: DemoModel, width: number, style: Style): string {
-  if (leaving) return ` ${style.yellow('Which node leaves politely? 1, 2 or 3; any other key: none')}`;
+  if (leaving) return ` ${style.yellow('Which node leaves gracefully? 1, 2 or 3; any other key cancels')}`;
   const alive = nodes.filter(({ pid }) => pid !== 0).map(({ id }) => id);
   const dead = nodes.filter(({ pid }) => pid === 0).map(({ id }) => id);
   const narrow = width < 70;

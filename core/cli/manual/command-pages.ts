@@ -13,13 +13,13 @@ export interface ManualSources {
 const ENVIRONMENT: readonly (readonly [name: string, text: string])[] = [
   [
     'CHORALE_RUN_DIR',
-    'Where daemons have their sockets, instead of /run/chorale (for root) or $XDG_RUNTIME_DIR/chorale.',
+    'The directory of the daemon sockets, instead of /run/chorale (for root) or $XDG_RUNTIME_DIR/chorale.',
   ],
-  ['NO_COLOR', 'If it is not empty there are no colors. There are none in a pipe or a file, either.'],
+  ['NO_COLOR', 'A non-empty value disables colors. Output to a pipe or a file never has colors.'],
 ];
 
 const FILES: readonly (readonly [name: string, text: string])[] = [
-  ['/run/chorale/choraled.sock', 'Where the daemon listens; choraled-NAME.sock with `--instance NAME`.'],
+  ['/run/chorale/choraled.sock', 'The socket of the daemon; choraled-NAME.sock with `--instance NAME`.'],
   ['/etc/corosync/corosync.conf', 'The configuration, see choraled.conf(5).'],
   ['/etc/corosync/authkey', 'The key of an encrypted cluster, see chorale-keygen(1).'],
 ];
@@ -31,25 +31,25 @@ export function commandPages(root: CommandNode, sources: ManualSources): ManualP
 }
 
 function mainPage(root: CommandNode, families: readonly CommandNode[], sources: ManualSources): ManualPage {
-  const page = new ManualPage('chorale', 1, 'command a cluster node, and see what it does', sources.version);
+  const page = new ManualPage('chorale', 1, 'control and monitor a cluster node', sources.version);
   page.heading('Synopsis').synopsis('chorale', ['[options]', '<command>', '...']);
   page.heading('Description');
   page.paragraph(
-    '`chorale` commands a running choraled(8) and shows what it does. It does what the tools of Corosync do, and more. Without ' +
-      'a daemon, `chorale demo` shows a cluster of three nodes on this machine.',
+    '`chorale` controls and monitors a running choraled(8). It includes the functions of the Corosync tools. `chorale demo` ' +
+      'needs no daemon: it runs a three-node cluster on this machine.',
   );
   options(page, root);
   page.heading('Commands');
   for (const { path, summary } of families)
     page.entry(path.join(' '), `${sentence(summary)} See chorale-${path[0]!}(1).`);
   exitStatus(page);
-  page.heading('For scripts');
+  page.heading('Scripting');
   page.paragraph(
-    'Data goes to standard output, errors to standard error, and an error says what to do. With `--json` a command prints one ' +
-      'JSON document on one line, and one that goes on one object a line; fields are added, not renamed or removed. An error ' +
-      "is then an object `error` with `exitCode`, `message` and, where there is one, Corosync's `code`. Tables have no borders.",
+    'Data goes to standard output and errors to standard error. With `--json` a command prints one JSON document on one line, ' +
+      'and a streaming command prints one object per line. Fields may be added, but are never renamed or removed. An error is ' +
+      'then an object `error` with `exitCode`, `message` and, if there is one, the Corosync error `code`. Tables have no borders.',
   );
-  page.heading('From the tools of Corosync');
+  page.heading('Equivalents of the Corosync tools');
   for (const [tool, command] of tableRows(sources.commandsText)) {
     if (tool?.startsWith('`corosync-')) page.entry(tool.replace(/`/g, ''), command!);
   }
@@ -80,7 +80,7 @@ function familyPage(family: CommandNode, sources: ManualSources): ManualPage {
       page.subheading(`chorale ${command.path.join(' ')}`);
       page.paragraph(sentence(command.description));
       if (command.aliases.length > 0)
-        page.paragraph(`Also called ${command.aliases.map((alias) => `\`${alias}\``).join(', ')}.`);
+        page.paragraph(`Alias: ${command.aliases.map((alias) => `\`${alias}\``).join(', ')}.`);
       details(page, command);
       json(page, command, sources);
     }
@@ -91,7 +91,7 @@ function familyPage(family: CommandNode, sources: ManualSources): ManualPage {
     for (const [want, lines] of examples) page.paragraph(want).example(lines);
   }
   exitStatus(page);
-  page.heading('See also').paragraph('chorale(1), which has the options that choose the daemon; choraled(8)');
+  page.heading('See also').paragraph('chorale(1), for the options that select the daemon; choraled(8)');
   return page;
 }
 
@@ -112,7 +112,7 @@ function details(page: ManualPage, command: CommandNode): void {
 }
 
 function options(page: ManualPage, root: CommandNode): void {
-  page.heading('Options').paragraph('They may stand before or behind the command.');
+  page.heading('Options').paragraph('These options may come before or after the command.');
   for (const option of root.options) page.entry(option.flags, optionText(option));
 }
 
@@ -120,7 +120,7 @@ function optionText({ description, choices, defaultText }: OptionNode): string {
   return [
     sentence(description),
     ...(choices.length > 0 ? [`One of ${choices.join(', ')}.`] : []),
-    ...(defaultText === undefined ? [] : [`If not given: ${defaultText}.`]),
+    ...(defaultText === undefined ? [] : [`Default: ${defaultText}.`]),
   ].join(' ');
 }
 

@@ -8,11 +8,11 @@ export function configurationPage(version: string): ManualPage {
   const page = new ManualPage('choraled.conf', 5, 'the configuration of a cluster node', version);
   page.heading('Description');
   page.paragraph(
-    'A node reads one file when it starts, /etc/corosync/corosync.conf or what `choraled -c` names, and again when it is told ' +
-      'to reload. It is the file that a Corosync 3.1 node reads, with the same defaults; `choraled -t` checks it. Lines are ' +
-      '`KEY: VALUE`, `SECTION {`, `}`, or a comment that begins with #.',
+    'A node reads /etc/corosync/corosync.conf, or the file given with `choraled -c`, at startup and on reload. The format and ' +
+      'the defaults are those of Corosync 3.1; `choraled -t` validates the file. Each line is `KEY: VALUE`, `SECTION {`, `}`, ' +
+      'or a comment that starts with #.',
   );
-  page.paragraph('The same file on every node of a cluster of three:');
+  page.paragraph('A three-node cluster, with the same file on every node:');
   page.example(EXAMPLE);
   for (const [section, directives] of sections()) {
     page.heading(section);
@@ -55,8 +55,8 @@ function textOf(directive: Directive): string {
     `Default: ${defaultOf(directive)}.`,
     ...(status === 'supported' ? [] : [`It is ${status}.`]),
     ...(note === undefined ? [] : [note]),
-    ...(replacedBy === undefined ? [] : [`Write \`${replacedBy.split('.').at(-1)!}\`.`]),
-    ...(own ? ["Chorale's own."] : []),
+    ...(replacedBy === undefined ? [] : [`Use \`${replacedBy.split('.').at(-1)!}\`.`]),
+    ...(own ? ['Chorale extension.'] : []),
   ].join(' ');
 }
 

@@ -5,43 +5,40 @@ import { KILLED } from '../../services/cfg/engine.js';
 import { ManualPage } from './roff.js';
 
 const SIGNALS: readonly (readonly [names: string, text: string])[] = [
-  [
-    'SIGTERM, SIGINT, SIGQUIT',
-    'Leave politely: services stop, the other nodes are told and go on at once. Ends with 0.',
-  ],
-  ['SIGHUP', 'Read the configuration again, apply what can change while the node runs, and open the log files anew.'],
+  ['SIGTERM, SIGINT, SIGQUIT', 'Shut down gracefully: stop the services, notify the other nodes, and exit with 0.'],
+  ['SIGHUP', 'Reload the configuration, apply the settings that can change at run time, and reopen the log files.'],
   ['SIGUSR2', 'Write the state of the node to the log.'],
 ];
 
 /** The type ensures that no exit code is missing. */
 const MEANINGS: Readonly<Record<keyof typeof DaemonExit, string>> = {
-  OK: 'Normal end: a signal, `chorale leave`, or a shutdown by cfg.',
-  USAGE: 'Wrong use of the command line, the UDP port cannot be had, or the native addon does not load.',
-  TRANSPORT: 'Wrong use of the command line, the UDP port cannot be had, or the native addon does not load.',
-  FORK: 'The process in the background could not be started, or ended without a word.',
-  LOGGING: 'Logging: a directive is wrong, or a log file cannot be written.',
-  CONFIGURATION: 'Configuration: the file cannot be read, or anything in it is wrong.',
-  FATAL: 'A bug; the log has a trace.',
+  OK: 'Normal exit: a signal, `chorale leave`, or a shutdown by cfg.',
+  USAGE: 'The command line is invalid, the UDP port cannot be bound, or the native addon does not load.',
+  TRANSPORT: 'The command line is invalid, the UDP port cannot be bound, or the native addon does not load.',
+  FORK: 'The background process could not be started, or exited without reporting a result.',
+  LOGGING: 'Logging: a directive is invalid, or a log file cannot be written.',
+  CONFIGURATION: 'Configuration: the file cannot be read or is invalid.',
+  FATAL: 'Internal error; the log has a stack trace.',
   STATE_DIRECTORY: 'The state directory is missing or cannot be used.',
-  PID_FILE: 'The pid file cannot be made or locked.',
+  PID_FILE: 'The pid file cannot be created or locked.',
   ALREADY_RUNNING: 'A daemon of this name is already running.',
-  STANDARD_STREAMS: 'The standard streams cannot be turned to /dev/null.',
-  SERVICE_ENGINE: 'A service engine cannot start, or the quorum configuration is wrong.',
+  STANDARD_STREAMS: 'The standard streams cannot be redirected to /dev/null.',
+  SERVICE_ENGINE: 'A service engine cannot start, or the quorum configuration is invalid.',
 };
 
 /** Exit codes that are not in `DaemonExit`. */
 const OTHERS: readonly (readonly [code: number, text: string])[] = [
-  [KILLED, 'Another node has ended this one: `chorale cfg kill`, or corosync-cfgtool(8) with -k.'],
+  [KILLED, 'The daemon was killed with `chorale cfg kill`, or corosync-cfgtool(8) with -k.'],
 ];
 
 const FILES: readonly (readonly [name: string, text: string])[] = [
   ['/etc/corosync/corosync.conf', 'The configuration, see choraled.conf(5).'],
-  ['/run/chorale/choraled.sock', 'Where chorale(1) and programs connect. With `-i NAME` it is choraled-NAME.sock.'],
-  ['/run/chorale/choraled.pid', 'The process id; locked as long as the daemon lives.'],
   [
-    '/var/lib/corosync',
-    'The state directory and the working directory: ring id, flight recorder, last log lines of a failure.',
+    '/run/chorale/choraled.sock',
+    'The socket for chorale(1) and other clients. With `-i NAME` it is choraled-NAME.sock.',
   ],
+  ['/run/chorale/choraled.pid', 'The process id; locked while the daemon runs.'],
+  ['/var/lib/corosync', 'The state directory and the working directory: ring id, flight recorder file and blackbox.'],
 ];
 
 /** choraled(8). */
@@ -51,17 +48,17 @@ export function daemonPage(version: string): ManualPage {
   page.heading('Synopsis').synopsis('choraled', ['[options]']);
   page.heading('Description');
   page.paragraph(
-    '`choraled` runs a node of a cluster, as its configuration says: it forms a ring with the other nodes, orders messages, ' +
-      'decides about quorum and serves programs on this host. It speaks the protocols of Corosync 3.1 on the network, so that ' +
-      'it can be in a ring with nodes that run corosync(8).',
+    '`choraled` runs a cluster node: it forms a ring with the other nodes, orders messages, determines quorum and serves the ' +
+      'programs on this host. It implements the wire protocols of Corosync 3.1, so it can share a ring with nodes that run ' +
+      'corosync(8).',
   );
   page.paragraph(
-    'It goes to the background and returns when the node has started, or prints why it did not. See it at work without a ' +
-      'configuration with `chorale demo`.',
+    'It forks into the background and returns when the node has started, or prints the reason why it could not start. To try ' +
+      'it without a configuration, run `chorale demo`.',
   );
   page.heading('Options');
   for (const { flags, description, defaultText } of tree.options) {
-    const defaultNote = defaultText === undefined ? '' : ` If not given: ${defaultText}.`;
+    const defaultNote = defaultText === undefined ? '' : ` Default: ${defaultText}.`;
     page.entry(flags, `${description.charAt(0).toUpperCase()}${description.slice(1)}.${defaultNote}`);
   }
   page.heading('Signals');

@@ -3,74 +3,74 @@ import type { Example } from '../commands/options.js';
 /** Examples for the manual pages of the built-in commands. */
 export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   status: [
-    ['Alarm if anything is worth attention:', ['chorale status --check >/dev/null || echo "look at $(hostname)"']],
-    ['The members, for a script:', ["chorale status --json | jq -r '.members[]'"]],
+    ['Raise an alert if there is a warning:', ['chorale status --check >/dev/null || echo "check $(hostname)"']],
+    ['List the members in a script:', ["chorale status --json | jq -r '.members[]'"]],
   ],
-  top: [['A line every ten seconds into a file:', ['chorale top --delay 10 >>/var/log/chorale-top.log']]],
+  top: [['Append a line to a file every ten seconds:', ['chorale top --delay 10 >>/var/log/chorale-top.log']]],
   plugin: [['Try a changed plugin in the running node:', ['chorale plugin restart counter --fresh']]],
   satellites: [
     [
-      'Satellites that have no parent now:',
+      'List the satellites without a parent:',
       ['chorale satellites --json | jq -r \'.[] | select(.state == "orphaned") | .name\''],
     ],
     [
-      'Empty ring node 2 before it is stopped, and even out when it is back:',
+      'Drain ring node 2 before stopping it, and rebalance when it is back:',
       ['chorale satellites move --from 2', 'chorale satellites move'],
     ],
   ],
   quorum: [
-    ['Do something only while this node is quorate:', ['chorale quorum status >/dev/null && start-the-service']],
+    ['Run a command only if this node is quorate:', ['chorale quorum status >/dev/null && start-the-service']],
     ['Wait for the next change:', ['chorale quorum watch --count 2']],
-    ['Node n3 will be away for long; the rest shall go on without its vote:', ['chorale quorum expected 2']],
+    ['Lower the expected votes while a node is down for a long time:', ['chorale quorum expected 2']],
   ],
   cmap: [
     [
-      'How the daemon is configured now:',
+      'Show the active configuration:',
       ['chorale cmap list totem.', 'chorale cmap get --quiet runtime.config.totem.token'],
     ],
-    ['See members come and go:', ['chorale cmap watch --prefix runtime.members.']],
-    ['Have the daemon write its state to the log:', ['chorale cmap set runtime.blackbox.dump_state str yes']],
+    ['Watch members join and leave:', ['chorale cmap watch --prefix runtime.members.']],
+    ['Make the daemon write its state to the log:', ['chorale cmap set runtime.blackbox.dump_state str yes']],
   ],
   cfg: [
-    ['After corosync.conf was changed on every node:', ['chorale cfg reload']],
-    ['Which nodes are reachable:', ["chorale cfg nodes --json | jq -r '.[] | select(.reachable) | .name'"]],
+    ['Reload after changing corosync.conf on every node:', ['chorale cfg reload']],
+    ['List the reachable nodes:', ["chorale cfg nodes --json | jq -r '.[] | select(.reachable) | .name'"]],
   ],
   cpg: [
     [
-      'Say something to a group, and hear it on another node:',
+      'Listen to a group on one node, and send to it from another:',
       ['chorale cpg listen news', 'chorale cpg send news "hello"'],
     ],
-    ['Who is in the group of Pacemaker:', ['chorale cpg groups crmd']],
+    ['List the members of a Pacemaker group:', ['chorale cpg groups crmd']],
   ],
   config: [
-    ['What a file amounts to, before it is used:', ['chorale config corosync.conf.new']],
+    ['Show the effective settings of a file before installing it:', ['chorale config corosync.conf.new']],
     [
-      'Whether another node has the same in effect:',
+      'Compare the configuration with that of another node:',
       ['chorale config /etc/corosync/corosync.conf <(ssh n2 cat /etc/corosync/corosync.conf)'],
     ],
   ],
   keygen: [
     [
-      'A key for a new cluster, on every node:',
+      'Generate a key for a new cluster and copy it to the other nodes:',
       ['chorale keygen', 'for node in n2 n3; do scp -p /etc/corosync/authkey $node:/etc/corosync/; done'],
     ],
   ],
   log: [
-    ['What went wrong in the last ten minutes:', ['chorale log --since -10m --severity warning']],
+    ['Show the warnings and errors of the last ten minutes:', ['chorale log --since -10m --severity warning']],
     [
-      'The same of two running nodes, in one order:',
+      'Merge the recent logs of two running nodes:',
       ['chorale log --since -10m <(ssh n1 chorale log --json) <(ssh n2 chorale log --json)'],
     ],
     [
-      'What three nodes did, in one order, from the files that they left:',
+      'Merge the files collected from three nodes:',
       ['chorale log n1/blackbox n2/blackbox n3/flight-recorder --subsystem TOTEM,QUORUM'],
     ],
   ],
   notify: [
-    ['Print what happens:', ['chorale notify -f -o']],
-    ['SNMP traps to a manager, from the background:', ['chorale notify -m trap.example.com -c public']],
+    ['Print events:', ['chorale notify -f -o']],
+    ['Send SNMP traps to a manager, in the background:', ['chorale notify -m trap.example.com -c public']],
     [
-      'Signed events for a program of your own:',
+      'Send signed webhooks:',
       [
         'echo "whsec_$(openssl rand -base64 32)" >/etc/corosync/webhook-secret',
         'chorale notify --webhook https://ops.example.com/cluster --webhook-secret-file /etc/corosync/webhook-secret',
@@ -78,14 +78,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   blackbox: [
-    ['What led to the last change of the ring:', ['chorale blackbox --subsystem totem --lines 20']],
+    ['Find the cause of the last membership change:', ['chorale blackbox --subsystem totem --lines 20']],
     ['After a crash:', ['chorale blackbox --file /var/lib/corosync/blackbox --severity warning']],
   ],
   demo: [['Without a terminal:', ['chorale demo --plain --seconds 10']]],
-  replay: [['See the node as it was after 12.5 seconds:', ['chorale replay flight-recorder --until 12.5']]],
+  replay: [['Show the state of the node after 12.5 seconds:', ['chorale replay flight-recorder --until 12.5']]],
   systemd: [
     [
-      'Start the daemon with the machine, in the place of Corosync:',
+      'Start the daemon at boot instead of Corosync:',
       [
         'systemctl disable --now corosync',
         'chorale systemd >/etc/systemd/system/choraled.service',
@@ -96,7 +96,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   completion: [
     [
-      'For this shell, or for every bash:',
+      'Enable completion in this shell, or system-wide:',
       ['source <(chorale completion bash)', 'chorale completion bash >/etc/bash_completion.d/chorale'],
     ],
   ],

@@ -14,7 +14,7 @@ export class ManualPage {
     version: string,
   ) {
     this.lines.push(
-      '.\\" Made from the command tree: change that, and build again.',
+      '.\\" Generated from the command tree. Do not edit.',
       `.TH ${quoted(name.toUpperCase())} ${section} "" ${quoted(`Chorale ${version}`)} "Chorale"`,
       // No hyphenation or justification, because long words are paths and keys.
       '.nh',

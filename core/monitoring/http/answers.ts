@@ -42,8 +42,8 @@ export function httpAnswers({ node, overview, log, quorumConfig }: AnswerSources
 /** The reason why the node is not ready; undefined if it is. */
 function notReady(node: ChoraleNode, config: QuorumConfig): string | undefined {
   const { state } = node;
-  if (state === 'synchronizing') return 'services are being synchronized after a change of members';
-  if (state !== 'operational') return `the node is on no ring: it is in state ${state}`;
+  if (state === 'synchronizing') return 'services are being synchronized after a membership change';
+  if (state !== 'operational') return `the node is not on a ring: it is in state ${state}`;
   const { quorate, provider, totalVotes, needed } = quorumView(node, config);
   if (quorate) return undefined;
   return provider === 'corosync_votequorum' ? `not quorate: ${totalVotes} of ${needed} votes needed` : 'not quorate';

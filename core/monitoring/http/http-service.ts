@@ -74,7 +74,7 @@ export class HttpService {
   }
 
   private failed(error: unknown): void {
-    this.log.log('error', `HTTP is not served for ${PAUSE_MS / 1000} s: ${messageOf(error)}`);
+    this.log.log('error', `The HTTP server failed and restarts in ${PAUSE_MS / 1000} s: ${messageOf(error)}`);
   }
 
   private ended(): void {

@@ -62,7 +62,7 @@ export async function operate(node: ChoraleNode, { service, request, from }: Ope
   const { operation, name } = request;
   const operations = node.host.service(service)?.plugin.monitoring?.operations ?? {};
   if (!Object.hasOwn(operations, operation)) {
-    throw new Error(`"${operation}" is no operation: give ${Object.keys(operations).join(', ')}`);
+    throw new Error(`"${operation}" is not an operation: give ${Object.keys(operations).join(', ')}`);
   }
   const credentials = { pid: process.pid, uid: process.getuid!(), gid: process.getgid!() };
   const connections: ServiceConnection[] = [];
@@ -76,6 +76,6 @@ export async function operate(node: ChoraleNode, { service, request, from }: Ope
   } finally {
     for (const connection of connections) connection.close();
   }
-  log.log('notice', `${service.toUpperCase()}: ${operation} of ${printable(name)} was asked for over HTTP by ${from}`);
+  log.log('notice', `${service.toUpperCase()}: ${operation} of ${printable(name)} was requested over HTTP by ${from}`);
   return null;
 }

@@ -15,7 +15,7 @@ export function readToken(file: string, directive = 'http_token_file'): string {
   const token = read(directive, file).toString('utf8').trim();
   if (token.length >= MIN_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(token)) return token;
   throw new Error(
-    `system.${directive}: ${file} has no word of ${MIN_TOKEN_LENGTH} or more letters, digits and signs: make one with "openssl rand -hex 32"`,
+    `system.${directive}: ${file} does not contain a token of ${MIN_TOKEN_LENGTH} or more printable ASCII characters: generate one with "openssl rand -hex 32"`,
   );
 }
 
@@ -32,7 +32,7 @@ export function checkHttpFiles({ tokenFile, adminTokenFile, tls }: HttpConfig): 
   const token = tokenFile && readToken(tokenFile);
   if (adminTokenFile !== undefined && readToken(adminTokenFile, 'http_admin_token_file') === token) {
     throw new Error(
-      'system.http_admin_token_file has the token of http_token_file: make another one with "openssl rand -hex 32"',
+      'system.http_admin_token_file has the same token as http_token_file: generate another one with "openssl rand -hex 32"',
     );
   }
   if (tls === undefined) return;
@@ -41,7 +41,7 @@ export function checkHttpFiles({ tokenFile, adminTokenFile, tls }: HttpConfig): 
     process.getBuiltinModule('node:tls').createSecureContext({ ...files });
   } catch (error) {
     throw new Error(
-      `system.http_cert_file, http_key_file, http_ca_file: not a certificate in PEM with its key: ${messageOf(error)}`,
+      `system.http_cert_file, http_key_file, http_ca_file: not a PEM certificate with its key: ${messageOf(error)}`,
       { cause: error },
     );
   }
@@ -51,7 +51,7 @@ function read(directive: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (error) {
-    throw new Error(`system.${directive}: ${messageOf(error)}: make the file, readable for the daemon`, {
+    throw new Error(`system.${directive}: ${messageOf(error)}: create the file and make it readable for the daemon`, {
       cause: error,
     });
   }

@@ -35,7 +35,7 @@ export class FlightData {
     writeFile(`${path}.new`, flightData(this.lines()), { mode: 0o600 })
       .then(() => rename(`${path}.new`, path))
       .catch((error: unknown) => {
-        this.log.log('warning', `corosync-blackbox has no news, ${path} could not be written: ${messageOf(error)}`);
+        this.log.log('warning', `Cannot write ${path} for corosync-blackbox: ${messageOf(error)}`);
       })
       .finally(() => (this.writing = false));
   }

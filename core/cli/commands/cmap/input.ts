@@ -35,7 +35,7 @@ export async function inputOf(typeText: string, text: string, stdin: AsyncIterab
 export function checkKeyType(key: string, { type }: TypedInput): void {
   const required = typeOfKey(key);
   if (required === undefined || (LONG[required] ?? required) === type) return;
-  throw usage(`${key} has to be ${required}, not ${type}: write "${key} ${required} VALUE"`);
+  throw usage(`${key} must be ${required}, not ${type}: write "${key} ${required} VALUE"`);
 }
 
 /** Like `inputOf`, for every type except `bin`. Throws a CommandError. */
@@ -44,16 +44,17 @@ export function plainInput(typeText: string, text: string): TypedInput {
   if (type === 'string') return { type, value: text };
   if (type === 'float' || type === 'double') {
     const value = Number(text);
-    if (text.trim() === '' || Number.isNaN(value)) throw usage(`${text} is no number: write it as 1.5`);
+    if (text.trim() === '' || Number.isNaN(value)) throw usage(`${text} is not a number: give a value such as 1.5`);
     return { type, value };
   }
-  if (type === 'binary') throw usage('binary values cannot stand here: set them with "chorale cmap set KEY bin FILE"');
+  if (type === 'binary')
+    throw usage('binary values are not allowed here: set them with "chorale cmap set KEY bin FILE"');
   const [, sign, bits] = /^([iu])(8|16|32|64)$/.exec(type) ?? [];
-  if (sign === undefined) throw usage(`${typeText} is no type: use one of ${KEY_TYPES.join(', ')}`);
+  if (sign === undefined) throw usage(`${typeText} is not a valid type: use one of ${KEY_TYPES.join(', ')}`);
   const value = wholeNumber(text);
   const [min, max] = rangeOf(sign === 'i', BigInt(bits!));
   if (value === undefined || value < min || value > max) {
-    throw usage(`${text} is no ${type}: give a whole number from ${min} to ${max}`);
+    throw usage(`${text} is not a valid ${type}: give an integer from ${min} to ${max}`);
   }
   return bits === '64' ? { type: type as 'u64', value } : { type: type as 'u32', value: Number(value) };
 }

@@ -50,7 +50,7 @@ function parseLine(line: string, where: string): KeyCommand[] {
   const words = line.trim();
   if (words === '' || words.startsWith('#')) return [];
   const [, carets, key] = /^(\^{0,2})(\S*)/.exec(words)!;
-  if (key === '') throw new CommandError(CommandExit.USAGE, `${where}: no key stands there`);
+  if (key === '') throw new CommandError(CommandExit.USAGE, `${where}: the key is missing`);
   // A delete ignores the rest of the line.
   if (carets !== '') return [{ kind: 'delete', key: key!, prefix: carets === '^^' }];
   // A string value may be empty or contain spaces.
@@ -59,7 +59,7 @@ function parseLine(line: string, where: string): KeyCommand[] {
     throw new CommandError(CommandExit.USAGE, `${where}: write "KEY TYPE VALUE", or "^KEY" to delete`);
   const unseen = firstInvisible(`${key!}${type}`);
   if (unseen !== undefined) {
-    const text = `${where}: an invisible character, ${unseen}, stands in the name of the key or its type; remove it`;
+    const text = `${where}: the key or its type contains an invisible character, ${unseen}; remove it`;
     throw new CommandError(CommandExit.USAGE, text);
   }
   try {

@@ -53,7 +53,7 @@ export async function readQuorum(choice: DaemonChoice): Promise<QuorumStatus> {
   const decision = await withService(choice, openQuorum, async (client) => {
     const provided = (await client.type()) === 'set';
     for await (const decision of decisions(await client.track({ changes: false }), provided)) return decision;
-    throw new Error("the quorum service told nothing: see the daemon's log");
+    throw new Error("the quorum service sent no status: see the daemon's log");
   });
   return statusOf(choice, decision);
 }
@@ -99,7 +99,7 @@ export function statusLines(status: QuorumStatus, options: QuorumStatusOptions, 
   if (votes !== null) {
     fields.push(
       ['expected', `${votes.expected} votes`],
-      ['highest', `${votes.highestExpected} votes, that any member expects`],
+      ['highest', `${votes.highestExpected} votes expected by any member`],
       ['total', `${votes.total} votes`],
       ['needed', `${votes.needed} votes`],
       ['flags', votes.flags.join(' ') || 'none'],

@@ -11,7 +11,7 @@ export async function openVotes(where: ConnectOptions): Promise<VotequorumClient
     if (!(error instanceof CsError) || error.code !== CsErrorCode.ERR_NOT_SUPPORTED) throw error;
     throw new CsError(
       'ERR_NOT_SUPPORTED',
-      'nobody counts votes on this node: set "quorum { provider: corosync_votequorum }" on every node and start them again',
+      'votequorum is not loaded on this node: set "quorum { provider: corosync_votequorum }" on every node and restart them',
     );
   }
 }

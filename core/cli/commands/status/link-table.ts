@@ -26,5 +26,5 @@ export function linkTable({ links, nodes }: Overview, style: Style): string[] {
 function hostText({ up, used, mtu, latencyUs }: LinkHostView, style: Style): string {
   if (!up) return style.red('down');
   const state = used ? style.green('in use') : style.green('up');
-  return `${state}, ${(latencyUs / 1000).toFixed(2)} ms, ${mtu} bytes a packet`;
+  return `${state}, ${(latencyUs / 1000).toFixed(2)} ms, MTU ${mtu}`;
 }

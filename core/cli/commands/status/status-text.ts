@@ -12,11 +12,11 @@ import { warningsOf } from '../../../protocol/node-warnings.js';
 
 const MEANING: Readonly<Record<NodeState, string>> = {
   new: 'not started yet',
-  waiting: 'waits for its network interface',
-  gather: 'looks for other nodes',
-  commit: 'forms a ring',
-  recovery: 'brings the members of the new ring to the same messages',
-  synchronizing: 'on a ring; services synchronize',
+  waiting: 'waiting for its network interface',
+  gather: 'looking for other nodes',
+  commit: 'forming a ring',
+  recovery: 'recovering the messages of the previous ring',
+  synchronizing: 'on a ring; synchronizing services',
   operational: 'on a ring',
   left: 'has left',
   crashed: 'has failed; see its log',
@@ -107,7 +107,7 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
     ],
     [
       'losses',
-      `${short(totals.retransmitted)} retransmitted, ${short(totals.retransmitRequests)} asked again, ` +
+      `${short(totals.retransmitted)} retransmitted, ${short(totals.retransmitRequests)} retransmit requests, ` +
         `${short(totals.dropped)} dropped, ${short(totals.sendErrors)} not sent`,
     ],
     ...rejectedField(overview, style),
@@ -152,14 +152,14 @@ function changeField({ lastChange, nowMs, changeTookMs }: Overview): [string, st
   ];
   const text = what.join(', ') || 'same members';
   const ago = `${duration(nowMs - timeMs)} ago (${formatTime(timeMs, 'on')})`;
-  const took = changeTookMs === undefined ? '' : `, services went on after ${Math.round(changeTookMs)} ms`;
+  const took = changeTookMs === undefined ? '' : `, services resumed after ${Math.round(changeTookMs)} ms`;
   return [['change', `${text}, ${ago}${took}; ${count} since the start`]];
 }
 
 function tokenText({ status, tokenAgeMs, tokenTimeoutMs, totals }: Overview): string {
   if (tokenAgeMs === undefined) return 'not seen yet';
   const rotation = status.rotationMs > 0 ? `rotation ${status.rotationMs.toFixed(2)} ms, ` : '';
-  return `${rotation}seen ${Math.round(tokenAgeMs)} ms ago, lost after ${tokenTimeoutMs} ms (${times(totals.tokensLost)} so far)`;
+  return `${rotation}seen ${Math.round(tokenAgeMs)} ms ago, timeout ${tokenTimeoutMs} ms (${totals.tokensLost} lost so far)`;
 }
 
 function encryptionField({ links, keys }: Overview, style: Style): [string, string][] {
@@ -192,7 +192,7 @@ function tuningField({ status: { tuning } }: Overview): [string, string][] {
   if (tuning === undefined) return [];
   const { agreed, windowSize, maxMessages } = tuning;
   const why = agreed ? 'all members agreed' : 'as configured';
-  return [['window', `${windowSize} frames a rotation, ${maxMessages} of a node (${why})`]];
+  return [['window', `${windowSize} frames per rotation, ${maxMessages} per node (${why})`]];
 }
 
 function servicesText({ status }: Overview, style: Style): string {
@@ -280,8 +280,4 @@ function bytes(count: number): string {
   ];
   for (const [size, unit] of units) if (count >= size) return `${(count / size).toFixed(1)} ${unit}`;
   return `${count} B`;
-}
-
-function times(count: number): string {
-  return count === 0 ? 'never' : count === 1 ? 'once' : `${count} times`;
 }

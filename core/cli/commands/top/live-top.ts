@@ -89,7 +89,7 @@ export class LiveTop {
     try {
       this.take(await this.source.next());
     } catch (error) {
-      this.problem = `${problemOf(error)}; trying again`;
+      this.problem = `${problemOf(error)}; retrying`;
       this.draw();
     } finally {
       this.asking = false;

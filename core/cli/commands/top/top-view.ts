@@ -25,14 +25,14 @@ export interface TopModel {
 
 const HELP = [
   ' q, Ctrl-C  quit',
-  ' p, blank   pause, go on',
+  ' p, space   pause or resume',
   ' s          sort by requests, events, name',
-  ' + -        more or less often',
+  ' + -        update more or less often',
   ' h          this help',
   '',
-  ' requests   what clients of this node asked, per second: each multicast is one',
-  ' events     what they were told, per second: each delivered message is one',
-  ' groups     all of the cluster; their rates are those of the clients of this node',
+  ' requests   client requests per second; each multicast counts as one',
+  ' events     client events per second; each delivered message counts as one',
+  ' groups     all groups of the cluster, with the rates of local clients only',
 ];
 
 /** Renders a frame for a terminal of this size. The last line lists the keys. */
@@ -63,7 +63,8 @@ export function topLine(overview: Overview, rates: Rates): string {
 
 function bodyOf({ overview, rates, problem, sort }: TopModel, width: number, room: number, style: Style): string[] {
   const trouble = problem === undefined ? [] : [` ${style.red(problem)}`];
-  if (overview === undefined || rates === undefined) return trouble.length > 0 ? trouble : [' asks the daemon ...'];
+  if (overview === undefined || rates === undefined)
+    return trouble.length > 0 ? trouble : [' waiting for the daemon ...'];
   const head = [...trouble, ...headLines(overview, rates, width, style)];
   const warnings = warningsOf(overview).map((text) => ` ${style.yellow('!')} ${text}`);
   const roomy = room >= 16;

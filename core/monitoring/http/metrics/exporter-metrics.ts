@@ -15,7 +15,7 @@ export const EXPORTER_METRICS: readonly Metric<NodeSnapshot>[] = [
   {
     name: 'ha_cluster_corosync_quorum_votes',
     type: 'gauge',
-    help: 'Votes that are expected, highest expected, there and needed',
+    help: 'Expected, highest expected, total and quorum votes',
     samples: ({ overview: { quorum } }) =>
       quorum.provider === 'none'
         ? []
@@ -44,7 +44,7 @@ export const EXPORTER_METRICS: readonly Metric<NodeSnapshot>[] = [
   {
     name: 'ha_cluster_corosync_rings',
     type: 'gauge',
-    help: 'Whether every member is reached over a link (1), or one is not (0)',
+    help: 'Whether all members are reachable over a link',
     samples: ({ overview: { links, status } }) =>
       links.map((link) => [
         { ring_id: status.ringId ?? '', node_id: status.nodeId, number: link.link, address: link.address },
@@ -54,7 +54,7 @@ export const EXPORTER_METRICS: readonly Metric<NodeSnapshot>[] = [
   {
     name: 'ha_cluster_corosync_ring_errors',
     type: 'gauge',
-    help: 'Links over which a member is not reached',
+    help: 'Links over which a member is unreachable',
     samples: ({ overview: { links, status } }) => [links.filter((link) => isFaulty(link, status.members)).length],
   },
 ];

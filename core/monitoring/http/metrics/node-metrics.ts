@@ -39,22 +39,22 @@ function each(
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, number) => all + number, 0);
 
 const RING: readonly Metric<NodeSnapshot>[] = [
-  each('gauge', 'build_info', 'Version, cluster and node that the numbers are of; always 1', (it) => [
+  each('gauge', 'build_info', 'Version, cluster name and node id as labels; always 1', (it) => [
     [{ version: it.version, cluster: it.clusterName, node_id: it.status.nodeId }, 1],
   ]),
-  one('gauge', 'start_time_seconds', 'When the daemon started, in seconds since 1970', (it) => it.startedMs / 1000),
-  each('gauge', 'node_state', 'The state the node is in (1); it serves programs in operational', ({ status }) =>
+  one('gauge', 'start_time_seconds', 'Start time of the daemon as a Unix timestamp', (it) => it.startedMs / 1000),
+  each('gauge', 'node_state', '1 for the current state; only operational serves clients', ({ status }) =>
     STATES.map((state) => [{ state }, Number(status.state === state)]),
   ),
-  each('gauge', 'node_member', 'Whether a node is on the ring of this one', ({ nodes }) =>
+  each('gauge', 'node_member', 'Whether a node is a member of the local ring', ({ nodes }) =>
     nodes.map(({ nodeId, name, member }) => [{ node_id: nodeId, node: name ?? '' }, Number(member)]),
   ),
   one('gauge', 'ring_members', 'Nodes on the ring', ({ status }) => status.members.length),
-  one('counter', 'ring_changes_total', 'Rings that this node was on', ({ lastChange }) => lastChange?.count ?? 0),
+  one('counter', 'ring_changes_total', 'Membership changes on this node', ({ lastChange }) => lastChange?.count ?? 0),
   {
     name: 'chorale_ring_change_duration_seconds',
     type: 'histogram',
-    help: 'Time of a change of members: from the last token of the ring before until services went on',
+    help: 'Duration of membership changes, from the last token of the previous ring until services resume',
     samples: ({ durations: { classes, count, seconds } }) => [
       ...classes.map((one) => [{ part: '_bucket', le: one.seconds }, one.count] as const),
       [{ part: '_bucket', le: '+Inf' }, count],
@@ -62,33 +62,28 @@ const RING: readonly Metric<NodeSnapshot>[] = [
       [{ part: '_count' }, count],
     ],
   },
-  one(
-    'gauge',
-    'ring_rotation_seconds',
-    'Smoothed time of a rotation of the token',
-    (it) => it.status.rotationMs / 1000,
-  ),
-  one('gauge', 'ring_token_age_seconds', 'Time since the token was here', ({ tokenAgeMs }) =>
+  one('gauge', 'ring_rotation_seconds', 'Smoothed token rotation time', (it) => it.status.rotationMs / 1000),
+  one('gauge', 'ring_token_age_seconds', 'Time since the token was last received', ({ tokenAgeMs }) =>
     tokenAgeMs === undefined ? undefined : tokenAgeMs / 1000,
   ),
-  one('gauge', 'ring_token_timeout_seconds', 'When a token is lost', (it) => it.tokenTimeoutMs / 1000),
-  one('counter', 'ring_tokens_total', 'Visits of the token', ({ totals }) => totals.tokens),
-  one('counter', 'ring_tokens_lost_total', 'Tokens that did not come in time', ({ totals }) => totals.tokensLost),
-  one('gauge', 'ring_window_frames', 'Frames that a rotation may carry', ({ status }) => status.tuning?.windowSize),
+  one('gauge', 'ring_token_timeout_seconds', 'Token timeout', (it) => it.tokenTimeoutMs / 1000),
+  one('counter', 'ring_tokens_total', 'Tokens received', ({ totals }) => totals.tokens),
+  one('counter', 'ring_tokens_lost_total', 'Token timeouts', ({ totals }) => totals.tokensLost),
+  one('gauge', 'ring_window_frames', 'Maximum frames per token rotation', ({ status }) => status.tuning?.windowSize),
 ];
 
 const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
-  one('counter', 'messages_sent_total', 'Messages that this node gave to the ring', ({ totals }) => totals.sent),
+  one('counter', 'messages_sent_total', 'Messages multicast by this node', ({ totals }) => totals.sent),
   one('counter', 'messages_delivered_total', 'Messages delivered to this node', ({ totals }) => totals.delivered),
-  one('gauge', 'frames_waiting', 'Frames that wait for the token', (it) => it.messagesWaiting),
-  one('counter', 'frames_retransmitted_total', 'Frames sent again for others', ({ totals }) => totals.retransmitted),
+  one('gauge', 'frames_waiting', 'Frames queued for the token', (it) => it.messagesWaiting),
+  one('counter', 'frames_retransmitted_total', 'Frames retransmitted', ({ totals }) => totals.retransmitted),
   one(
     'counter',
     'frames_missed_total',
-    'Frames that this node had to ask for again',
+    'Frames whose retransmission this node requested',
     ({ totals }) => totals.retransmitRequests,
   ),
-  one('counter', 'frames_dropped_total', 'Received datagrams that were no good', ({ totals }) => totals.dropped),
+  one('counter', 'frames_dropped_total', 'Received datagrams that were dropped', ({ totals }) => totals.dropped),
   each(
     'counter',
     'packets_rejected_total',
@@ -104,19 +99,19 @@ const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
   one('counter', 'send_errors_total', 'Datagrams that could not be sent', ({ totals }) => totals.sendErrors),
   one('counter', 'sent_bytes_total', 'Bytes sent to other nodes', ({ totals }) => totals.bytesSent),
   one('counter', 'received_bytes_total', 'Bytes received from other nodes', ({ totals }) => totals.bytesReceived),
-  each('gauge', 'link_nodes_reached', 'Other nodes that are reached over a link', ({ links }) =>
+  each('gauge', 'link_nodes_reached', 'Other nodes reachable over a link', ({ links }) =>
     links.map(({ link, address, reached }) => [{ link, address }, reached]),
   ),
-  each('gauge', 'link_up', 'Whether a node is reached over a link (knet)', ({ links }) =>
+  each('gauge', 'link_up', 'Whether a node is reachable over a link (knet)', ({ links }) =>
     links.flatMap(({ link, hosts }) => hosts.map(({ nodeId, up }) => [{ link, node_id: nodeId }, Number(up)] as const)),
   ),
   {
     name: 'chorale_link_failures_total',
     type: 'counter',
-    help: 'Times that a node was no longer reached over a link (knet)',
+    help: 'Times that a link to a node went down (knet)',
     samples: ({ linkFailures }) => linkFailures.map(({ link, nodeId, count }) => [{ link, node_id: nodeId }, count]),
   },
-  each('gauge', 'link_latency_seconds', 'Time to a node and back over a link (knet)', ({ links }) =>
+  each('gauge', 'link_latency_seconds', 'Round-trip time to a node over a link (knet)', ({ links }) =>
     links.flatMap(({ link, hosts }) =>
       hosts
         .filter(({ up }) => up)
@@ -126,37 +121,37 @@ const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
 ];
 
 const SERVICES: readonly Metric<NodeSnapshot>[] = [
-  one('gauge', 'quorate', 'Whether the node may work', ({ quorum }) => Number(quorum.quorate)),
-  one('gauge', 'quorum_votes', 'Votes that are there', ({ quorum }) => votes(quorum, quorum.totalVotes)),
-  one('gauge', 'quorum_votes_needed', 'Votes that make quorum', ({ quorum }) => votes(quorum, quorum.needed)),
-  one('gauge', 'quorum_votes_expected', 'Votes of all nodes', ({ quorum }) => votes(quorum, quorum.expectedVotes)),
+  one('gauge', 'quorate', 'Whether this node is quorate', ({ quorum }) => Number(quorum.quorate)),
+  one('gauge', 'quorum_votes', 'Total votes present', ({ quorum }) => votes(quorum, quorum.totalVotes)),
+  one('gauge', 'quorum_votes_needed', 'Votes needed for quorum', ({ quorum }) => votes(quorum, quorum.needed)),
+  one('gauge', 'quorum_votes_expected', 'Expected votes', ({ quorum }) => votes(quorum, quorum.expectedVotes)),
   one('gauge', 'quorum_device_up', 'Whether the quorum device is alive', ({ quorum: { qdevice } }) =>
     qdevice === undefined ? undefined : Number(qdevice.alive),
   ),
-  each('gauge', 'service_up', 'Whether a service runs', ({ status }) =>
+  each('gauge', 'service_up', 'Whether a service is running', ({ status }) =>
     status.services.map(({ service, state }) => [{ service }, Number(state === 'running')]),
   ),
-  each('gauge', 'service_clients', 'Connections of programs to a service', ({ status }) =>
+  each('gauge', 'service_clients', 'Client connections to a service', ({ status }) =>
     status.services.map(({ service, clients }) => [{ service }, clients]),
   ),
-  each('counter', 'service_bugs_total', 'Exceptions that were the fault of a service', ({ status }) =>
+  each('counter', 'service_bugs_total', 'Unexpected exceptions in a service', ({ status }) =>
     status.services.map(({ service, bugs }) => [{ service }, bugs]),
   ),
-  each('counter', 'service_messages_received_total', 'Messages of the ring to a service', ({ status }) =>
+  each('counter', 'service_messages_received_total', 'Ring messages delivered to a service', ({ status }) =>
     status.services.map(({ service, rx }) => [{ service }, sum(rx)]),
   ),
-  each('counter', 'service_messages_sent_total', 'Messages of a service to the ring', ({ status }) =>
+  each('counter', 'service_messages_sent_total', 'Ring messages sent by a service', ({ status }) =>
     status.services.map(({ service, tx }) => [{ service }, sum(tx)]),
   ),
-  one('gauge', 'client_events_waiting', 'Events that programs have not read yet', ({ clients }) =>
+  one('gauge', 'client_events_waiting', 'Events queued for clients', ({ clients }) =>
     sum(clients.map(({ queued }) => queued)),
   ),
-  one('gauge', 'cpg_groups', 'Groups of CPG in the cluster', ({ groups }) => groups.length),
-  one('gauge', 'cpg_processes', 'Members of these groups', ({ groups }) =>
+  one('gauge', 'cpg_groups', 'CPG groups in the cluster', ({ groups }) => groups.length),
+  one('gauge', 'cpg_processes', 'Members of all CPG groups', ({ groups }) =>
     sum(groups.map(({ processes }) => processes)),
   ),
-  one('counter', 'log_lines_lost_total', 'Log lines that no target took', ({ logLinesLost }) => logLinesLost),
-  one('gauge', 'state_directory_up', 'Whether the state directory takes what is written', ({ storeFailure }) =>
+  one('counter', 'log_lines_lost_total', 'Log lines that could not be written', ({ logLinesLost }) => logLinesLost),
+  one('gauge', 'state_directory_up', 'Whether the state directory is writable', ({ storeFailure }) =>
     Number(storeFailure === undefined),
   ),
 ];

@@ -5,7 +5,7 @@ export const PROCESS_METRICS: readonly Metric<unknown>[] = [
   {
     name: 'process_cpu_seconds_total',
     type: 'counter',
-    help: 'Processor time of the daemon',
+    help: 'User and system CPU time of the daemon',
     samples: () => {
       const { user, system } = process.cpuUsage();
       return [(user + system) / 1_000_000];
@@ -14,7 +14,7 @@ export const PROCESS_METRICS: readonly Metric<unknown>[] = [
   {
     name: 'process_resident_memory_bytes',
     type: 'gauge',
-    help: 'Memory of the daemon',
+    help: 'Resident memory of the daemon',
     samples: () => [process.memoryUsage.rss()],
   },
 ];

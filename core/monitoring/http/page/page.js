@@ -31,7 +31,7 @@ async function poll() {
     document.body.classList.add('stale');
     show(
       at('freshness'),
-      snapshot === undefined ? `no answer: ${error.message}; tries again` : freshnessText(snapshot, true),
+      snapshot === undefined ? `no response: ${error.message}; retrying` : freshnessText(snapshot, true),
     );
     return PAUSE_AFTER_FAILURE_MS;
   }
@@ -65,8 +65,8 @@ function draw() {
 function askForToken() {
   main.hidden = true;
   at('entrance').hidden = false;
-  show(at('refusal'), token === '' ? '' : 'That is not the token of this node.');
-  show(at('freshness'), 'this node wants a token');
+  show(at('refusal'), token === '' ? '' : 'The token is not valid for this node.');
+  show(at('freshness'), 'this node requires a token');
   at('token').focus();
   return undefined;
 }

@@ -4,13 +4,13 @@ import { count, duration, nameOf, namesOf, shortTime, timeOfDay } from './words.
 /** The badge of each node state. */
 const STATES = {
   operational: ['good', 'is on a ring'],
-  synchronizing: ['warning', 'synchronizes its services'],
+  synchronizing: ['warning', 'is synchronizing its services'],
   waiting: ['bad', 'has no network'],
 };
 
 export function summary({ overview }) {
   const { quorum, status, nodes } = overview;
-  const [kind, text] = STATES[status.state] ?? ['bad', `looks for other nodes (${status.state})`];
+  const [kind, text] = STATES[status.state] ?? ['bad', `is looking for other nodes (${status.state})`];
   const there = nodes.filter(({ member }) => member).length;
   return [
     state(kind, `${nameOf({ overview }, status.nodeId)} ${text}`),
@@ -35,15 +35,15 @@ export function nodesPart(snapshot) {
 }
 
 function nodeState({ overview, history, plainMembers }, { nodeId, member, local }) {
-  if (local) return [state(member ? 'good' : 'bad', member ? 'on the ring' : 'on no ring'), ' this node'];
+  if (local) return [state(member ? 'good' : 'bad', member ? 'on the ring' : 'not on a ring'), ' this node'];
   if (member) {
     const older = plainMembers.includes(nodeId) ? ' Corosync, or an older version' : '';
     return [state('good', 'on the ring'), el('small', {}, older)];
   }
   const last = history.findLast(({ left }) => left.some((one) => one.nodeId === nodeId));
-  if (last === undefined) return [state('bad', 'away'), el('small', {}, ' not seen since this daemon started')];
+  if (last === undefined) return [state('bad', 'offline'), el('small', {}, ' not seen since this daemon started')];
   const { why } = last.left.find((one) => one.nodeId === nodeId);
-  return [state('bad', 'away'), el('small', {}, ` for ${duration(overview.nowMs - last.timeMs)}: ${why}`)];
+  return [state('bad', 'offline'), el('small', {}, ` for ${duration(overview.nowMs - last.timeMs)}: ${why}`)];
 }
 
 export function ringPart({ overview }) {
@@ -51,8 +51,8 @@ export function ringPart({ overview }) {
   const facts = [
     ['Quorum', quorumText(quorum)],
     ['Ring', status.ringId ?? 'none yet'],
-    ['Token', `round in ${shortTime(status.rotationMs)}, lost after ${shortTime(tokenTimeoutMs)}`],
-    ['Messages', `${count(status.rates.sent)} sent, ${count(status.rates.delivered)} delivered a second`],
+    ['Token', `rotation ${shortTime(status.rotationMs)}, timeout ${shortTime(tokenTimeoutMs)}`],
+    ['Messages', `${count(status.rates.sent)} sent, ${count(status.rates.delivered)} delivered per second`],
     ['Lost', `${count(totals.tokensLost)} tokens, ${count(totals.retransmitRequests)} frames since the start`],
     ...links.map((link) => [`Link ${link.link}`, linkText(overview, link)]),
   ];
@@ -80,7 +80,7 @@ function linkText(overview, { address, transport, reached, hosts, sealing }) {
   });
   return [
     others === 0
-      ? state('plain', 'nobody else')
+      ? state('plain', 'no other members')
       : state(there >= others ? 'good' : 'warning', `reaches ${there} of ${others}`),
     ` ${[address, transport, ...(sealing && sealing !== 'none' ? [sealing] : []), ...texts].join(', ')}`,
   ];
@@ -91,7 +91,7 @@ export function detailParts(snapshot) {
   const { overview, counts, locks, checkpoints } = snapshot;
   const { status, groups, clients } = overview;
   return [
-    part('Services', status.services.length, ['Service', 'State', 'Programs'], () =>
+    part('Services', status.services.length, ['Service', 'State', 'Clients'], () =>
       status.services.map(({ service, state: how, clients: programs, failure }) => [
         service,
         [state(how === 'running' ? 'good' : 'bad', how), failure === undefined ? '' : ` ${failure}`],
@@ -101,7 +101,7 @@ export function detailParts(snapshot) {
     part('Groups', counts.groups, ['Group', 'Members', 'On'], () =>
       groups.map(({ name, processes, nodes }) => [name, processes, namesOf(snapshot, nodes)]),
     ),
-    part('Programs of this node', counts.clients, ['Program', 'Service', 'Requests', 'Events'], () =>
+    part('Local clients', counts.clients, ['Program', 'Service', 'Requests', 'Events'], () =>
       clients.map(({ program, pid, service, requests, events }) => [
         [program, el('small', {}, ` ${pid}`)],
         service,
@@ -109,7 +109,7 @@ export function detailParts(snapshot) {
         count(events),
       ]),
     ),
-    ...(locks === undefined ? [] : [entries('Locks', locks, ['Resource', 'Held by', 'Waits'], lockCells)]),
+    ...(locks === undefined ? [] : [entries('Locks', locks, ['Resource', 'Held by', 'Waiting'], lockCells)]),
     ...(checkpoints === undefined
       ? []
       : [entries('Checkpoints', checkpoints, ['Checkpoint', 'Open', 'Sections', 'Bytes'], checkpointCells)]),
@@ -133,5 +133,5 @@ function part(title, number, heads, rows) {
 export function freshnessText({ overview }, isStale) {
   const { status } = overview;
   const place = `seen from ${nameOf({ overview }, status.nodeId)}, Chorale ${overview.version}`;
-  return isStale ? `no answer since ${timeOfDay(overview.nowMs, Date.now())}; tries again` : place;
+  return isStale ? `no response since ${timeOfDay(overview.nowMs, Date.now())}; retrying` : place;
 }

@@ -12,7 +12,7 @@ export function historyPart(snapshot) {
   const { overview } = snapshot;
   const changes = snapshot.history.slice(-MAX_SHOWN);
   const title = el('h2', { id: 'history-title' }, 'History');
-  if (changes.length === 0) return [title, el('p', {}, 'This node was on no ring yet.')];
+  if (changes.length === 0) return [title, el('p', {}, 'This node has not joined a ring yet.')];
   const from = changes[0].timeMs;
   const faults = linkFaults(snapshot).filter(({ timeMs }) => timeMs >= from);
   const whole = Math.max(1000, overview.nowMs - from);
@@ -56,7 +56,7 @@ export function historyPart(snapshot) {
     ),
     el(
       'ol',
-      { class: 'changes', reversed: true, tabindex: '0', 'aria-label': 'Changes, the last first' },
+      { class: 'changes', reversed: true, tabindex: '0', 'aria-label': 'Changes, newest first' },
       ...[...changes, ...faults]
         .sort((a, b) => b.timeMs - a.timeMs)
         .map((one) =>
@@ -78,13 +78,13 @@ function faultTexts(snapshot, { nodeId, link, timeMs, endMs, isOver }) {
 
 function changeTexts(snapshot, change) {
   const { ringId, members, tookMs } = change;
-  const served = tookMs === undefined ? '' : `, served after ${shortTime(tookMs)}`;
+  const served = tookMs === undefined ? '' : `, services resumed after ${shortTime(tookMs)}`;
   return [whatHappened(snapshot, change), `ring ${ringId} of ${namesOf(snapshot, members)}${served}`];
 }
 
 function whatHappened(snapshot, { joined, left, cause, members }) {
-  const came = joined.length === 0 ? [] : [`${namesOf(snapshot, joined)} came`];
-  const went = left.map(({ nodeId, why }) => `${nameOf(snapshot, nodeId)} is gone: ${why}`);
+  const joins = joined.length === 0 ? [] : [`${namesOf(snapshot, joined)} joined`];
+  const leaves = left.map(({ nodeId, why }) => `${nameOf(snapshot, nodeId)} left: ${why}`);
   if (cause === '') return `${namesOf(snapshot, members)}: the first ring since this daemon started`;
-  return [...went, ...came].join('; ') || `the same nodes formed the ring anew: ${cause}`;
+  return [...leaves, ...joins].join('; ') || `the ring re-formed with the same nodes: ${cause}`;
 }

@@ -26,18 +26,18 @@ export class Access {
     }
     if (tls?.caFile !== undefined || isAddressOrLocalhost(headers.host)) return undefined;
     // DNS rebinding: any web site could point its own name at this address and read it through the browser.
-    return { status: 403, text: 'ask for this page by its address, or as localhost' };
+    return { status: 403, text: 'request this page by IP address or as localhost' };
   }
 
   checkWrite(request: IncomingMessage): Refusal | undefined {
     if (this.config.adminTokenFile === undefined) {
-      return { status: 403, text: 'operations need a token: name a file with one in system.http_admin_token_file' };
+      return { status: 403, text: 'operations need a token: set system.http_admin_token_file' };
     }
     const { headers } = request;
     const own = `${this.config.tls === undefined ? 'http' : 'https'}://${headers.host}`;
     const isForeign = headers.origin !== undefined && headers.origin !== own;
     if (isForeign || !['same-origin', undefined].includes(headers['sec-fetch-site'] as string | undefined)) {
-      return { status: 403, text: 'only the page of this address may do that' };
+      return { status: 403, text: 'cross-origin requests may not start operations' };
     }
     // Checked first, so that the same token in both files allows no operations.
     if (this.hasToken(headers, this.config.tokenFile)) {

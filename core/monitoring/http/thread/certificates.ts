@@ -22,7 +22,7 @@ export function followCertificates(
       log({ severity: 'info', text: `HTTPS has a new certificate from ${config.certFile}` });
     } catch (error) {
       // The matching file may not be written yet; its change triggers another reload.
-      const text = `HTTPS keeps its old certificate: ${messageOf(error)}; mend ${config.certFile} and its key`;
+      const text = `HTTPS keeps its old certificate: ${messageOf(error)}; repair ${config.certFile} and its key`;
       log({ severity: 'error', text });
     }
   };

@@ -32,7 +32,7 @@ export class DaemonPort implements Daemon {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.waiting.delete(id);
-        reject(new Error(`the daemon's loop has not answered for ${this.timeoutMs} ms`));
+        reject(new Error(`the daemon's event loop has not responded for ${this.timeoutMs} ms`));
       }, this.timeoutMs);
       this.waiting.set(id, { resolve, reject, timer });
       this.port.postMessage({ id, name, query } satisfies QueryMessage);

@@ -77,7 +77,7 @@ export class HttpServer {
         this.log({ severity: 'info', text: `HTTP${tls === undefined ? '' : 'S'} is served at ${place}` });
         return;
       } catch (error) {
-        const text = `Metrics and the page are not served at ${place}: ${messageOf(error)}. Change system.http, or what has the address; it is tried again`;
+        const text = `Metrics and the page are not served at ${place}: ${messageOf(error)}. Change system.http or free the address; retrying`;
         if (text !== lastError) this.log({ severity: 'error', text });
         lastError = text;
         await new Promise((resolve) => setTimeout(resolve, this.times.retryMs));
@@ -145,22 +145,24 @@ export class HttpServer {
   private async replyTo(request: IncomingMessage): Promise<Reply> {
     const path = request.url!.replace(/\?.*/s, '');
     const route = await this.routeOf(path);
-    if (route === undefined) return textReply(404, 'there are /, /metrics, /healthz and /readyz');
+    if (route === undefined) return textReply(404, 'not found: try /, /metrics, /healthz and /readyz');
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     if (method !== route.method) {
       const allow = route.method === 'GET' ? 'GET, HEAD' : 'POST';
-      return textReply(405, `${path} is for ${allow}`, { allow });
+      return textReply(405, `${path} allows only ${allow}`, { allow });
     }
     const from = request.socket.remoteAddress ?? '';
     const refusal = route.isOpen ? undefined : this.refusalOf(request, from);
     if (refusal !== undefined) return refusal;
     const body = method === 'POST' ? await bodyOf(request) : '';
-    return body === undefined ? textReply(413, `at most ${MAX_BODY_BYTES} bytes are read`) : route.reply(body, from);
+    return body === undefined
+      ? textReply(413, `the request body exceeds ${MAX_BODY_BYTES} bytes`)
+      : route.reply(body, from);
   }
 
   private refusalOf(request: IncomingMessage, from: string): Reply | undefined {
     const limitStatus = this.rateLimiter.refusal(from);
-    if (limitStatus !== undefined) return textReply(limitStatus, 'handleRequest too often: once a second is enough');
+    if (limitStatus !== undefined) return textReply(limitStatus, 'too many requests: poll once per second');
     const refusal = request.method === 'POST' ? this.access.checkWrite(request) : this.access.checkRead(request);
     if (refusal === undefined) return undefined;
     return textReply(refusal.status, refusal.text, refusal.status === 401 ? { 'www-authenticate': 'Bearer' } : {});

@@ -65,7 +65,7 @@ export function routesTo(daemon: Daemon): RouteOf {
   });
   const alive = new SharedAnswer(HEALTH_MS, async () => {
     await daemon.ask('alive', null);
-    return { answer: textReply(200, 'the daemon runs') };
+    return { answer: textReply(200, 'the daemon is running') };
   });
   const ready = new SharedAnswer(HEALTH_MS, async () => {
     const reason = await daemon.ask('ready', null);
