@@ -7,8 +7,8 @@ import type { MessageReceiver } from '../base/ring.js';
 import { response } from '../protocol/packet.js';
 
 /**
- * Counts the messages and requests an engine could not use. It logs the first, the second, the fourth and so on: a flood
- * of bad messages fills no log.
+ * Counts the messages and requests that an engine rejected. It logs only the first, second, fourth and so on, so that a flood cannot
+ * fill the log.
  */
 export class Refusals {
   count = 0;
@@ -20,10 +20,10 @@ export class Refusals {
   }
 }
 
-/** A handler of a ring message with the least length of that message, its 16-byte header included. */
+/** A ring message handler and the minimum message length, including the 16-byte header. */
 export type RingHandler = readonly [minimum: number, handle: MessageReceiver];
 
-/** Handlers that check the least length first; what turns out malformed is counted and dropped, never thrown. */
+/** Wraps handlers with a length check. Malformed messages are counted and dropped. */
 export function ringHandlers(refusals: Refusals, handlers: readonly RingHandler[]): MessageReceiver[] {
   return handlers.map(([minimum, handle], fn) => (message, sender) => {
     if (message.length < minimum) {
@@ -40,12 +40,12 @@ export function ringHandlers(refusals: Refusals, handlers: readonly RingHandler[
 }
 
 /**
- * A handler of a client's request: the request's least length with its header, the id of its response (undefined if it
- * has none), and what to do. A handler reads the whole request before it changes or answers anything.
+ * A client request handler, with the minimum request length including the header, and the response id (undefined without a response).
+ * A handler must read the whole request before it changes anything or responds.
  */
 export type ClientHandler = readonly [minimum: number, responseId: number | undefined, handle: RequestHandler];
 
-/** Handlers that answer a malformed request with ERR_INVALID_PARAM, count it, and never throw for it. */
+/** Wraps handlers so that a malformed request is counted and gets ERR_INVALID_PARAM. */
 export function requestHandlers(refusals: Refusals, handlers: readonly ClientHandler[]): RequestHandler[] {
   return handlers.map(([minimum, responseId, handle], id) => {
     const refuse = (client: Client, why: string): void => {

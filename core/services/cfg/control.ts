@@ -1,24 +1,24 @@
 import type { ConfigurationView } from '../../base/configuration.js';
 
-/** What this node's configuration says now, while the one before is in use. */
+/** A configuration that has been read but not yet applied. */
 export interface NextConfiguration extends Pick<ConfigurationView, 'get' | 'keys'> {
-  /** Why the node could not go over to it. */
+  /** The reason why it cannot be applied. */
   readonly refusal?: string;
-  /** Goes over to it; `done` gets what went wrong, and everything is as before then. */
+  /** Applies it. On failure `done` gets the reason, and nothing has changed. */
   use(done: (problem?: string) => void): void;
 }
 
-/** Does what a reload is for, in place of the node; `done` gets what went wrong. */
+/** Replaces the node's own reload. On failure `done` gets the reason. */
 export type ReloadOrder = (done: (problem?: string) => void) => void;
 
-/** What another service may have the node do: it requires `cfg`. */
+/** The `cfg` capability: control of the node for other services. */
 export interface NodeControl {
-  /** Leaves the ring in good order, and ends the daemon. */
+  /** Leaves the ring gracefully and stops the daemon. */
   leave(reason: string): void;
-  /** Ends the daemon at once: the others shall go on without it. */
+  /** Stops the daemon at once, without a leave message. */
   end(reason: string): void;
-  /** Reads this node's configuration, and changes nothing. A text says why it cannot be read. */
+  /** Reads the configuration without applying it. On failure `done` gets an error message. */
   readConfiguration(done: (next: NextConfiguration | string) => void): void;
-  /** From now on every reload of this node, whoever asks for it, is this service's to do. Undefined: the node's own again. */
+  /** Delegates all later reloads of this node to `order`. Undefined restores the node's own reload. */
   takeReloads(order: ReloadOrder | undefined): void;
 }

@@ -1,37 +1,37 @@
 import type { KeyStore } from './key-store.js';
 
-/** A reload under way: what the daemon says about it. */
+/** Callbacks through which the daemon reports the progress of a reload. */
 export interface ReloadProgress {
   /** The key that the configuration names is in the key store. */
   keyLoaded(): void;
-  /** The file is read and good; the map's keys change now. */
+  /** The file is valid, and the cmap keys are about to change. */
   parsed(): void;
-  /** Done. A cs_error_t: OK, ERR_INVALID_PARAM for a file that is not good; `problem` says why. */
+  /** `error` is a cs_error_t: OK, or ERR_INVALID_PARAM for an invalid file, with the reason in `problem`. */
   finished(error: number, problem?: string): void;
 }
 
-/** A configuration that is read and not in use. */
+/** A configuration that has been read but not yet applied. */
 export interface NextKeys {
   readonly entries: readonly { readonly path: string; readonly value: string | number | bigint }[];
 }
 
-/** What cfg makes the daemon do. */
+/** The daemon's actions that cfg triggers. */
 export interface CfgEffects {
   /**
-   * Ends the daemon. Exit code 0: in good order, with a leave message. 255: this node was killed by another, which wants
-   * it gone at once and without a leave message.
+   * Stops the daemon. With exit code 0 it leaves gracefully. With 255, after another node killed it, it exits at once without a leave
+   * message.
    */
   shutdown(exitCode: number, reason: string): void;
-  /** Reads the configuration again, or takes over what `readNext` gave; may take its time. */
+  /** Reloads the configuration, or applies the result of `readNext`. May be asynchronous. */
   reload(progress: ReloadProgress, next?: NextKeys): void;
   /**
-   * Reads the configuration, and changes nothing; may take its time. `problem` says why the node could not go over to it, or, without
-   * `next`, why it cannot be read.
+   * Reads the configuration without applying it; may be asynchronous. `problem` is the reason why it cannot be applied or, without
+   * `next`, read.
    */
   readNext?(done: (next: NextKeys | undefined, problem?: string) => void): void;
-  /** The keys that encrypt the ring's packets. Missing: there are none. */
+  /** The keys that encrypt the ring's packets, if any. */
   readonly keys?: KeyStore;
-  /** Opens the log files anew, after they were rotated. Gives a cs_error_t. */
+  /** Reopens the log files after rotation. Returns a cs_error_t. */
   reopenLogs(): number;
 }
 
@@ -47,27 +47,26 @@ export interface NodeLink {
   readonly destination: string;
 }
 
-/** How a node is reached. */
 export interface NodeLinks {
   readonly reachable: boolean;
   readonly links: readonly NodeLink[];
 }
 
-/** One of this node's links: its name, and a word or a character for each node. */
+/** One of this node's links: its name, and a status of one word, or one character per node. */
 export interface OwnLink {
   readonly name: string;
   readonly status: string;
 }
 
-/** What cfg tells clients about addresses and links. */
+/** The addresses and links that cfg reports to clients. */
 export interface CfgNetwork {
   /** A member's addresses, each 4 or 16 bytes, in network order; undefined for a node that is not in the nodelist. */
   addressesOf(nodeId: number): readonly Uint8Array[] | undefined;
   readonly ownLinks: readonly OwnLink[];
   /** Undefined for a node that is not in the nodelist. */
   linksOf(nodeId: number): NodeLinks | undefined;
-  /** The nodes are those of a ring that this one is no member of: it may not end them. False if missing. */
+  /** This node is not a member of the ring that it reports on, so it may not kill nodes. Default: false. */
   readonly isElsewhere?: boolean;
-  /** What clients are told of a node that is not in the nodelist: nothing, or this error. */
+  /** The status for a node that is not in the nodelist: OK with no links, or an error. */
   readonly unknownNode: number;
 }

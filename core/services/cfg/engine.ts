@@ -16,12 +16,11 @@ import { KeyIds } from './key-store.js';
 import { keyPhaseBody, keyReportOf, REASON_BYTES, RingFn, Size } from '../../protocol/cfg.js';
 import { CfgRequests, FLOW_CONTROLLED, ResponseId } from './requests.js';
 
-/** What the engine needs from its surroundings. */
 export interface CfgDependencies {
   readonly ring: ServiceRing;
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Tells who is a member, and shows a reload's progress. */
+  /** Provides the membership, and publishes the progress of a reload. */
   readonly map: Icmap;
   readonly network: CfgNetwork;
   readonly effects: CfgEffects;
@@ -34,10 +33,10 @@ export const KILLED = 255;
 const RELOAD_ERROR = 'config.reload_error_message';
 const MAX_ERROR_LENGTH = 1000;
 
-/** How a reload ended: a cs_error_t, and what a service that does the reloads says of it. */
+/** The result of a reload: a cs_error_t, and the reason if a service performs the reloads. */
 type ReloadDone = (error: number, problem?: string) => void;
 
-/** The configuration service (1): kill, shutdown and reload across the cluster, and what tools ask about nodes and links. */
+/** The configuration service (1): cluster-wide kill, shutdown and reload, and queries about nodes and links. */
 export class CfgEngine implements ServiceEngine, NodeControl {
   readonly name = 'cfg';
   readonly id = 1;
@@ -51,9 +50,9 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   private readonly refusals: Refusals;
   private readonly outbox: Outbox;
   private readonly clients: CfgRequests;
-  /** Clients of this node whose reload is on its way, by connection. */
+  /** Local clients waiting for a reload, by connection id. */
   private readonly reloading = new Map<number, Client>();
-  /** The one under way, and those that were ordered meanwhile. */
+  /** The running reload, followed by the queued ones. */
   private readonly reloads: { readonly done: ReloadDone; readonly next?: NextKeys }[] = [];
   private reloadRunning = false;
   private order: ReloadOrder | undefined;
@@ -103,7 +102,6 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     this.clients.disconnect(client);
   }
 
-  /** Messages and requests refused as malformed since the start. */
   get refused(): number {
     return this.refusals.count;
   }
@@ -138,12 +136,10 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     });
   }
 
-  /** For a service that has the node leave: in good order. */
   leave(reason: string): void {
     this.dependencies.effects.shutdown(0, reason);
   }
 
-  /** For a service without which the others are better off: at once. */
   end(reason: string): void {
     this.dependencies.effects.shutdown(KILLED, reason);
   }
@@ -158,7 +154,7 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     this.order = order;
   }
 
-  /** A reload was asked for on this node: by a signal, a command, or a message to all. */
+  /** Reloads this node, for a signal, a command or a cluster-wide request. */
   reloadHere(done: ReloadDone): void {
     if (this.order === undefined) this.enqueue({ done });
     else this.order((problem) => done(problem === undefined ? CsErrorCode.OK : CsErrorCode.ERR_INVALID_PARAM, problem));

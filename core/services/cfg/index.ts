@@ -9,7 +9,6 @@ export { KeyIds } from './key-store.js';
 export type { KeyId } from './key-store.js';
 export type { CfgEffects, CfgNetwork, NextKeys, NodeLinks, OwnLink, ReloadProgress } from './effects.js';
 
-/** The plugin of the configuration service. */
 export function cfgPlugin(effects: CfgEffects, network: CfgNetwork): Plugin {
   return definePlugin({
     name: 'cfg',

@@ -137,7 +137,7 @@ export class KeyRotation {
     this.reporters.delete(member);
     this.reports.delete(member);
     if (phase === KeyPhase.LOADED) this.legacyLoaded.set(member, undefined);
-    // It can be heard with its new key, so this node has that already: the announcement must not count for the next rotation.
+    // Its messages decrypt, so this node already has its new key. The announcement must not count for the next rotation.
     else if (!this.isReloading && this.legacyLoaded.get(member) === undefined) this.legacyLoaded.delete(member);
   }
 

@@ -6,7 +6,7 @@ export const NO_KEY: KeyId = '0000000000000000';
 
 /** The keys of a node, as key rotation sees them. */
 export interface KeyStore {
-  /** The key that was loaded last: the one to end up with. */
+  /** The most recently loaded key: the target of the rotation. */
   readonly wanted: KeyId;
   /** The key that outgoing packets are encrypted with. */
   readonly sending: KeyId;

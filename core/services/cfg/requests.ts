@@ -45,7 +45,6 @@ const AF_INET = 2;
 const AF_INET6 = 10;
 const DEFAULT_SHUTDOWN_TIMEOUT_MS = 5000;
 
-/** What clients may ask cfg for, by request id. */
 export class CfgRequests {
   readonly handlers: readonly RequestHandler[];
   private readonly following = new Set<Client>();
@@ -55,7 +54,7 @@ export class CfgRequests {
     private readonly dependencies: CfgDependencies,
     private readonly outbox: Outbox,
     refusals: Refusals,
-    /** The client's answer comes when its reload has come back through the ring and is done. */
+    /** Defers the response until the reload message has been delivered and the reload is done. */
     private readonly awaitReload: (client: Client) => void,
   ) {
     this.question = new ShutdownQuestion(dependencies.clock, (asker, outcome) => this.decided(asker, outcome));

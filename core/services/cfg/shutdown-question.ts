@@ -1,21 +1,21 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Client } from '../../host/service-engine.js';
 
-/** Flags of a request to shut down, compared as whole numbers. */
+/** Shutdown request types. They are compared as values, not as bits. */
 export const ShutdownFlag = { REQUEST: 0, REGARDLESS: 1, IMMEDIATE: 2 } as const;
 
-/** How a question ended: whether the node goes, and whether answers were still missing. Those count as refusals. */
+/** Whether the node shuts down, and whether replies were missing. A missing reply counts as a veto. */
 export interface Outcome {
   readonly goes: boolean;
   readonly timedOut: boolean;
 }
 
-/** The question whether this node may shut down, put to the clients that follow cfg. One at a time. */
+/** Asks the clients that track cfg whether this node may shut down. Only one request runs at a time. */
 export class ShutdownQuestion {
   private readonly timer: Timer;
   private readonly open = new Set<Client>();
   private refusals = 0;
-  /** Who asked; undefined when no question is open. */
+  /** The client that requested the shutdown; undefined if no request is pending. */
   asker: Client | undefined;
   flags = 0;
 
@@ -36,7 +36,7 @@ export class ShutdownQuestion {
     this.check();
   }
 
-  /** One more is asked while the question is open. */
+  /** Adds a client to the pending request. */
   alsoAsk(client: Client): void {
     this.open.add(client);
   }
@@ -47,7 +47,7 @@ export class ShutdownQuestion {
     this.check();
   }
 
-  /** Who goes agrees; if the asker goes, the question is forgotten. */
+  /** A disconnected client counts as agreeing. If it is the requester, the request is cancelled. */
   forget(client: Client): void {
     if (this.asker === client) {
       this.close();

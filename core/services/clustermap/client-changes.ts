@@ -15,14 +15,13 @@ const { ERR_FAILED_OPERATION, ERR_INTERRUPT, ERR_INVALID_PARAM, ERR_NAME_TOO_LON
   CsErrorCode;
 
 const ORDER = 0;
-/** Changes that may be under way; a client has one. */
+/** The maximum of pending changes. Each client has at most one. */
 const MOST_WAITING = 1000;
 
-/** Whether changes are sent now. */
 export interface Readiness {
-  /** The cluster takes changes from this node. */
+  /** This node is allowed to change the map. */
   readonly mayChange: boolean;
-  /** The ring on which all have the same map; undefined: there is none now, and they wait. */
+  /** The ring whose members have agreed on the map. While it is undefined, changes wait. */
   readonly ringId: RingId | undefined;
 }
 
@@ -30,20 +29,20 @@ export interface Readiness {
 interface Waiting {
   readonly wish: Wish;
   readonly done: (error: CsErrorNumber) => void;
-  /** It was made while the ring came to its end, so that others may have gone on without it: what its client would be told. */
+  /** The provisional result of a change that was applied while the ring was ending, so that other nodes may have missed it. */
   result: CsErrorNumber | undefined;
 }
 
-/** The changes that clients of this node ask for, until each is answered, once. */
+/** The pending changes of local clients. Each gets exactly one response. */
 export class ClientChanges {
   private readonly waiting = new Map<number, Waiting>();
-  /** Their numbers, in order. */
+  /** The numbers of the changes still to be sent, in order. */
   private unsent: number[] = [];
   private last = 0;
   private armed = false;
   private readonly refusals: Refusals;
 
-  /** @param run a number for this life of the engine */
+  /** @param run identifies this instance of the engine */
   constructor(
     private readonly ring: ServiceRing,
     private readonly run: number,
@@ -66,7 +65,7 @@ export class ClientChanges {
     this.send();
   }
 
-  /** Sends what waits, as soon as it can be for a ring that all are synchronized on. */
+  /** Sends the queued changes once the ring is synchronized and has room. */
   send(): void {
     const { ring, run, waiting, unsent } = this;
     while (unsent.length > 0) {
@@ -92,14 +91,14 @@ export class ClientChanges {
     });
   }
 
-  /** An order came too late for its ring, and nobody made the change. */
+  /** The change was delivered on a later ring, so no node applied it. */
   missed(order: Order, sender: number): void {
     if (!this.isOwn(order, sender)) return;
     this.unsent.push(order.number);
     this.send();
   }
 
-  /** All members that are here have made the change. `isSure`: and so have those that are not. */
+  /** All remaining members have applied the change. `isSure` means that no member can have missed it. */
   made(order: Order, sender: number, result: CsErrorNumber, isSure: boolean): void {
     if (!this.isOwn(order, sender)) return;
     const one = this.waiting.get(order.number)!;
@@ -107,7 +106,10 @@ export class ClientChanges {
     if (isSure) this.answer(order.number, one.result);
   }
 
-  /** The members of a new ring have agreed on a map. `isOther`: on another than this node had, and nobody can tell what is in it. */
+  /**
+   * The members of a new ring have agreed on a map. If it is not this node's (`isOther`), the outcome of provisional changes is
+   * unknown.
+   */
   agreed(isOther: boolean): void {
     for (const [number, { result }] of this.waiting) {
       if (result === undefined) continue;
@@ -116,7 +118,7 @@ export class ClientChanges {
     }
   }
 
-  /** Nobody will make them, or tell. */
+  /** Fails all pending changes with ERR_INTERRUPT. */
   close(): void {
     for (const number of [...this.waiting.keys()]) this.answer(number, ERR_INTERRUPT);
     this.unsent.length = 0;
@@ -133,14 +135,14 @@ export class ClientChanges {
   }
 }
 
-/** Why no node would make the change, whatever the map has. */
+/** The error for a change that is invalid whatever the map contains. */
 function refusalOf(wanted: KeyWish): CsErrorNumber | undefined {
   if (!isCmapKey(wanted.key)) return wanted.kind === 'set' ? ERR_NAME_TOO_LONG : ERR_NOT_EXIST;
   if (wanted.kind === 'set' && checkValue(wanted, VALUE_LIMIT) === undefined) return ERR_INVALID_PARAM;
   return undefined;
 }
 
-/** The same, as it goes to all nodes: with its own bytes. */
+/** Converts a change to its wire form, copying the value. */
 function wishOf(wanted: KeyWish): Wish {
   const { kind, key } = wanted;
   if (kind === 'delete') return { ...CONFIRMATION, change: Change.DELETE, key };

@@ -2,8 +2,8 @@ const SEED_LOW = 0xdeadbeef;
 const SEED_HIGH = 0x41c6ce57;
 
 /**
- * A number of 53 bits for a sequence of changes: that of the changes before, and this one. Histories that differ have different
- * ones but by an accident that nobody meets; it keeps nobody out who means harm.
+ * A 53-bit rolling hash of a sequence of changes: combines the previous digest with one change. Accidental collisions are negligible,
+ * but it is not cryptographic.
  */
 export function digestOf(before: number, parts: readonly Uint8Array[]): number {
   let low = SEED_LOW ^ (before >>> 0);

@@ -19,42 +19,41 @@ import { PublishedKeys } from './published-keys.js';
 import { SharedMap } from './shared-map.js';
 import { StoredMap } from './stored-map.js';
 
-/** Far from Corosync's services, which ignore its messages; released Chorale nodes have nothing of this id either. */
+/** Corosync and older Chorale releases have no service with this id, and ignore its messages. */
 export const CLUSTER_MAP_SERVICE_ID = SERVICE_IDS.clustermap;
 
-/** What the engine needs from its surroundings. */
 export interface ClusterMapDependencies {
   readonly ring: ServiceRing;
   readonly clock: Clock;
   readonly store: Store;
   readonly logger: Logger;
-  /** A number for this life of the engine. */
+  /** Identifies this instance of the engine. */
   readonly run: number;
-  /** A map that was stored under another name stays where it is. */
+  /** A map stored under another cluster name is ignored. */
   readonly clusterName: string;
-  /** Where clients see the keys, and ask for changes. */
+  /** Clients read and change the keys through cmap. */
   readonly cmap: { readonly map: Icmap; share(keys: SharedKeys): void };
   readonly quorum: { readonly quorate: boolean; onReport(listener: () => void): void };
-  /** How many nodes are listed, where nobody counts votes; else 0. */
+  /** The size of the nodelist if there is no quorum provider, otherwise 0. */
   listedNodes(): number;
-  /** This node's configuration sets the key, which is its own then. */
+  /** This node's configuration sets the key, so it is not shared. */
   isConfigured(key: string): boolean;
 }
 
-/** A ring on which all have the same map. */
+/** A ring whose members have agreed on the map. */
 interface Agreement {
   readonly ringId: RingId;
   readonly members: readonly number[];
-  /** Of the ring: higher than that of any in which the map was changed before. */
+  /** The ring number: higher than that of any ring on which the map was changed. */
   readonly number: number;
-  /** One of them had a map that its clients saw, before this ring. */
+  /** A member's map was already visible to its clients before this ring. */
   readonly wasOpen: boolean;
 }
 
 /**
- * Keys that are the same on all nodes (`cluster.`). A change is a safe message: when it is delivered, all members of the ring have it
- * in memory; each node makes it at the same place in the order, and the client's own node answers then. A
- * change belongs to the ring it was sent in. One that is delivered in another ring counts for nothing anywhere, and is sent again.
+ * Replicates the `cluster.` keys. A change is a safe message, so on delivery all members have it in memory. Each node applies it at
+ * the same point in the total order, and the client's node then responds. A change is valid only on the ring for which it was sent: on
+ * any other, all nodes ignore it and the sender retries.
  */
 export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedKeys {
   readonly name = 'clustermap';
@@ -72,13 +71,13 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   private forming: Pick<Agreement, 'ringId' | 'members'> | undefined;
   /** Undefined from the next ring's configuration until its members have agreed. */
   private agreement: Agreement | undefined;
-  /** The ring is over: what still comes of it may not have reached those who left. */
+  /** The ring is ending: its remaining messages may not have reached the nodes that left. */
   private ending = false;
-  /** Clients see the map. */
+  /** The map is visible to clients. */
   private open = false;
-  /** The ring's map has not come: this node's is not the cluster's. */
+  /** The transfer of the ring's map failed, so this node's map is stale. */
   private isBehind = false;
-  /** By node: the number of the ring in which this one last agreed with it. */
+  /** By node: the number of the last ring on which this node agreed with it. */
   private readonly met = new Map<number, number>();
   private stopped = false;
 
@@ -116,7 +115,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     this.isolated();
   }
 
-  /** Nobody makes changes on this node any more: its keys can be read, and are marked as what may be old. */
+  /** This node applies no more changes. Its keys stay readable, and are marked as not current. */
   isolated(): void {
     this.stopped = true;
     this.published.mark(false);
@@ -164,7 +163,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       if (this.open) this.published.show(taken);
     }
     const { ringId, members } = this.forming!;
-    // Also where the nodes have lost the numbers of their rings.
+    // Must increase even if the nodes have lost their stored ring sequence numbers.
     const number = Math.max(ringId.seq, this.map.version.ring + 1);
     this.agreement = { ringId, members, number, wasOpen };
     this.ending = false;
@@ -185,7 +184,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     return { open: this.open, current: this.isCurrent, ...version, ...size, waiting: this.changes.count };
   }
 
-  /** Clients may change the map, and what they read is not what it was when this node lost the others. */
+  /** Clients may change the map, and do not read stale values from a minority partition. */
   private get isCurrent(): boolean {
     return this.open && !this.isBehind && this.dependencies.quorum.quorate;
   }
@@ -201,7 +200,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     this.published.mark(this.isCurrent && this.published.isWhole);
   }
 
-  /** Where nobody counts votes, a stored map may be old until most of the listed nodes have compared theirs. */
+  /** Without a quorum provider, a stored map may be stale until a majority of the listed nodes have compared theirs. */
   private get mayOpen(): boolean {
     const { agreement, dependencies } = this;
     if (agreement === undefined || !dependencies.quorum.quorate) return false;
@@ -213,7 +212,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     this.published.show(this.map);
   }
 
-  /** A change that is delivered, at the same place of the order on all nodes. */
+  /** Applies a delivered change. */
   private ordered(order: Order, sender: number): void {
     const { agreement, map, changes } = this;
     if (agreement === undefined || !sameRing(agreement.ringId, order)) {
@@ -223,13 +222,13 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     const before = map.version;
     const result = map.apply(order, agreement.number);
     if (map.version !== before) this.stored.keep(map);
-    // Its sender may change the map in this ring, and so may this node in a moment.
+    // The sender was allowed to change the map on this ring, so this node may publish it too.
     if (this.open) this.published.changed(order.key);
     else this.show();
     changes.made(order, sender, result, !this.ending);
   }
 
-  /** Two sides have changed the map, which happens only where nobody counts votes, and this one's changes go. */
+  /** Logs this partition's changes that a merge discards. Both sides can have changes only without a quorum provider. */
   private tellLosses(taken: SharedMap, winner: number): void {
     const parted = this.met.get(winner) ?? 0;
     let lost = 0;

@@ -7,11 +7,11 @@ import type { Version } from './messages.proto.js';
 import { compareVersions, NO_VERSION, sameVersion, SharedMap } from './shared-map.js';
 import type { SharedEntry } from './shared-map.js';
 
-/** Functions on the ring. */
+/** Message function numbers. */
 export const HELLO = 1;
 const CHUNK = 2;
 
-/** Bytes of entries in one message, and messages at one visit of the token: the ring's other work goes on between. */
+/** Limits per message and per token visit, so that a transfer does not starve other traffic. */
 const CHUNK_BYTES = 32 * 1024;
 const CHUNKS_A_VISIT = 4;
 
@@ -19,24 +19,23 @@ const CHUNKS_A_VISIT = 4;
 export interface Offer {
   readonly node: number;
   readonly version: Version;
-  /** Its clients see it. */
+  /** The map is visible to the member's clients. */
   readonly open: boolean;
 }
 
-/** What the members of a ring agree on. */
 export interface Outcome {
-  /** The member whose map all have now; undefined: nobody has any. */
+  /** The member whose map was chosen; undefined if no member has one. */
   readonly winner: Offer | undefined;
-  /** One of them had a map that its clients saw. */
+  /** A member's map was already visible to its clients. */
   readonly wasOpen: boolean;
-  /** The winner's map, if this node had another one; `incomplete`: the winner failed while it sent it. */
+  /** The winner's map, if it differs from this node's; `incomplete` if the winner failed while sending it. */
   readonly taken: SharedMap | 'incomplete' | undefined;
 }
 
 /**
- * Of several maps the one that all take. First among those that began apart: one that somebody uses, then that with the latest
- * change. Then among the versions of that one: the latest, which has all that was acknowledged before; of two changed in the same
- * ring, or apart, that which more members have, then that of the lowest node.
+ * Chooses the map that all members adopt. Among unrelated histories it prefers one that is visible to clients, then the most recently
+ * changed. Within that history it takes the latest version, which contains all acknowledged changes. Ties go to the version that more
+ * members have, then to the lowest node id.
  */
 export function choose(offers: readonly Offer[]): Offer | undefined {
   const changed = offers.filter(({ version }) => version.history !== 0);
@@ -48,9 +47,9 @@ export function choose(offers: readonly Offer[]): Offer | undefined {
 }
 
 /**
- * Makes the map the same on all members of a ring. Each says which version it has as soon as synchronization begins; that is
- * there before this service's turn, as every member has ended an earlier service's turn behind it. So all know who has which
- * version, and nothing is sent when all have the same.
+ * Synchronizes the map. Each member announces its version when synchronization begins. The announcements arrive before this service's
+ * phase, because each member's barrier message for an earlier service follows its announcement. So all members know all versions, and
+ * no data is sent if these are equal.
  */
 export class Exchange {
   private ringId: RingId | undefined;
@@ -58,7 +57,7 @@ export class Exchange {
   private chosen: { readonly winner: Offer | undefined } | undefined;
   private taking: Map<string, SharedEntry> | undefined;
   private complete = false;
-  /** Something of it was damaged. */
+  /** A received entry was corrupt. */
   private lacks = false;
   private records: Iterator<SharedEntry> | undefined;
   private waiting: Uint8Array | undefined;
@@ -66,7 +65,7 @@ export class Exchange {
 
   constructor(private readonly ring: ServiceRing) {}
 
-  /** A new ring: this node's map is offered. Throws if the ring takes nothing at all. */
+  /** Announces this node's version on a new ring. Throws if even that message cannot be queued. */
   begin(ringId: RingId, { version }: SharedMap, open: boolean): void {
     this.abort();
     this.ringId = ringId;
@@ -81,7 +80,7 @@ export class Exchange {
     if (this.isOfRing(representative, seq)) this.offers.set(sender, { node: sender, version, open });
   }
 
-  /** Sends this node's map if it is the one that others need. False while something is left to send. */
+  /** Sends this node's map if other members need it. Returns false while chunks remain. */
   send(map: SharedMap): boolean {
     const { winner } = this.choice;
     if (winner?.node !== this.ring.nodeId || this.allSent) return true;
@@ -95,14 +94,13 @@ export class Exchange {
     return this.allSent;
   }
 
-  /** A part of the winner's map has come. */
   received(message: MessageView, sender: number): void {
     const { representative, seq, entries, last } = Chunk.decode(bodyOf(message));
     if (!this.isOfRing(representative, seq) || sender !== this.choice.winner?.node) return;
     const own = this.offers.get(this.ring.nodeId);
     if (own === undefined || sameVersion(own.version, this.choice.winner.version)) return;
     this.taking ??= new Map();
-    // An entry that cannot be read leaves it as it is.
+    // `isCorrupt` stays set if reading an entry throws.
     const { lacks } = this;
     this.lacks = true;
     for (const record of entries) this.taking.set(...SharedMap.read(record));
@@ -110,7 +108,7 @@ export class Exchange {
     if (last) this.complete = !lacks;
   }
 
-  /** All have sent what others need. */
+  /** Called after the barrier, when all chunks have been delivered. */
   end(map: SharedMap): Outcome {
     const { winner } = this.choice;
     const wasOpen = [...this.offers.values()].some(({ open }) => open);
@@ -120,7 +118,6 @@ export class Exchange {
     return { winner, wasOpen, taken };
   }
 
-  /** Forgets what was collected. */
   abort(): void {
     this.ringId = undefined;
     this.offers.clear();
@@ -133,7 +130,7 @@ export class Exchange {
     this.allSent = false;
   }
 
-  /** The same on all members, as no offer comes after the beginning of this service's turn. */
+  /** Identical on all members, because no offer arrives after this service's phase has begun. */
   private get choice(): { readonly winner: Offer | undefined } {
     return (this.chosen ??= { winner: choose([...this.offers.values()]) });
   }

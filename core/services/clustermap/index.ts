@@ -8,10 +8,9 @@ import type { ClusterMapDependencies } from './engine.js';
 export { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
 export { MOST_BYTES, MOST_KEYS } from './shared-map.js';
 
-/** What the daemon says of the cluster. */
 export type ClusterMapOptions = Pick<ClusterMapDependencies, 'clusterName' | 'listedNodes' | 'isConfigured'>;
 
-/** The plugin that has the members of a ring share the keys that begin with `cluster.`, in the cmap of each. */
+/** The plugin that replicates the cmap keys beginning with `cluster.` to all members. */
 export function clusterMapPlugin(options: ClusterMapOptions): Plugin {
   return definePlugin({
     name: 'clustermap',

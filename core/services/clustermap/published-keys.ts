@@ -7,20 +7,20 @@ const STATE = 'runtime.cluster_map.';
 const CURRENT = `${STATE}current`;
 const REVISION = `${STATE}revision`;
 
-/** Keys that are shown in one turn of the event loop: of a larger map the rest follows, and the ring's messages go between. */
+/** A larger map is published over several event loop turns, so that it does not delay the ring. */
 const KEYS_A_TURN = 500;
 
-/** The cluster's keys in this node's cmap, where clients read and follow them. */
+/** Publishes the cluster's keys in this node's cmap, where clients read and track them. */
 export class PublishedKeys {
   private map = new SharedMap();
-  /** Of all keys that have to be looked at, those that have not been. */
+  /** The keys still to be published. */
   private rest: string[] = [];
   private shown: Set<string> | undefined;
   private readonly timer: Timer;
 
   /**
-   * @param owns whether a key is the cluster's; others that begin the same are left alone
-   * @param whole called when the last key of a large map is shown
+   * @param owns whether a key is shared; other keys with the prefix are left alone
+   * @param whole called when the last key of a large map has been published
    */
   constructor(
     private readonly icmap: Icmap,
@@ -34,21 +34,21 @@ export class PublishedKeys {
     });
   }
 
-  /** Clients see all keys as they are. */
+  /** All keys have been published. */
   get isWhole(): boolean {
     return this.rest.length === 0;
   }
 
-  /** Makes the keys those of the map, at once or, if it is large, bit by bit; who follows them hears of what differs. */
+  /** Publishes `map`, in batches if it is large. Trackers are notified only of differences. */
   show(map: SharedMap): void {
     this.map = map;
-    // An engine before this one may have left some.
+    // A previous engine may have left keys behind.
     this.shown ??= new Set([...this.icmap.keys('cluster.')].filter((key) => this.owns(key)));
     this.rest = [...map.entries.keys(), ...[...this.shown].filter((key) => !map.entries.has(key))].reverse();
     this.showMore();
   }
 
-  /** The key has another value in the map that is shown. */
+  /** Publishes the current value of one key. */
   changed(key: string): void {
     if (!this.owns(key)) return;
     const value = this.map.entries.get(key)?.value;
@@ -62,7 +62,7 @@ export class PublishedKeys {
     }
   }
 
-  /** Tells whether the keys are the cluster's now. `revision`: how many changes there were, if it is to be shown from now on. */
+  /** Publishes whether the keys are current. `revision`, if given, supplies the change count from now on. */
   mark(isCurrent: boolean, revision?: () => number): void {
     if (revision !== undefined) {
       this.icmap.markReadOnly(STATE, true);

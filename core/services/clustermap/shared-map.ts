@@ -10,17 +10,16 @@ import type { Order, Version } from './messages.proto.js';
 
 const { OK, ERR_NOT_EXIST, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG, ERR_NO_SPACE } = CsErrorCode;
 
-/** Keys at most, and bytes of all keys and values together: what a membership change may have to carry to a node that joins. */
+/** These limits bound the transfer to a joining node. The byte limit covers all keys and values together. */
 export const MOST_KEYS = 5000;
 export const MOST_BYTES = 4 * 1024 * 1024;
 
 /** Of a map that has never been changed. */
 export const NO_VERSION: Version = { ring: 0, revision: 0, digest: 0, history: 0 };
 
-/** What a change asks for. */
 export type Wish = Pick<Order, 'change' | 'key' | 'type' | 'value' | 'step'>;
 
-/** A key's value as it is told to others and stored, and the ring, by its number, in which it was set. */
+/** A key's value, the number of the ring on which it was set, and its encoding for transfer and storage. */
 export interface SharedEntry {
   readonly value: CmapValue;
   readonly ring: number;
@@ -29,21 +28,21 @@ export interface SharedEntry {
 
 const encoder = new TextEncoder();
 
-/** The keys that all nodes have, with their version: the same orders in the same order make the same map. */
+/** The replicated keys and their version. The same changes in the same order produce the same map. */
 export class SharedMap {
   readonly entries: Map<string, SharedEntry>;
   version: Version;
-  /** Of all keys and values. */
+  /** The total size of keys and values. */
   private bytes = 0;
 
-  /** Takes over `entries`. */
+  /** Takes ownership of `entries`. */
   constructor(version = NO_VERSION, entries = new Map<string, SharedEntry>()) {
     this.version = version;
     this.entries = entries;
     for (const [key, { value }] of entries) this.bytes += key.length + value.bytes.length;
   }
 
-  /** Reads an entry as `SharedEntry.record` has it. Throws a MalformedMessage if it is no value that a client could have set. */
+  /** Decodes a `SharedEntry.record`. Throws a MalformedMessage for a value that no client could have set. */
   static read(record: Uint8Array): readonly [key: string, entry: SharedEntry] {
     const { key, type, value, ring } = Entry.view(record);
     const stored = checkValue({ type: type as ValueType, bytes: value }, VALUE_LIMIT + 1);
@@ -55,7 +54,7 @@ export class SharedMap {
     return { keys: this.entries.size, bytes: this.bytes };
   }
 
-  /** Does what is asked for in the ring of this number, and says what its client is to be told. */
+  /** Applies a change on ring number `ring`, and returns the result for the client. */
   apply(wish: Wish, ring: number): CsErrorNumber {
     const { change, key } = wish;
     if (change === Change.CONFIRM) return this.changed(wish, ring);
@@ -71,7 +70,7 @@ export class SharedMap {
       const value = adjustedValue(old.value, wish.step);
       return value === undefined ? ERR_INVALID_PARAM : this.put(wish, value, ring);
     }
-    // Nodes of a later release do not send what this one does not know to those that are older.
+    // Later releases must not send new kinds of change to a ring with older members.
     if (change !== Change.DELETE) return ERR_INVALID_PARAM;
     this.bytes -= key.length + old.value.bytes.length;
     this.entries.delete(key);
@@ -102,7 +101,7 @@ export function sameVersion(a: Version, b: Version): boolean {
   return a.ring === b.ring && a.revision === b.revision && a.digest === b.digest && a.history === b.history;
 }
 
-/** Positive: of two maps with one history, or two that were made apart, `a` is the one to keep. */
+/** Positive if `a` is the later version. */
 export function compareVersions(a: Version, b: Version): number {
   return a.ring - b.ring || a.revision - b.revision;
 }

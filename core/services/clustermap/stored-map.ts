@@ -5,16 +5,16 @@ import type { Store } from '../../base/store.js';
 import { Stored } from './messages.proto.js';
 import { SharedMap } from './shared-map.js';
 
-/** Changes that come close together are written together: after so long, and a millisecond more for so many bytes. */
+/** Writes are coalesced: the delay is 200 ms, plus 1 ms per 2 KiB of the map. */
 const GATHERED_MS = 200;
 const BYTES_A_MS = 2048;
 /** The store takes names of 128 characters, the service's prefix included. */
 const MAX_KEY_LENGTH = 112;
 
-/** The map in the state directory, for the next start of the node. */
+/** Persists the map in the state directory across restarts. */
 export class StoredMap {
   private readonly key: string;
-  /** Of earlier releases, which had one file for all nodes of a state directory. It is read until this node has its own. */
+  /** Earlier releases had one file for all nodes that share a state directory. It is read until this node has its own. */
   private readonly sharedKey: string;
   private readonly timer: Timer;
   private changed: SharedMap | undefined;
@@ -31,7 +31,7 @@ export class StoredMap {
     this.timer = clock.timer(() => this.write());
   }
 
-  /** What was stored last; an empty map if there is nothing, or nothing that can be read: the other nodes have it too. */
+  /** Returns an empty map if the file is missing or unreadable, because the other nodes have the map too. */
   load(): SharedMap {
     let { key } = this;
     try {
@@ -47,13 +47,13 @@ export class StoredMap {
     }
   }
 
-  /** Writes the map as it is in a moment. */
+  /** Schedules a write. */
   keep(map: SharedMap): void {
     this.changed = map;
     if (!this.timer.running) this.timer.start(GATHERED_MS + map.size.bytes / BYTES_A_MS);
   }
 
-  /** Writes what has to be written still. */
+  /** Performs a scheduled write now. */
   close(): void {
     this.timer.stop();
     this.write();

@@ -1,13 +1,13 @@
 import type { Icmap } from './icmap.js';
 import { readNumber, stringValue, textOf, ValueType } from '../../protocol/cmap.js';
 
-/** A key of the configuration, typed: what the configuration's model lists as its entries. */
+/** A typed configuration key, as the configuration model lists it. */
 export type ConfigurationEntry =
   | { readonly path: string; readonly type: 'u8' | 'u16' | 'u32' | 'i32'; readonly value: number }
   | { readonly path: string; readonly type: 'u64'; readonly value: bigint }
   | { readonly path: string; readonly type: 'str'; readonly value: string; readonly isBytes?: true };
 
-/** Bytes of a text that the configuration sets: whoever follows the key gets the old and the new one in one message. */
+/** The maximum size of a configured string: a tracker gets the old and the new value in one message. */
 export const CONFIGURED_VALUE_LIMIT = 500_000;
 
 const TYPES = {
@@ -49,7 +49,7 @@ const READ_ONLY_KEYS = [
   'config.totemconfig_reload_in_progress',
 ];
 
-/** A key as the configuration would have it; undefined if it does not exist or has a type no directive has. */
+/** A key as a configuration entry; undefined if it does not exist or no directive has its type. */
 export function entryOf(map: Icmap, path: string): ConfigurationEntry | undefined {
   const value = map.get(path);
   if (!value) return undefined;
@@ -61,10 +61,9 @@ export function entryOf(map: Icmap, path: string): ConfigurationEntry | undefine
   return undefined;
 }
 
-/** Bytes that are no UTF-8 are held as characters of these numbers. */
+/** Strings that are not valid UTF-8 are held as one character per byte. */
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, (char) => char.charCodeAt(0));
 
-/** Puts the configuration's keys in the map. */
 export function setEntries(map: Icmap, entries: Iterable<ConfigurationEntry>): void {
   for (const entry of entries) {
     if (entry.type === 'str' && entry.isBytes)
@@ -74,16 +73,16 @@ export function setEntries(map: Icmap, entries: Iterable<ConfigurationEntry>): v
   }
 }
 
-/** What a reload empties of keys that are no longer configured, those set at run time included (Corosync's rule). */
+/** A reload deletes the unconfigured keys under these prefixes, including those set at run time, as Corosync does. */
 const RELOADED_PREFIXES = [
   ...['logging.', 'totem.', 'nodelist.', 'quorum.', 'uidgid.config.', 'nozzle.'],
   'satellites.',
 ];
 
-/** The same on a satellite, which has the others from its parent. */
+/** The same for a satellite, which gets the other keys from its parent. */
 export const SATELLITE_PREFIXES = ['logging.', 'uidgid.config.', 'satellite.'];
 
-/** Makes the map's configured keys those of a new configuration; who follows them hears of each change. */
+/** Replaces the configured keys with those of a new configuration. Trackers are notified of each change. */
 export function replaceEntries(
   map: Icmap,
   entries: readonly ConfigurationEntry[],
@@ -96,7 +95,7 @@ export function replaceEntries(
   setEntries(map, entries);
 }
 
-/** Binds clients to the types that keys have in the configuration. */
+/** Makes clients use the types that keys have in the configuration. */
 export function requireTypes(map: Icmap, typeOf: (path: string) => ConfigurationEntry['type'] | undefined): void {
   map.requireTypes((key) => {
     const type = typeOf(key);
@@ -104,7 +103,6 @@ export function requireTypes(map: Icmap, typeOf: (path: string) => Configuration
   });
 }
 
-/** Marks what clients may not change. */
 export function markReadOnlyKeys(map: Icmap): void {
   for (const prefix of READ_ONLY_PREFIXES) map.markReadOnly(prefix, true);
   for (const key of READ_ONLY_KEYS) map.markReadOnly(key, false);

@@ -12,23 +12,21 @@ import type { Icmap, KeyMap } from './icmap.js';
 import { CmapRequests } from './requests.js';
 import type { SharedKeys } from './shared-keys.js';
 
-/** What the engine needs from its surroundings. */
 export interface CmapDependencies {
   readonly ring: ServiceRing;
   readonly logger: Logger;
   /** The node's map, filled from the configuration; the engine keeps `runtime.members` in it. */
   readonly map: Icmap;
-  /** What clients may read as the statistics map. */
   readonly statistics: KeyMap;
   /** A member's addresses as `runtime.members.ID.ip` shows them: `r(0) ip(10.0.0.1) `. */
   addressOf(nodeId: number): string;
-  /** The keys about a ring are those of another one, and somebody else's to fill. False if missing. */
+  /** The ring keys describe a remote ring, as on a satellite, and another service fills them. Default: false. */
   readonly isElsewhere?: boolean;
-  /** Ends the daemon in good order; `reason` says what a person has to do. */
+  /** Stops the daemon gracefully. `reason` includes the remedy. */
   shutdown(reason: string): void;
 }
 
-/** Why a node multicasts keys. */
+/** The reason field of a ring message. */
 const SYNCHRONIZATION = 0;
 const NEW_CONFIG_VERSION = 1;
 
@@ -38,8 +36,8 @@ const KEY_ROOM = 256;
 const CONFIG_VERSION = 'totem.config_version';
 
 /**
- * The configuration map (service 0): typed keys that clients read, set and follow. On the ring it compares the versions
- * of the nodes' configurations: a node that comes with an old one ends rather than act on it.
+ * The configuration map (service 0): typed keys that clients read, set and track. On the ring it compares the nodes' configuration
+ * versions: a node that joins with an older one shuts down.
  */
 export class CmapEngine implements ServiceEngine, SyncParticipant {
   readonly name = 'cmap';
@@ -88,7 +86,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     this.outbox.close();
   }
 
-  /** From now on `keys` makes the changes of those that it owns. Without it all keys are this node's alone. */
+  /** Delegates changes of the keys that `keys` owns. Without it all keys are local. */
   share(keys: SharedKeys): void {
     this.clients.shared = keys;
   }
@@ -101,7 +99,6 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     this.clients.disconnect(client);
   }
 
-  /** Messages and requests refused as malformed since the start. */
   get refused(): number {
     return this.refusals.count;
   }
@@ -142,7 +139,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   }
 
   syncAbort(): void {
-    // What was received stays true; syncInit begins anew.
+    // The received versions stay valid, and syncInit starts over.
   }
 
   dump(): unknown {

@@ -32,21 +32,21 @@ export interface KeyMap {
   /** The first key with the prefix that comes after `after` in byte order; with `after` undefined the first of all. */
   nextKey(prefix: string, after: string | undefined): string | undefined;
   /**
-   * Follows a key or, with PREFIX among the bits of TrackEvent, all keys that begin with it. Throws a CsError if the bits
-   * are not allowed: ERR_INVALID_PARAM, or ERR_NOT_SUPPORTED where the map cannot do it.
+   * Tracks a key or, with TrackEvent.PREFIX, all keys that begin with it. Throws a CsError for invalid (ERR_INVALID_PARAM) or
+   * unsupported (ERR_NOT_SUPPORTED) event bits.
    */
   track(key: string, events: number, listener: KeyListener): Tracker;
   untrack(tracker: Tracker): void;
 }
 
 /**
- * The map of typed keys that holds the node's configuration and what the node tells about itself (Corosync's icmap).
- * Keys are read in byte order; changes are told to trackers at once.
+ * The typed keys of the node's configuration and runtime state (Corosync's icmap). Keys iterate in byte order, and trackers are
+ * notified synchronously.
  */
 export class Icmap implements KeyMap {
   private readonly values = new Map<string, CmapValue>();
   private readonly suppliers = new Map<string, () => CmapValue>();
-  /** The keys in byte order; made again after a key came or went. */
+  /** The keys in byte order; rebuilt after a key is added or deleted. */
   private sorted: string[] | undefined = [];
   private readonly trackers = new KeyTrackers();
   private readonly readOnlyKeys = new Set<string>();
@@ -57,13 +57,13 @@ export class Icmap implements KeyMap {
     return this.values.get(key) ?? this.suppliers.get(key)?.();
   }
 
-  /** A number that is read when a client asks for it, such as a counter. Its changes are told to nobody. */
+  /** Adds a number that is computed on each read, such as a counter. Trackers are not notified of its changes. */
   supply(key: string, type: NumericType, read: () => number | bigint): void {
     this.suppliers.set(key, () => numberValue(type, read()));
     this.sorted = undefined;
   }
 
-  /** The supplied key is gone. */
+  /** Removes a supplied key. */
   withdraw(key: string): void {
     this.suppliers.delete(key);
     this.sorted = undefined;
@@ -100,7 +100,7 @@ export class Icmap implements KeyMap {
     return this.set(key, stringValue(text));
   }
 
-  /** Sets a value; the same again changes nothing and tells nobody. Read-only marks bind clients, not the daemon. */
+  /** Setting an unchanged value notifies no tracker. Read-only marks apply to clients, not to the daemon. */
   set(key: string, value: CmapValue, limit = VALUE_LIMIT): CsErrorNumber {
     const oldValue = this.values.get(key);
     const stored = checkValue(value, limit);
@@ -141,12 +141,12 @@ export class Icmap implements KeyMap {
     (prefix ? this.readOnlyPrefixes : this.readOnlyKeys).add(key);
   }
 
-  /** Clients may give some keys one type only: whoever reads them finds them with no other. */
+  /** Restricts clients to one type for some keys, because readers would not find a value of another type. */
   requireTypes(typeFor: (key: string) => ValueType | undefined): void {
     this.typeFor = typeFor;
   }
 
-  /** The type a client has to give the key; undefined for any. */
+  /** The type that a client must use for the key; undefined for any. */
   requiredType(key: string): ValueType | undefined {
     return this.typeFor(key);
   }
@@ -186,7 +186,7 @@ export class Icmap implements KeyMap {
   }
 }
 
-/** The shortest key for the ring's packets. */
+/** The minimum length of an authentication key. */
 const MIN_KEY_BYTES = 128;
 
 /** A cluster.conf has the passwords of fence devices, and a long value under `totem` may be a key with a misspelt name. */

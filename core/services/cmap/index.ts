@@ -15,7 +15,6 @@ export { StatisticsMap } from './statistics.js';
 export type { ClearableKind } from './statistics.js';
 export { ValueType } from '../../protocol/cmap.js';
 
-/** What the daemon gives the map. */
 export interface CmapOptions {
   readonly map: Icmap;
   readonly statistics: StatisticsMap;
@@ -23,7 +22,7 @@ export interface CmapOptions {
   addressOf(nodeId: number): string;
   /** See CmapDependencies. */
   readonly isElsewhere?: boolean;
-  /** Called with what the plugin gets, before its engine is made. */
+  /** Called before the engine is created. */
   begin?(context: PluginContext): void;
   shutdown(reason: string): void;
 }

@@ -1,7 +1,7 @@
 import { TrackEvent } from '../../protocol/cmap.js';
 import type { CmapValue } from '../../protocol/cmap.js';
 
-/** What a tracker is told: a value that does not exist is undefined. */
+/** A value that does not exist is undefined. */
 export interface KeyChange {
   readonly event: number;
   readonly key: string;
@@ -11,15 +11,13 @@ export interface KeyChange {
 
 export type KeyListener = (change: KeyChange) => void;
 
-/** A running tracker. */
 export interface Tracker {
   readonly key: string;
-  /** Bits of TrackEvent; with PREFIX it follows all keys that begin with its key. */
+  /** TrackEvent bits. With PREFIX, all keys that begin with `key` are tracked. */
   readonly events: number;
   readonly listener: KeyListener;
 }
 
-/** The trackers of a map, by what they follow. */
 export class KeyTrackers {
   private readonly byKey = new Map<string, readonly Tracker[]>();
 
@@ -46,9 +44,8 @@ export class KeyTrackers {
   }
 
   /**
-   * Tells all who follow the change: first who follows exactly this key, newest first; then who follows it as a prefix,
-   * then shorter and shorter prefixes, oldest first; then who follows all keys, newest first. This is the order of
-   * libqb's trie, in which Corosync keeps its maps.
+   * Notifies trackers in the order of libqb's trie, which Corosync uses: exact trackers, newest first; then prefix trackers from the
+   * longest prefix to the shortest, oldest first; then trackers of all keys, newest first.
    */
   tell(change: KeyChange): void {
     if (this.empty) return;

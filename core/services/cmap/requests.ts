@@ -31,26 +31,24 @@ const ResponseId = {
   SET_MAP: 10,
 } as const;
 
-/** Once it has come to the end it stays there, whatever keys come. */
+/** An iterator that has ended stays ended, even if keys are added. */
 interface KeyIterator {
   readonly prefix: string;
   last: string | undefined;
   ended: boolean;
 }
 
-/** What the engine keeps for one connection. */
 interface Session {
   map: KeyMap;
   readonly iterators: Map<bigint, KeyIterator>;
   readonly trackers: Map<bigint, { readonly tracker: Tracker; readonly instance: bigint }>;
 }
 
-/** What clients may ask the configuration map for, by request id. */
 export class CmapRequests {
   readonly handlers: readonly RequestHandler[];
   private readonly sessions = new Map<Client, Session>();
   private handle = 0n;
-  /** Who makes the changes of keys that other nodes have too. */
+  /** Handles changes of replicated keys. */
   shared: SharedKeys | undefined;
 
   constructor(
@@ -58,7 +56,7 @@ export class CmapRequests {
     private readonly statistics: KeyMap,
     private readonly refusals: Refusals,
   ) {
-    // Undefined: it is answered later.
+    // A handler that returns undefined responds later.
     type Handle = (session: Session, request: MessageView, client: Client) => Uint8Array | undefined;
     const answer =
       (handle: Handle): RequestHandler =>
@@ -110,7 +108,7 @@ export class CmapRequests {
     this.sessions.delete(client);
   }
 
-  /** Answers at once, or when all nodes have the change. */
+  /** Responds at once for a local key, and for a replicated one when all nodes have the change. */
   private change(
     id: number,
     wish: KeyWish,
@@ -190,14 +188,14 @@ function wishToSet(request: MessageView): KeyWish {
   return { kind: 'set', key: keyAt(request), type, bytes: request.subarray(296, Number(length)) };
 }
 
-/** The answer is as long as the buffer the client announces, or has no value if that is 0. */
+/** The response is as long as the client's buffer, and has no value if that length is 0. */
 function get(map: KeyMap, request: MessageView): Uint8Array {
   const room = request.u64(280);
   const value = map.get(keyAt(request));
   if (!value) return response(ResponseId.GET, ERR_NOT_EXIST, 40).bytes;
   const tooShort = room > 0n && room < BigInt(value.bytes.length);
   if (tooShort) return response(ResponseId.GET, ERR_INVALID_PARAM, 40).bytes;
-  // A larger answer than any value needs would only cost memory: the client reads value_len of it.
+  // Cap the response, to save memory: the client reads only value_len bytes.
   const most = Math.max(VALUE_LIMIT, value.bytes.length);
   const shown = room > BigInt(most) ? most : Number(room);
   const answer = response(ResponseId.GET, OK, 40 + shown)

@@ -11,14 +11,13 @@ import type { CmapValue, NumericType } from '../../protocol/cmap.js';
 const CLEAR = 'stats.clear.';
 const PAUSES = 'stats.schedmiss';
 
-/** What a statistics key shows when it is read. */
 export type Supplier = () => CmapValue;
 
 /** Kinds of statistics that `stats.clear.KIND` resets. */
 export const CLEARABLE = ['knet', 'ipc', 'totem', 'schedmiss', 'all'] as const;
 export type ClearableKind = (typeof CLEARABLE)[number];
 
-/** How often values are looked at for those who follow them. */
+/** The polling interval for tracked values. */
 const TICK_MS = 1500;
 
 /**
@@ -29,7 +28,7 @@ export class StatisticsMap implements KeyMap {
   private readonly suppliers = new Map<string, Supplier>();
   private sorted: string[] | undefined = [];
   private readonly trackers = new KeyTrackers();
-  /** What each follower of a single key was told last. */
+  /** The last value reported to each tracker of a single key. */
   private readonly told = new Map<Tracker, CmapValue | undefined>();
   private readonly timer: Timer;
 
@@ -41,7 +40,7 @@ export class StatisticsMap implements KeyMap {
     this.timer = clock.timer(() => this.tick());
   }
 
-  /** Shows a key from now on. Who follows it coming, or a prefix of it, is told. */
+  /** Adds a key and notifies its trackers. */
   supply(key: string, supplier: Supplier): void {
     this.suppliers.set(key, supplier);
     this.sorted = undefined;
@@ -56,7 +55,6 @@ export class StatisticsMap implements KeyMap {
     this.supply(key, () => stringValue(read()));
   }
 
-  /** The key is gone. */
   withdraw(key: string): void {
     const supplier = this.suppliers.get(key);
     if (!supplier) return;
@@ -66,8 +64,8 @@ export class StatisticsMap implements KeyMap {
   }
 
   /**
-   * Tells who follows a single key whose value has changed since it was last looked at, whatever else they follow. What
-   * does not exist is taken for zero, and the old value is not known: the new one is shown twice, as Corosync does.
+   * Notifies the trackers of single keys whose values changed since the last poll, regardless of their event bits. A key that did not
+   * exist counts as zero. As in Corosync, the new value is also reported as the old one.
    */
   private tick(): void {
     this.timer.start(TICK_MS);
@@ -125,7 +123,7 @@ export class StatisticsMap implements KeyMap {
     if (this.trackers.empty) this.timer.stop();
   }
 
-  /** A key comes or goes. Both values are its last one, as Corosync shows them; of pauses nobody is told. */
+  /** Reports an added or deleted key. As in Corosync, both values are its latest one, and `stats.schedmiss` keys are not reported. */
   private tell(key: string, event: number, value: CmapValue): void {
     if (key.startsWith(PAUSES)) return;
     this.trackers.tell({ event, key, newValue: value, oldValue: value });

@@ -1,7 +1,7 @@
 import { event } from '../../protocol/packet.js';
 import { ResponseId, Size } from '../../protocol/cpg.js';
 
-/** Messages as clients that read lists get them: the head of a list, their sender, and entries. The same arrays are used for each. */
+/** Builds delivery events for clients that read lists: list header, sender, entries. The arrays are reused. */
 export class DeliveryEntry {
   private readonly headBytes = event(ResponseId.DELIVERIES, Size.DELIVERIES).bytes;
   private readonly head = new Int32Array(this.headBytes.buffer);

@@ -33,20 +33,18 @@ import { CpgSynchronization } from './synchronization.js';
 import { ZeroCopyBuffers } from './zero-copy.js';
 import type { ZeroCopyMemory } from './zero-copy.js';
 
-/** What the engine needs from its surroundings. */
 export interface CpgDependencies {
   readonly ring: ServiceRing;
   readonly logger: Logger;
-  /** Missing: clients are told that zero-copy buffers are not supported. */
+  /** Without it, requests for zero-copy buffers get ERR_NOT_SUPPORTED. */
   readonly zeroCopy?: ZeroCopyMemory;
-  /** `ring` is not this node's: clients' requests wait for it, and the groups are not synchronized here. */
+  /** `ring` is a remote ring, as on a satellite: client requests wait for it, and groups are not synchronized here. */
   readonly isElsewhere?: boolean;
 }
 
 /**
- * Closed process groups (service 2): processes anywhere in the cluster join groups by name, multicast to them in the
- * agreed order, and see who comes and goes at the same point of that order. Byte-compatible with Corosync's, on the ring
- * and towards clients.
+ * Closed process groups (service 2): processes anywhere in the cluster join groups by name, multicast to them in agreed order, and see
+ * membership changes at the same point in that order. The ring and client protocols are byte-compatible with Corosync's.
  */
 export class CpgEngine implements ServiceEngine {
   readonly name = 'cpg';
@@ -77,10 +75,10 @@ export class CpgEngine implements ServiceEngine {
   private readonly refusals: Refusals;
   private readonly unknownSenders: Refusals;
   private readonly lists: Lists;
-  /** The two parts of the event being delivered, used again for each. */
+  /** The header and payload of the current event, reused for each. */
   private readonly parts: [Uint8Array, Uint8Array] = [new Uint8Array(0), new Uint8Array(0)];
   private readonly entry = new DeliveryEntry();
-  /** Who serves nodes outside of the ring; missing: nobody does. */
+  /** The proxy for nodes outside the ring, if any. */
   private outside: OutsideNodes | undefined;
   private ringMembers: ReadonlySet<number> = new Set();
 
@@ -119,13 +117,12 @@ export class CpgEngine implements ServiceEngine {
     ]);
   }
 
-  /** Who serves nodes outside of the ring from now on; undefined: nobody does, and whatever comes in their names counts. */
+  /** Sets the proxy for nodes outside the ring. Without one, their messages are not checked for duplicates. */
   serveOutside(nodes: OutsideNodes | undefined): void {
     this.outside = nodes;
     this.membership.changed = nodes && ((...change) => nodes.changed(...change));
   }
 
-  /** What serves them speaks with. */
   get voice(): OutsideVoice {
     const { membership, ring } = this;
     return { table: membership.table, ring, rejoin: (processes) => membership.rejoin(processes) };
@@ -139,7 +136,7 @@ export class CpgEngine implements ServiceEngine {
     this.membership.connect(client);
   }
 
-  /** A process that has not left says so by ending; the others hear of it as soon as the ring takes the message. */
+  /** A process that disconnects without leaving is announced as down, as soon as the ring accepts the message. */
   clientDisconnected(client: Client): void {
     this.buffers?.disconnect(client);
     const session = this.membership.session(client);
@@ -158,7 +155,6 @@ export class CpgEngine implements ServiceEngine {
     this.outbox.close();
   }
 
-  /** Messages and requests refused as malformed since the start. */
   get refused(): number {
     return this.refusals.count;
   }
@@ -180,7 +176,7 @@ export class CpgEngine implements ServiceEngine {
     };
   }
 
-  /** False: the message came in the name of a node outside of the ring, and is there already. */
+  /** False for a duplicate of a message sent on behalf of a node outside the ring. */
   private counts(message: MessageView, fn: number, sender: number): boolean {
     if (this.outside === undefined || this.ringMembers.has(sender)) return true;
     return this.outside.accepts(sender, markOf(message, fn), fn);
@@ -216,7 +212,7 @@ export class CpgEngine implements ServiceEngine {
     this.deliverMessage(group, sender, message.u32(160), message.piece(Size.MCAST, length));
   }
 
-  /** Gives a message, or a part of one, to the group's connections. */
+  /** Delivers a message or a fragment to the group's connections. */
   protected deliverMessage(
     group: Group,
     nodeId: number,
@@ -234,17 +230,17 @@ export class CpgEngine implements ServiceEngine {
     }
   }
 
-  /** For programs that ask who is where. */
+  /** Serves membership queries and iterations. */
   protected findProcesses(...[, found]: Parameters<FindProcesses>): void {
     found(CsErrorCode.OK, this.membership.table);
   }
 
-  /** Multicasts on this node's own account, as soon as the ring takes it. */
+  /** Multicasts through the outbox, as soon as the ring accepts it. */
   protected sendSoon(fn: number, body: Uint8Array): void {
     this.outbox.send(fn, body);
   }
 
-  /** What still waits for the ring concerns nobody any more. */
+  /** Discards the outbox. */
   protected forgetUnsent(): void {
     this.outbox.forget();
   }
@@ -313,13 +309,13 @@ export class CpgEngine implements ServiceEngine {
     this.deliver(group, head, data);
   }
 
-  /** The group of a multicast, if nodes outside of the ring are in it, and the sending node. */
+  /** The group of a multicast, if it has members outside the ring and on the sending node. */
   private followedGroup(message: MessageView, sender: number): Group | undefined {
     const group = this.membership.table.find(message, 16);
     return group !== undefined && this.outside!.follows(group) && group.hasNode(sender) ? group : undefined;
   }
 
-  /** Shows the messages of a list to those who serve nodes outside of the ring. */
+  /** Passes the messages of a list to the proxy for nodes outside the ring. */
   private followList(message: MessageView, nodeId: number): void {
     const group = this.followedGroup(message, nodeId);
     if (group === undefined) return;
@@ -329,7 +325,7 @@ export class CpgEngine implements ServiceEngine {
     }
   }
 
-  /** Shows a multicast to those who serve nodes outside of the ring, if one of them is in the group. */
+  /** Passes a multicast to the proxy, if a node outside the ring is in the group. */
   private follow(message: MessageView, fn: number, nodeId: number, pid: number): void {
     const group = this.followedGroup(message, nodeId);
     if (group === undefined) return;
@@ -346,7 +342,7 @@ export class CpgEngine implements ServiceEngine {
     });
   }
 
-  /** The group of a multicast, if anybody here listens to it and the sending node is in it. */
+  /** The group of a multicast, if it has local connections and a member on the sending node. */
   private receivingGroup(message: MessageView, sender: number): Group | undefined {
     const group = this.membership.table.find(message, 16);
     if (!group || group.sessions.length === 0) return undefined;

@@ -6,7 +6,6 @@ import type { ZeroCopyMemory } from './zero-copy.js';
 export { CpgEngine } from './engine.js';
 export type { ZeroCopyFile, ZeroCopyMapping, ZeroCopyMemory } from './zero-copy.js';
 
-/** The plugin of the closed process groups. */
 export function cpgPlugin(zeroCopy?: ZeroCopyMemory): Plugin {
   return definePlugin({
     name: 'cpg',

@@ -1,7 +1,7 @@
 import { IterationType } from '../../protocol/cpg.js';
 import type { Group, Process } from './processes.js';
 
-/** One entry that an iteration shows; node and pid are 0 when only names are asked for. */
+/** Node id and pid are 0 in an iteration over names only. */
 export interface IterationEntry {
   readonly group: Group;
   readonly nodeId: number;
@@ -15,8 +15,8 @@ export class Iteration {
   private constructor(private readonly entries: readonly IterationEntry[]) {}
 
   /**
-   * The order is Corosync's: each group goes before those already there, and a group's later processes right behind its
-   * first. `only` is the group of an iteration of one group, undefined if there is none of that name.
+   * Uses Corosync's order: each new group is prepended, and a group's later processes are inserted right after its first. `only` is
+   * the group of a ONE_GROUP iteration, undefined if it does not exist.
    */
   static over(processes: readonly Process[], type: number, only: Group | undefined): Iteration {
     const groups = new Map<Group, IterationEntry[]>();

@@ -7,27 +7,28 @@ import type { Outbox } from '../../host/outbox.js';
 import type { Session } from './sessions.js';
 
 const nothing = new Uint8Array(0);
-/** By length: what stands between the end of an entry and the next one. */
+/** The padding between entries, indexed by length. */
 const FILLINGS = Array.from({ length: aligned(1) }, (_, length) => new Uint8Array(length));
 
-/** Sends one message by itself; false: the ring has no room. */
+/** Sends a single message. Returns false if the send queue is full. */
 export type Multicast = (session: Session, data: Uint8Array, guarantee: Guarantee) => boolean;
 
 /**
- * Clients' multicasts while every member of the ring reads lists: all of one client that leave in one frame are one message. A list that was queued before a
- * member came that reads none is taken by nobody, as everybody knows of that member when it comes: its node then sends its messages one by one. Until its
- * lists are back nothing else of a client is sent, so that nothing overtakes them.
+ * Batches client multicasts while every member supports lists: all messages of one client that leave in one frame become one ring
+ * message. If a member without list support joins while a list is queued, all nodes ignore that list on delivery, and its sender
+ * resends the messages one by one. The client's later messages wait until its lists have been delivered, so that nothing overtakes
+ * them.
  */
 export class Lists {
   /** Sessions that have sent lists, by connection. */
   private readonly senders = new Map<number, Session>();
-  /** The list sent last, which may still grow: whose it is, its guarantee, its number among this node's messages, and its length. */
+  /** The last list sent, which may still be appended to: its session, guarantee, message number and length. */
   private last: Session | undefined;
   private lastGuarantee: Guarantee = 0;
   private lastMessage = 0;
   private lastLength = 0;
   private readonly entry = new Int32Array(Size.ENTRY / 4);
-  /** The parts of what is sent, used again for each: of one message, and of a list. The first is the list's head, or what fills up the entry before. */
+  /** Reused part arrays, for one message and for a list. The first part is the list header, or the padding after the previous entry. */
   private readonly one: Uint8Array[] = [nothing, new Uint8Array(this.entry.buffer), nothing];
   private readonly all: Uint8Array[] = [nothing, nothing];
 
@@ -38,7 +39,7 @@ export class Lists {
     private readonly multicast: Multicast,
   ) {}
 
-  /** Sends one message; false: not now. */
+  /** Returns false if the message must be retried. */
   sendOne(session: Session, data: Uint8Array, guarantee: Guarantee): boolean {
     if (!this.mayGo(session)) return false;
     if (!this.sync.allReadLists) return this.multicast(session, data, guarantee);
@@ -47,7 +48,10 @@ export class Lists {
     return this.send(session, this.one, Size.ENTRY + data.length, guarantee);
   }
 
-  /** Sends the list in a request; false: not all of it now, and the request is to be shown again. Throws MalformedMessage, and sends nothing of it. */
+  /**
+   * Sends the list in a request. Returns false if the request must be dispatched again for the rest. A malformed list throws
+   * MalformedMessage before anything is sent.
+   */
   sendAll(session: Session, request: MessageView, guarantee: Guarantee): boolean {
     if (!this.mayGo(session)) return false;
     let at = session.listDone || Size.MULTICASTS;
@@ -67,9 +71,9 @@ export class Lists {
     return true;
   }
 
-  /** A list of this node is back, in the order of all messages. */
+  /** Called when one of this node's lists is delivered. */
   returned(message: MessageView): void {
-    // Nobody counts more connections than fit the lower half of their number.
+    // Connection ids fit in the low 32 bits.
     const session = this.senders.get(message.u32(176));
     if (session === undefined) return;
     session.listsUnderWay--;
@@ -80,13 +84,13 @@ export class Lists {
     if (session.isGone) this.senders.delete(session.client.id);
   }
 
-  /** The client is gone, and sends no more. */
+  /** The client has disconnected. */
   gone(session: Session): void {
     session.isGone = true;
     if (session.listsUnderWay === 0) this.senders.delete(session.client.id);
   }
 
-  /** Calls `then` behind all lists of the session: nothing it sends overtakes them. */
+  /** Calls `then` once all lists of the session have been delivered, so that nothing overtakes them. */
   behind(session: Session, then: () => void): void {
     if (session.listsUnderWay === 0) then();
     else session.whenBack = then;
@@ -109,7 +113,7 @@ export class Lists {
     return this.outbox.clear && (this.sync.allReadLists || session.listsUnderWay === 0);
   }
 
-  /** Sends entries of `length` bytes: at the end of the last list if that is one of the same kind and has not left. */
+  /** Sends `length` bytes of entries. They are appended to the last list if it has the same session and guarantee and is still queued. */
   private send(session: Session, parts: Uint8Array[], length: number, guarantee: Guarantee): boolean {
     const { ring } = this;
     const appender = ring.extensions?.appendInPlace;
@@ -133,7 +137,7 @@ export class Lists {
   }
 }
 
-/** Throws MalformedMessage if what follows `from` is no list. */
+/** Throws MalformedMessage unless a valid list starts at `from`. */
 export function checkList(message: MessageView, from: number): void {
   for (let at = from; at < message.length; at = nextEntry(message, at)) {
     const length = message.u32(at);

@@ -7,20 +7,20 @@ import { ProcessTable } from './processes.js';
 import type { Group, Process } from './processes.js';
 import { Session } from './sessions.js';
 
-/** A membership of the ring on which CPG's states were made the same. */
+/** A ring configuration on which CPG completed synchronization. */
 export interface CompletedConfiguration {
   readonly ringId: RingId;
   readonly members: readonly number[];
 }
 
-/** Who is in which group anywhere, which connections this node has, and the events that tell them of changes. */
+/** The members of all groups, this node's connections, and their change events. */
 export class Membership {
   readonly table = new ProcessTable();
   /** Connections that have not finalized, newest first. Replaced, never changed. */
   sessions: readonly Session[] = [];
-  /** The last ring that was synchronized to its end; empty before the first. */
+  /** The last ring that completed synchronization; empty before the first. */
   completed: CompletedConfiguration = { ringId: { representative: 0, seq: 0 }, members: [] };
-  /** Told of every change of a group before its connections are. */
+  /** Called for every change of a group, before its connections are notified. */
   changed: OutsideNodes['changed'] | undefined;
   private readonly byClient = new Map<Client, Session>();
   private serial = 0;
@@ -51,15 +51,15 @@ export class Membership {
     this.reset(session);
   }
 
-  /** A process joined by a message: tells its group, once. */
+  /** Handles a join message. A duplicate is ignored. */
   join(group: Group, nodeId: number, pid: number): void {
     if (!this.table.add(group, nodeId, pid)) return;
     this.announce(group, [{ nodeId, pid, reason: Reason.JOIN }], []);
   }
 
   /**
-   * A process left: tells its group, also if it was not known to be there, as Corosync does. Its connection stays with the
-   * group as one that leaves, as in Corosync 3.1.7: it hears of the group until it is closed, and joins no more.
+   * Notifies the group even if the process was not a known member, as Corosync does. As in Corosync 3.1.7, its connection stays in the
+   * leaving state: it receives the group's events until it closes, and cannot join again.
    */
   leave(group: Group, nodeId: number, pid: number, reason: number): void {
     const process = this.table.lookup(group, nodeId, pid);
@@ -68,7 +68,7 @@ export class Membership {
     this.table.close(group);
   }
 
-  /** Takes processes away and tells each group once, in the order of the groups' names. */
+  /** Removes processes and notifies each group once, in name order. */
   removeAll(processes: readonly Process[], reason: number): void {
     const groups = new Map<Group, Address[]>();
     for (const process of processes) {
@@ -81,7 +81,7 @@ export class Membership {
     }
   }
 
-  /** Adds the processes that are not yet known and tells each group once, in the order of the groups' names. */
+  /** Adds the unknown processes and notifies each group once, in name order. */
   addAll(
     processes: readonly { readonly name: Uint8Array; readonly nodeId: number; readonly pid: number }[],
     reason: number,
@@ -94,7 +94,7 @@ export class Membership {
     for (const [group, joined] of inNameOrder(groups)) this.announce(group, joined, []);
   }
 
-  /** The processes leave with their nodes and come back at once. */
+  /** Reports the processes as down with their nodes, and then as up again. */
   rejoin(processes: readonly Process[]): void {
     this.removeAll(processes, Reason.NODE_DOWN);
     this.addAll(
@@ -103,19 +103,19 @@ export class Membership {
     );
   }
 
-  /** Tells every connection, whatever its group, of the ring now completed. */
+  /** Sends the completed ring configuration to every connection, whatever its group. */
   announceRing(): void {
     const event = this.ringEvent();
     for (const { client } of this.sessions) client.event([event]);
   }
 
-  /** Puts these processes in the place of those that the group has, and tells nobody. */
+  /** Replaces the group's members without any notification. */
   replace(group: Group, processes: readonly { readonly nodeId: number; readonly pid: number }[]): void {
     for (const process of [...group.processes]) this.table.remove(process);
     for (const { nodeId, pid } of processes) this.table.add(group, nodeId, pid);
   }
 
-  /** A change as somebody else has seen it. */
+  /** Applies a change that another node observed. */
   change(group: Group, joined: readonly Address[], left: readonly Address[]): void {
     for (const { nodeId, pid } of left) {
       const process = this.table.lookup(group, nodeId, pid);
@@ -146,7 +146,7 @@ export class Membership {
     this.sendInitialRing();
   }
 
-  /** Connections that asked for the ring's membership at their join get it behind the first change of any group. */
+  /** Connections that asked for the initial ring configuration get it after the next change of any group. */
   private sendInitialRing(): void {
     for (const session of this.sessions) {
       if ((session.flags & DELIVER_INITIAL_TOTEM_CONFIGURATION) === 0 || session.initialTotemSent) continue;

@@ -6,11 +6,14 @@ import type { Address } from '../../protocol/cpg.js';
 import type { Group, Process, ProcessTable } from './processes.js';
 
 /*
- * Nodes outside of the ring may have processes in its groups. A member of the ring speaks for each of them, with messages in its name,
- * and gives on to it what its groups go through.
+ * Nodes outside the ring (satellites) may have processes in its groups. A ring member acts as the proxy of each: it multicasts on the
+ * node's behalf, and forwards the events of its groups.
  */
 
-/** Names a message of such a node: its run, and a count in that run, which wraps around. All 0: a member says it on its own account. */
+/**
+ * Identifies a message of such a node: the node's run, and a wrapping sequence number within it. All 0 if a ring member originated the
+ * message.
+ */
 export interface OutsideMark {
   readonly run: number;
   readonly number: number;
@@ -19,14 +22,14 @@ export interface OutsideMark {
 /** Of a message that no such node has sent. */
 export const NO_MARK: OutsideMark = { run: 0, number: 0 };
 
-/** Where a message on the ring has its mark: fields that Corosync fills and nobody reads, or that belong to nothing. */
+/** The offsets of the mark in each ring message: padding, or fields that Corosync writes but never reads. */
 const MARKS: Readonly<Record<number, { readonly run: number; readonly number: number }>> = {
   [RingFn.PROCJOIN]: { run: 156, number: 164 },
   [RingFn.PROCLEAVE]: { run: 156, number: 164 },
   [RingFn.MCAST]: { run: 180, number: 176 },
   [RingFn.PARTIAL_MCAST]: { run: 196, number: 192 },
 };
-/** What offsets count and the body of a message does not have. */
+/** The offsets include the header, which a body does not have. */
 const HEADER_BYTES = 16;
 
 export function markOf(message: MessageView, fn: number): OutsideMark {
@@ -34,7 +37,7 @@ export function markOf(message: MessageView, fn: number): OutsideMark {
   return { run: message.u32(run), number: message.u32(number) };
 }
 
-/** Marks a message, of which this is what follows the header. */
+/** `body` is the message without its header. */
 export function setMark(body: Uint8Array, fn: number, { run, number }: OutsideMark): void {
   const data = new DataView(body.buffer, body.byteOffset, body.byteLength);
   const at = MARKS[fn]!;
@@ -42,37 +45,37 @@ export function setMark(body: Uint8Array, fn: number, { run, number }: OutsideMa
   data.setUint32(at.number - HEADER_BYTES, number, true);
 }
 
-/** A multicast as it was delivered. The data is good until the call returns. */
+/** A delivered multicast. The data is valid until the call returns. */
 export interface DeliveredMessage {
   readonly group: Group;
   readonly nodeId: number;
   readonly pid: number;
   readonly mark: OutsideMark;
   readonly data: Uint8Array;
-  /** Of a part of a message: the length of all of it, and which part it is (FragmentType). */
+  /** For a fragment: the length of the whole message, and the FragmentType. */
   readonly part?: { readonly messageLength: number; readonly type: number };
 }
 
-/** Who serves the nodes outside of the ring. All calls come in the agreed order. */
+/** The proxy for nodes outside the ring. All calls come in agreed order. */
 export interface OutsideNodes {
-  /** Whether a message in this name counts: another member may have sent it before. */
+  /** False for a duplicate: a previous proxy may already have sent the message. */
   accepts(nodeId: number, mark: OutsideMark, fn: number): boolean;
-  /** The nodes whose processes this member names to the others in the synchronization that has begun. */
+  /** The nodes whose processes this member announces in the current synchronization. */
   spokenFor(): readonly number[];
-  /** Processes have joined a group or left it; `group` has those that are in it now. */
+  /** Processes have joined or left; `group` already has the new members. */
   changed(group: Group, joined: readonly Address[], left: readonly Address[]): void;
-  /** Whether anybody outside wants the messages of a group. */
+  /** Whether a node outside the ring needs the group's messages. */
   follows(group: Group): boolean;
   delivered(message: DeliveredMessage): void;
-  /** The groups agree on the members of a new ring. */
+  /** CPG has completed synchronization on a new ring. */
   completed(ringId: RingId, members: readonly number[]): void;
 }
 
-/** What those who serve them are given. */
+/** The proxy's access to CPG. */
 export interface OutsideVoice {
   readonly table: ProcessTable;
-  /** The ring of the groups' service, to speak with. */
+  /** Multicasts as the CPG service. */
   readonly ring: ServiceRing;
-  /** Shows this node's members that these processes have left and joined again: messages of them are missing. */
+  /** Reports to local members that these processes left and rejoined, because some of their messages were lost. */
   readonly rejoin: (processes: readonly Process[]) => void;
 }

@@ -17,11 +17,11 @@ export interface Process {
   readonly group: Group;
 }
 
-/** One closed process group: who is in it anywhere, and the connections on this node that get its events. */
+/** One closed process group: its members in the cluster, and its local connections. */
 export class Group {
   /** The name by `keyOf`: compares and sorts as the bytes do. */
   readonly key: string;
-  /** The name as it stands in messages. */
+  /** The name as encoded in messages. */
   readonly field: Uint8Array;
   /** Its processes, ordered by node id, then pid. */
   readonly processes: Process[] = [];
@@ -40,7 +40,7 @@ export class Group {
     return this.nodes.has(nodeId);
   }
 
-  /** The group's event of a delivery up to the data, with name and id filled in; used again for each message. */
+  /** The header of a delivery event, with name and id filled in. It is reused for each message. */
   get deliveryHead(): Uint8Array {
     return (this.head ??= event(ResponseId.DELIVER_EVENT, Size.DELIVER_EVENT).put(24, this.field).bytes);
   }
@@ -68,7 +68,7 @@ export class Group {
   }
 }
 
-/** The position behind all that are not greater. */
+/** The upper bound: the index after all entries that are not greater. */
 function endOf(list: readonly Process[], { nodeId, pid }: Process): number {
   let low = 0;
   let high = list.length;
@@ -82,7 +82,7 @@ function endOf(list: readonly Process[], { nodeId, pid }: Process): number {
   return low;
 }
 
-/** Equal keys keep the order they came in. */
+/** Equal keys keep their insertion order. */
 function insertOrdered(list: Process[], process: Process): void {
   list.splice(endOf(list, process), 0, process);
 }
@@ -91,7 +91,7 @@ function removeOrdered(list: Process[], process: Process): void {
   list.splice(list.lastIndexOf(process, endOf(list, process)), 1);
 }
 
-/** The one list of (node, pid, group) that every node of the cluster keeps alike, and its groups by name. */
+/** The replicated list of (node, pid, group), and the groups by name. */
 export class ProcessTable {
   /** All processes, ordered by node id, then pid, then arrival. */
   readonly all: Process[] = [];
@@ -115,12 +115,11 @@ export class ProcessTable {
     return found;
   }
 
-  /** The group of that name, if there is one. */
   named(name: Uint8Array): Group | undefined {
     return this.buckets.get(hash(name, 0, name.length))?.find((group) => sameBytes(group.name, name, 0, name.length));
   }
 
-  /** The group of that name, made if there is none. */
+  /** Finds or creates the group. */
   open(name: Uint8Array): Group {
     const found = this.named(name);
     if (found) return found;

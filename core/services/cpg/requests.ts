@@ -44,16 +44,15 @@ const {
   ERR_NOT_SUPPORTED,
 } = CsErrorCode;
 
-/** The ring took nothing, or not all, or the client's lists are not back: the host shows the request again. */
+/** Makes the host dispatch the request again: the send queue is full, or the client's lists are still in flight. */
 const LATER = new RequestPostponed();
 
-/** Finds the processes of a group, or of all, and gives a table that has them: at once, or later. */
+/** Looks up the processes of one group or of all. `found` may be called synchronously or later. */
 export type FindProcesses = (
   group: Uint8Array | undefined,
   found: (error: number, table: ProcessTable) => void,
 ) => void;
 
-/** What clients may ask CPG for, by request id. */
 export class CpgRequests {
   readonly handlers: readonly RequestHandler[];
   private iterations = 0n;
@@ -149,7 +148,7 @@ export class CpgRequests {
     return OK;
   }
 
-  /** The client may write the request anew meanwhile: each field is read once. */
+  /** The client may overwrite the request meanwhile, so each field is read once. */
   private multicast(client: Client, request: MessageView): void {
     const session = this.membership.session(client);
     if (!session) return;
@@ -183,7 +182,6 @@ export class CpgRequests {
     return this.ring.multicast(RingFn.MCAST, this.mcastParts, guarantee);
   }
 
-  /** A message that lies in a zero-copy buffer. */
   private multicastBuffer(buffers: ZeroCopyBuffers, session: Session, request: MessageView): number {
     if (!session.mayMulticast) return ERR_NOT_EXIST;
     const message = buffers.message(session.client, request);
@@ -200,7 +198,7 @@ export class CpgRequests {
     const data = request.subarray(Size.REQUEST_PARTIAL_MCAST, fragment.length);
     if (session.listsUnderWay > 0) throw LATER;
     if (type === FragmentType.FIRST) session.transitionsAtFirstFragment = session.transitions;
-    // Members that joined meanwhile have not got the first fragments: the client has to begin again.
+    // Members that joined meanwhile missed the first fragments, so the client must start over.
     if (session.transitions !== session.transitionsAtFirstFragment) return CsErrorCode.ERR_INTERRUPT;
     const { group } = session;
     if (!session.mayMulticast || !group) return ERR_NOT_EXIST;
@@ -224,7 +222,7 @@ export class CpgRequests {
     });
   }
 
-  /** A client that says that it reads lists is told that it may send some. */
+  /** Also negotiates list support with the client. */
   private localNode(client: Client, request: MessageView): void {
     const lists = request.length >= Size.LOCAL_GET_WITH_LISTS && request.u32(16) === LISTS;
     const answer = response(ResponseId.LOCAL_GET, OK, lists ? Size.LOCAL_WITH_LISTS : 32);
@@ -266,7 +264,7 @@ export class CpgRequests {
     return OK;
   }
 
-  /** Joins and leaves keep behind the leaves of ended connections that still wait: the same process may join again. */
+  /** Joins and leaves must not overtake the queued leaves of closed connections, because the same process may join again. */
   private send(fn: number, body: Uint8Array): boolean {
     return this.outbox.clear && this.ring.multicast(fn, [body]);
   }

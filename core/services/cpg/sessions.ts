@@ -4,10 +4,9 @@ import { multicastHead } from '../../protocol/cpg.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';
 import type { Group } from './processes.js';
 
-/** How far a connection's membership in its group has come. */
 export type SessionState = 'unjoined' | 'join started' | 'join completed' | 'leave started';
 
-/** What the engine knows of one client's connection. A connection is in one group at most. */
+/** The state of one client connection. A connection is in at most one group. */
 export class Session {
   state: SessionState = 'unjoined';
   /** Set from the join on. */
@@ -16,20 +15,20 @@ export class Session {
   pid = 0;
   flags = 0;
   initialTotemSent = false;
-  /** Changes of the group it was told of, and that count when it sent the first fragment of its message. */
+  /** The number of group changes delivered to it, now and when it sent the first fragment of its message. */
   transitions = 0;
   transitionsAtFirstFragment = 0;
   /** False once the client has finalized: it gets no more events. */
   listed = true;
   /** The client reads DELIVERIES. */
   readsLists = false;
-  /** Where the list of multicasts goes on that the ring has taken a part of; 0 if there is none. */
+  /** The offset at which a partly sent list continues; 0 if there is none. */
   listDone = 0;
-  /** Lists that were sent and have not come back yet. */
+  /** Lists sent but not yet delivered. */
   listsUnderWay = 0;
-  /** Its client has ended; lists may still be on their way. */
+  /** The client has disconnected; its lists may still be in flight. */
   isGone = false;
-  /** What is to be done when they have come back. */
+  /** Runs when all its lists have been delivered. */
   whenBack: (() => void) | undefined;
   readonly iterations = new Map<bigint, Iteration>();
   private head: Int32Array | undefined;
@@ -49,7 +48,7 @@ export class Session {
     return this.state === 'join started' || this.state === 'join completed';
   }
 
-  /** Enters the group, newest connection first. The connection is told of nothing before its join has come back. */
+  /** Adds the connection to the group. It gets no events until its join is delivered. */
   enter(group: Group, pid: number, flags: number, nodeId: number): void {
     this.state = 'join started';
     this.group = group;
@@ -60,7 +59,7 @@ export class Session {
     group.sessions = [...group.sessions, this].sort((a, b) => b.serial - a.serial);
   }
 
-  /** Leaves its group: as after connecting. */
+  /** Leaves the group and returns to the initial state. */
   reset(): void {
     const { group } = this;
     if (group) group.sessions = group.sessions.filter((session) => session !== this);
@@ -69,7 +68,7 @@ export class Session {
     this.pid = 0;
   }
 
-  /** What stands before `length` bytes of its multicasts on the ring; valid until the next call. A list has its guarantee there. */
+  /** The ring header for a multicast of `length` bytes; valid until the next call. For a list it also carries the guarantee. */
   multicastHead(length: number, listGuarantee = 0): Uint8Array {
     const head = this.head!;
     head[(152 - REQUEST_HEADER) / 4] = length;

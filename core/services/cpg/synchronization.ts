@@ -13,34 +13,34 @@ import type { Group, Process } from './processes.js';
 
 /** Processes in one JOINLIST message: it stays well below the largest message. A node with more sends several. */
 export const JOINLIST_LIMIT = 4096;
-/** The same of a node that another speaks for: less than the smallest frame holds. */
+/** The limit for a proxied node, so that its list fits the smallest frame. */
 const OUTSIDE_JOINLIST_LIMIT = 3;
 
 /**
- * CPG's part in synchronization. The processes of vanished nodes leave their groups as soon as the ring is installed: all
- * messages of the old ring are delivered then, and what comes next can be interrupted again and again. Every node sends the
- * processes it has; when all of them are delivered everywhere, those of new nodes join.
+ * CPG's synchronization. The processes of departed nodes leave their groups as soon as the ring is installed, because all messages of
+ * the old ring have been delivered by then, and synchronization can be interrupted repeatedly. Every node then sends its processes.
+ * After the barrier, those of new nodes join.
  */
 export class CpgSynchronization implements SyncParticipant {
   readonly id = 2;
   readonly name = 'cpg';
   /**
-   * Every member of the ring reads lists. All nodes that deliver a message of its order have the same answer, as it changes at the ring's start and at the
-   * end of the synchronization only.
+   * Every member supports lists. All nodes see the same value at each message, because it changes only at the start of a ring and at
+   * the end of synchronization.
    */
   allReadLists = false;
   private running = false;
   private ringId: RingId = { representative: 0, seq: 0 };
   private members: readonly number[] = [];
-  /** Members of the completed ring that came along with this node through every ring since. */
+  /** Members of the last completed ring that have been on every ring with this node since. */
   private survivors: ReadonlySet<number> = new Set();
   private downlistSent = false;
   private joinlistSent = 0;
-  /** Lists of nodes outside of the ring that this one has still to send in their names. */
+  /** The join lists still to be sent on behalf of nodes outside the ring. */
   private othersLists: { readonly nodeId: number; readonly body: Uint8Array }[] = [];
-  /** Processes that other nodes told of in this round, in the order of their arrival. */
+  /** The processes that other nodes announced in this round, in arrival order. */
   private readonly told = new Map<string, Told>();
-  /** Nodes that said in this round that they read lists. */
+  /** The nodes that announced list support in this round. */
   private readonly readers = new Set<number>();
   /** Processes that left while the round was running: a join list may still name them. */
   private readonly gone = new Set<string>();
@@ -96,7 +96,7 @@ export class CpgSynchronization implements SyncParticipant {
     return othersLists.length === 0;
   }
 
-  /** Each list fits a frame: several members may speak for a node, and what is in one frame cannot be mixed up. */
+  /** Each list fits one frame: several members may send for the same node, and their fragments could interleave. */
   private listsOf(nodes: readonly number[]): { readonly nodeId: number; readonly body: Uint8Array }[] {
     const processes = new Map<number, Process[]>(nodes.map((node) => [node, []]));
     for (const process of this.membership.table.all) processes.get(process.nodeId)?.push(process);
@@ -124,7 +124,7 @@ export class CpgSynchronization implements SyncParticipant {
     this.forget();
   }
 
-  /** A node's processes. Throws MalformedMessage, having kept nothing, if the list is not whole. */
+  /** Records a node's processes. A truncated list throws MalformedMessage and has no effect. */
   joinlist(message: MessageView, sender: number): void {
     const bytes = message.length - Size.JOINLIST;
     if (bytes % Size.JOINLIST_ENTRY !== 0) {
@@ -141,26 +141,26 @@ export class CpgSynchronization implements SyncParticipant {
     }
   }
 
-  /** A node's list of nodes it lost: each node uses its own. It also says what that node reads. */
+  /** The down list itself is unused, because each node computes its own. The message also announces list support. */
   downlist(message: MessageView, sender: number): void {
     if (this.running && message.u32(28) === LISTS) this.readers.add(sender);
     const left = message.u32(24);
     if (this.logger.enabled('debug')) this.logger.log('debug', `node ${sender} lost ${left} members`);
   }
 
-  /** A process left by a message: what this round told of it is no longer true. Returns whether its group knows already. */
+  /** Handles a leave during synchronization, which overrides the join lists. Returns whether the group has already been notified. */
   left(group: Group, nodeId: number, pid: number): boolean {
     if (!this.running) return false;
     const key = identity(nodeId, pid, group.key);
     this.gone.add(key);
     this.told.delete(key);
     const { completed, table } = this.membership;
-    // Its node did not come along, though it is back: all that the completed ring knew of it has left.
+    // The node left and rejoined, so its processes from the completed ring have already been removed.
     const isDown = completed.members.includes(nodeId) && !this.survivors.has(nodeId);
     return isDown && !table.lookup(group, nodeId, pid);
   }
 
-  /** Processes of other nodes that no join list of this round named left while this node could not hear of it. */
+  /** A remote process that no join list named must have left during a partition. */
   private removeUntold(): void {
     const { membership } = this;
     for (const { nodeId, pid, group } of [...membership.table.all]) {

@@ -4,7 +4,7 @@ import type { Client } from '../../host/service-engine.js';
 import { textAt } from '../../protocol/packet.js';
 import { FRAGMENT_LIMIT } from '../../protocol/cpg.js';
 
-/** Memory that a client and this node both see. The client may change it at any time. */
+/** Memory shared with a client, which may change it at any time. */
 export interface ZeroCopyMapping {
   readonly bytes: Uint8Array;
   close(): void;
@@ -18,20 +18,20 @@ export interface ZeroCopyFile {
   readonly uid: number;
 }
 
-/** What gives the engine memory of its clients. The client's library leaves its files to the daemon on every path. */
+/** Maps client buffers. The client library leaves it to the daemon to remove the files, even on errors. */
 export interface ZeroCopyMemory {
   /**
-   * Maps the file. Throws an Error that says why not: it is not where such files belong, not the client's own, too short, or
-   * there is no room for a mapping. Missing where clients are told that such buffers are not supported.
+   * Maps the file. Throws if it is in the wrong directory, not owned by the client or too short, or if the mapping fails. Omitted
+   * where zero-copy buffers are not supported.
    */
   map?(file: ZeroCopyFile): ZeroCopyMapping;
-  /** Takes the file's name away, if it is the client's own buffer. */
+  /** Unlinks the file, if it is the client's own buffer. */
   remove(file: ZeroCopyFile): void;
-  /** Soon removes what clients that are gone have left without a request. */
+  /** Schedules the removal of files that disconnected clients never announced. */
   tidy(): void;
 }
 
-/** What a client has to send, as it lies in its memory. */
+/** A message in the client's shared memory. */
 export interface ZeroCopyMessage {
   readonly guarantee: number;
   readonly data: Uint8Array;
@@ -39,7 +39,7 @@ export interface ZeroCopyMessage {
 
 const { OK, ERR_INVALID_PARAM, ERR_NOT_EXIST, ERR_NOT_SUPPORTED, ERR_TOO_BIG } = CsErrorCode;
 
-/** In a buffer: u64 address at 8, then a request to multicast, whose data begins here. */
+/** Buffer layout: a u64 address at offset 8, then a multicast request. */
 const ADDRESS = 8;
 const GUARANTEE = 40;
 const LENGTH = 48;
@@ -51,25 +51,24 @@ interface Owned {
   readonly length: number;
 }
 
-/** The zero-copy buffers of all clients. A buffer's address is a number that means something to its own client only. */
+/** The zero-copy buffers of all clients. A buffer's address is an opaque handle, valid only for its own client. */
 export class ZeroCopyBuffers {
   private readonly owners = new Map<Client, Map<bigint, Owned>>();
   private last = 0n;
 
-  /** @param refused told why a buffer cannot be had */
+  /** @param refused called with the reason when a buffer is rejected */
   constructor(
     private readonly memory: ZeroCopyMemory,
     private readonly refused: (why: string) => void,
   ) {}
 
-  /** Clients may have any. */
   get supported(): boolean {
     return this.memory.map !== undefined;
   }
 
   /**
-   * Request 9. Gives a cs_error_t, which Corosync's library does not look at: it finds no address in its memory then. As it knows
-   * no limit, there is none but the system's.
+   * Request 9. Returns a cs_error_t, which libcpg ignores: after a failure it just finds no address in the buffer. Since libcpg
+   * expects no limit, only the system's applies.
    */
   allocate(client: Client, request: MessageView): number {
     const file = { path: textAt(request, 24, PATH_ROOM), length: Number(request.u64(16)), uid: client.uid };
@@ -101,7 +100,7 @@ export class ZeroCopyBuffers {
     return OK;
   }
 
-  /** What request 11 asks to multicast, or a cs_error_t. */
+  /** The message that request 11 multicasts, or a cs_error_t. */
   message(client: Client, request: MessageView): ZeroCopyMessage | number {
     const buffer = this.of(client).get(request.u64(16));
     if (!buffer) return ERR_NOT_EXIST;
@@ -113,7 +112,6 @@ export class ZeroCopyBuffers {
     return { guarantee: view.getUint32(GUARANTEE, true), data: buffer.mapping.bytes.subarray(DATA, DATA + length) };
   }
 
-  /** The client is gone: so are its buffers. */
   disconnect(client: Client): void {
     for (const { mapping } of this.owners.get(client)?.values() ?? []) mapping.close();
     this.owners.delete(client);

@@ -22,7 +22,6 @@ import {
   RingFn,
 } from '../../protocol/evs.js';
 
-/** What the engine needs from its surroundings. */
 export interface EvsDependencies {
   readonly ring: ServiceRing;
   readonly logger: Logger;
@@ -31,9 +30,9 @@ export interface EvsDependencies {
 interface Session {
   readonly client: Client;
   readonly groups: Set<Group>;
-  /** The message that this client has been given last, by number. */
+  /** The number of the last message delivered to this client. */
   given: number;
-  /** It has been told the configuration it came into. */
+  /** The client has received its initial configuration. */
   told: boolean;
 }
 
@@ -49,9 +48,8 @@ const KEY_WORDS = GROUP_BYTES / 4;
 const nowhere: RingId = { representative: 0, seq: 0 };
 
 /**
- * Extended virtual synchrony for clients (service 48): messages to any set of groups, in the one order of the ring, and
- * every change of the ring's configuration in its place of that order. Who is in a group is known on each node only: it
- * decides which clients there are given a message. So nothing is synchronized.
+ * Extended virtual synchrony for clients (service 48): messages to any set of groups, and configuration changes, in the ring's total
+ * order. Group membership is local to each node and only selects the receiving clients, so there is no state to synchronize.
  */
 export class EvsEngine implements ServiceEngine {
   readonly name = 'evs';
@@ -70,7 +68,7 @@ export class EvsEngine implements ServiceEngine {
   /** The last regular one; undefined before the first. */
   private configuration: Configuration | undefined;
   private delivered = 0;
-  /** Used again for each message: the head of its event, and the rest. */
+  /** The event's header and payload, reused for each message. */
   private readonly head = event(ResponseId.DELIVER_EVENT, GroupsAt.DELIVER_EVENT);
   private readonly parts: [Uint8Array, Uint8Array] = [this.head.bytes, new Uint8Array(0)];
 
@@ -105,7 +103,6 @@ export class EvsEngine implements ServiceEngine {
     for (const client of this.sessions.keys()) client.event([message]);
   }
 
-  /** Messages and requests refused as malformed since the start. */
   get refused(): number {
     return this.refusals.count;
   }
@@ -141,7 +138,7 @@ export class EvsEngine implements ServiceEngine {
     client.respond([response(ResponseId.JOIN).bytes]);
   }
 
-  /** All of them, or, if the client is not in one, none. */
+  /** Leaves all the groups, or none if the client is not in one of them. */
   private leave(client: Client, request: MessageView): void {
     const session = this.sessions.get(client);
     if (!session) return;
@@ -151,7 +148,7 @@ export class EvsEngine implements ServiceEngine {
     client.respond([response(ResponseId.LEAVE, joined ? CsErrorCode.OK : CsErrorCode.ERR_NOT_EXIST).bytes]);
   }
 
-  /** What follows the guarantee is the message of the ring. */
+  /** The part of the request after the guarantee is the ring message. */
   private multicast(client: Client, request: MessageView): void {
     checkRoom(request, GroupsAt.REQUEST_MCAST, request.u32(24), request.u32(28));
     const guarantee = request.u32(16) === EvsGuarantee.SAFE ? 1 : 0;
@@ -185,7 +182,7 @@ export class EvsEngine implements ServiceEngine {
     for (let i = 0; i < count; i++) this.deliver(message, GroupsAt.RING_MCAST + GROUP_BYTES * i);
   }
 
-  /** Gives the message to who has joined the group at `at`, and was not given it for another of its groups. */
+  /** Delivers to the members of the group at offset `at`, unless they already got the message through another group. */
   private deliver(message: MessageView, at: number): void {
     for (const group of this.groups) {
       if (!isAt(message, at, group.words)) continue;

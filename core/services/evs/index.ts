@@ -5,7 +5,6 @@ import { EVS_SERVICE_ID } from '../../protocol/evs.js';
 
 export { EvsEngine } from './engine.js';
 
-/** The plugin of extended virtual synchrony for clients. */
 export function evsPlugin(): Plugin {
   return definePlugin({
     name: 'evs',

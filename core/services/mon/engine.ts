@@ -6,18 +6,17 @@ import type { Icmap } from '../cmap/icmap.js';
 import { ValueType } from '../../protocol/cmap.js';
 import { MonitoredResource } from './resource.js';
 
-/** What the engine needs from its surroundings. */
 export interface MonDependencies {
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Has the limits, and shows what is read. */
+  /** Holds the limits and receives the readings. */
   readonly map: Icmap;
   readonly machine: Machine;
 }
 
 /**
- * The resource monitor (service 6): shows how full memory is and how loaded the machine, each while a `max` is set for it
- * in `resources.system.*`. It sends nothing and has no clients: the watchdog and cmap's clients read its keys.
+ * The resource monitor (service 6): publishes memory use and load average, each while its `max` is set in `resources.system.*`. It has
+ * no messages or clients: the watchdog and cmap clients read its keys.
  */
 export class MonEngine implements ServiceEngine {
   readonly name = 'mon';

@@ -6,7 +6,6 @@ import { MonEngine } from './engine.js';
 
 export { MonEngine } from './engine.js';
 
-/** The plugin of the resource monitor. */
 export function monPlugin(): Plugin {
   return definePlugin({
     name: 'mon',

@@ -5,7 +5,7 @@ import { isNumeric, readNumber, textOf, ValueType } from '../../protocol/cmap.js
 const LEAST_MS = 500;
 const MOST_MS = 120_000;
 
-/** A resource's `poll_period` in milliseconds, a number or, as clients set it, text; undefined if there is none to use. */
+/** A resource's `poll_period` in milliseconds; undefined if missing or invalid. Clients may set it as a number or a string. */
 export function periodIn(map: Icmap, prefix: string, logger: Logger): number | undefined {
   const key = `${prefix}poll_period`;
   const value = map.get(key);

@@ -6,11 +6,10 @@ import { TrackEvent, ValueType } from '../../protocol/cmap.js';
 import type { NumericType } from '../../protocol/cmap.js';
 import { periodIn } from './period.js';
 
-/** A resource of the machine and how it is shown. */
 export interface Watched {
   /** Under `resources.system.`. */
   readonly name: string;
-  /** Of `current` before the first reading, and of readings: Corosync's memory_used changes its type. */
+  /** The type of `current` before and after the first reading: Corosync's memory_used changes its type. */
   readonly firstType: NumericType;
   readonly type: NumericType;
   /** Undefined if it cannot be read now. */
@@ -23,7 +22,7 @@ type State = 'stopped' | 'running' | 'failed';
 
 const DEFAULT_PERIOD_MS = 3000;
 
-/** One resource: looked at every `poll_period` while `max` is set, failed once it is above. */
+/** Polls a resource every `poll_period` while `max` is set. The resource fails when it exceeds `max`. */
 export class MonitoredResource {
   private readonly prefix: string;
   private readonly timer: Timer;
@@ -81,7 +80,7 @@ export class MonitoredResource {
   private look(): void {
     const { map, prefix, watched } = this;
     const value = watched.read();
-    // As in Corosync a resource at 0 is one that could not be read.
+    // As in Corosync, 0 counts as a failed reading.
     if (value !== undefined && value > 0) {
       map.setNumber(`${prefix}current`, watched.type, value);
       map.setNumber(`${prefix}last_updated`, ValueType.U64, watched.now());

@@ -9,27 +9,25 @@ import type { FinalLoadDependencies } from './final-load.js';
 import { Refusals, ringHandlers } from '../handlers.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';
 
-/** What the engine needs from its surroundings. */
 export interface PloadDependencies {
   readonly ring: ServiceRing;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Missing: a load that another node orders is counted and not taken part in. */
+  /** Without it, this node only counts a load that another node starts. */
   readonly finalLoad?: FinalLoadDependencies;
 }
 
-/** What has been delivered to this node since `measure`. */
+/** The deliveries to this node since `measure`. */
 export interface PloadReading {
   readonly messages: number;
   /** Of whole messages, their 16-byte headers included. */
   readonly bytes: number;
-  /** Numbered messages that did not follow the one before of their sender: lost, repeated or out of order. */
+  /** Numbered messages out of sequence: lost, duplicated or reordered. */
   readonly disorder: number;
   /** Numbered messages by sender. */
   readonly senders: Readonly<Record<number, number>>;
-  /** From the first delivery to the last time the clock was looked at, which is every STAMP_BYTES bytes. */
+  /** From the first delivery to the last clock reading, which is taken every STAMP_BYTES bytes. */
   readonly elapsedMs: number;
-  /** In that time. */
   readonly messagesPerSecond: number;
   /** In units of 10^6 bytes. */
   readonly megabytesPerSecond: number;
@@ -45,20 +43,20 @@ interface Numbered {
 
 const MCAST = 1;
 
-/** A message with room for it carries u32 NUMBERED and u32 number behind its header; Corosync's load carries nothing. */
+/** A message with enough room carries u32 NUMBERED and a u32 number after its header. Corosync's load carries neither. */
 const NUMBERED = 0x64616f6c;
 const NUMBERED_BYTES = REQUEST_HEADER + 8;
-/** Looking at the clock costs as much as a small message: it is done once for so many bytes. */
+/** Reading the clock costs as much as a small message, so it is done only once per this many bytes. */
 const STAMP_BYTES = 16 * 1024;
 const NOBODY: Numbered = { sender: 0, next: undefined, messages: 0 };
 
-/** Largest message of a load: what Corosync takes at most. */
+/** Corosync's maximum message size. */
 export const PLOAD_SIZE_LIMIT = 1024 * 1024;
 
 /**
- * The load generator (service 4): multicasts as fast as the ring takes it, and counts what arrives, from whatever node.
- * Messages of 24 bytes and more are numbered, and every node checks each sender's numbers. Corosync's own load, which
- * ends the processes that take part in it, is joined by daemons; what else runs this engine only counts it.
+ * The load generator (service 4): multicasts as fast as the ring allows, and counts deliveries from all nodes. Messages of 24 bytes or
+ * more are numbered, and every node checks each sender's sequence. Daemons also take part in Corosync's own load test, which ends with
+ * their exit; embedded nodes only count it.
  */
 export class PloadEngine implements ServiceEngine {
   readonly name = 'pload';
@@ -73,7 +71,7 @@ export class PloadEngine implements ServiceEngine {
   private readonly outbox: Outbox;
   private readonly final: FinalLoad | undefined;
   private parts: readonly Uint8Array[] = [];
-  /** Over the message being sent, if it is numbered. */
+  /** A view of the outgoing message, if it is numbered. */
   private body: DataView | undefined;
   private toSend = 0;
   private taken = 0;
@@ -82,10 +80,10 @@ export class PloadEngine implements ServiceEngine {
   private bytes = 0;
   private disorder = 0;
   private readonly numbered = new Map<number, Numbered>();
-  /** The one heard last: messages of a sender come in a row. */
+  /** Cached, because a sender's messages arrive in bursts. */
   private speaker = NOBODY;
   private first = 0;
-  /** Time, messages and bytes when the clock was looked at, and the bytes to look again at. */
+  /** Time, messages and bytes at the last clock reading, and the byte count of the next reading. */
   private stamp = 0;
   private stampedCount = 0;
   private stampedBytes = 0;
@@ -109,8 +107,8 @@ export class PloadEngine implements ServiceEngine {
   }
 
   /**
-   * Multicasts `count` messages of `size` bytes (their 16-byte headers included) as fast as the ring takes them. A load
-   * that is still running goes on with what was added. Throws a RangeError for a size that cannot be sent.
+   * Multicasts `count` messages of `size` bytes, including their 16-byte headers, as fast as possible. The count is added to that of a
+   * running load. Throws a RangeError for an invalid size.
    */
   startLoad(count: number, size: number): void {
     if (!Number.isInteger(size) || size < REQUEST_HEADER || size > PLOAD_SIZE_LIMIT) {
@@ -138,22 +136,22 @@ export class PloadEngine implements ServiceEngine {
     this.outbox.close();
   }
 
-  /** A node that left begins to count anew if it comes back. */
+  /** A node that left restarts its numbering when it returns. */
   configurationChanged({ left }: Configuration): void {
     for (const nodeId of left) this.forget(nodeId);
   }
 
-  /** Messages of the load that the ring has not taken yet. */
+  /** Messages still to be queued. */
   get remaining(): number {
     return this.toSend;
   }
 
-  /** Messages that the ring has taken from this node since it started. */
+  /** Messages queued since this node started. */
   get sent(): number {
     return this.taken;
   }
 
-  /** Begins to count anew. */
+  /** Resets the counters. */
   measure(): void {
     this.count = this.bytes = this.disorder = 0;
     this.stampedCount = this.stampedBytes = this.stampAt = 0;

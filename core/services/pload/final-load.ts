@@ -7,25 +7,24 @@ import { TrackEvent } from '../../protocol/cmap.js';
 import type { Outbox } from '../../host/outbox.js';
 import { ringMessage } from '../../protocol/packet.js';
 
-/** What Corosync's load needs of the daemon. */
 export interface FinalLoadDependencies {
   /** Has `pload.start`, `pload.count` and `pload.size`. */
   readonly map: Icmap;
-  /** The load is over: the daemon ends at once, without leaving. */
+  /** Called after the load: the daemon exits at once, without a leave message. */
   finished(result: string): void;
 }
 
-/** What has to be written to `pload.start`, so that nobody starts a load by accident. */
+/** The value that `pload.start` must be set to, so that nobody starts a load by accident. */
 export const START_PHRASE = 'i_totally_understand_pload_will_crash_my_cluster_and_kill_corosync_on_exit';
 
 const DEFAULT_COUNT = 1_500_000;
 const DEFAULT_SIZE = 300;
-/** Of a message that orders a load. */
+/** The length of the start message. */
 export const START_BYTES = 24;
 
 /**
- * Corosync's own load: one node orders it, every node multicasts, and ends its daemon when it has got as many messages as
- * one node sends.
+ * Corosync's load test: one node starts it, every node multicasts, and each daemon exits when it has received as many messages as one
+ * node sends.
  */
 export class FinalLoad {
   private tracker: Tracker | undefined;
@@ -43,7 +42,7 @@ export class FinalLoad {
     private readonly send: (count: number, size: number) => void,
   ) {}
 
-  /** Only from now on: in the configuration file the phrase starts nothing. */
+  /** Tracking starts only now, so that the phrase has no effect in the configuration file. */
   start(): void {
     const { ADD, DELETE, MODIFY, PREFIX } = TrackEvent;
     this.tracker = this.dependencies.map.track('pload.', ADD | DELETE | MODIFY | PREFIX, () => this.keysChanged());
@@ -57,7 +56,7 @@ export class FinalLoad {
     return this.wanted > 0;
   }
 
-  /** A node orders the load; a second order changes nothing. */
+  /** Handles a start message. A second one is ignored. */
   ordered(message: MessageView, sender: number): void {
     if (this.running) return;
     const count = message.u32(16);
@@ -75,7 +74,7 @@ export class FinalLoad {
     this.send(count, Math.max(size, 16));
   }
 
-  /** A message of the load has come. */
+  /** Counts a delivered message. */
   message(): void {
     if (this.delivered++ === 0) this.began = this.clock.now();
     if (this.delivered !== this.wanted) return;

@@ -7,8 +7,8 @@ export { PloadEngine } from './engine.js';
 export type { PloadReading } from './engine.js';
 
 /**
- * The plugin of the load generator. `made` is shown its engine, for a program that starts loads in process; with `finished`
- * it takes part in Corosync's load, which ends the daemon.
+ * The load generator plugin. `made` receives the engine, for programs that start loads in process. With `finished` it takes part in
+ * Corosync's load test, which ends the daemon.
  */
 export function ploadPlugin(made?: (engine: PloadEngine) => void, finished?: (result: string) => void): Plugin {
   return definePlugin({

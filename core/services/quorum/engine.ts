@@ -8,31 +8,30 @@ import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { Refusals, requestHandlers } from '../handlers.js';
 import { event, response } from '../../protocol/packet.js';
 
-/** What the engine needs from its surroundings. */
 export interface QuorumDependencies {
   readonly logger: Logger;
   /** Whether a provider decides about quorum. Without one the node is always quorate. */
   readonly provided: boolean;
-  /** The ring that is meant is another one than this node's: whoever knows it tells of its members. False if missing. */
+  /** The node reports on a remote ring, as a satellite does, and gets the membership from its provider. Default: false. */
   readonly isElsewhere?: boolean;
 }
 
-/** What a provider reports: whether this node may serve, and the members it decided on. */
+/** A provider's decision: whether this node is quorate, and with which members. */
 export interface QuorumReport {
   readonly quorate: boolean;
   readonly members: readonly number[];
   readonly ringId: RingId;
-  /** Quorum is lost before the services are synchronized: that the members decide together is still to come. */
+  /** An early report of lost quorum, before synchronization. The members' joint decision follows. */
   readonly interim?: boolean;
 }
 
-/** Where a provider says who is quorate: it requires `quorum`. */
+/** The `quorum` capability, through which a provider reports its decisions. */
 export interface QuorumSeat {
-  /** At the end of each synchronization, when quorum comes or goes between, and as soon as it is lost. */
+  /** Call it at the end of each synchronization, whenever quorum changes in between, and as soon as quorum is lost. */
   decide(report: QuorumReport): void;
 }
 
-/** Bits of a request to track (CS_TRACK_*). */
+/** Tracking flags (CS_TRACK_*). */
 const Track = { CURRENT: 1, CHANGES: 2, CHANGES_ONLY: 4 } as const;
 
 const ResponseId = {
@@ -52,7 +51,7 @@ interface Session {
 
 const nowhere: RingId = { representative: 0, seq: 0 };
 
-/** The quorum service (3): whether this node's part of the cluster may serve, as a provider decides, and who is in it. */
+/** The quorum service (3): reports to clients whether this partition is quorate, as decided by a provider, and its members. */
 export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat {
   readonly name = 'quorum';
   readonly id = 3;
@@ -68,15 +67,15 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   private trackers: readonly Client[] = [];
   private readonly listeners: ((report: QuorumReport) => void)[] = [];
   private last: QuorumReport;
-  /** Of the last report that was not interim. */
+  /** The result of the last report that was not interim. */
   private decided: boolean;
 
   private syncRing = nowhere;
   private members: readonly number[] = [];
-  /** The members that clients know of: those of the last ring that was synchronized, less who has left since. */
+  /** The members known to clients: those of the last synchronized ring, minus the nodes that have left since. */
   private known: readonly number[] = [];
   private joined: readonly number[] = [];
-  /** Clients know the members of this ring already: some have left, and nobody has joined. */
+  /** Clients already have this ring's node list, because nodes left and none joined. */
   private listTold = false;
 
   constructor(private readonly dependencies: QuorumDependencies) {
@@ -95,33 +94,30 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     ]);
   }
 
-  /** Stands in for a provider that has no ballot of its own, or has failed. */
+  /** The fallback for a provider that has no ballot or has failed. */
   ballot(): Ballot | undefined {
     if (!this.dependencies.provided) return undefined;
     return { votes: new Map(), needed: 1, obstacle: 'the quorum provider does not support leases' };
   }
 
-  /** Whether this node may serve. */
   get quorate(): boolean {
     return this.last.quorate;
   }
 
-  /** Whether the members of the last ring that was synchronized were quorate, at its end. */
+  /** Whether the last synchronized ring was quorate when it ended. */
   get wasQuorate(): boolean {
     return this.decided;
   }
 
-  /** The provider's last report; its members are none before the first. */
+  /** The provider's last report. It has no members before the first. */
   get report(): QuorumReport {
     return this.last;
   }
 
-  /** Called with every report of the provider. */
   onReport(listener: (report: QuorumReport) => void): void {
     this.listeners.push(listener);
   }
 
-  /** The provider's word: at the end of each synchronization, when quorum comes or goes between, and as soon as it is lost. */
   decide(report: QuorumReport): void {
     if (report.quorate !== this.last.quorate) {
       const text = report.quorate
@@ -145,7 +141,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     this.trackers = this.trackers.filter((tracker) => tracker !== client);
   }
 
-  /** Who has left is told at once: the synchronization can be interrupted again and again. Who has joined waits for its end. */
+  /** Departures are reported at once, because synchronization can be interrupted repeatedly. Joins are reported at its end. */
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     const left = this.known.filter((node) => !transitional.includes(node));
     this.syncRing = ringId;
@@ -170,7 +166,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   }
 
   syncAbort(): void {
-    // Nothing was collected; syncInit begins anew.
+    // Nothing to undo: syncInit starts over.
   }
 
   dump(): unknown {

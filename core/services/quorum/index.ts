@@ -6,8 +6,8 @@ export { QuorumEngine } from './engine.js';
 export type { QuorumReport, QuorumSeat } from './engine.js';
 
 /**
- * The plugin of the quorum service. `provided`: a provider such as votequorum is loaded too; if not, always quorate. `isElsewhere`: see
- * QuorumDependencies.
+ * The quorum service plugin. `provided` means that a provider such as votequorum is loaded; otherwise the node is always quorate. For
+ * `isElsewhere` see QuorumDependencies.
  */
 export function quorumPlugin(provided: boolean, isElsewhere = false): Plugin {
   return definePlugin({

@@ -3,21 +3,21 @@ import { sameRing } from '../../base/ring.js';
 import type { RingId, RingTuning } from '../../base/ring.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';
 
-/** The layout below. Another one needs another message: a node that does not know it keeps all from agreeing. */
+/** The version of the layout below. A new layout needs a new message, because a node that cannot read it prevents any agreement. */
 const VERSION = 1;
-/** With the 16-byte header. What is longer is read as far as this. */
+/** Including the 16-byte header. Further bytes are ignored. */
 export const ANNOUNCEMENT_BYTES = 48;
-/** No node says more: far below the messages that a ring can have under way. */
+/** The maximum window: far below the number of messages that a ring can have in flight. */
 export const WINDOW_LIMIT = 4096;
 
-/** What a member says that it can bear on a ring. */
+/** The windows that a member can handle on a ring. */
 export interface Announcement {
   readonly ringId: RingId;
   readonly tuning: RingTuning;
 }
 
 /**
- * What follows the 16-byte header, in the sender's byte order:
+ * The body after the 16-byte header, in the sender's byte order:
  *
  * | offset | type | field                                                   |
  * | ------ | ---- | ------------------------------------------------------- |
@@ -26,7 +26,7 @@ export interface Announcement {
  * | 24     | u64  | the ring's sequence number                              |
  * | 32     | u32  | frames of all members in a rotation                     |
  * | 36     | u32  | frames of one member at a visit                         |
- * | 40     | u64  | 0: 4eb924b takes anything else for a promise of its own |
+ * | 40     | u64  | 0: the previous release reads a lease offer here        |
  */
 export function encodeAnnouncement({ ringId, tuning }: Announcement, littleEndian: boolean): Uint8Array {
   const bytes = new Uint8Array(ANNOUNCEMENT_BYTES - REQUEST_HEADER);
@@ -39,7 +39,7 @@ export function encodeAnnouncement({ ringId, tuning }: Announcement, littleEndia
   return bytes;
 }
 
-/** The announcement in a message of ANNOUNCEMENT_BYTES or more; a text if it is none: why. */
+/** Decodes a message of at least ANNOUNCEMENT_BYTES. Returns the reason as a string if it is invalid. */
 export function decodeAnnouncement(message: MessageView): Announcement | string {
   const version = message.u32(16);
   if (version !== VERSION) return `has version ${version}, this node knows ${VERSION}`;
@@ -55,8 +55,8 @@ export function decodeAnnouncement(message: MessageView): Announcement | string 
 }
 
 /**
- * The announcements on the current ring. Every Chorale node announces itself on each ring and no Corosync node does, so they
- * tell the two apart. Window tuning is only one reader of them.
+ * The announcements on the current ring. Every Chorale node announces itself on each ring and no Corosync node does, so they also
+ * identify the implementation of each member.
  */
 export class Announcements {
   /** The latest of each member. */
@@ -73,7 +73,7 @@ export class Announcements {
     return this.byMember.has(member);
   }
 
-  /** False: the announcement is for an earlier ring, and waited for the token while this one was formed. */
+  /** Returns false for an announcement that was queued on an earlier ring. */
   add(sender: number, { ringId, tuning }: Announcement): boolean {
     if (this.ringId === undefined || !sameRing(ringId, this.ringId)) return false;
     this.byMember.set(sender, tuning);

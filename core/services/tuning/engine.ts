@@ -9,24 +9,21 @@ import { Outbox } from '../../host/outbox.js';
 import { ANNOUNCEMENT_BYTES, Announcements, decodeAnnouncement, encodeAnnouncement } from './announcement.js';
 import { AdaptiveWindow } from './window.js';
 
-/** Far from Corosync's services (0 to 31) and from those that Chorale's plugins have: Corosync ignores its messages. */
+/** Outside Corosync's range (0 to 31), so Corosync ignores its messages. */
 export const TUNING_SERVICE_ID = SERVICE_IDS.tuning;
 const ANNOUNCE = 0;
-/** How often this node looks for losses; and while nobody sends anything. */
+/** The interval between checks for loss, on a busy and on an idle ring. */
 const LOOK_MS = 200;
 const IDLE_MS = 1000;
 
-/** The node whose ring it is. */
 export interface TunedNode {
-  /** Missing: this node says nothing, as Corosync does, and no ring that it is on is tuned. */
+  /** If undefined, this node announces nothing, like Corosync, and its rings are not tuned. */
   readonly tuningLimits: TuningLimits | undefined;
-  /** The byte order that it writes. */
   readonly littleEndian: boolean;
-  /** Frames that it has asked for again, since its start. */
+  /** The number of retransmissions that it has requested since it started. */
   readonly framesRequested: number;
-  /** Its ring has nothing to do. */
   readonly isIdle: boolean;
-  /** Uses these values on the ring, if that is still the one it is on. */
+  /** Applies the values, unless the ring has changed since. */
   tune(ringId: RingId, tuning: RingTuning): void;
 }
 
@@ -35,15 +32,14 @@ export interface TuningDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   node(): TunedNode;
-  /** Told of each agreement. */
+  /** Called for each agreement. */
   tuned?(ringId: RingId, tuning: RingTuning): void;
 }
 
 /**
- * Has the members of a ring agree on more than Corosync's nodes can: larger windows, and messages behind the token. On each
- * new ring every member says, in the agreed order, what it can bear; when all have, the least of it is what all of them use
- * from that message on. A member that sees losses says a smaller number later, and all follow again. A ring with a member
- * that says nothing (Corosync, an older Chorale) stays at the configured values, as does every ring before it has agreed.
+ * Negotiates larger windows than Corosync uses. On each new ring every member announces its limits in agreed order. Once all have, all
+ * use the minimum from that message on. A member that sees loss later announces a smaller window, which all adopt. A ring uses the
+ * configured values until it has agreed, and for good if a member announces nothing, as Corosync does.
  */
 export class TuningEngine implements ServiceEngine {
   readonly name = 'tuning';
@@ -58,7 +54,7 @@ export class TuningEngine implements ServiceEngine {
   private window: AdaptiveWindow | undefined;
   private configuration: Configuration | undefined;
   private agreed: RingTuning | undefined;
-  /** This node's last announcement is on its way. */
+  /** This node's last announcement is in flight. */
   private announcing = false;
   private requestedBefore = 0;
 
@@ -77,7 +73,7 @@ export class TuningEngine implements ServiceEngine {
     this.outbox.close();
   }
 
-  /** With its transitional configuration a ring is over; a new one has agreed on nothing. */
+  /** A transitional configuration ends the agreement; each ring negotiates its own. */
   configurationChanged(configuration: Configuration): void {
     const limits = this.dependencies.node().tuningLimits;
     this.configuration = configuration.kind === 'regular' ? configuration : undefined;
@@ -116,7 +112,7 @@ export class TuningEngine implements ServiceEngine {
     if (this.announcements.byMember.size === configuration.members.length) this.agree(configuration);
   }
 
-  /** All members have said what they can: the same message tells each of them, and all use the same from here. */
+  /** All members complete the set of announcements at the same message, so all switch to the same values there. */
   private agree({ ringId }: Configuration): void {
     const { dependencies } = this;
     const all = [...this.announcements.byMember.values()];
@@ -136,7 +132,7 @@ export class TuningEngine implements ServiceEngine {
     if (first) this.requestedBefore = node.framesRequested;
   }
 
-  /** Whether this node has something new to say; if one announcement is still on its way, another can wait. */
+  /** Announces a changed window, unless an announcement is still in flight. */
   private look(): void {
     const { clock, node } = this.dependencies;
     const { configuration, window } = this;

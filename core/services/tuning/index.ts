@@ -13,10 +13,7 @@ export function isChorale(host: PluginHost, member: number): boolean {
   return (host.service('tuning')!.engine as TuningEngine).announcements.isChorale(member);
 }
 
-/**
- * The plugin that has the members of a ring agree on its windows. `node` is asked for once the node runs; `tuned` is told
- * each time.
- */
+/** The plugin that negotiates the ring's windows. `node` is called only once the node runs; `tuned` is called for each agreement. */
 export function tuningPlugin(node: () => TunedNode, tuned?: (ringId: RingId, tuning: RingTuning) => void): Plugin {
   return definePlugin({
     name: 'tuning',

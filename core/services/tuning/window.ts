@@ -1,15 +1,13 @@
 import type { RingTuning, TuningLimits } from '../../base/ring.js';
 
-/** After a loss the window grows again when it has been quiet for so long, and by this factor. */
+/** After this time without loss, the window grows by GROWTH. */
 const QUIET_MS = 3000;
 const GROWTH = 1.25;
-/** A loss halves it. */
 const REDUCTION = 0.5;
 
 /**
- * The window that this node can bear: from what the configuration gives to the limits of its buffers. Halved when it had
- * to ask for lost frames, grown slowly when it did not for a while: so losses do not feed themselves, whatever is too small
- * for the load.
+ * This node's window, between the configured size and its buffer limits. It is halved on loss and grows slowly without loss, so that
+ * retransmissions do not cause more loss, whichever buffer is too small.
  */
 export class AdaptiveWindow {
   private windowSize: number;
@@ -24,7 +22,7 @@ export class AdaptiveWindow {
     return { windowSize, maxMessages: Math.min(windowSize, limits.maxMessagesMost) };
   }
 
-  /** Notes at time `now` whether frames were lost since the last time. True: `tuning` is another one now. */
+  /** Records whether frames were lost since the last call. Returns true if `tuning` changed. */
   observe(now: number, lost: boolean): boolean {
     const { limits, windowSize } = this;
     if (!lost && now - this.changedAt < QUIET_MS) return false;
@@ -32,7 +30,7 @@ export class AdaptiveWindow {
     const wanted = lost
       ? Math.max(limits.windowLeast, Math.floor(windowSize * REDUCTION))
       : Math.min(limits.windowMost, Math.ceil(windowSize * GROWTH));
-    // A loss at the least window changes nothing, and puts growth off.
+    // A loss at the minimum window only postpones growth.
     this.changedAt = now;
     this.windowSize = wanted;
     return wanted !== windowSize;

@@ -9,20 +9,19 @@ import type { VotequorumOptions } from './options.js';
 
 const TIE_BREAKER_NUMBER = { none: 0, lowest: 1, highest: 2, list: 3 } as const;
 
-/** What a count needs and what follows from it. */
 export interface CountingDependencies {
   readonly electorate: Electorate;
   readonly logger: Logger;
   readonly store: Store;
-  /** Where `runtime.votequorum` is shown. */
+  /** Receives the `runtime.votequorum` keys. */
   readonly map: Icmap;
-  /** More votes are here than were expected. */
+  /** More votes are present than were expected. */
   readonly expectedVotesRaised: () => void;
-  /** Quorum was won or lost. */
+  /** Quorum was gained or lost. */
   readonly quorateChanged: () => void;
 }
 
-/** Decides again and again whether this part of the cluster is quorate, and shows in the map what it decides by. */
+/** Decides whether this partition is quorate, and publishes the parameters of the decision in cmap. */
 export class Counting {
   quorate = false;
   private readonly electorate: Electorate;
@@ -43,7 +42,7 @@ export class Counting {
     this.recalculate(false, false);
   }
 
-  /** Since the start, or since quorum was lost, not all nodes have been here at once. */
+  /** wait_for_all: not all nodes have been present at once since startup or since quorum was lost. */
   get waitingForAll(): boolean {
     return this.waiting;
   }
@@ -55,13 +54,12 @@ export class Counting {
     this.publish('wait_for_all_status', Number(waiting), ValueType.U8);
   }
 
-  /** A node that is quorate and does not wait itself: neither need this one. */
+  /** Stops waiting for all if another node is quorate and not waiting. */
   stopWaitingLike(flags: number): void {
     const decided = (flags & NodeFlag.WAIT_FOR_ALL_STATUS) === 0 && (flags & NodeFlag.QUORATE) !== 0;
     if (this.waitForAll && decided) this.waitingForAll = false;
   }
 
-  /** Takes over a configuration. */
   apply(options: VotequorumOptions): void {
     const { rules, us, qdevice } = this.electorate;
     this.waitForAll = options.waitForAll;
@@ -77,7 +75,7 @@ export class Counting {
     if (!options.waitForAll && options.waitForAllAutomatic && this.waiting) this.waitingForAll = false;
   }
 
-  /** A person has set the expected votes. */
+  /** An administrator has set the expected votes. */
   expectVotes(votes: number): void {
     const { electorate } = this;
     electorate.expect(votes);
@@ -87,13 +85,12 @@ export class Counting {
     this.recalculate(true, false);
   }
 
-  /** A part with a master of the quorum device in it may serve without a majority, or may not any more. */
+  /** Sets whether a partition that has the quorum device's master is quorate without a majority. */
   setMasterWins(allow: boolean): void {
     this.electorate.rules.masterWins = allow;
     this.publish('qdevice_master_wins', Number(allow), ValueType.U8);
   }
 
-  /** Counts, and draws the consequences. */
   recalculate(allowDecrease: boolean, byCurrentNodes: boolean): void {
     const { electorate } = this;
     const { us } = electorate;
@@ -110,7 +107,7 @@ export class Counting {
     this.decide(total);
   }
 
-  /** Shows the tie breaker in use: at the start only if one is configured, after every reload in any case, as Corosync does. */
+  /** As in Corosync, this is called at startup only if a tie breaker is configured, and after every reload. */
   publishTieBreaker({ tieBreaker }: VotequorumOptions): void {
     this.publish('atb_type', TIE_BREAKER_NUMBER[tieBreaker.kind]);
   }
@@ -142,7 +139,7 @@ export class Counting {
     if (changed) this.dependencies.quorateChanged();
   }
 
-  /** The expected votes below which a cluster that may shrink does not go. */
+  /** Sets the minimum of the expected votes under allow_downscale. */
   private setFloor(expectedVotes: number): void {
     this.electorate.rules.expectedVotesBarrier = expectedVotes;
     this.publish('ev_barrier', expectedVotes);

@@ -2,7 +2,6 @@ import type { Ballot } from '../../base/leases.js';
 import { NodeFlag, NodeState, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 import type { TieBreaker } from './options.js';
 
-/** What is known of one node's votes. */
 export interface NodeRecord {
   readonly nodeId: number;
   votes: number;
@@ -11,26 +10,24 @@ export interface NodeRecord {
   state: NodeState;
 }
 
-/** Records kept at most: as many as a ring can have members. */
+/** The maximum size of a ring. */
 const RECORD_LIMIT = 384;
 
 function record(nodeId: number): NodeRecord {
   return { nodeId, votes: 0, expectedVotes: 0, flags: 0, state: NodeState.NEW };
 }
 
-/** The rules a count is made by; the last three change while votequorum runs. */
+/** The last three rules can change at run time. */
 export interface CountingRules {
   twoNode: boolean;
   tieBreaker: TieBreaker;
   allowDownscale: boolean;
-  /** Expected votes below which a shrinking cluster does not go. */
+  /** The minimum of the expected votes under allow_downscale. */
   expectedVotesBarrier: number;
   masterWins: boolean;
 }
 
-/**
- * All nodes ever seen, with their votes, and the arithmetic of quorum over them. It knows no messages and sends none.
- */
+/** All nodes ever seen, with their votes, and the quorum calculation. It does no messaging. */
 export class Electorate {
   readonly us: NodeRecord;
   /** The quorum device: only its votes matter. */
@@ -46,7 +43,7 @@ export class Electorate {
   };
   /** Votes needed. */
   quorum = 0;
-  /** Of the members when the node was last quorate by votes. */
+  /** Among the members when this node was last quorate by votes. */
   lowestNodeId = 0;
   highestNodeId = 0;
   /** Members of the ring, and of the ring before. */
@@ -67,8 +64,8 @@ export class Electorate {
   }
 
   /**
-   * A record for a node not seen before; undefined when there are too many and none of them is dead. Where it stands
-   * is Corosync's: before the first node with a higher id, or, if there is none, before the last.
+   * Adds a record for a new node; undefined if the table is full and has no dead node. The position is Corosync's: before the first
+   * node with a higher id, or else before the last.
    */
   add(nodeId: number): NodeRecord | undefined {
     if (this.nodes.length >= RECORD_LIMIT) {
@@ -86,14 +83,14 @@ export class Electorate {
     return this.nodes.filter((node) => node.state === NodeState.MEMBER);
   }
 
-  /** Votes and voters here now. The device counts if it has votes, whether it casts them or not. */
+  /** The quorum device counts if it has votes, whether or not it casts them. */
   countPresent(): { votes: number; voters: number } {
     const { present, qdevice } = this;
     const votes = present.reduce((sum, node) => sum + node.votes, qdevice.votes);
     return { votes, voters: present.length + (qdevice.votes > 0 ? 1 : 0) };
   }
 
-  /** The quorum there would be, and the votes that count towards it. `maximumExpected` 0: as the nodes expect. */
+  /** Calculates the quorum and the total votes. If `maximumExpected` is 0, the members' expected votes are used. */
   calculate(
     allowDecrease: boolean,
     maximumExpected: number,
@@ -116,12 +113,12 @@ export class Electorate {
     return { quorum, total };
   }
 
-  /** Every member node expects that many votes; 0 changes nothing. */
+  /** Sets every member's expected votes; 0 is ignored. */
   expect(votes: number): void {
     if (votes > 0) for (const node of this.present) node.expectedVotes = votes;
   }
 
-  /** Whether `total` votes suffice, by the count or by one of the rules for exceptions. */
+  /** Whether `total` votes are quorate, by majority, tie breaker or master_wins. */
   suffices(total: number): boolean {
     const { present, quorum, members, previousMembers } = this;
     if (total >= quorum) {
@@ -133,8 +130,8 @@ export class Electorate {
   }
 
   /**
-   * Whether these members would be quorate by themselves, by what is known of their votes so far. Nothing is changed: the
-   * members' own words, which decide, come with the next synchronization.
+   * Whether these members alone would be quorate with their last known votes. It has no side effects: the actual decision uses the
+   * votes announced in the next synchronization.
    */
   wouldSuffice(members: readonly number[], previousMembers: readonly number[]): boolean {
     const present = this.nodes.filter(({ nodeId, state }) => members.includes(nodeId) && state !== NodeState.LEAVING);
@@ -142,8 +139,8 @@ export class Electorate {
   }
 
   /**
-   * Which parts of this membership would be quorate, as weights and a threshold. Votes count twice, and the node that wins a tie has one
-   * more. A member that has not announced its votes yet has the `configured` ones.
+   * Expresses which subsets of this membership are quorate as weights and a threshold. Votes count double, and the tie breaker node
+   * gets one more. A member that has not announced its votes yet has the `configured` ones.
    */
   ballot(members: readonly number[], configured: ReadonlyMap<number, number>): Ballot {
     const votesOf = (nodeId: number): number => this.find(nodeId)?.votes ?? configured.get(nodeId) ?? 1;
@@ -164,12 +161,11 @@ export class Electorate {
     return { none: undefined, lowest: this.lowestNodeId, highest: this.highestNodeId }[tieBreaker.kind];
   }
 
-  /** The lowest node remembered from the last quorate membership is here. */
+  /** The lowest node of the last quorate membership is present. */
   hasLowest(present: readonly NodeRecord[] = this.present): boolean {
     return present.some((node) => node.nodeId === this.lowestNodeId);
   }
 
-  /** By the count, or by one of the rules for exceptions. */
   private isQuorate(assembly: Assembly): boolean {
     const { present, total, quorum, members, previousMembers } = assembly;
     if (total >= quorum) return true;
@@ -187,7 +183,7 @@ export class Electorate {
     }
     const { nodeIds } = tieBreaker;
     const first = nodeIds.findIndex((nodeId) => members.includes(nodeId));
-    // An earlier one that was here before may live on in the other half.
+    // A node earlier in the list that was a member before may be alive in the other half.
     return first >= 0 && !nodeIds.slice(0, first).some((nodeId) => previousMembers.includes(nodeId));
   }
 }
@@ -197,14 +193,13 @@ function hasMaster(present: readonly NodeRecord[]): boolean {
   return present.some((node) => (node.flags & master) === master);
 }
 
-/** Members that may be quorate: who of them has votes, how many these are and have to be, and who was there before. */
+/** A candidate partition: its voters, their total and the quorum, and the previous members. */
 interface Assembly extends Count {
   readonly present: readonly NodeRecord[];
   readonly members: readonly number[];
   readonly previousMembers: readonly number[];
 }
 
-/** The result of a count. */
 export interface Count {
   readonly quorum: number;
   readonly total: number;

@@ -37,22 +37,21 @@ import { Qdevice } from './qdevice.js';
 import { ResponseId, VotequorumRequests } from './requests.js';
 import { Trackers } from './trackers.js';
 
-/** What the engine needs from its surroundings. */
 export interface VotequorumDependencies {
   readonly ring: ServiceRing;
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Keeps the expected votes ever reached, if they are tracked. */
+  /** Persists the highest expected votes, with expected_votes_tracking. */
   readonly store: Store;
-  /** The configuration, and where `runtime.votequorum` is shown. */
+  /** Holds the configuration and receives the `runtime.votequorum` keys. */
   readonly map: Icmap;
-  /** Tells the quorum service. */
+  /** Reports to the quorum service. */
   readonly report: (report: QuorumReport) => void;
 }
 
 /**
- * Votequorum (service 5): decides by votes whether this node's part of the cluster may serve. Every node counts what the
- * nodes say about themselves; with the same messages all members come to the same result.
+ * Votequorum (service 5): decides by votes whether this partition is quorate. Every node counts the votes that the nodes announce, so
+ * the same messages give all members the same result.
  */
 export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   readonly name = 'votequorum';
@@ -76,20 +75,17 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   private readonly clients: VotequorumRequests;
   private readonly lastManTimer: Timer;
   private lastManStanding: boolean;
-  /**
-   * From when a ring is left until the services are synchronized on the next one: nothing is won meanwhile. Until the first
-   * synchronization is complete there is nobody to tell either.
-   */
+  /** True from startup, or from leaving a ring, until synchronization completes. Quorum can be lost but not gained meanwhile. */
   private synchronizing = true;
-  /** Who this node counts on until then, and the members of the ring before them. */
+  /** The members that may still be with this node meanwhile, and the members of the previous ring. */
   private companions: readonly number[] = [];
   private companionsBefore: readonly number[] = [];
-  /** What clients and services were told last. */
+  /** The last report to clients and services. */
   private told: QuorumReport;
   private sentInSync = 0;
   private tracking: Tracker[] = [];
 
-  /** Throws a CsError that says what to change if the configuration contradicts itself. */
+  /** Throws a CsError with the remedy if the configuration is contradictory. */
   constructor(dependencies: VotequorumDependencies) {
     const { ring, logger, clock, store, map } = dependencies;
     const { nodeId } = ring;
@@ -128,7 +124,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     ]);
   }
 
-  /** The first message of a node: it goes out before the services are synchronized. */
+  /** A node's first message is sent before synchronization. */
   start(): void {
     this.followConfiguration();
     this.sendNodeInfo(this.us);
@@ -150,12 +146,11 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     if (this.qdevice.registering === client) this.qdevice.registering = undefined;
   }
 
-  /** The quorum device's vote for the last ring counts until it has looked at the next. */
+  /** The quorum device's vote for the previous ring counts until it polls on the new one. */
   get asksOutside(): boolean {
     return this.qdevice.registered;
   }
 
-  /** Messages and requests refused as malformed since the start. */
   get refused(): number {
     return this.refusals.count;
   }
@@ -173,7 +168,10 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     };
   }
 
-  /** The next ring may take long, and others may have formed theirs already: who can only lose does so now. */
+  /**
+   * Forming the next ring may take long, and another partition may already have formed its own. So a node whose survivors cannot be
+   * quorate loses quorum now.
+   */
   ringLeft(companions: readonly number[]): void {
     this.synchronizing = true;
     this.countOn(companions, this.electorate.members);
@@ -201,7 +199,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     electorate.members = members;
     this.ringId = ringId;
     this.qdevice.ringChanged();
-    // The device has to look at the new ring, however often its synchronization is interrupted.
+    // The quorum device must learn of the new ring even if synchronization keeps being interrupted.
     this.trackers.sendNodeList(ringId);
     this.countOn(members, electorate.previousMembers);
   }
@@ -228,10 +226,10 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   }
 
   syncAbort(): void {
-    // What the nodes said stays true; syncInit begins anew.
+    // The announced votes stay valid, and syncInit starts over.
   }
 
-  /** The count as this node sees it, for those who watch from outside. */
+  /** The current count, for satellites and status reports. */
   get word(): { readonly expected: number; readonly total: number; readonly needed: number; readonly flags: number } {
     const { highest, total, flags } = this.clients.countOf(this.us);
     return { expected: highest, total, needed: this.electorate.quorum, flags };
@@ -242,28 +240,27 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     return this.electorate.us;
   }
 
-  /** Tells the others what a node, or the device, votes. */
+  /** Multicasts the votes of a node or of the quorum device. */
   sendNodeInfo(node: NodeRecord): void {
     this.outbox.send(RingFn.NODEINFO, nodeInfoBody(node));
   }
 
-  /** Expected votes shrink with the cluster: configured, and every node has one vote. */
+  /** last_man_standing is in effect: it is configured, and no node has more than one vote. */
   get lastManStands(): boolean {
     return this.lastManStanding;
   }
 
-  /** Whether this node's part of the cluster may serve, as everybody is told. */
+  /** The state last reported. */
   get quorate(): boolean {
     return this.told.quorate;
   }
 
-  /** A person asks that a master of the quorum device win, or not. */
   setMasterWins(allow: boolean): void {
     this.qdevice.setMasterWins(allow);
     this.counting.setMasterWins(allow);
   }
 
-  /** During synchronization everybody is told at its end. */
+  /** During synchronization the report is deferred to its end. */
   private quorateChanged(): void {
     if (!this.synchronizing) this.tellQuorum();
   }
@@ -285,17 +282,18 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   }
 
   /**
-   * Quorum is lost as soon as those that this node counts on cannot have it. A synchronization, which others can interrupt
-   * again and again, is not waited for: whoever is quorate elsewhere takes over what this side has.
+   * Quorum is lost as soon as the survivors cannot have it. This does not wait for synchronization, which can be interrupted
+   * repeatedly while a quorate partition takes over this side's resources.
    */
   private loseIfTooFew(): void {
     const { told, companions, companionsBefore, electorate, ringId } = this;
     if (!told.quorate || electorate.wouldSuffice(companions, companionsBefore)) return;
     const reason = `node ${this.us.nodeId} counts on ${companions.join(' ')} only, who have no quorum without the others`;
     this.dependencies.logger.log('notice', `${reason}: it is lost until enough votes are on one ring again`);
-    // Who is new is a member when the services are synchronized.
+    // New nodes become members only after synchronization.
     const members = electorate.members.filter((node) => told.members.includes(node));
-    // corosync-quorumtool takes a list and a word of votequorum for each word of quorum, and shows old ones if one is missing.
+    // corosync-quorumtool expects a votequorum node list and quorum event for each quorum event, and shows stale data if one is
+    // missing.
     this.trackers.sendNodeList(ringId);
     this.tell({ quorate: false, members, ringId, interim: true });
   }
@@ -324,7 +322,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     node.flags = flags;
     node.votes = votes;
     node.state = leaving ? NodeState.LEAVING : NodeState.MEMBER;
-    // Their count is as good as ours would be: a part that lost quorum takes it over.
+    // An inquorate node adopts the expected votes of a quorate one.
     const adopt = !this.counting.quorate && theyAreQuorate;
     if (adopt) us.expectedVotes = expectedVotes;
     node.expectedVotes = theyAreQuorate || this.options.expectedVotesTracking ? expectedVotes : us.expectedVotes;
@@ -383,7 +381,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     }
     if (operation !== QdeviceOperation.REGISTER) return;
     const client = qdevice.registering;
-    // One's own name also comes back at each synchronization, when nobody registers.
+    // This node's own name is also delivered in each synchronization, without a pending registration.
     if (sender !== this.us.nodeId || qdevice.registered || !client) {
       if (sender !== this.us.nodeId && qdevice.name === '') qdevice.name = name;
       return;
@@ -413,7 +411,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   }
 
   private lastManWindowPassed(): void {
-    // Who is here is certain when the services are synchronized: one that is cut off may not take itself for all there are.
+    // The membership is certain only after synchronization: an isolated node must not take itself for the whole cluster.
     if (this.synchronizing) this.lastManTimer.start(this.options.lastManStandingWindowMs);
     else if (this.quorate) this.counting.recalculate(true, true);
   }
@@ -439,7 +437,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     follow(RELOADING, ADD | MODIFY);
   }
 
-  /** While a reload is under way its keys come one by one: they are read when it is done, and only if it went well. */
+  /** A reload changes the keys one by one, so they are read only after it has succeeded. */
   private configurationKeyChanged(key: string): void {
     const { map } = this.dependencies;
     if ((map.u8(RELOADING) ?? 0) !== 0) return;

@@ -6,7 +6,7 @@ import { ValueType } from '../../protocol/cmap.js';
 /** Corosync's file: one u32 in the byte order of the host. */
 const FILE = 'ev_tracking';
 
-/** The most votes ever expected, kept across restarts if expected votes are tracked; otherwise it does nothing. */
+/** The highest expected votes ever seen, persisted across restarts. It has no effect without expected_votes_tracking. */
 export class ExpectedVotesBarrier {
   /** 0 if nothing is tracked yet. */
   value = 0;
@@ -29,7 +29,7 @@ export class ExpectedVotesBarrier {
     this.keep();
   }
 
-  /** The votes, but if they are tracked no fewer than the barrier. */
+  /** Raises `expectedVotes` to the barrier, if tracking is on. */
   atLeast(expectedVotes: number): number {
     return this.tracking ? Math.max(expectedVotes, this.value) : expectedVotes;
   }

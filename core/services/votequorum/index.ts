@@ -9,7 +9,7 @@ export { VotequorumEngine } from './engine.js';
 export { VotequorumObserver } from './observer.js';
 export { flagNames } from './requests.js';
 
-/** The plugin of a node without a vote, which shows how the ring has counted. */
+/** The plugin for a node without a vote, which reports the ring's count. */
 export function votequorumObserverPlugin(): Plugin {
   return definePlugin({
     name: 'votequorum',
@@ -20,7 +20,7 @@ export function votequorumObserverPlugin(): Plugin {
   });
 }
 
-/** The plugin of votequorum: for nodes whose quorum provider it is. Configured by the keys of the configuration map. */
+/** The votequorum provider plugin. It reads its configuration from cmap. */
 export function votequorumPlugin(): Plugin {
   return definePlugin({
     name: 'votequorum',

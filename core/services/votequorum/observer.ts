@@ -10,7 +10,7 @@ import type { NodeRecord } from './electorate.js';
 import { InfoFlag, ResponseId, Track, infoMessage } from './requests.js';
 import { Trackers } from './trackers.js';
 
-/** A count that others have made. */
+/** The vote count of a remote ring. */
 export interface ForeignCount {
   readonly ringId: RingId;
   readonly members: readonly number[];
@@ -25,7 +25,7 @@ export interface ForeignCount {
 
 const NOBODY: NodeRecord = { nodeId: QDEVICE_NODE_ID, votes: 0, expectedVotes: 0, flags: 0, state: NodeState.NEW };
 
-/** Votequorum (service 5) on a node that has no vote: it shows programs how the ring has counted, and takes no part. */
+/** Votequorum (service 5) on a node without a vote: it reports the ring's count to clients, read-only. */
 export class VotequorumObserver implements ServiceEngine {
   readonly name = 'votequorum';
   readonly id = 5;
@@ -56,7 +56,7 @@ export class VotequorumObserver implements ServiceEngine {
       (handle: (client: Client, request: MessageView) => number): RequestHandler =>
       (client, request) =>
         client.respond([response(ResponseId.STATUS, handle(client, request)).bytes]);
-    // Votes, and the quorum device, are the ring's to change.
+    // Only ring nodes may change votes or the quorum device.
     const refused = [REQUEST_HEADER, ResponseId.STATUS, status(() => CsErrorCode.ERR_ACCESS)] as const;
     this.requests = requestHandlers(new Refusals(logger), [
       [24, ResponseId.GET_INFO, (client, request) => this.getInfo(client, request.u32(16))],
@@ -76,7 +76,6 @@ export class VotequorumObserver implements ServiceEngine {
     this.trackers.remove(client);
   }
 
-  /** The ring has counted again. */
   counted(count: ForeignCount): void {
     const before = this.count;
     this.count = count;

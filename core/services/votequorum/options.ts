@@ -1,12 +1,11 @@
-/** Who wins an even split. */
+/** Selects the winner of an even split. */
 export type TieBreaker =
   { readonly kind: 'none' | 'lowest' | 'highest' } | { readonly kind: 'list'; readonly nodeIds: readonly number[] };
 
-/** How votequorum is configured. */
 export interface VotequorumOptions {
   /** Votes of this node. */
   readonly votes: number;
-  /** Votes of the whole cluster; 0 if the configuration does not say. */
+  /** Votes of the whole cluster; 0 if not configured. */
   readonly expectedVotes: number;
   /** The nodelist's votes. What a node announces on the ring takes precedence. */
   readonly votesById: ReadonlyMap<number, number>;
@@ -24,15 +23,12 @@ export interface VotequorumOptions {
     readonly votes: number | undefined;
     readonly timeoutMs: number;
     readonly syncTimeoutMs: number;
-    /**
-     * Nothing in the configuration speaks against the device; undefined if none is configured: one that is registered may
-     * go on then.
-     */
+    /** Whether the configuration allows the device. Undefined if none is configured: a registered device may then continue. */
     readonly canOperate: boolean | undefined;
   };
 }
 
-/** What stays as it was at the start, however the configuration changes. */
+/** Options that a reload cannot change. */
 export interface FixedOptions {
   readonly waitForAll: boolean;
   readonly waitForAllAutomatic: boolean;
@@ -43,24 +39,23 @@ export interface FixedOptions {
   readonly expectedVotesTracking: boolean;
 }
 
-/** What is wrong with a key of the quorum section. */
+/** A problem with a key of the quorum section. */
 export interface QuorumProblem {
-  /** Without `quorum.` in front. */
+  /** Without the `quorum.` prefix. */
   readonly key: string;
-  /** What follows the key in a sentence, and what to do. */
+  /** The rest of a sentence that starts with the key, including the remedy. */
   readonly text: string;
-  /** Votequorum does not start with it. */
+  /** Votequorum refuses to start. */
   readonly isContradiction?: true;
 }
 
-/** A reading of the configuration. */
 export interface Reading {
   readonly options: VotequorumOptions;
   readonly fixed: FixedOptions;
   readonly problems: readonly QuorumProblem[];
 }
 
-/** Where the keys are: the running node's cmap, or a file that is checked. */
+/** The source of the keys: a running node's cmap, or a file being validated. */
 export interface QuorumKeys {
   u8(key: string): number | undefined;
   u32(key: string): number | undefined;
@@ -86,15 +81,15 @@ export const READ_ONLY_KEYS = [
   'quorum.auto_tie_breaker_node',
 ];
 
-/** What a running votequorum goes on with. */
+/** The state that a reload must respect. */
 interface Running {
   readonly fixed: FixedOptions;
   readonly deviceRegistered: boolean;
 }
 
 /**
- * Reads `quorum.*` and `nodelist.*`. At the start (`running` undefined) votequorum must refuse contradictions. Later they
- * disable the quorum device; the result is undefined if there is nothing to go on from.
+ * Reads `quorum.*` and `nodelist.*`. At startup (`running` undefined) votequorum must refuse contradictions. On a reload they disable
+ * the quorum device, and the result is undefined without both a nodelist and expected votes.
  */
 export function readOptions(map: QuorumKeys): Reading;
 export function readOptions(map: QuorumKeys, running: Running): Reading | undefined;
@@ -215,7 +210,7 @@ function readFixed(map: QuorumKeys, flag: (name: string) => boolean, problems: Q
 
 function parseTieBreaker(text: string): TieBreaker {
   if (text === 'lowest' || text === 'highest') return { kind: text };
-  // As Corosync reads it: numbers up to the first thing that is none. All nodes of a cluster have to read the same.
+  // Parse like Corosync, up to the first non-number, because all nodes must get the same list.
   const nodeIds: number[] = [];
   for (const match of text.matchAll(/\s*(\d+)/gy)) {
     const nodeId = Number(match[1]);
@@ -225,7 +220,7 @@ function parseTieBreaker(text: string): TieBreaker {
   return nodeIds.length > 0 ? { kind: 'list', nodeIds } : { kind: 'none' };
 }
 
-/** A tie breaker in a cluster of an odd number of votes is safe only if a restarted part waits for all. */
+/** With an odd number of votes, a tie breaker is safe only with wait_for_all. */
 function checkTieBreaker(
   fixed: FixedOptions,
   waitForAll: boolean,
@@ -265,7 +260,6 @@ function readNodelist(map: QuorumKeys): Nodelist | undefined {
   return { own, count: positions.size, sum, votesById };
 }
 
-/** A problem as a sentence of the log. */
 export function sentenceOf({ key, text }: QuorumProblem): string {
   return `quorum.${key} ${text}`;
 }

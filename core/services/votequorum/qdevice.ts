@@ -4,26 +4,25 @@ import type { Client } from '../../host/service-engine.js';
 import type { NodeRecord } from './electorate.js';
 import { NodeFlag } from '../../protocol/votequorum.js';
 
-/** What the quorum device does to the rest of votequorum. */
 export interface QdeviceEffects {
-  /** The flags of this node have changed: the others have to know. */
+  /** This node's flags have changed and must be announced. */
   flagsChanged(): void;
 }
 
 const ALL_FLAGS =
   NodeFlag.QDEVICE_REGISTERED | NodeFlag.QDEVICE_ALIVE | NodeFlag.QDEVICE_CAST_VOTE | NodeFlag.QDEVICE_MASTER_WINS;
 
-/** The quorum device of this node: a local program that registers, says every now and then how it votes, and may vanish. */
+/** This node's quorum device: a local program that registers, polls periodically with its vote, and may disappear. */
 export class Qdevice {
-  /** As the cluster knows it; empty if no node has one. */
+  /** The cluster-wide name; empty if no node has a device. */
   name = '';
-  /** The configuration forbids none: without a device section a program may register one. */
+  /** The configuration allows a device. Without a device section any program may register one. */
   canOperate = true;
   timeoutMs = 10000;
   syncTimeoutMs = 30000;
-  /** The client whose registration is on its way around the ring. */
+  /** The client whose registration is in flight. */
   registering: Client | undefined;
-  /** Synchronization waits for the device to say how it votes on the new ring. */
+  /** Synchronization waits for the device to poll on the new ring. */
   awaited = false;
   private readonly timer: Timer;
 
@@ -45,8 +44,8 @@ export class Qdevice {
   }
 
   /**
-   * A new ring: a live device is given time to look at it. It gets no more for a further ring while it is silent, so that
-   * its old vote does not count for ever where rings follow each other.
+   * Gives a live device the sync timeout to poll on the new ring. Further rings do not extend it, so that the old vote cannot count
+   * forever during repeated membership changes.
    */
   ringChanged(): void {
     const silent = this.awaited;
@@ -57,7 +56,6 @@ export class Qdevice {
     this.logger.log('info', text);
   }
 
-  /** The device has said how it votes. */
   polled(castsVote: boolean): void {
     const flags = castsVote
       ? this.us.flags | NodeFlag.QDEVICE_ALIVE | NodeFlag.QDEVICE_CAST_VOTE
@@ -72,7 +70,7 @@ export class Qdevice {
     this.setFlags(allow ? flags | NodeFlag.QDEVICE_MASTER_WINS : flags & ~NodeFlag.QDEVICE_MASTER_WINS);
   }
 
-  /** The device goes; the others are told in any case. */
+  /** The flags are announced even if they have not changed. */
   unregister(): void {
     this.timer.stop();
     this.awaited = false;

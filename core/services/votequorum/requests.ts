@@ -23,10 +23,10 @@ const { OK, ERR_TRY_AGAIN, ERR_INVALID_PARAM, ERR_ACCESS, ERR_NOT_EXIST, ERR_EXI
 
 export const ResponseId = { STATUS: 0, GET_INFO: 1 } as const;
 
-/** Bits of a request to track (CS_TRACK_*). */
+/** Tracking flags (CS_TRACK_*). */
 export const Track = { CURRENT: 1, CHANGES: 2, CHANGES_ONLY: 4 } as const;
 
-/** What an info answer says about the cluster and the node asked for. */
+/** The flags of a GET_INFO response. */
 export const InfoFlag = {
   TWO_NODE: 1,
   QUORATE: 2,
@@ -55,14 +55,14 @@ export function flagNames(flags: number): string[] {
   return FLAG_NAMES.filter(([flag]) => (flags & flag) !== 0).map(([, name]) => name);
 }
 
-/** The votes there are, the highest number that a node expects, and bits of InfoFlag. */
+/** The highest expected votes, the total votes, and InfoFlag bits. */
 export interface VoteCount {
   readonly highest: number;
   readonly total: number;
   readonly flags: number;
 }
 
-/** What a client learns of a node, and of the whole count. */
+/** The GET_INFO response. */
 export function infoMessage(
   { nodeId, state, votes, expectedVotes }: Omit<NodeRecord, 'flags'>,
   count: VoteCount & { readonly needed: number; readonly deviceVotes: number; readonly deviceName: string },
@@ -74,7 +74,6 @@ export function infoMessage(
     .text(60, deviceName, QDEVICE_NAME_BYTES - 1).bytes;
 }
 
-/** What clients may ask votequorum for, by request id. */
 export class VotequorumRequests {
   readonly handlers: readonly RequestHandler[];
 
@@ -83,7 +82,7 @@ export class VotequorumRequests {
     private readonly outbox: Outbox,
     refusals: Refusals,
   ) {
-    /** A handler that gives undefined answers later. */
+    /** A handler that returns undefined responds later. */
     const status =
       (handle: (request: MessageView, client: Client) => number | undefined): RequestHandler =>
       (client, request) => {
@@ -133,7 +132,7 @@ export class VotequorumRequests {
     ]);
   }
 
-  /** The votes there are, and what holds for the cluster, as this node of it says. */
+  /** The total votes and flags, with the quorum device state of `node`. */
   countOf(node: NodeRecord): VoteCount {
     const { electorate, options } = this.engine;
     const present = electorate.present;

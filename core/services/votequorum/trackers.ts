@@ -6,16 +6,15 @@ import { NodeFlag, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 
 const EventId = { QUORUM: 3, EXPECTED_VOTES: 4, NODE_LIST: 5 } as const;
 
-/** Whose states and votes clients are told of. */
 export type Voters = Pick<Electorate, 'nodes' | 'us' | 'qdevice' | 'members'>;
 
 interface Tracking {
   readonly client: Client;
-  /** The client's own mark, sent back in every event. */
+  /** An opaque value of the client, returned in every event. */
   readonly context: bigint;
 }
 
-/** The clients that follow votequorum, and what they are told. */
+/** The clients that track votequorum, and their events. */
 export class Trackers {
   /** Newest first. */
   private list: readonly Tracking[] = [];
@@ -34,14 +33,14 @@ export class Trackers {
     this.list = [{ client, context }, ...this.list];
   }
 
-  /** False if the client follows nothing. */
+  /** Returns false if the client was not tracking. */
   remove(client: Client): boolean {
     if (!this.has(client)) return false;
     this.list = this.list.filter((tracking) => tracking.client !== client);
     return true;
   }
 
-  /** All nodes ever seen with their states, and whether this part is quorate. */
+  /** Sends the quorum state, and the states of all nodes ever seen. */
   sendQuorum(quorate: boolean, to: readonly Tracking[] = this.list): void {
     const { nodes, us, qdevice } = this.electorate;
     const shown = nodes.map(({ nodeId, state }) => [nodeId, state] as const);
@@ -56,7 +55,6 @@ export class Trackers {
     }
   }
 
-  /** The members of the ring. */
   sendNodeList(ringId: RingId, to: readonly Tracking[] = this.list): void {
     const { members } = this.electorate;
     for (const { client, context } of to) {

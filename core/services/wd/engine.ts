@@ -8,11 +8,10 @@ import type { Tracker } from '../cmap/key-trackers.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
 import { GuardedResource } from './resource.js';
 
-/** What the engine needs from its surroundings. */
 export interface WdDependencies {
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Has the resources and the device's name. */
+  /** Holds the resources and the device name. */
   readonly map: Icmap;
   readonly power: Power;
   readonly machine: Machine;
@@ -26,8 +25,8 @@ const MOST_TIMEOUT_S = 120;
 const STATE_KEY = /^resources\.(system|process)\.[^.]+\.state$/;
 
 /**
- * The watchdog (service 7): keeps the machine's watchdog device alive, if one is configured, as long as the resources in
- * cmap that have a `recovery` are well. It sends nothing and has no clients.
+ * The watchdog (service 7): keeps the configured watchdog device alive while all cmap resources that have a `recovery` are healthy. It
+ * has no messages or clients.
  */
 export class WdEngine implements ServiceEngine {
   readonly name = 'wd';
@@ -41,7 +40,7 @@ export class WdEngine implements ServiceEngine {
   private dog: Watchdog | undefined;
   private timeoutSeconds = DEFAULT_TIMEOUT_S;
   private tickleMs = (DEFAULT_TIMEOUT_S * 1000) / 2;
-  /** False once a resource has failed that is recovered by the watchdog. */
+  /** False once a resource whose recovery is a watchdog reset has failed. */
   private well = true;
 
   constructor(private readonly dependencies: WdDependencies) {
@@ -69,7 +68,7 @@ export class WdEngine implements ServiceEngine {
     for (const tracker of this.trackers) this.dependencies.map.untrack(tracker);
     this.trackers = [];
     for (const resource of this.resources.values()) resource.close();
-    // A node that is to be restarted does not get away by leaving.
+    // Stopping the daemon must not cancel a pending reset.
     if (this.well) this.dog?.close();
   }
 

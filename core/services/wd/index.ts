@@ -7,14 +7,13 @@ import { WdEngine } from './engine.js';
 
 export { WdEngine } from './engine.js';
 
-/** The plugin of the watchdog. */
 export function wdPlugin(): Plugin {
   return definePlugin({
     name: 'wd',
     version: '1.0.0',
     sdk: 1,
     service: { id: 7, name: 'wd' },
-    // The monitor's resources are in the map before they are looked for.
+    // `mon` must publish its resources before this service reads them.
     requires: ['cmap', 'mon', 'machine', 'power'],
     create: (context) => {
       const { clock, log: logger } = context;

@@ -5,29 +5,28 @@ import type { KeyChange, Tracker } from '../cmap/key-trackers.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
 import { periodIn } from '../mon/period.js';
 
-/** What a guarded resource needs. */
 export interface GuardDependencies {
   readonly map: Icmap;
   readonly logger: Logger;
   readonly clock: Clock;
   /** Nanoseconds since the machine started. */
   now(): bigint;
-  /** The resource has failed and is to be recovered so. */
+  /** The resource has failed; `recovery` is the action to take. */
   failed(recovery: string): void;
-  /** It is gone from the map. */
+  /** The resource was deleted from cmap. */
   gone(prefix: string): void;
 }
 
 const DEFAULT_PERIOD_MS = 6000;
 
-/** One resource in the map that somebody else keeps up to date: it fails with its state, or when nobody does any more. */
+/** A cmap resource that another party updates. It fails when its state is `failed` or its updates stop. */
 export class GuardedResource {
   private readonly timer: Timer;
   private readonly tracker: Tracker | undefined;
   private state: 'stopped' | 'running' | 'failed' = 'stopped';
   private period = DEFAULT_PERIOD_MS;
 
-  /** `prefix`: of its keys, `resources.KIND.NAME.` */
+  /** `prefix` is `resources.KIND.NAME.` */
   constructor(
     private readonly prefix: string,
     private readonly dependencies: GuardDependencies,
@@ -43,7 +42,7 @@ export class GuardedResource {
       return;
     }
     this.state = 'running';
-    // Who keeps it up to date has some time to begin.
+    // Allow time for the first update.
     this.timer.start(Math.max(2 * this.period, DEFAULT_PERIOD_MS));
   }
 
@@ -84,7 +83,7 @@ export class GuardedResource {
       return;
     }
     this.state = 'running';
-    // The longer of both: whoever writes has to get used to a new period.
+    // Use the longer period, because the updater may not have seen the new one yet.
     this.timer.start(Math.max(before, this.period));
   }
 
