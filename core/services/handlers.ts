@@ -27,7 +27,7 @@ export type RingHandler = readonly [minimum: number, handle: MessageReceiver];
 export function ringHandlers(refusals: Refusals, handlers: readonly RingHandler[]): MessageReceiver[] {
   return handlers.map(([minimum, handle], fn) => (message, sender) => {
     if (message.length < minimum) {
-      refusals.note(`message ${fn} from node ${sender} has ${message.length} bytes, ${minimum} are its least`);
+      refusals.note(`message ${fn} from node ${sender} has ${message.length} bytes, the minimum is ${minimum}`);
       return;
     }
     try {
@@ -54,7 +54,7 @@ export function requestHandlers(refusals: Refusals, handlers: readonly ClientHan
     };
     return (client, message) => {
       if (message.length < minimum) {
-        refuse(client, `has ${message.length} bytes, ${minimum} are its least`);
+        refuse(client, `has ${message.length} bytes, the minimum is ${minimum}`);
         return;
       }
       try {

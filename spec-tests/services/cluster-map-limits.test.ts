@@ -82,7 +82,7 @@ describe('cmap: keys of the cluster, at their limits', () => {
       expect(stored.load().size.keys, `${length} bytes`).to.equal(0);
     }
     expect(log).to.have.length(bytes.length - 1);
-    expect(log[0]).to.match(/keys-my.cluster.1 in the state directory.*takes them from the others/);
+    expect(log[0]).to.match(/keys-my.cluster.1 in the state directory.*will get them from the other nodes/);
   });
 
   it('are stored in a file for each node, which begins with the shared file of earlier releases', () => {

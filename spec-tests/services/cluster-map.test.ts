@@ -107,7 +107,7 @@ describe('cmap: keys of the cluster', () => {
     expect(await bench.values('cluster.common')).to.deep.equal(['new', 'new', 'new']);
     expect(await bench.values('cluster.color')).to.deep.equal(['red', 'red', 'red']);
     const [line, ...more] = bench.log;
-    expect(line).to.match(/^3: 1 of the cluster's keys were set here while node 1 was out of reach, and are lost/);
+    expect(line).to.match(/^3: 1 of the cluster's keys were set here while node 1 was unreachable, and are lost/);
     expect(more).to.deep.equal([]);
   });
 

@@ -163,7 +163,9 @@ describe('wd: the watchdog', () => {
     rig.start({ 'resources.watchdog_device': '/dev/watchdog', 'resources.watchdog_timeout': 60 });
     rig.clock.advance(4500);
     expect(rig.done).to.deep.equal(['open /dev/watchdog', 'alive', 'alive', 'alive']);
-    expect(rig.lines.some((line) => line.includes('acts after 3 seconds, not 60'))).to.equal(true);
+    expect(rig.lines.some((line) => line.includes('timeout is 3 seconds; the device cannot be set to 60'))).to.equal(
+      true,
+    );
   });
 
   it('puts a timeout that cannot be back', () => {

@@ -146,7 +146,7 @@ export class CfgEngine implements ServiceEngine, NodeControl {
 
   readConfiguration(done: (next: NextConfiguration | string) => void): void {
     const { effects } = this.dependencies;
-    if (effects.readNext === undefined) return done('this node has no configuration that it could read again');
+    if (effects.readNext === undefined) return done('this node has no configuration to reload');
     effects.readNext((next, problem) => done(next === undefined ? problem! : this.toBeUsed(next, problem)));
   }
 

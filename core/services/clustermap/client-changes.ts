@@ -73,7 +73,7 @@ export class ClientChanges {
       const one = waiting.get(number);
       const { mayChange, ringId } = this.readiness();
       if (one !== undefined && !mayChange) {
-        this.refusals.note(`a client changes ${one.wish.key}, and too few nodes are here to do it`);
+        this.refusals.note(`a client tried to change ${one.wish.key} while too few nodes are present`);
         this.answer(number, one.result === undefined ? ERR_FAILED_OPERATION : ERR_INTERRUPT);
       } else if (one !== undefined) {
         if (ringId === undefined || ring.synchronizing) break;

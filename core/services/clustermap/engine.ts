@@ -151,7 +151,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     if (taken === 'incomplete') {
       this.logger.log(
         'warning',
-        `node ${winner!.node} has the cluster's keys and failed to send them; the next ring brings them`,
+        `node ${winner!.node} failed to send the cluster's keys; they are transferred on the next ring`,
       );
       this.quorumChanged();
       return;
@@ -172,7 +172,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     this.quorumChanged();
     const { keys } = this.map.size;
     if (this.open || keys === 0) return;
-    this.logger.log('notice', `${keys} keys of the cluster are stored here, and wait for enough of its nodes`);
+    this.logger.log('notice', `${keys} stored keys of the cluster are hidden until enough nodes have joined`);
   }
 
   syncAbort(): void {
@@ -237,7 +237,10 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       if (ring > parted && (now === undefined || !sameValue(now.value, value))) lost++;
     }
     if (lost === 0) return;
-    const what = `${lost} of the cluster's keys were set here while node ${winner} was out of reach, and are lost`;
-    this.logger.log('warning', `${what}: its map was changed later. With a quorum provider one side changes it only`);
+    const what = `${lost} of the cluster's keys were set here while node ${winner} was unreachable, and are lost`;
+    this.logger.log(
+      'warning',
+      `${what}: its map was changed later. Configure a quorum provider so that only one partition can change it`,
+    );
   }
 }

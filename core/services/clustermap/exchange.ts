@@ -72,7 +72,7 @@ export class Exchange {
     const { representative, seq } = ringId;
     const hello = Hello.encode({ representative, seq, version, open });
     if (this.ring.multicast(HELLO, [hello])) return;
-    throw new Error('the ring has no memory for a message of a few bytes');
+    throw new Error('cannot announce the cluster map: the ring is out of frame memory');
   }
 
   offered(message: MessageView, sender: number): void {

@@ -38,11 +38,11 @@ export class StoredMap {
       const bytes = this.store.load(key) ?? this.store.load((key = this.sharedKey));
       if (bytes === undefined) return new SharedMap();
       const { version, entries, whole } = Stored.decode(bytes);
-      if (version === undefined || !whole) throw new Error('it is not whole');
+      if (version === undefined || !whole) throw new Error('the file is truncated');
       return new SharedMap(version, new Map(entries.map((record) => SharedMap.read(record))));
     } catch (error) {
       const text = `the stored keys of the cluster (${key} in the state directory) cannot be read: ${messageOf(error)}`;
-      this.logger.log('error', `${text}. This node takes them from the others`);
+      this.logger.log('error', `${text}. This node will get them from the other nodes`);
       return new SharedMap();
     }
   }

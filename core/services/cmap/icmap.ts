@@ -164,7 +164,7 @@ export class Icmap implements KeyMap {
   track(key: string, events: number, listener: KeyListener): Tracker {
     const { DELETE, MODIFY, ADD, PREFIX } = TrackEvent;
     if ((events & ~(DELETE | MODIFY | ADD | PREFIX)) !== 0) {
-      throw new CsError('ERR_INVALID_PARAM', `a tracker cannot follow events ${events}: use bits of TrackEvent.`);
+      throw new CsError('ERR_INVALID_PARAM', `invalid tracking events ${events}: use bits of TrackEvent.`);
     }
     return this.trackers.add(key, events, listener);
   }

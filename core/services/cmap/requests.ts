@@ -182,7 +182,7 @@ function keyAt(request: MessageView): string {
 function wishToSet(request: MessageView): KeyWish {
   const length = request.u64(280);
   if (length > BigInt(request.length - 296)) {
-    throw new MalformedMessage(`it announces a value of ${length} bytes, ${request.length - 296} are there`);
+    throw new MalformedMessage(`it announces a value of ${length} bytes, ${request.length - 296} are present`);
   }
   const type = request.u8(288) as ValueType;
   return { kind: 'set', key: keyAt(request), type, bytes: request.subarray(296, Number(length)) };

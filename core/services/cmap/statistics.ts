@@ -109,7 +109,7 @@ export class StatisticsMap implements KeyMap {
     const both = TrackEvent.ADD | TrackEvent.DELETE;
     const isPrefix = (events & TrackEvent.PREFIX) !== 0;
     if (isPrefix && (events & both) !== both) {
-      throw new CsError('ERR_NOT_SUPPORTED', 'a prefix of the statistics is followed with both ADD and DELETE.');
+      throw new CsError('ERR_NOT_SUPPORTED', 'tracking a statistics prefix requires both ADD and DELETE.');
     }
     const tracker = this.trackers.add(key, events, listener);
     if (!isPrefix && key !== '') this.told.set(tracker, this.get(key));

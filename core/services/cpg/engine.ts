@@ -362,7 +362,7 @@ export class CpgEngine implements ServiceEngine {
 
 function checkLength(message: MessageView, head: number, length: number): void {
   if (length > message.length - head) {
-    throw new MalformedMessage(`it announces ${length} bytes of data, ${message.length - head} are there`);
+    throw new MalformedMessage(`it announces ${length} bytes of data, ${message.length - head} are present`);
   }
 }
 

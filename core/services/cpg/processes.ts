@@ -105,7 +105,7 @@ export class ProcessTable {
   find(message: MessageView, at: number): Group | undefined {
     const length = message.u32(at);
     if (length > NAME_LIMIT)
-      throw new MalformedMessage(`a group's name has ${length} bytes, ${NAME_LIMIT} are its most`);
+      throw new MalformedMessage(`a group's name has ${length} bytes, the maximum is ${NAME_LIMIT}`);
     message.u8(at + NAME_BYTES - 1);
     const start = message.offset + at + 8;
     if (this.last && sameBytes(this.last.name, message.bytes, start, length)) return this.last;

@@ -128,7 +128,7 @@ export class CpgSynchronization implements SyncParticipant {
   joinlist(message: MessageView, sender: number): void {
     const bytes = message.length - Size.JOINLIST;
     if (bytes % Size.JOINLIST_ENTRY !== 0) {
-      throw new MalformedMessage(`a join list of ${message.length} bytes has no whole number of entries`);
+      throw new MalformedMessage(`a join list of ${message.length} bytes ends with a partial entry`);
     }
     if (!this.running || sender === this.membership.nodeId) return;
     const entries: { readonly pid: number; readonly name: Uint8Array }[] = [];

@@ -153,7 +153,7 @@ export class EvsEngine implements ServiceEngine {
     checkRoom(request, GroupsAt.REQUEST_MCAST, request.u32(24), request.u32(28));
     const guarantee = request.u32(16) === EvsGuarantee.SAFE ? 1 : 0;
     if (!this.ring.multicast(RingFn.MCAST, [request.subarray(24, request.length - 24)], guarantee)) {
-      this.refusals.note(`the ring took no message of process ${client.pid}, though it had room`);
+      this.refusals.note(`the ring refused a message of process ${client.pid} although it had room`);
     }
   }
 

@@ -206,7 +206,7 @@ export class PloadEngine implements ServiceEngine {
 
   private ordered(message: MessageView, sender: number): void {
     if (this.final) this.final.ordered(message, sender);
-    else this.logger.log('notice', `node ${sender} starts a load; this node only counts`);
+    else this.logger.log('notice', `node ${sender} started a load test; this node only counts the messages`);
   }
 
   private lookAtClock(): void {

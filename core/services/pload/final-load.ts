@@ -62,13 +62,10 @@ export class FinalLoad {
     const count = message.u32(16);
     const size = message.u32(20);
     if (count === 0 || size > this.limit) {
-      this.logger.log(
-        'warning',
-        `node ${sender} orders a load of ${count} messages of ${size} bytes: not taken part in`,
-      );
+      this.logger.log('warning', `node ${sender} requested a load of ${count} messages of ${size} bytes: ignored`);
       return;
     }
-    this.logger.log('warning', `node ${sender} starts a load, at the end of which this daemon ends`);
+    this.logger.log('warning', `node ${sender} started a load test; this daemon exits when it completes`);
     this.wanted = count;
     this.size = size;
     this.send(count, Math.max(size, 16));
@@ -93,7 +90,7 @@ export class FinalLoad {
     const count = map.u32('pload.count') ?? DEFAULT_COUNT;
     const wanted = map.u32('pload.size') ?? DEFAULT_SIZE;
     const size = Math.min(wanted, this.limit);
-    if (size < wanted) this.logger.log('warning', `pload.size is more than can be sent: ${size} is used`);
+    if (size < wanted) this.logger.log('warning', `pload.size exceeds the maximum message size; using ${size}`);
     this.outbox.send(0, ringMessage(START_BYTES).u32(16, count).u32(20, size).body);
   }
 }

@@ -127,7 +127,7 @@ export class TuningEngine implements ServiceEngine {
     dependencies.tuned?.(ringId, tuning);
     dependencies.logger.log(
       first ? 'info' : 'debug',
-      `all members of the ring agree on a window of ${tuning.windowSize} frames, ${tuning.maxMessages} of a member at a visit`,
+      `all members of the ring agree on a window of ${tuning.windowSize} frames, ${tuning.maxMessages} per member and token visit`,
     );
     if (first) this.requestedBefore = node.framesRequested;
   }

@@ -288,8 +288,8 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   private loseIfTooFew(): void {
     const { told, companions, companionsBefore, electorate, ringId } = this;
     if (!told.quorate || electorate.wouldSuffice(companions, companionsBefore)) return;
-    const reason = `node ${this.us.nodeId} counts on ${companions.join(' ')} only, who have no quorum without the others`;
-    this.dependencies.logger.log('notice', `${reason}: it is lost until enough votes are on one ring again`);
+    const reason = `node ${this.us.nodeId} lost quorum: the surviving members (${companions.join(' ')}) have too few votes`;
+    this.dependencies.logger.log('notice', `${reason}. It returns when a ring has enough votes`);
     // New nodes become members only after synchronization.
     const members = electorate.members.filter((node) => told.members.includes(node));
     // corosync-quorumtool expects a votequorum node list and quorum event for each quorum event, and shows stale data if one is
@@ -315,7 +315,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     const { electorate, us } = this;
     const known = electorate.find(nodeId);
     const node = known ?? electorate.add(nodeId);
-    if (!node) throw new MalformedMessage(`node ${nodeId} would be one more than a ring can have`);
+    if (!node) throw new MalformedMessage(`node ${nodeId} exceeds the maximum number of ring members`);
     const before = { ...node };
     const leaving = (flags & NodeFlag.LEAVING) !== 0;
     const theyAreQuorate = (flags & NodeFlag.QUORATE) !== 0;
@@ -344,7 +344,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   private qdeviceVotes(votes: number, sender: number): void {
     const { electorate } = this;
     const from = electorate.find(sender);
-    if (!from) throw new MalformedMessage(`node ${sender} tells of its quorum device before it tells of itself`);
+    if (!from) throw new MalformedMessage(`node ${sender} announced its quorum device before its own votes`);
     const before = electorate.qdevice.votes;
     const adopt = !this.counting.quorate && (from.flags & NodeFlag.QUORATE) !== 0;
     electorate.qdevice.votes = adopt ? votes : Math.max(before, votes);
@@ -464,7 +464,10 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
       this.counting.publishTieBreaker(reading.options);
       this.configureQdevice();
     } else {
-      logger.log('crit', 'neither a nodelist nor quorum.expected_votes is configured: votequorum goes on as before');
+      logger.log(
+        'crit',
+        'neither a nodelist nor quorum.expected_votes is configured: votequorum keeps its previous settings',
+      );
     }
     this.sendNodeInfo(us);
     this.sendNodeInfo(this.electorate.qdevice);

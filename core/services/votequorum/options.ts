@@ -191,7 +191,7 @@ function readFixed(map: QuorumKeys, flag: (name: string) => boolean, problems: Q
     }
     if (tieBreaker.kind === 'none') {
       const text =
-        'is no tie breaker, so auto_tie_breaker is off; write "lowest", "highest" or node ids separated by blanks';
+        'is not a valid tie breaker, so auto_tie_breaker is off; write "lowest", "highest" or node ids separated by blanks';
       problems.push({ key, text });
     }
   } else if (wanted !== undefined) {

@@ -116,7 +116,7 @@ export class WdEngine implements ServiceEngine {
     if (used !== seconds) {
       this.dependencies.logger.log(
         'warning',
-        `the watchdog acts after ${used} seconds, not ${seconds}: it cannot be changed`,
+        `the watchdog timeout is ${used} seconds; the device cannot be set to ${seconds}`,
       );
     }
     this.tickleMs = (Math.min(used, seconds) * 1000) / 2;
@@ -152,7 +152,7 @@ export class WdEngine implements ServiceEngine {
     else if (recovery === 'watchdog' || recovery === 'quit') {
       this.well = false;
       this.tickle.stop();
-      logger.log('alert', 'the watchdog is not kept alive any more: the machine is about to be restarted by it');
+      logger.log('alert', 'the watchdog is no longer kept alive and will reset the machine');
     }
   }
 }

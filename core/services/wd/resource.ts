@@ -38,7 +38,7 @@ export class GuardedResource {
     this.tracker = map.track(prefix, ADD | DELETE | MODIFY | PREFIX, (change) => this.changed(change));
     this.period = periodIn(map, prefix, logger) ?? this.period;
     if (map.string(`${prefix}recovery`) === undefined) {
-      logger.log('info', `resource ${this.name} is not guarded: it has no recovery`);
+      logger.log('info', `resource ${this.name} is not monitored: it has no recovery key`);
       return;
     }
     this.state = 'running';
@@ -63,7 +63,7 @@ export class GuardedResource {
     const part = key.slice(this.prefix.length);
     if (event === TrackEvent.DELETE) {
       if (part !== 'state') return;
-      this.dependencies.logger.log('warning', `resource ${this.name} is gone from cmap`);
+      this.dependencies.logger.log('warning', `resource ${this.name} was deleted from cmap`);
       this.close();
       this.dependencies.gone(this.prefix);
       return;
