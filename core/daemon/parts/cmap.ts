@@ -39,14 +39,14 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
   requireTypes(map, typeOfKey);
   return {
     network,
-    /** @param isElsewhere the map describes the parent's ring, not this node's own */
-    service: (isElsewhere: boolean): Plugin =>
+    /** @param isRemote the map describes the parent's ring, not this node's own */
+    service: (isRemote: boolean): Plugin =>
       cmapPlugin({
         map,
         statistics,
         entries: daemon.config.entries,
         addressOf: (nodeId) => network.textOf(nodeId),
-        isElsewhere,
+        isRemote,
         begin: ({ store, clock }) => {
           machine = new StoredMachine(store);
           storedLinks = new StoredLinks(store);

@@ -5,7 +5,7 @@ import type { Icmap } from '../../services/cmap/index.js';
 
 /** The ring's nodes as cfg clients see them on a satellite, read from the cmap keys that the parent supplies. */
 export class ParentNetwork implements CfgNetwork {
-  readonly isElsewhere = true;
+  readonly isRemote = true;
   readonly unknownNode = CsErrorCode.OK;
 
   constructor(private readonly map: Icmap) {}

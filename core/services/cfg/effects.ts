@@ -66,7 +66,7 @@ export interface CfgNetwork {
   /** Undefined for a node that is not in the nodelist. */
   linksOf(nodeId: number): NodeLinks | undefined;
   /** This node is not a member of the ring that it reports on, so it may not kill nodes. Default: false. */
-  readonly isElsewhere?: boolean;
+  readonly isRemote?: boolean;
   /** The status for a node that is not in the nodelist: OK with no links, or an error. */
   readonly unknownNode: number;
 }

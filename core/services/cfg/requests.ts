@@ -7,8 +7,8 @@ import type { Outbox } from '../../host/outbox.js';
 import { event, response, textAt } from '../../protocol/packet.js';
 import type { CfgDependencies } from './engine.js';
 import { killNodeBody, REASON_BYTES, reloadBody, RingFn, shutdownBody } from '../../protocol/cfg.js';
-import { ShutdownFlag, ShutdownQuestion } from './shutdown-question.js';
-import type { Outcome } from './shutdown-question.js';
+import { ShutdownFlag, ShutdownVote } from './shutdown-vote.js';
+import type { Outcome } from './shutdown-vote.js';
 
 const { OK, ERR_TIMEOUT, ERR_ACCESS, ERR_BUSY, ERR_EXIST, ERR_NOT_EXIST, ERR_NOT_SUPPORTED } = CsErrorCode;
 
@@ -48,7 +48,7 @@ const DEFAULT_SHUTDOWN_TIMEOUT_MS = 5000;
 export class CfgRequests {
   readonly handlers: readonly RequestHandler[];
   private readonly following = new Set<Client>();
-  private readonly question: ShutdownQuestion;
+  private readonly vote: ShutdownVote;
 
   constructor(
     private readonly dependencies: CfgDependencies,
@@ -57,7 +57,7 @@ export class CfgRequests {
     /** Defers the response until the reload message has been delivered and the reload is done. */
     private readonly awaitReload: (client: Client) => void,
   ) {
-    this.question = new ShutdownQuestion(dependencies.clock, (asker, outcome) => this.decided(asker, outcome));
+    this.vote = new ShutdownVote(dependencies.clock, (requester, outcome) => this.decided(requester, outcome));
     const status =
       (id: number, handle: (client: Client, request: MessageView) => number): RequestHandler =>
       (client, request) =>
@@ -85,11 +85,11 @@ export class CfgRequests {
 
   disconnect(client: Client): void {
     this.following.delete(client);
-    this.question.forget(client);
+    this.vote.forget(client);
   }
 
   stop(): void {
-    this.question.close();
+    this.vote.close();
   }
 
   private ringStatus(): Uint8Array {
@@ -104,7 +104,7 @@ export class CfgRequests {
   }
 
   private killNode(request: MessageView): number {
-    if (this.dependencies.network.isElsewhere === true) return ERR_ACCESS;
+    if (this.dependencies.network.isRemote === true) return ERR_ACCESS;
     const nodeId = request.u32(16);
     const reason = textAt(request, 26, Math.min(request.u16(24), REASON_BYTES));
     if (this.dependencies.map.string(`runtime.members.${nodeId}.status`) !== 'joined') return ERR_NOT_EXIST;
@@ -114,27 +114,27 @@ export class CfgRequests {
 
   private tryShutdown(client: Client, flags: number): void {
     const others = [...this.following].filter((other) => other !== client);
-    if (flags !== ShutdownFlag.IMMEDIATE && this.question.asker) {
+    if (flags !== ShutdownFlag.IMMEDIATE && this.vote.requester) {
       client.respond([response(ResponseId.TRY_SHUTDOWN, ERR_EXIST).bytes]);
     } else if (flags === ShutdownFlag.IMMEDIATE || others.length === 0) {
-      this.decided(client, { goes: true, timedOut: false });
+      this.decided(client, { shutsDown: true, timedOut: false });
     } else {
       const timeout = this.dependencies.map.u32('cfg.shutdown_timeout') ?? DEFAULT_SHUTDOWN_TIMEOUT_MS;
-      this.question.ask(client, flags, others, timeout);
+      this.vote.ask(client, flags, others, timeout);
       for (const other of others) other.event([shutdownEvent(OK, flags)]);
     }
   }
 
-  private decided(asker: Client, { goes, timedOut }: Outcome): void {
-    const { flags } = this.question;
-    asker.respond([response(ResponseId.TRY_SHUTDOWN, goes ? OK : ERR_BUSY).bytes]);
-    if (goes) this.outbox.send(RingFn.SHUTDOWN, shutdownBody());
+  private decided(requester: Client, { shutsDown, timedOut }: Outcome): void {
+    const { flags } = this.vote;
+    requester.respond([response(ResponseId.TRY_SHUTDOWN, shutsDown ? OK : ERR_BUSY).bytes]);
+    if (shutsDown) this.outbox.send(RingFn.SHUTDOWN, shutdownBody());
     if (timedOut) for (const client of this.following) client.event([shutdownEvent(ERR_TIMEOUT, flags)]);
   }
 
   private replyToShutdown(client: Client, agrees: boolean): void {
-    const open = this.question.asker !== undefined;
-    if (open) this.question.answer(client, agrees);
+    const open = this.vote.requester !== undefined;
+    if (open) this.vote.answer(client, agrees);
     client.respond([response(ResponseId.REPLY_TO_SHUTDOWN, open ? OK : ERR_ACCESS).bytes]);
   }
 
@@ -184,16 +184,16 @@ export class CfgRequests {
   private trackStart(client: Client): number {
     if (this.following.has(client)) return OK;
     this.following.add(client);
-    if (this.question.asker) {
-      this.question.alsoAsk(client);
-      client.event([shutdownEvent(OK, this.question.flags)]);
+    if (this.vote.requester) {
+      this.vote.alsoAsk(client);
+      client.event([shutdownEvent(OK, this.vote.flags)]);
     }
     return OK;
   }
 
   private trackStop(client: Client): number {
     this.following.delete(client);
-    this.question.answer(client, true);
+    this.vote.answer(client, true);
     return OK;
   }
 }

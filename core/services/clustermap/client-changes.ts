@@ -6,17 +6,17 @@ import { Guarantee } from '../../base/ring.js';
 import type { RingId } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { checkValue, VALUE_LIMIT } from '../../protocol/cmap.js';
-import type { KeyWish } from '../cmap/shared-keys.js';
+import type { KeyUpdate } from '../cmap/shared-keys.js';
 import { Refusals } from '../handlers.js';
 import { Change, Order } from './messages.proto.js';
-import type { Wish } from './shared-map.js';
+import type { MapUpdate } from './shared-map.js';
 
 const { ERR_FAILED_OPERATION, ERR_INTERRUPT, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG, ERR_NOT_EXIST, ERR_TRY_AGAIN } =
   CsErrorCode;
 
 const ORDER = 0;
 /** The maximum of pending changes. Each client has at most one. */
-const MOST_WAITING = 1000;
+const MAX_PENDING = 1000;
 
 export interface Readiness {
   /** This node is allowed to change the map. */
@@ -27,7 +27,7 @@ export interface Readiness {
 
 /** A change that a client of this node waits for. */
 interface Waiting {
-  readonly wish: Wish;
+  readonly update: MapUpdate;
   readonly done: (error: CsErrorNumber) => void;
   /** The provisional result of a change that was applied while the ring was ending, so that other nodes may have missed it. */
   result: CsErrorNumber | undefined;
@@ -56,11 +56,11 @@ export class ClientChanges {
     return this.waiting.size;
   }
 
-  add(wanted: KeyWish, done: (error: CsErrorNumber) => void): void {
-    const refusal = refusalOf(wanted) ?? (this.waiting.size >= MOST_WAITING ? ERR_TRY_AGAIN : undefined);
+  add(wanted: KeyUpdate, done: (error: CsErrorNumber) => void): void {
+    const refusal = refusalOf(wanted) ?? (this.waiting.size >= MAX_PENDING ? ERR_TRY_AGAIN : undefined);
     if (refusal !== undefined) return done(refusal);
     this.last = (this.last + 1) >>> 0;
-    this.waiting.set(this.last, { wish: wishOf(wanted), done, result: undefined });
+    this.waiting.set(this.last, { update: toMapUpdate(wanted), done, result: undefined });
     this.unsent.push(this.last);
     this.send();
   }
@@ -73,12 +73,12 @@ export class ClientChanges {
       const one = waiting.get(number);
       const { mayChange, ringId } = this.readiness();
       if (one !== undefined && !mayChange) {
-        this.refusals.note(`a client tried to change ${one.wish.key} while too few nodes are present`);
+        this.refusals.note(`a client tried to change ${one.update.key} while too few nodes are present`);
         this.answer(number, one.result === undefined ? ERR_FAILED_OPERATION : ERR_INTERRUPT);
       } else if (one !== undefined) {
         if (ringId === undefined || ring.synchronizing) break;
         const { representative, seq } = ringId;
-        const order = { ...(one.result === undefined ? one.wish : CONFIRMATION), representative, seq, run, number };
+        const order = { ...(one.result === undefined ? one.update : CONFIRMATION), representative, seq, run, number };
         if (!ring.multicast(ORDER, [Order.encode(order)], Guarantee.SAFE)) break;
       }
       unsent.shift();
@@ -136,18 +136,18 @@ export class ClientChanges {
 }
 
 /** The error for a change that is invalid whatever the map contains. */
-function refusalOf(wanted: KeyWish): CsErrorNumber | undefined {
+function refusalOf(wanted: KeyUpdate): CsErrorNumber | undefined {
   if (!isCmapKey(wanted.key)) return wanted.kind === 'set' ? ERR_NAME_TOO_LONG : ERR_NOT_EXIST;
   if (wanted.kind === 'set' && checkValue(wanted, VALUE_LIMIT) === undefined) return ERR_INVALID_PARAM;
   return undefined;
 }
 
 /** Converts a change to its wire form, copying the value. */
-function wishOf(wanted: KeyWish): Wish {
+function toMapUpdate(wanted: KeyUpdate): MapUpdate {
   const { kind, key } = wanted;
   if (kind === 'delete') return { ...CONFIRMATION, change: Change.DELETE, key };
   if (kind === 'adjust') return { ...CONFIRMATION, change: Change.ADJUST, key, step: wanted.step };
   return { ...CONFIRMATION, change: Change.SET, key, type: wanted.type, value: wanted.bytes.slice() };
 }
 
-const CONFIRMATION: Wish = { change: Change.CONFIRM, key: '', type: 0, value: new Uint8Array(0), step: 0 };
+const CONFIRMATION: MapUpdate = { change: Change.CONFIRM, key: '', type: 0, value: new Uint8Array(0), step: 0 };

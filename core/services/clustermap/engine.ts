@@ -11,7 +11,7 @@ import { sameValue } from '../../protocol/cmap.js';
 import { bodyOf } from '../../protocol/packet.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { Icmap } from '../cmap/icmap.js';
-import type { KeyWish, SharedKeys } from '../cmap/shared-keys.js';
+import type { KeyUpdate, SharedKeys } from '../cmap/shared-keys.js';
 import { ClientChanges } from './client-changes.js';
 import { Exchange } from './exchange.js';
 import { Order } from './messages.proto.js';
@@ -126,9 +126,9 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     return key.startsWith('cluster.') && !this.dependencies.isConfigured(key);
   }
 
-  change(wish: KeyWish, done: (error: CsErrorNumber) => void): void {
+  change(update: KeyUpdate, done: (error: CsErrorNumber) => void): void {
     if (this.stopped) done(CsErrorCode.ERR_FAILED_OPERATION);
-    else this.changes.add(wish, done);
+    else this.changes.add(update, done);
   }
 
   configurationChanged({ kind }: Configuration): void {
@@ -157,7 +157,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       return;
     }
     if (taken !== undefined) {
-      if (this.open) this.tellLosses(taken, winner!.node);
+      if (this.open) this.logLostChanges(taken, winner!.node);
       this.map = taken;
       this.stored.keep(taken);
       if (this.open) this.published.show(taken);
@@ -229,7 +229,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   }
 
   /** Logs this partition's changes that a merge discards. Both sides can have changes only without a quorum provider. */
-  private tellLosses(taken: SharedMap, winner: number): void {
+  private logLostChanges(taken: SharedMap, winner: number): void {
     const parted = this.met.get(winner) ?? 0;
     let lost = 0;
     for (const [key, { ring, value }] of this.map.entries) {

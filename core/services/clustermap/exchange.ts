@@ -13,7 +13,7 @@ const CHUNK = 2;
 
 /** Limits per message and per token visit, so that a transfer does not starve other traffic. */
 const CHUNK_BYTES = 32 * 1024;
-const CHUNKS_A_VISIT = 4;
+const CHUNKS_PER_VISIT = 4;
 
 /** A member's map. */
 export interface Offer {
@@ -58,7 +58,7 @@ export class Exchange {
   private taking: Map<string, SharedEntry> | undefined;
   private complete = false;
   /** A received entry was corrupt. */
-  private lacks = false;
+  private isCorrupt = false;
   private records: Iterator<SharedEntry> | undefined;
   private waiting: Uint8Array | undefined;
   private allSent = false;
@@ -86,7 +86,7 @@ export class Exchange {
     if (winner?.node !== this.ring.nodeId || this.allSent) return true;
     if ([...this.offers.values()].every(({ version }) => sameVersion(version, winner.version))) return true;
     this.records ??= map.entries.values();
-    for (let sent = 0; sent < CHUNKS_A_VISIT && !this.allSent; sent++) {
+    for (let sent = 0; sent < CHUNKS_PER_VISIT && !this.allSent; sent++) {
       this.waiting ??= this.nextChunk(this.records);
       if (!this.ring.multicast(CHUNK, [this.waiting])) return false;
       this.waiting = undefined;
@@ -101,11 +101,11 @@ export class Exchange {
     if (own === undefined || sameVersion(own.version, this.choice.winner.version)) return;
     this.taking ??= new Map();
     // `isCorrupt` stays set if reading an entry throws.
-    const { lacks } = this;
-    this.lacks = true;
+    const { isCorrupt } = this;
+    this.isCorrupt = true;
     for (const record of entries) this.taking.set(...SharedMap.read(record));
-    this.lacks = lacks;
-    if (last) this.complete = !lacks;
+    this.isCorrupt = isCorrupt;
+    if (last) this.complete = !isCorrupt;
   }
 
   /** Called after the barrier, when all chunks have been delivered. */
@@ -124,7 +124,7 @@ export class Exchange {
     this.chosen = undefined;
     this.taking = undefined;
     this.complete = false;
-    this.lacks = false;
+    this.isCorrupt = false;
     this.records = undefined;
     this.waiting = undefined;
     this.allSent = false;

@@ -6,7 +6,7 @@ import { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
 import type { ClusterMapDependencies } from './engine.js';
 
 export { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
-export { MOST_BYTES, MOST_KEYS } from './shared-map.js';
+export { MAX_BYTES, MAX_KEYS } from './shared-map.js';
 
 export type ClusterMapOptions = Pick<ClusterMapDependencies, 'clusterName' | 'listedNodes' | 'isConfigured'>;
 

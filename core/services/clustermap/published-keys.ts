@@ -8,7 +8,7 @@ const CURRENT = `${STATE}current`;
 const REVISION = `${STATE}revision`;
 
 /** A larger map is published over several event loop turns, so that it does not delay the ring. */
-const KEYS_A_TURN = 500;
+const KEYS_PER_TURN = 500;
 
 /** Publishes the cluster's keys in this node's cmap, where clients read and track them. */
 export class PublishedKeys {
@@ -72,7 +72,7 @@ export class PublishedKeys {
   }
 
   private showMore(): void {
-    for (const key of this.rest.splice(-KEYS_A_TURN).reverse()) this.changed(key);
+    for (const key of this.rest.splice(-KEYS_PER_TURN).reverse()) this.changed(key);
     if (!this.isWhole) this.timer.start(0);
   }
 }

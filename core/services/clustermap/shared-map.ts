@@ -11,13 +11,13 @@ import type { Order, Version } from './messages.proto.js';
 const { OK, ERR_NOT_EXIST, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG, ERR_NO_SPACE } = CsErrorCode;
 
 /** These limits bound the transfer to a joining node. The byte limit covers all keys and values together. */
-export const MOST_KEYS = 5000;
-export const MOST_BYTES = 4 * 1024 * 1024;
+export const MAX_KEYS = 5000;
+export const MAX_BYTES = 4 * 1024 * 1024;
 
 /** Of a map that has never been changed. */
 export const NO_VERSION: Version = { ring: 0, revision: 0, digest: 0, history: 0 };
 
-export type Wish = Pick<Order, 'change' | 'key' | 'type' | 'value' | 'step'>;
+export type MapUpdate = Pick<Order, 'change' | 'key' | 'type' | 'value' | 'step'>;
 
 /** A key's value, the number of the ring on which it was set, and its encoding for transfer and storage. */
 export interface SharedEntry {
@@ -55,41 +55,41 @@ export class SharedMap {
   }
 
   /** Applies a change on ring number `ring`, and returns the result for the client. */
-  apply(wish: Wish, ring: number): CsErrorNumber {
-    const { change, key } = wish;
-    if (change === Change.CONFIRM) return this.changed(wish, ring);
+  apply(update: MapUpdate, ring: number): CsErrorNumber {
+    const { change, key } = update;
+    if (change === Change.CONFIRM) return this.changed(update, ring);
     const old = this.entries.get(key);
     if (change === Change.SET) {
-      const value = checkValue({ type: wish.type as ValueType, bytes: wish.value }, VALUE_LIMIT);
+      const value = checkValue({ type: update.type as ValueType, bytes: update.value }, VALUE_LIMIT);
       if (value === undefined) return ERR_INVALID_PARAM;
       if (!isCmapKey(key)) return ERR_NAME_TOO_LONG;
-      return this.put(wish, value, ring);
+      return this.put(update, value, ring);
     }
     if (old === undefined) return ERR_NOT_EXIST;
     if (change === Change.ADJUST) {
-      const value = adjustedValue(old.value, wish.step);
-      return value === undefined ? ERR_INVALID_PARAM : this.put(wish, value, ring);
+      const value = adjustedValue(old.value, update.step);
+      return value === undefined ? ERR_INVALID_PARAM : this.put(update, value, ring);
     }
     // Later releases must not send new kinds of change to a ring with older members.
     if (change !== Change.DELETE) return ERR_INVALID_PARAM;
     this.bytes -= key.length + old.value.bytes.length;
     this.entries.delete(key);
-    return this.changed(wish, ring);
+    return this.changed(update, ring);
   }
 
-  private put(wish: Wish, value: CmapValue, ring: number): CsErrorNumber {
-    const { key } = wish;
+  private put(update: MapUpdate, value: CmapValue, ring: number): CsErrorNumber {
+    const { key } = update;
     const old = this.entries.get(key);
     if (old !== undefined && sameValue(old.value, value)) return OK;
     const more = value.bytes.length - (old === undefined ? -key.length : old.value.bytes.length);
-    if (this.bytes + more > MOST_BYTES || (old === undefined && this.entries.size >= MOST_KEYS)) return ERR_NO_SPACE;
+    if (this.bytes + more > MAX_BYTES || (old === undefined && this.entries.size >= MAX_KEYS)) return ERR_NO_SPACE;
     this.bytes += more;
     const record = Entry.encode({ key, type: value.type, value: value.bytes, ring });
     this.entries.set(key, { value, ring, record });
-    return this.changed(wish, ring);
+    return this.changed(update, ring);
   }
 
-  private changed({ change, key, type, value, step }: Wish, ring: number): CsErrorNumber {
+  private changed({ change, key, type, value, step }: MapUpdate, ring: number): CsErrorNumber {
     const { version } = this;
     const digest = digestOf(version.digest, [encoder.encode(`${ring} ${change} ${type} ${step} ${key}`), value]);
     this.version = { ring, revision: version.revision + 1, digest, history: version.history || digest };

@@ -6,8 +6,8 @@ import { Stored } from './messages.proto.js';
 import { SharedMap } from './shared-map.js';
 
 /** Writes are coalesced: the delay is 200 ms, plus 1 ms per 2 KiB of the map. */
-const GATHERED_MS = 200;
-const BYTES_A_MS = 2048;
+const WRITE_DELAY_MS = 200;
+const BYTES_PER_MS = 2048;
 /** The store takes names of 128 characters, the service's prefix included. */
 const MAX_KEY_LENGTH = 112;
 
@@ -50,7 +50,7 @@ export class StoredMap {
   /** Schedules a write. */
   keep(map: SharedMap): void {
     this.changed = map;
-    if (!this.timer.running) this.timer.start(GATHERED_MS + map.size.bytes / BYTES_A_MS);
+    if (!this.timer.running) this.timer.start(WRITE_DELAY_MS + map.size.bytes / BYTES_PER_MS);
   }
 
   /** Performs a scheduled write now. */

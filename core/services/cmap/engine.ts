@@ -21,7 +21,7 @@ export interface CmapDependencies {
   /** A member's addresses as `runtime.members.ID.ip` shows them: `r(0) ip(10.0.0.1) `. */
   addressOf(nodeId: number): string;
   /** The ring keys describe a remote ring, as on a satellite, and another service fills them. Default: false. */
-  readonly isElsewhere?: boolean;
+  readonly isRemote?: boolean;
   /** Stops the daemon gracefully. `reason` includes the remedy. */
   shutdown(reason: string): void;
 }
@@ -62,7 +62,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   constructor(dependencies: CmapDependencies) {
     const { ring, logger, map, statistics } = dependencies;
     this.dependencies = dependencies;
-    if (dependencies.isElsewhere !== true) this.sync = this;
+    if (dependencies.isRemote !== true) this.sync = this;
     this.ring = ring;
     this.logger = logger;
     this.map = map;

@@ -109,7 +109,7 @@ export class Icmap implements KeyMap {
     if (oldValue && sameValue(oldValue, stored)) return OK;
     this.values.set(key, stored);
     if (!oldValue) this.sorted = undefined;
-    this.trackers.tell({ event: oldValue ? TrackEvent.MODIFY : TrackEvent.ADD, key, newValue: stored, oldValue });
+    this.trackers.notify({ event: oldValue ? TrackEvent.MODIFY : TrackEvent.ADD, key, newValue: stored, oldValue });
     return OK;
   }
 
@@ -118,7 +118,7 @@ export class Icmap implements KeyMap {
     if (!oldValue) return ERR_NOT_EXIST;
     this.values.delete(key);
     this.sorted = undefined;
-    this.trackers.tell({ event: TrackEvent.DELETE, key, newValue: undefined, oldValue });
+    this.trackers.notify({ event: TrackEvent.DELETE, key, newValue: undefined, oldValue });
     return OK;
   }
 

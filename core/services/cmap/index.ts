@@ -21,7 +21,7 @@ export interface CmapOptions {
   readonly entries: Iterable<ConfigurationEntry>;
   addressOf(nodeId: number): string;
   /** See CmapDependencies. */
-  readonly isElsewhere?: boolean;
+  readonly isRemote?: boolean;
   /** Called before the engine is created. */
   begin?(context: PluginContext): void;
   shutdown(reason: string): void;
@@ -42,8 +42,8 @@ export function cmapPlugin(options: CmapOptions): Plugin {
       markReadOnlyKeys(map);
       const addressOf = (nodeId: number): string => options.addressOf(nodeId);
       const shutdown = (reason: string): void => options.shutdown(reason);
-      const { isElsewhere = false } = options;
-      return new CmapEngine({ ring, logger: log, map, statistics, addressOf, isElsewhere, shutdown });
+      const { isRemote = false } = options;
+      return new CmapEngine({ ring, logger: log, map, statistics, addressOf, isRemote, shutdown });
     },
   });
 }

@@ -47,16 +47,16 @@ export class KeyTrackers {
    * Notifies trackers in the order of libqb's trie, which Corosync uses: exact trackers, newest first; then prefix trackers from the
    * longest prefix to the shortest, oldest first; then trackers of all keys, newest first.
    */
-  tell(change: KeyChange): void {
+  notify(change: KeyChange): void {
     if (this.empty) return;
     const { key, event } = change;
-    const told: Tracker[] = [];
+    const matching: Tracker[] = [];
     for (let length = key.length; length >= 0; length--) {
       for (const tracker of this.byKey.get(key.slice(0, length)) ?? []) {
         const follows = length === key.length || (tracker.events & TrackEvent.PREFIX) !== 0;
-        if (follows && (tracker.events & event) !== 0) told.push(tracker);
+        if (follows && (tracker.events & event) !== 0) matching.push(tracker);
       }
     }
-    for (const { listener } of told) listener(change);
+    for (const { listener } of matching) listener(change);
   }
 }

@@ -8,7 +8,7 @@ import { event, response, RESPONSE_HEADER, textAt } from '../../protocol/packet.
 import { typeName, VALUE_LIMIT } from '../../protocol/cmap.js';
 import type { Icmap, KeyMap } from './icmap.js';
 import type { KeyChange, Tracker } from './key-trackers.js';
-import type { KeyWish, SharedKeys } from './shared-keys.js';
+import type { KeyUpdate, SharedKeys } from './shared-keys.js';
 import type { ValueType } from '../../protocol/cmap.js';
 
 const { OK, ERR_INVALID_PARAM, ERR_BAD_HANDLE, ERR_BUSY, ERR_ACCESS, ERR_NOT_EXIST, ERR_NO_SECTIONS } = CsErrorCode;
@@ -66,7 +66,7 @@ export class CmapRequests {
         if (response) client.respond([response]);
       };
     this.handlers = requestHandlers(refusals, [
-      [296, ResponseId.SET, answer((...asked) => this.change(ResponseId.SET, wishToSet(asked[1]), ...asked))],
+      [296, ResponseId.SET, answer((...asked) => this.change(ResponseId.SET, setUpdateOf(asked[1]), ...asked))],
       [
         280,
         ResponseId.DELETE,
@@ -111,25 +111,25 @@ export class CmapRequests {
   /** Responds at once for a local key, and for a replicated one when all nodes have the change. */
   private change(
     id: number,
-    wish: KeyWish,
+    update: KeyUpdate,
     { map }: Session,
     _request: MessageView,
     client: Client,
   ): Uint8Array | undefined {
-    const { key } = wish;
+    const { key } = update;
     if (map.isReadOnly(key)) return status(id, ERR_ACCESS);
-    if (wish.kind === 'set' && map === this.icmap && !this.hasRightType(wish, client)) {
+    if (update.kind === 'set' && map === this.icmap && !this.hasRightType(update, client)) {
       return status(id, ERR_INVALID_PARAM);
     }
     if (map === this.icmap && this.shared?.owns(key) === true) {
-      this.shared.change(wish, (error) => client.respond([status(id, error)]));
+      this.shared.change(update, (error) => client.respond([status(id, error)]));
       return undefined;
     }
-    if (wish.kind === 'set') return status(id, map.set(key, wish));
-    return status(id, wish.kind === 'delete' ? map.delete(key) : map.adjust(key, wish.step));
+    if (update.kind === 'set') return status(id, map.set(key, update));
+    return status(id, update.kind === 'delete' ? map.delete(key) : map.adjust(key, update.step));
   }
 
-  private hasRightType({ key, type }: KeyWish & { kind: 'set' }, client: Client): boolean {
+  private hasRightType({ key, type }: KeyUpdate & { kind: 'set' }, client: Client): boolean {
     const required = this.icmap.requiredType(key);
     if (required === undefined || type === required) return true;
     this.refusals.note(
@@ -179,7 +179,7 @@ function keyAt(request: MessageView): string {
   return textAt(request, 24, KEY_ROOM);
 }
 
-function wishToSet(request: MessageView): KeyWish {
+function setUpdateOf(request: MessageView): KeyUpdate {
   const length = request.u64(280);
   if (length > BigInt(request.length - 296)) {
     throw new MalformedMessage(`it announces a value of ${length} bytes, ${request.length - 296} are present`);
@@ -196,8 +196,8 @@ function get(map: KeyMap, request: MessageView): Uint8Array {
   const tooShort = room > 0n && room < BigInt(value.bytes.length);
   if (tooShort) return response(ResponseId.GET, ERR_INVALID_PARAM, 40).bytes;
   // Cap the response, to save memory: the client reads only value_len bytes.
-  const most = Math.max(VALUE_LIMIT, value.bytes.length);
-  const shown = room > BigInt(most) ? most : Number(room);
+  const maxBytes = Math.max(VALUE_LIMIT, value.bytes.length);
+  const shown = room > BigInt(maxBytes) ? maxBytes : Number(room);
   const answer = response(ResponseId.GET, OK, 40 + shown)
     .u64(24, value.bytes.length)
     .u8(32, value.type);

@@ -1,7 +1,7 @@
 import type { CsErrorNumber } from '../../base/errors.js';
 import type { ValueType } from '../../protocol/cmap.js';
 
-export type KeyWish =
+export type KeyUpdate =
   | { readonly kind: 'set'; readonly key: string; readonly type: ValueType; readonly bytes: Uint8Array }
   | { readonly kind: 'delete'; readonly key: string }
   | { readonly kind: 'adjust'; readonly key: string; readonly step: number };
@@ -10,5 +10,5 @@ export type KeyWish =
 export interface SharedKeys {
   owns(key: string): boolean;
   /** Applies the change, possibly later, and calls `done` once with the result for the client. */
-  change(wish: KeyWish, done: (error: CsErrorNumber) => void): void;
+  change(update: KeyUpdate, done: (error: CsErrorNumber) => void): void;
 }

@@ -29,7 +29,7 @@ export class StatisticsMap implements KeyMap {
   private sorted: string[] | undefined = [];
   private readonly trackers = new KeyTrackers();
   /** The last value reported to each tracker of a single key. */
-  private readonly told = new Map<Tracker, CmapValue | undefined>();
+  private readonly reported = new Map<Tracker, CmapValue | undefined>();
   private readonly timer: Timer;
 
   /** `clear` resets the counters of one kind. */
@@ -44,7 +44,7 @@ export class StatisticsMap implements KeyMap {
   supply(key: string, supplier: Supplier): void {
     this.suppliers.set(key, supplier);
     this.sorted = undefined;
-    if (!this.trackers.empty) this.tell(key, TrackEvent.ADD, supplier());
+    if (!this.trackers.empty) this.notify(key, TrackEvent.ADD, supplier());
   }
 
   supplyNumber(key: string, type: NumericType, read: () => number | bigint): void {
@@ -60,7 +60,7 @@ export class StatisticsMap implements KeyMap {
     if (!supplier) return;
     this.suppliers.delete(key);
     this.sorted = undefined;
-    if (!this.trackers.empty) this.tell(key, TrackEvent.DELETE, supplier());
+    if (!this.trackers.empty) this.notify(key, TrackEvent.DELETE, supplier());
   }
 
   /**
@@ -69,10 +69,10 @@ export class StatisticsMap implements KeyMap {
    */
   private tick(): void {
     this.timer.start(TICK_MS);
-    for (const [tracker, last] of [...this.told]) {
+    for (const [tracker, last] of [...this.reported]) {
       const value = this.get(tracker.key);
       if (!value || (last ? sameValue(last, value) : value.bytes.every((byte) => byte === 0))) continue;
-      this.told.set(tracker, value);
+      this.reported.set(tracker, value);
       tracker.listener({ event: TrackEvent.MODIFY, key: tracker.key, newValue: value, oldValue: value });
     }
   }
@@ -112,21 +112,21 @@ export class StatisticsMap implements KeyMap {
       throw new CsError('ERR_NOT_SUPPORTED', 'tracking a statistics prefix requires both ADD and DELETE.');
     }
     const tracker = this.trackers.add(key, events, listener);
-    if (!isPrefix && key !== '') this.told.set(tracker, this.get(key));
+    if (!isPrefix && key !== '') this.reported.set(tracker, this.get(key));
     if (!this.timer.running) this.timer.start(TICK_MS);
     return tracker;
   }
 
   untrack(tracker: Tracker): void {
     this.trackers.remove(tracker);
-    this.told.delete(tracker);
+    this.reported.delete(tracker);
     if (this.trackers.empty) this.timer.stop();
   }
 
   /** Reports an added or deleted key. As in Corosync, both values are its latest one, and `stats.schedmiss` keys are not reported. */
-  private tell(key: string, event: number, value: CmapValue): void {
+  private notify(key: string, event: number, value: CmapValue): void {
     if (key.startsWith(PAUSES)) return;
-    this.trackers.tell({ event, key, newValue: value, oldValue: value });
+    this.trackers.notify({ event, key, newValue: value, oldValue: value });
   }
 }
 

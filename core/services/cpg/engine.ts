@@ -25,7 +25,7 @@ import type { Lists } from './lists.js';
 import { Membership } from './membership.js';
 import type { Group } from './processes.js';
 import { NO_MARK, markOf } from './outside.js';
-import type { DeliveredMessage, OutsideNodes, OutsideVoice } from './outside.js';
+import type { DeliveredMessage, OutsideNodes, ProxyAccess } from './outside.js';
 import { CpgRequests } from './requests.js';
 import type { FindProcesses } from './requests.js';
 import type { Session } from './sessions.js';
@@ -39,7 +39,7 @@ export interface CpgDependencies {
   /** Without it, requests for zero-copy buffers get ERR_NOT_SUPPORTED. */
   readonly zeroCopy?: ZeroCopyMemory;
   /** `ring` is a remote ring, as on a satellite: client requests wait for it, and groups are not synchronized here. */
-  readonly isElsewhere?: boolean;
+  readonly isRemote?: boolean;
 }
 
 /**
@@ -82,11 +82,11 @@ export class CpgEngine implements ServiceEngine {
   private outside: OutsideNodes | undefined;
   private ringMembers: ReadonlySet<number> = new Set();
 
-  constructor({ ring, logger, zeroCopy, isElsewhere }: CpgDependencies) {
+  constructor({ ring, logger, zeroCopy, isRemote }: CpgDependencies) {
     this.ring = ring;
     this.membership = new Membership(ring.nodeId);
     this.synchronization = new CpgSynchronization(this.membership, ring, logger, () => this.outside);
-    if (isElsewhere === true) this.requestRoom = ring;
+    if (isRemote === true) this.requestRoom = ring;
     else this.sync = this.synchronization;
     this.outbox = new Outbox(ring, true);
     this.refusals = new Refusals(logger);
@@ -123,7 +123,7 @@ export class CpgEngine implements ServiceEngine {
     this.membership.changed = nodes && ((...change) => nodes.changed(...change));
   }
 
-  get voice(): OutsideVoice {
+  get proxyAccess(): ProxyAccess {
     const { membership, ring } = this;
     return { table: membership.table, ring, rejoin: (processes) => membership.rejoin(processes) };
   }

@@ -8,7 +8,7 @@ import type { Session } from './sessions.js';
 
 const nothing = new Uint8Array(0);
 /** The padding between entries, indexed by length. */
-const FILLINGS = Array.from({ length: aligned(1) }, (_, length) => new Uint8Array(length));
+const PADDINGS = Array.from({ length: aligned(1) }, (_, length) => new Uint8Array(length));
 
 /** Sends a single message. Returns false if the send queue is full. */
 export type Multicast = (session: Session, data: Uint8Array, guarantee: Guarantee) => boolean;
@@ -76,24 +76,24 @@ export class Lists {
     // Connection ids fit in the low 32 bits.
     const session = this.senders.get(message.u32(176));
     if (session === undefined) return;
-    session.listsUnderWay--;
+    session.listsInFlight--;
     if (!this.sync.allReadLists) this.sendAgain(session, message);
-    if (session.listsUnderWay > 0) return;
-    session.whenBack?.();
-    session.whenBack = undefined;
+    if (session.listsInFlight > 0) return;
+    session.afterDelivery?.();
+    session.afterDelivery = undefined;
     if (session.isGone) this.senders.delete(session.client.id);
   }
 
   /** The client has disconnected. */
   gone(session: Session): void {
     session.isGone = true;
-    if (session.listsUnderWay === 0) this.senders.delete(session.client.id);
+    if (session.listsInFlight === 0) this.senders.delete(session.client.id);
   }
 
   /** Calls `then` once all lists of the session have been delivered, so that nothing overtakes them. */
   behind(session: Session, then: () => void): void {
-    if (session.listsUnderWay === 0) then();
-    else session.whenBack = then;
+    if (session.listsInFlight === 0) then();
+    else session.afterDelivery = then;
   }
 
   /** Sends the messages of a list one by one. */
@@ -110,7 +110,7 @@ export class Lists {
   }
 
   private mayGo(session: Session): boolean {
-    return this.outbox.clear && (this.sync.allReadLists || session.listsUnderWay === 0);
+    return this.outbox.clear && (this.sync.allReadLists || session.listsInFlight === 0);
   }
 
   /** Sends `length` bytes of entries. They are appended to the last list if it has the same session and guarantee and is still queued. */
@@ -119,7 +119,7 @@ export class Lists {
     const appender = ring.extensions?.appendInPlace;
     if (session === this.last && guarantee === this.lastGuarantee) {
       const start = aligned(this.lastLength);
-      parts[0] = FILLINGS[start - this.lastLength]!;
+      parts[0] = PADDINGS[start - this.lastLength]!;
       if (appender?.lengthen(this.lastMessage, parts) === true) {
         this.lastLength = start + length;
         return true;
@@ -131,7 +131,7 @@ export class Lists {
     this.lastGuarantee = guarantee;
     this.lastMessage = appender?.lastMessage ?? 0;
     this.lastLength = Size.MCAST + length;
-    session.listsUnderWay++;
+    session.listsInFlight++;
     this.senders.set(session.client.id, session);
     return true;
   }

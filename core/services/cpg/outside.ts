@@ -61,7 +61,7 @@ export interface OutsideNodes {
   /** False for a duplicate: a previous proxy may already have sent the message. */
   accepts(nodeId: number, mark: OutsideMark, fn: number): boolean;
   /** The nodes whose processes this member announces in the current synchronization. */
-  spokenFor(): readonly number[];
+  proxiedNodes(): readonly number[];
   /** Processes have joined or left; `group` already has the new members. */
   changed(group: Group, joined: readonly Address[], left: readonly Address[]): void;
   /** Whether a node outside the ring needs the group's messages. */
@@ -72,7 +72,7 @@ export interface OutsideNodes {
 }
 
 /** The proxy's access to CPG. */
-export interface OutsideVoice {
+export interface ProxyAccess {
   readonly table: ProcessTable;
   /** Multicasts as the CPG service. */
   readonly ring: ServiceRing;

@@ -142,7 +142,7 @@ export class CpgRequests {
     if (state === 'join started') return ERR_BUSY;
     if (state !== 'join completed' || !group) return ERR_NOT_EXIST;
     const body = processBody(group.field, pid, Reason.LEAVE);
-    if (session.listsUnderWay > 0) this.lists.behind(session, () => this.outbox.send(RingFn.PROCLEAVE, body));
+    if (session.listsInFlight > 0) this.lists.behind(session, () => this.outbox.send(RingFn.PROCLEAVE, body));
     else if (!this.send(RingFn.PROCLEAVE, body)) return ERR_TRY_AGAIN;
     session.state = 'leave started';
     return OK;
@@ -186,7 +186,7 @@ export class CpgRequests {
     if (!session.mayMulticast) return ERR_NOT_EXIST;
     const message = buffers.message(session.client, request);
     if (typeof message === 'number') return message;
-    if (session.listsUnderWay > 0) throw LATER;
+    if (session.listsInFlight > 0) throw LATER;
     return this.multicastData(session, message.data, ringGuarantee(message.guarantee)) ? OK : ERR_TRY_AGAIN;
   }
 
@@ -196,7 +196,7 @@ export class CpgRequests {
     const fragment = { messageLength: request.u32(32), length: request.u32(40), type };
     if (fragment.length > FRAGMENT_LIMIT) return ERR_INVALID_PARAM;
     const data = request.subarray(Size.REQUEST_PARTIAL_MCAST, fragment.length);
-    if (session.listsUnderWay > 0) throw LATER;
+    if (session.listsInFlight > 0) throw LATER;
     if (type === FragmentType.FIRST) session.transitionsAtFirstFragment = session.transitions;
     // Members that joined meanwhile missed the first fragments, so the client must start over.
     if (session.transitions !== session.transitionsAtFirstFragment) return CsErrorCode.ERR_INTERRUPT;

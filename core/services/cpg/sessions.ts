@@ -25,11 +25,11 @@ export class Session {
   /** The offset at which a partly sent list continues; 0 if there is none. */
   listDone = 0;
   /** Lists sent but not yet delivered. */
-  listsUnderWay = 0;
+  listsInFlight = 0;
   /** The client has disconnected; its lists may still be in flight. */
   isGone = false;
   /** Runs when all its lists have been delivered. */
-  whenBack: (() => void) | undefined;
+  afterDelivery: (() => void) | undefined;
   readonly iterations = new Map<bigint, Iteration>();
   private head: Int32Array | undefined;
   private headBytes: Uint8Array | undefined;

@@ -37,9 +37,9 @@ export class CpgSynchronization implements SyncParticipant {
   private downlistSent = false;
   private joinlistSent = 0;
   /** The join lists still to be sent on behalf of nodes outside the ring. */
-  private othersLists: { readonly nodeId: number; readonly body: Uint8Array }[] = [];
+  private proxiedLists: { readonly nodeId: number; readonly body: Uint8Array }[] = [];
   /** The processes that other nodes announced in this round, in arrival order. */
-  private readonly told = new Map<string, Told>();
+  private readonly announced = new Map<string, AnnouncedProcess>();
   /** The nodes that announced list support in this round. */
   private readonly readers = new Set<number>();
   /** Processes that left while the round was running: a join list may still name them. */
@@ -61,7 +61,7 @@ export class CpgSynchronization implements SyncParticipant {
     this.survivors = new Set(transitional.filter((node) => this.survivors.has(node)));
     this.downlistSent = false;
     this.joinlistSent = 0;
-    this.othersLists = [];
+    this.proxiedLists = [];
     const { membership } = this;
     const down = new Set(membership.completed.members.filter((node) => !this.survivors.has(node)));
     membership.removeAll(
@@ -76,7 +76,7 @@ export class CpgSynchronization implements SyncParticipant {
       const left = completed.members.filter((node) => !this.survivors.has(node));
       if (!this.ring.multicast(RingFn.DOWNLIST, [downlistBody(completed.members.length, left)])) return false;
       this.downlistSent = true;
-      this.othersLists = this.listsOf(this.outside()?.spokenFor() ?? []);
+      this.proxiedLists = this.listsOf(this.outside()?.proxiedNodes() ?? []);
     }
     const own = table.all.filter((process) => process.nodeId === nodeId);
     while (this.joinlistSent < own.length) {
@@ -85,15 +85,15 @@ export class CpgSynchronization implements SyncParticipant {
       if (!this.ring.multicast(RingFn.JOINLIST, [body])) return false;
       this.joinlistSent += part.length;
     }
-    const { othersLists } = this;
+    const { proxiedLists } = this;
     let sent = 0;
-    while (sent < othersLists.length) {
-      const { nodeId: name, body } = othersLists[sent]!;
+    while (sent < proxiedLists.length) {
+      const { nodeId: name, body } = proxiedLists[sent]!;
       if (!ringExtension(this.ring, 'proxySend').multicastAs(name, RingFn.JOINLIST, [body])) break;
       sent++;
     }
-    othersLists.splice(0, sent);
-    return othersLists.length === 0;
+    proxiedLists.splice(0, sent);
+    return proxiedLists.length === 0;
   }
 
   /** Each list fits one frame: several members may send for the same node, and their fragments could interleave. */
@@ -113,8 +113,8 @@ export class CpgSynchronization implements SyncParticipant {
     membership.completed = { ringId: this.ringId, members: this.members };
     this.survivors = new Set(this.members);
     this.allReadLists = this.members.every((node) => this.readers.has(node));
-    membership.addAll([...this.told.values()].reverse(), Reason.NODE_UP);
-    this.removeUntold();
+    membership.addAll([...this.announced.values()].reverse(), Reason.NODE_UP);
+    this.removeUnannounced();
     this.forget();
     this.outside()?.completed(this.ringId, this.members);
     membership.announceRing();
@@ -137,7 +137,7 @@ export class CpgSynchronization implements SyncParticipant {
     }
     for (const { pid, name } of entries) {
       const key = identity(sender, pid, keyOf(name));
-      if (!this.gone.has(key)) this.told.set(key, { nodeId: sender, pid, name });
+      if (!this.gone.has(key)) this.announced.set(key, { nodeId: sender, pid, name });
     }
   }
 
@@ -153,7 +153,7 @@ export class CpgSynchronization implements SyncParticipant {
     if (!this.running) return false;
     const key = identity(nodeId, pid, group.key);
     this.gone.add(key);
-    this.told.delete(key);
+    this.announced.delete(key);
     const { completed, table } = this.membership;
     // The node left and rejoined, so its processes from the completed ring have already been removed.
     const isDown = completed.members.includes(nodeId) && !this.survivors.has(nodeId);
@@ -161,10 +161,10 @@ export class CpgSynchronization implements SyncParticipant {
   }
 
   /** A remote process that no join list named must have left during a partition. */
-  private removeUntold(): void {
+  private removeUnannounced(): void {
     const { membership } = this;
     for (const { nodeId, pid, group } of [...membership.table.all]) {
-      if (nodeId === membership.nodeId || this.told.has(identity(nodeId, pid, group.key))) continue;
+      if (nodeId === membership.nodeId || this.announced.has(identity(nodeId, pid, group.key))) continue;
       membership.leave(group, nodeId, pid, Reason.PROCESS_DOWN);
     }
   }
@@ -172,12 +172,12 @@ export class CpgSynchronization implements SyncParticipant {
   private forget(): void {
     this.running = false;
     this.readers.clear();
-    this.told.clear();
+    this.announced.clear();
     this.gone.clear();
   }
 }
 
-interface Told {
+interface AnnouncedProcess {
   readonly nodeId: number;
   readonly pid: number;
   readonly name: Uint8Array;

@@ -31,9 +31,9 @@ interface Session {
   readonly client: Client;
   readonly groups: Set<Group>;
   /** The number of the last message delivered to this client. */
-  given: number;
+  lastDelivered: number;
   /** The client has received its initial configuration. */
-  told: boolean;
+  hasConfiguration: boolean;
 }
 
 /** A group that clients of this node have joined. */
@@ -87,7 +87,7 @@ export class EvsEngine implements ServiceEngine {
   }
 
   clientConnected(client: Client): void {
-    this.sessions.set(client, { client, groups: new Set(), given: 0, told: false });
+    this.sessions.set(client, { client, groups: new Set(), lastDelivered: 0, hasConfiguration: false });
   }
 
   clientDisconnected(client: Client): void {
@@ -133,8 +133,8 @@ export class EvsEngine implements ServiceEngine {
       session.groups.add(group);
       group.sessions.push(session);
     }
-    if (!session.told && this.configuration) client.event([configurationEvent(this.configuration)]);
-    session.told = true;
+    if (!session.hasConfiguration && this.configuration) client.event([configurationEvent(this.configuration)]);
+    session.hasConfiguration = true;
     client.respond([response(ResponseId.JOIN).bytes]);
   }
 
@@ -187,8 +187,8 @@ export class EvsEngine implements ServiceEngine {
     for (const group of this.groups) {
       if (!isAt(message, at, group.words)) continue;
       for (const session of group.sessions) {
-        if (session.given === this.delivered) continue;
-        session.given = this.delivered;
+        if (session.lastDelivered === this.delivered) continue;
+        session.lastDelivered = this.delivered;
         session.client.event(this.parts);
       }
       return;

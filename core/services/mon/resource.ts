@@ -38,7 +38,7 @@ export class MonitoredResource {
     clock: Clock,
   ) {
     this.prefix = `resources.system.${watched.name}.`;
-    this.timer = clock.timer(() => this.look());
+    this.timer = clock.timer(() => this.poll());
   }
 
   start(): void {
@@ -74,10 +74,10 @@ export class MonitoredResource {
     }
     this.max = number;
     this.enter('running');
-    this.look();
+    this.poll();
   }
 
-  private look(): void {
+  private poll(): void {
     const { map, prefix, watched } = this;
     const value = watched.read();
     // As in Corosync, 0 counts as a failed reading.

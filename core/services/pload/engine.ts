@@ -81,7 +81,7 @@ export class PloadEngine implements ServiceEngine {
   private disorder = 0;
   private readonly numbered = new Map<number, Numbered>();
   /** Cached, because a sender's messages arrive in bursts. */
-  private speaker = NOBODY;
+  private lastSender = NOBODY;
   private first = 0;
   /** Time, messages and bytes at the last clock reading, and the byte count of the next reading. */
   private stamp = 0;
@@ -197,7 +197,7 @@ export class PloadEngine implements ServiceEngine {
   private delivered(message: MessageView, sender: number): void {
     this.count++;
     this.bytes += message.length;
-    if (this.bytes > this.stampAt) this.lookAtClock();
+    if (this.bytes > this.stampAt) this.readClock();
     if (message.length >= NUMBERED_BYTES && message.u32(REQUEST_HEADER) === NUMBERED) {
       this.follow(sender, message.u32(REQUEST_HEADER + 4));
     }
@@ -209,7 +209,7 @@ export class PloadEngine implements ServiceEngine {
     else this.logger.log('notice', `node ${sender} started a load test; this node only counts the messages`);
   }
 
-  private lookAtClock(): void {
+  private readClock(): void {
     this.stamp = this.clock.now();
     if (this.count === 1) this.first = this.stamp;
     this.stampedCount = this.count;
@@ -218,11 +218,11 @@ export class PloadEngine implements ServiceEngine {
   }
 
   private follow(sender: number, number: number): void {
-    if (this.speaker.sender !== sender) this.speaker = this.numberedOf(sender);
-    const { speaker } = this;
-    if (speaker.next !== undefined && speaker.next !== number) this.disorder++;
-    speaker.next = (number + 1) >>> 0;
-    speaker.messages++;
+    if (this.lastSender.sender !== sender) this.lastSender = this.numberedOf(sender);
+    const { lastSender } = this;
+    if (lastSender.next !== undefined && lastSender.next !== number) this.disorder++;
+    lastSender.next = (number + 1) >>> 0;
+    lastSender.messages++;
   }
 
   private numberedOf(sender: number): Numbered {
@@ -236,6 +236,6 @@ export class PloadEngine implements ServiceEngine {
 
   private forget(sender: number): void {
     this.numbered.delete(sender);
-    if (this.speaker.sender === sender) this.speaker = NOBODY;
+    if (this.lastSender.sender === sender) this.lastSender = NOBODY;
   }
 }

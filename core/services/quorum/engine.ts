@@ -13,7 +13,7 @@ export interface QuorumDependencies {
   /** Whether a provider decides about quorum. Without one the node is always quorate. */
   readonly provided: boolean;
   /** The node reports on a remote ring, as a satellite does, and gets the membership from its provider. Default: false. */
-  readonly isElsewhere?: boolean;
+  readonly isRemote?: boolean;
 }
 
 /** A provider's decision: whether this node is quorate, and with which members. */
@@ -76,10 +76,10 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   private known: readonly number[] = [];
   private joined: readonly number[] = [];
   /** Clients already have this ring's node list, because nodes left and none joined. */
-  private listTold = false;
+  private listSent = false;
 
   constructor(private readonly dependencies: QuorumDependencies) {
-    if (dependencies.isElsewhere !== true) this.sync = this;
+    if (dependencies.isRemote !== true) this.sync = this;
     this.logger = dependencies.logger;
     this.refusals = new Refusals(this.logger);
     this.last = { quorate: !dependencies.provided, members: [], ringId: nowhere };
@@ -151,7 +151,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     this.logList('Sync members', members);
     if (this.joined.length > 0) this.logList('Sync joined', this.joined);
     if (left.length > 0) this.logList('Sync left', left);
-    this.listTold = left.length > 0 && this.joined.length === 0;
+    this.listSent = left.length > 0 && this.joined.length === 0;
     if (left.length > 0) for (const client of this.trackers) this.sendNodeList(client, this.known, [], left);
   }
 
@@ -161,7 +161,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
 
   syncActivate(): void {
     this.known = this.members;
-    if (this.listTold) return;
+    if (this.listSent) return;
     for (const client of this.trackers) this.sendNodeList(client, this.members, this.joined, []);
   }
 

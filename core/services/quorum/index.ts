@@ -7,14 +7,14 @@ export type { QuorumReport, QuorumSeat } from './engine.js';
 
 /**
  * The quorum service plugin. `provided` means that a provider such as votequorum is loaded; otherwise the node is always quorate. For
- * `isElsewhere` see QuorumDependencies.
+ * `isRemote` see QuorumDependencies.
  */
-export function quorumPlugin(provided: boolean, isElsewhere = false): Plugin {
+export function quorumPlugin(provided: boolean, isRemote = false): Plugin {
   return definePlugin({
     name: 'quorum',
     version: '1.0.0',
     sdk: 1,
     service: { id: 3, name: 'quorum' },
-    create: ({ log }) => new QuorumEngine({ logger: log, provided, isElsewhere }),
+    create: ({ log }) => new QuorumEngine({ logger: log, provided, isRemote }),
   });
 }

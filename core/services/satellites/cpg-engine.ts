@@ -78,7 +78,7 @@ export class SatelliteCpgEngine extends CpgEngine {
 
   constructor({ nodeId, clock, logger }: SatelliteCpgDependencies) {
     const outgoing = new Outgoing(clock);
-    super({ ring: new LinkRing(nodeId, outgoing), logger, isElsewhere: true });
+    super({ ring: new LinkRing(nodeId, outgoing), logger, isRemote: true });
     this.nodeId = nodeId;
     this.log = logger;
     this.outgoing = outgoing;

@@ -172,7 +172,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       log: this.log,
       proxies: () => this.state.proxies,
       isChorale: options.isChorale,
-      spokenFor: () => this.spokenFor(),
+      proxiedNodes: () => this.proxiedNodes(),
       tell: (chunk) => this.order({ kind: 'ordered', chunk }),
       refuse: (link, number, why) => this.order({ kind: 'refused', link, number, why }),
     });
@@ -333,7 +333,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
    * The satellites whose processes this node lists in CPG's synchronization: its own and, on the lowest surviving member, those whose
    * parent did not survive.
    */
-  private spokenFor(): number[] {
+  private proxiedNodes(): number[] {
     const here = [...this.participants.keys()].filter((node) => this.survivors.includes(node));
     return [...this.state.satellites.values()]
       .filter(({ parent }) => (here.includes(parent) ? parent : here[0]) === this.nodeId)

@@ -22,7 +22,7 @@ import type { LinkName, SentMessage } from '../../satellites/server/messages.js'
 import type { OrderChunk } from '../../relay/order-log.js';
 import type { CpgEngine } from '../cpg/engine.js';
 import { setMark } from '../cpg/outside.js';
-import type { DeliveredMessage, OutsideMark, OutsideNodes, OutsideVoice } from '../cpg/outside.js';
+import type { DeliveredMessage, OutsideMark, OutsideNodes, ProxyAccess } from '../cpg/outside.js';
 import type { Group, Process } from '../cpg/processes.js';
 import { GroupLimit } from './group-limit.js';
 import { OrderTap } from './order-tap.js';
@@ -40,7 +40,7 @@ export interface SatelliteGroupsOptions {
   /** Whether a ring member runs any version of Chorale. */
   readonly isChorale: (member: number) => boolean;
   /** Satellites whose processes this node lists in the current synchronization. */
-  readonly spokenFor: () => readonly number[];
+  readonly proxiedNodes: () => readonly number[];
   /** Receives the entries that are safe to relay to satellites. */
   readonly tell: (chunk: OrderChunk) => void;
   /** Reports that a satellite's message will not be multicast. */
@@ -50,7 +50,7 @@ export interface SatelliteGroupsOptions {
 /** Connects a ring node's CPG to satellites: multicasts their messages, and records the events of their groups. */
 export class SatelliteGroups implements OutsideNodes {
   readonly tap: OrderTap;
-  private readonly outside: OutsideVoice;
+  private readonly outside: ProxyAccess;
   private readonly queue: ProxyQueue;
   private readonly limit: GroupLimit;
   /** The satellites in each group that has any. */
@@ -70,7 +70,7 @@ export class SatelliteGroups implements OutsideNodes {
   private readonly arrived = new Set<Process>();
 
   constructor(private readonly options: SatelliteGroupsOptions) {
-    this.outside = options.cpg.voice;
+    this.outside = options.cpg.proxyAccess;
     const { ring } = this.outside;
     this.queue = new ProxyQueue(ring);
     this.limit = new GroupLimit({
@@ -222,8 +222,8 @@ export class SatelliteGroups implements OutsideNodes {
     return true;
   }
 
-  spokenFor(): readonly number[] {
-    return this.options.spokenFor();
+  proxiedNodes(): readonly number[] {
+    return this.options.proxiedNodes();
   }
 
   changed(group: Group, joined: readonly Address[], left: readonly Address[]): void {

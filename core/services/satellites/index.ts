@@ -50,7 +50,7 @@ export function satellitesPlugin({ counted, times, isChorale, clients, address }
         map: context.capability<CmapEngine>('cmap').map,
         quorum: context.capability<QuorumEngine>('quorum'),
         cpg: context.capability<CpgEngine>('cpg'),
-        votes: () => votequorum?.word,
+        votes: () => votequorum?.voteCount,
         times,
         isChorale,
         clients,

@@ -13,7 +13,7 @@ import { AdaptiveWindow } from './window.js';
 export const TUNING_SERVICE_ID = SERVICE_IDS.tuning;
 const ANNOUNCE = 0;
 /** The interval between checks for loss, on a busy and on an idle ring. */
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const IDLE_MS = 1000;
 
 export interface TunedNode {
@@ -62,7 +62,7 @@ export class TuningEngine implements ServiceEngine {
     const { ring, clock, logger } = dependencies;
     this.refusals = new Refusals(logger);
     this.outbox = new Outbox(ring, false);
-    this.timer = clock.timer(() => this.look());
+    this.timer = clock.timer(() => this.poll());
     this.messages = ringHandlers(this.refusals, [
       [ANNOUNCEMENT_BYTES, (message, sender) => this.announced(message, sender)],
     ]);
@@ -83,7 +83,7 @@ export class TuningEngine implements ServiceEngine {
     if (limits === undefined || this.configuration === undefined) return;
     this.window = new AdaptiveWindow(limits);
     this.announce(this.configuration, this.window);
-    this.timer.start(LOOK_MS);
+    this.timer.start(POLL_MS);
   }
 
   dump(): unknown {
@@ -133,13 +133,13 @@ export class TuningEngine implements ServiceEngine {
   }
 
   /** Announces a changed window, unless an announcement is still in flight. */
-  private look(): void {
+  private poll(): void {
     const { clock, node } = this.dependencies;
     const { configuration, window } = this;
     if (configuration === undefined || window === undefined) return;
     const { framesRequested, isIdle } = node();
     if (isIdle) this.timer.start(IDLE_MS, IDLE_MS / 3);
-    else this.timer.start(LOOK_MS);
+    else this.timer.start(POLL_MS);
     if (this.announcing) return;
     const lost = framesRequested > this.requestedBefore;
     this.requestedBefore = framesRequested;

@@ -166,16 +166,16 @@ export class Electorate {
     return present.some((node) => node.nodeId === this.lowestNodeId);
   }
 
-  private isQuorate(assembly: Assembly): boolean {
-    const { present, total, quorum, members, previousMembers } = assembly;
+  private isQuorate(partition: Partition): boolean {
+    const { present, total, quorum, members, previousMembers } = partition;
     if (total >= quorum) return true;
     const half = total === Math.floor(this.us.expectedVotes / 2);
     const others = previousMembers.length - members.length;
-    if (this.rules.tieBreaker.kind !== 'none' && half && others < quorum && this.winsTie(assembly)) return true;
+    if (this.rules.tieBreaker.kind !== 'none' && half && others < quorum && this.winsTie(partition)) return true;
     return this.rules.masterWins && hasMaster(present);
   }
 
-  private winsTie({ present, members, previousMembers }: Assembly): boolean {
+  private winsTie({ present, members, previousMembers }: Partition): boolean {
     const { tieBreaker } = this.rules;
     if (tieBreaker.kind !== 'list') {
       if (tieBreaker.kind === 'highest') return present.some((node) => node.nodeId === this.highestNodeId);
@@ -194,7 +194,7 @@ function hasMaster(present: readonly NodeRecord[]): boolean {
 }
 
 /** A candidate partition: its voters, their total and the quorum, and the previous members. */
-interface Assembly extends Count {
+interface Partition extends Count {
   readonly present: readonly NodeRecord[];
   readonly members: readonly number[];
   readonly previousMembers: readonly number[];

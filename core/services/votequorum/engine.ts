@@ -31,7 +31,7 @@ import {
   RingFn,
   Size,
 } from '../../protocol/votequorum.js';
-import { READ_ONLY_KEYS, readOptions, sentenceOf } from './options.js';
+import { READ_ONLY_KEYS, readOptions, formatProblem } from './options.js';
 import type { FixedOptions, VotequorumOptions } from './options.js';
 import { Qdevice } from './qdevice.js';
 import { ResponseId, VotequorumRequests } from './requests.js';
@@ -78,10 +78,10 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   /** True from startup, or from leaving a ring, until synchronization completes. Quorum can be lost but not gained meanwhile. */
   private synchronizing = true;
   /** The members that may still be with this node meanwhile, and the members of the previous ring. */
-  private companions: readonly number[] = [];
-  private companionsBefore: readonly number[] = [];
+  private survivors: readonly number[] = [];
+  private previousMembers: readonly number[] = [];
   /** The last report to clients and services. */
-  private told: QuorumReport;
+  private reported: QuorumReport;
   private sentInSync = 0;
   private tracking: Tracker[] = [];
 
@@ -95,10 +95,10 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     const { options, fixed, problems } = readOptions(map);
     const contradiction = problems.find(({ isContradiction }) => isContradiction);
     if (contradiction !== undefined) {
-      const text = `the quorum configuration contradicts itself: ${sentenceOf(contradiction)}.`;
+      const text = `the quorum configuration contradicts itself: ${formatProblem(contradiction)}.`;
       throw new CsError('ERR_INVALID_PARAM', text);
     }
-    for (const problem of problems) logger.log('crit', sentenceOf(problem));
+    for (const problem of problems) logger.log('crit', formatProblem(problem));
     this.fixed = fixed;
     this.options = options;
     this.lastManStanding = options.lastManStanding;
@@ -109,7 +109,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     this.electorate = electorate;
     this.trackers = new Trackers(electorate);
     this.counting = new Counting({ electorate, logger, store, map, expectedVotesRaised, quorateChanged }, options);
-    this.told = { quorate: this.counting.quorate, members: [], ringId: this.ringId };
+    this.reported = { quorate: this.counting.quorate, members: [], ringId: this.ringId };
     if (fixed.tieBreaker.kind !== 'none') this.counting.publishTieBreaker(options);
     this.qdevice = new Qdevice(this.electorate.us, clock, logger, { flagsChanged: () => this.deviceChanged() });
     this.configureQdevice();
@@ -172,9 +172,9 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
    * Forming the next ring may take long, and another partition may already have formed its own. So a node whose survivors cannot be
    * quorate loses quorum now.
    */
-  ringLeft(companions: readonly number[]): void {
+  ringLeft(survivors: readonly number[]): void {
     this.synchronizing = true;
-    this.countOn(companions, this.electorate.members);
+    this.setSurvivors(survivors, this.electorate.members);
   }
 
   ballot(members: readonly number[]): Ballot {
@@ -201,7 +201,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     this.qdevice.ringChanged();
     // The quorum device must learn of the new ring even if synchronization keeps being interrupted.
     this.trackers.sendNodeList(ringId);
-    this.countOn(members, electorate.previousMembers);
+    this.setSurvivors(members, electorate.previousMembers);
   }
 
   syncProcess(): boolean {
@@ -222,7 +222,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   syncActivate(): void {
     this.counting.recalculate(false, false);
     this.synchronizing = false;
-    this.tellQuorum();
+    this.reportQuorum();
   }
 
   syncAbort(): void {
@@ -230,7 +230,12 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   }
 
   /** The current count, for satellites and status reports. */
-  get word(): { readonly expected: number; readonly total: number; readonly needed: number; readonly flags: number } {
+  get voteCount(): {
+    readonly expected: number;
+    readonly total: number;
+    readonly needed: number;
+    readonly flags: number;
+  } {
     const { highest, total, flags } = this.clients.countOf(this.us);
     return { expected: highest, total, needed: this.electorate.quorum, flags };
   }
@@ -246,13 +251,13 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   }
 
   /** last_man_standing is in effect: it is configured, and no node has more than one vote. */
-  get lastManStands(): boolean {
+  get isLastManStanding(): boolean {
     return this.lastManStanding;
   }
 
   /** The state last reported. */
   get quorate(): boolean {
-    return this.told.quorate;
+    return this.reported.quorate;
   }
 
   setMasterWins(allow: boolean): void {
@@ -262,22 +267,22 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
 
   /** During synchronization the report is deferred to its end. */
   private quorateChanged(): void {
-    if (!this.synchronizing) this.tellQuorum();
+    if (!this.synchronizing) this.reportQuorum();
   }
 
-  private tellQuorum(): void {
-    this.tell({ quorate: this.counting.quorate, members: this.electorate.members, ringId: this.ringId });
+  private reportQuorum(): void {
+    this.publish({ quorate: this.counting.quorate, members: this.electorate.members, ringId: this.ringId });
   }
 
-  private tell(report: QuorumReport): void {
-    this.told = report;
+  private publish(report: QuorumReport): void {
+    this.reported = report;
     this.dependencies.report(report);
     this.trackers.sendQuorum(report.quorate);
   }
 
-  private countOn(companions: readonly number[], before: readonly number[]): void {
-    this.companions = companions;
-    this.companionsBefore = before;
+  private setSurvivors(survivors: readonly number[], before: readonly number[]): void {
+    this.survivors = survivors;
+    this.previousMembers = before;
     this.loseIfTooFew();
   }
 
@@ -286,16 +291,16 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
    * repeatedly while a quorate partition takes over this side's resources.
    */
   private loseIfTooFew(): void {
-    const { told, companions, companionsBefore, electorate, ringId } = this;
-    if (!told.quorate || electorate.wouldSuffice(companions, companionsBefore)) return;
-    const reason = `node ${this.us.nodeId} lost quorum: the surviving members (${companions.join(' ')}) have too few votes`;
+    const { reported, survivors, previousMembers, electorate, ringId } = this;
+    if (!reported.quorate || electorate.wouldSuffice(survivors, previousMembers)) return;
+    const reason = `node ${this.us.nodeId} lost quorum: the surviving members (${survivors.join(' ')}) have too few votes`;
     this.dependencies.logger.log('notice', `${reason}. It returns when a ring has enough votes`);
     // New nodes become members only after synchronization.
-    const members = electorate.members.filter((node) => told.members.includes(node));
+    const members = electorate.members.filter((node) => reported.members.includes(node));
     // corosync-quorumtool expects a votequorum node list and quorum event for each quorum event, and shows stale data if one is
     // missing.
     this.trackers.sendNodeList(ringId);
-    this.tell({ quorate: false, members, ringId, interim: true });
+    this.publish({ quorate: false, members, ringId, interim: true });
   }
 
   private deviceChanged(): void {
@@ -458,7 +463,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     const before = { ...us };
     const reading = readOptions(map, { fixed: this.fixed, deviceRegistered: this.qdevice.registered });
     if (reading) {
-      for (const problem of reading.problems) logger.log('crit', sentenceOf(problem));
+      for (const problem of reading.problems) logger.log('crit', formatProblem(problem));
       this.options = reading.options;
       this.counting.apply(reading.options);
       this.counting.publishTieBreaker(reading.options);

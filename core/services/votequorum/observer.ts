@@ -11,7 +11,7 @@ import { InfoFlag, ResponseId, Track, infoMessage } from './requests.js';
 import { Trackers } from './trackers.js';
 
 /** The vote count of a remote ring. */
-export interface ForeignCount {
+export interface RemoteCount {
   readonly ringId: RingId;
   readonly members: readonly number[];
   readonly quorate: boolean;
@@ -36,7 +36,7 @@ export class VotequorumObserver implements ServiceEngine {
   private readonly trackers: Trackers;
   private readonly us: NodeRecord;
   private nodes: NodeRecord[] = [];
-  private count: ForeignCount | undefined;
+  private count: RemoteCount | undefined;
 
   constructor(nodeId: number, logger: Logger) {
     this.us = { nodeId, votes: 0, expectedVotes: 0, flags: 0, state: NodeState.MEMBER };
@@ -76,7 +76,7 @@ export class VotequorumObserver implements ServiceEngine {
     this.trackers.remove(client);
   }
 
-  counted(count: ForeignCount): void {
+  counted(count: RemoteCount): void {
     const before = this.count;
     this.count = count;
     this.us.expectedVotes = count.expected;

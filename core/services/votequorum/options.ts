@@ -260,6 +260,6 @@ function readNodelist(map: QuorumKeys): Nodelist | undefined {
   return { own, count: positions.size, sum, votesById };
 }
 
-export function sentenceOf({ key, text }: QuorumProblem): string {
+export function formatProblem({ key, text }: QuorumProblem): string {
   return `quorum.${key} ${text}`;
 }

@@ -138,12 +138,12 @@ export class VotequorumRequests {
     const present = electorate.present;
     const castsVote = (node.flags & NodeFlag.QDEVICE_CAST_VOTE) !== 0;
     const total = present.reduce((sum, { votes }) => sum + votes, castsVote ? electorate.qdevice.votes : 0);
-    const highest = present.reduce((most, { expectedVotes }) => Math.max(most, expectedVotes), 0);
+    const highest = present.reduce((max, { expectedVotes }) => Math.max(max, expectedVotes), 0);
     const flags =
       (options.twoNode ? InfoFlag.TWO_NODE : 0) |
       (this.engine.quorate ? InfoFlag.QUORATE : 0) |
       (options.waitForAll ? InfoFlag.WAIT_FOR_ALL : 0) |
-      (this.engine.lastManStands ? InfoFlag.LAST_MAN_STANDING : 0) |
+      (this.engine.isLastManStanding ? InfoFlag.LAST_MAN_STANDING : 0) |
       (options.tieBreaker.kind !== 'none' ? InfoFlag.AUTO_TIE_BREAKER : 0) |
       (options.allowDownscale ? InfoFlag.ALLOW_DOWNSCALE : 0) |
       ((node.flags & NodeFlag.QDEVICE_REGISTERED) !== 0 ? InfoFlag.QDEVICE_REGISTERED : 0) |

@@ -20,8 +20,8 @@ export interface WdDependencies {
 const TIMEOUT_KEY = 'resources.watchdog_timeout';
 const DEVICE_KEY = 'resources.watchdog_device';
 const DEFAULT_TIMEOUT_S = 6;
-const LEAST_TIMEOUT_S = 2;
-const MOST_TIMEOUT_S = 120;
+const MIN_TIMEOUT_S = 2;
+const MAX_TIMEOUT_S = 120;
 const STATE_KEY = /^resources\.(system|process)\.[^.]+\.state$/;
 
 /**
@@ -37,11 +37,11 @@ export class WdEngine implements ServiceEngine {
   private readonly resources = new Map<string, GuardedResource>();
   private readonly tickle: Timer;
   private trackers: Tracker[] = [];
-  private dog: Watchdog | undefined;
+  private watchdog: Watchdog | undefined;
   private timeoutSeconds = DEFAULT_TIMEOUT_S;
   private tickleMs = (DEFAULT_TIMEOUT_S * 1000) / 2;
   /** False once a resource whose recovery is a watchdog reset has failed. */
-  private well = true;
+  private healthy = true;
 
   constructor(private readonly dependencies: WdDependencies) {
     this.tickle = dependencies.clock.timer(() => this.keepAlive());
@@ -69,11 +69,11 @@ export class WdEngine implements ServiceEngine {
     this.trackers = [];
     for (const resource of this.resources.values()) resource.close();
     // Stopping the daemon must not cancel a pending reset.
-    if (this.well) this.dog?.close();
+    if (this.healthy) this.watchdog?.close();
   }
 
   dump(): unknown {
-    return { device: this.dog !== undefined, timeout: this.timeoutSeconds, well: this.well };
+    return { device: this.watchdog !== undefined, timeout: this.timeoutSeconds, well: this.healthy };
   }
 
   private openDevice(): void {
@@ -87,7 +87,7 @@ export class WdEngine implements ServiceEngine {
       return;
     }
     try {
-      this.dog = power.open(device);
+      this.watchdog = power.open(device);
       logger.log('info', `watchdog ${device} is now kept alive by this daemon`);
     } catch (thrown) {
       const why = thrown instanceof Error ? thrown.message : String(thrown);
@@ -98,12 +98,12 @@ export class WdEngine implements ServiceEngine {
   private readTimeout(): void {
     const { map, logger } = this.dependencies;
     const wanted = map.u32(TIMEOUT_KEY);
-    if (wanted !== undefined && wanted >= LEAST_TIMEOUT_S && wanted <= MOST_TIMEOUT_S) {
+    if (wanted !== undefined && wanted >= MIN_TIMEOUT_S && wanted <= MAX_TIMEOUT_S) {
       this.useTimeout(wanted);
       return;
     }
     if (map.get(TIMEOUT_KEY)) {
-      const range = `${LEAST_TIMEOUT_S} to ${MOST_TIMEOUT_S}`;
+      const range = `${MIN_TIMEOUT_S} to ${MAX_TIMEOUT_S}`;
       logger.log('warning', `${TIMEOUT_KEY} has to be ${range} seconds; ${this.timeoutSeconds} stays in use`);
     }
     this.useTimeout(this.timeoutSeconds);
@@ -112,7 +112,7 @@ export class WdEngine implements ServiceEngine {
 
   private useTimeout(seconds: number): void {
     this.timeoutSeconds = seconds;
-    const used = this.dog?.setTimeout(seconds) ?? seconds;
+    const used = this.watchdog?.setTimeout(seconds) ?? seconds;
     if (used !== seconds) {
       this.dependencies.logger.log(
         'warning',
@@ -120,12 +120,12 @@ export class WdEngine implements ServiceEngine {
       );
     }
     this.tickleMs = (Math.min(used, seconds) * 1000) / 2;
-    if (this.well) this.tickle.start(this.tickleMs);
+    if (this.healthy) this.tickle.start(this.tickleMs);
   }
 
   private keepAlive(): void {
-    if (!this.well) return;
-    this.dog?.keepAlive();
+    if (!this.healthy) return;
+    this.watchdog?.keepAlive();
     this.tickle.start(this.tickleMs);
   }
 
@@ -150,7 +150,7 @@ export class WdEngine implements ServiceEngine {
     if (recovery === 'reboot') power.restartMachine();
     else if (recovery === 'shutdown') power.powerOff();
     else if (recovery === 'watchdog' || recovery === 'quit') {
-      this.well = false;
+      this.healthy = false;
       this.tickle.stop();
       logger.log('alert', 'the watchdog is no longer kept alive and will reset the machine');
     }

@@ -88,7 +88,7 @@ export class GuardedResource {
   }
 
   private check(): void {
-    if (this.isWell()) {
+    if (this.isHealthy()) {
       this.timer.start(this.period);
       return;
     }
@@ -98,7 +98,7 @@ export class GuardedResource {
     this.dependencies.failed(recovery);
   }
 
-  private isWell(): boolean {
+  private isHealthy(): boolean {
     const { map, logger } = this.dependencies;
     const updated = map.u64(`${this.prefix}last_updated`);
     const state = map.string(`${this.prefix}state`);

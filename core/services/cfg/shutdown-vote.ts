@@ -6,28 +6,28 @@ export const ShutdownFlag = { REQUEST: 0, REGARDLESS: 1, IMMEDIATE: 2 } as const
 
 /** Whether the node shuts down, and whether replies were missing. A missing reply counts as a veto. */
 export interface Outcome {
-  readonly goes: boolean;
+  readonly shutsDown: boolean;
   readonly timedOut: boolean;
 }
 
 /** Asks the clients that track cfg whether this node may shut down. Only one request runs at a time. */
-export class ShutdownQuestion {
+export class ShutdownVote {
   private readonly timer: Timer;
   private readonly open = new Set<Client>();
   private refusals = 0;
   /** The client that requested the shutdown; undefined if no request is pending. */
-  asker: Client | undefined;
+  requester: Client | undefined;
   flags = 0;
 
   constructor(
     clock: Clock,
-    private readonly decided: (asker: Client, outcome: Outcome) => void,
+    private readonly decided: (requester: Client, outcome: Outcome) => void,
   ) {
     this.timer = clock.timer(() => this.decide(true));
   }
 
-  ask(asker: Client, flags: number, asked: Iterable<Client>, timeoutMs: number): void {
-    this.asker = asker;
+  ask(requester: Client, flags: number, asked: Iterable<Client>, timeoutMs: number): void {
+    this.requester = requester;
     this.flags = flags;
     this.refusals = 0;
     this.open.clear();
@@ -49,7 +49,7 @@ export class ShutdownQuestion {
 
   /** A disconnected client counts as agreeing. If it is the requester, the request is cancelled. */
   forget(client: Client): void {
-    if (this.asker === client) {
+    if (this.requester === client) {
       this.close();
       return;
     }
@@ -58,19 +58,19 @@ export class ShutdownQuestion {
 
   close(): void {
     this.timer.stop();
-    this.asker = undefined;
+    this.requester = undefined;
     this.open.clear();
   }
 
   private check(): void {
-    if (this.asker && this.open.size === 0) this.decide(false);
+    if (this.requester && this.open.size === 0) this.decide(false);
   }
 
   private decide(timedOut: boolean): void {
-    const { asker } = this;
-    if (!asker) return;
+    const { requester } = this;
+    if (!requester) return;
     const agreed = this.refusals === 0 && !timedOut;
     this.close();
-    this.decided(asker, { goes: agreed || this.flags === ShutdownFlag.REGARDLESS, timedOut });
+    this.decided(requester, { shutsDown: agreed || this.flags === ShutdownFlag.REGARDLESS, timedOut });
   }
 }
