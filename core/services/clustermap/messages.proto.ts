@@ -5,21 +5,21 @@ export const Change = {
   SET: 0,
   DELETE: 1,
   ADJUST: 2,
-  /** Changes nothing: it makes sure of what a change of membership has left open. */
+  /** Changes no key. It confirms a change whose outcome a membership change left uncertain. */
   CONFIRM: 3,
 } as const;
 /** One of the values above, or one that a newer program knows. */
 export type Change = number;
 
-/** A state of the map. Of one history the later one knows all that was acknowledged before. */
+/** A version of the map. Within one history, a later version contains all changes acknowledged earlier. */
 export interface Version {
-  /** The ring, by its number, in which it was changed last. */
+  /** The number of the ring on which the map was last changed. */
   ring: number;
-  /** Changes since the map began. */
+  /** The number of changes so far. */
   revision: number;
   /** A digest of all these changes in their order. */
   digest: number;
-  /** The digest of its first change: two maps that began apart are not versions of one. 0: it has never been changed. */
+  /** The digest of the first change, which distinguishes unrelated maps. 0 if the map has never been changed. */
   history: number;
 }
 
@@ -63,12 +63,12 @@ function readVersion(reader: protobuf.Reader, length: number): Version {
   return message;
 }
 
-/** Function 0: a change that a client of the sender asks for. */
+/** Function 0: a change requested by a client of the sender. */
 export interface Order {
-  /** The ring that it is for; delivered in another one it counts for nothing, anywhere. */
+  /** The ring for which it was sent. On any other ring all nodes ignore it. */
   representative: number;
   seq: number;
-  /** This life of the sender's engine, and the number of the order in it. */
+  /** The instance of the sender's engine, and the number of the change within it. */
   run: number;
   number: number;
   change: Change;
@@ -143,12 +143,12 @@ function readOrder(reader: protobuf.Reader, length: number): Order {
   return message;
 }
 
-/** Function 1, at the beginning of a synchronization: the map that the sender has. */
+/** Function 1, at the start of synchronization: the version of the sender's map. */
 export interface Hello {
   representative: number;
   seq: number;
   version?: Version;
-  /** Its clients see it; if not, it was stored and may be old. */
+  /** The map is visible to the sender's clients. Otherwise it was loaded from disk and may be stale. */
   open: boolean;
 }
 
@@ -244,7 +244,7 @@ export interface Entry {
   key: string;
   type: number;
   value: Uint8Array;
-  /** The ring, by its number, in which it was set. */
+  /** The number of the ring on which it was set. */
   ring: number;
 }
 
@@ -292,7 +292,7 @@ function readEntry(reader: protobuf.Reader, length: number): Entry {
 export interface Stored {
   version?: Version;
   entries: Uint8Array[];
-  /** The end: a file without it has lost some. */
+  /** The end marker: a file without it is truncated. */
   whole: boolean;
 }
 
