@@ -2,6 +2,7 @@ import { bodyOf } from '../protocol/packet.js';
 import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
 import { responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
+import { rethrowViolation } from '../base/invariant.js';
 import type { MessageView } from '../base/message-view.js';
 import { LocalService } from '../host/local-service.js';
 import type { NodeStatus } from '../protocol/node-status.js';
@@ -84,6 +85,7 @@ export class ControlService extends LocalService {
     work.then(
       (text) => client.respond([responseMessage(id, TextReply.encode({ text }))]),
       (error: unknown) => {
+        rethrowViolation(error);
         const body = TextReply.encode({ text: messageOf(error) });
         client.respond([responseMessage(id, body, CsErrorCode.ERR_FAILED_OPERATION)]);
       },

@@ -6,6 +6,7 @@ import type { Timer } from '../base/clock.js';
 import { checkEngine } from './engine-check.js';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
+import { rethrowViolation } from '../base/invariant.js';
 import { HostedService } from './hosted-service.js';
 import type { Plugin, PluginContext, PluginSettings, QuorumView } from './plugin.js';
 import type { Router } from './router.js';
@@ -84,6 +85,7 @@ export function createInstance(
     return { request, service, capabilities: capabilitiesOf(container, plugin, engine) };
   } catch (error) {
     resources.close();
+    rethrowViolation(error);
     if (error instanceof PluginError) throw error;
     throw new PluginError(
       'PLUGIN_CREATE_FAILED',

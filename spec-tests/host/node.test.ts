@@ -281,6 +281,13 @@ describe('bugs of plugins', () => {
     expect(cluster.logs.join('\n')).not.to.match(/isolated|malformed/);
   });
 
+  it('do not include a violated invariant while an engine is created: it is not wrapped in a PluginError', async () => {
+    const { cluster } = await notingCluster(1);
+    const create = (): never => invariant(false, 'the state is intact') as never;
+    const plugin = definePlugin({ ...notingPlugin('corrupt', 54).plugin, create });
+    expect(() => cluster.node(1).host.load([{ plugin }])).to.throw(InvariantViolation);
+  });
+
   for (const [where, change] of places) {
     it(`in ${where} isolate the engine; the ring and the other services go on`, async () => {
       const made = new Map([1, 2].map((nodeId) => [nodeId, notingPlugin('noting', 40, {}, () => undefined)]));
