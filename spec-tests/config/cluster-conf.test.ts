@@ -290,7 +290,7 @@ describe('cluster.conf: what is wrong with it', () => {
       clusterConf('<cman transport="tcp"/>'),
       /conf:3:7: .*must be udp, udpb, udpu, rdma or knet/,
     ],
-    ['two transports', clusterConf('<cman transport="udp" broadcast="yes"/>'), /broadcast="yes" beside it/],
+    ['two transports', clusterConf('<cman transport="udp" broadcast="yes"/>'), /contradicts broadcast="yes"/],
     ['a transport in the wrong place', clusterConf('<totem transport="udpu"/>'), /write <cman transport="udpu"\/>/],
     ['a number that is none', clusterConf('<totem token="soon"/>'), /conf:3:8: totem\.token: "soon": must be a whole/],
     ['a cluster id that is none', clusterConf('<cman cluster_id="70000"/>'), /from 1 to 65535/],

@@ -91,7 +91,7 @@ describe('how people write values', () => {
     ['"10.0.0.1"', '10.0.0.1', 'quotation marks'],
     ['10.0.0.1 # eth0', '10.0.0.1', 'comment'],
     ['10.0.0.1, 10.1.0.1', '10.0.0.1', 'one address'],
-    ['udp://10.0.0.1', '10.0.0.1', 'no URL'],
+    ['udp://10.0.0.1', '10.0.0.1', 'not a URL'],
   ] as const) {
     it(`says what to write instead of the address ${written}`, async () => {
       const lines = await told(with_('10.0.0.1', written));
