@@ -86,8 +86,8 @@ function readNumber(directive: Directive, raw: RawKey, path: string, report: Rep
 /** Guesses the number meant by a value with a unit, separators or hexadecimal digits, or by a word for a flag. */
 function meantNumber(text: string, { type, meaning }: Directive): bigint | undefined {
   const [, seconds] = /^(\d{1,9}(?:\.\d{1,3})?)[ \t]*(?:s|sec|seconds?)$/i.exec(text) ?? [];
-  // A directive's description starts with its unit.
-  if (seconds !== undefined && meaning.startsWith('Milliseconds')) return BigInt(Math.round(Number(seconds) * 1000));
+  // A directive's description names its unit.
+  if (seconds !== undefined && /milliseconds/i.test(meaning)) return BigInt(Math.round(Number(seconds) * 1000));
   const digits = /^\d{1,3}(?:[ ,.'_\u00a0\u202f]\d{3})+$/.test(text) ? text.replace(/\D/g, '') : undefined;
   const [, milliseconds] = /^(\d{1,20})(?:\.0+)?[ \t]*(?:ms|msec|milliseconds)?$/i.exec(text) ?? [];
   const [, hexadecimal] = /^(0x[0-9a-f]{1,16})$/i.exec(text) ?? [];
