@@ -79,7 +79,7 @@ describe('cli: chorale amf', function () {
   });
 
   it('checks a file without a daemon, and prints the schema', async () => {
-    expect((await amf('check', file)).stdout).to.match(/is right: 2 nodes, 1 application, 1 group, 2 units/);
+    expect((await amf('check', file)).stdout).to.match(/is valid: 2 nodes, 1 application, 1 group, 2 units/);
     const schema = JSON.parse((await amf('schema')).stdout) as { properties: object };
     expect(schema.properties).to.include.keys('applications', 'nodes');
   });

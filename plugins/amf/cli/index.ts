@@ -139,7 +139,7 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
       units: units.length,
     };
     const words = Object.entries(counts).map(([what, count]) => `${count} ${count === 1 ? what.slice(0, -1) : what}`);
-    done(io, json, `${file} is right: ${words.join(', ')}`, { file, ...counts });
+    done(io, json, `${file} is valid: ${words.join(', ')}`, { file, ...counts });
   });
   amf
     .command('schema')

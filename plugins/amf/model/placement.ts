@@ -42,7 +42,7 @@ export class Placement {
 
 /**
  * Computes the target assignments from the current ones, so that no SI moves without a reason. `units` are the in-service SUs, best
- * first; `instances` are the assignable SIs, max important first. With `adjusts`, the current assignments are ignored.
+ * first; `instances` are the assignable SIs, most important first. With `adjusts`, the current assignments are ignored.
  */
 export function place(
   group: Group,
