@@ -14,7 +14,7 @@ export { ExtraFlag, NodeState } from './libcman/protocol.js';
 export class CmanError extends Error {
   override readonly name = 'CmanError';
 
-  /** `status`: the negative errno, or a number of the command's own. */
+  /** `status` is a negative errno, or a code specific to the command. */
   constructor(
     readonly status: number,
     text: string,
@@ -23,11 +23,11 @@ export class CmanError extends Error {
   }
 }
 
-/** What a program is told that listens. */
+/** A notification for a listening client. */
 export type CmanEvent =
   | { readonly kind: 'state'; readonly quorate: boolean }
   | { readonly kind: 'configuration'; readonly version: number }
-  /** The node shall leave: answer with `replyToShutdown`. */
+  /** The node is asked to leave: answer with `replyToShutdown`. */
   | { readonly kind: 'shutdown'; readonly flags: number }
   | { readonly kind: 'port'; readonly nodeId: number; readonly isOpen: boolean }
   | { readonly kind: 'data'; readonly nodeId: number; readonly port: number; readonly data: Uint8Array }
@@ -39,7 +39,7 @@ export type CmanEvent =
     };
 
 export interface VersionRecord {
-  /** As all releases 3 of cman say: `6.2.0`. */
+  /** `6.2.0`, as in all cman 3 releases. */
   readonly protocol: string;
   readonly configuration: number;
 }
@@ -54,18 +54,18 @@ const { EPERM, ENOENT, EBUSY, EINVAL, ENOTCONN, ETIMEDOUT, EALREADY, EADDRINUSE 
 const MEANING = new Map<number, string>([
   [-EPERM, 'only root and the user of the daemon may do that'],
   [-ENOENT, 'there is no such node, or this one is not on a ring yet'],
-  [-EBUSY, 'a program has said no, or the node is busy: try again'],
-  [-EINVAL, 'that is not possible now, or the value is not'],
+  [-EBUSY, 'a program has refused, or the node is busy: try again'],
+  [-EINVAL, 'the value is invalid, or the operation is not possible now'],
   [-EADDRINUSE, 'another program has this port'],
-  [-ENOTCONN, 'that node is no member'],
-  [-ETIMEDOUT, 'not all came in time'],
-  [-EALREADY, 'that is under way'],
+  [-ENOTCONN, 'that node is not a member'],
+  [-ETIMEDOUT, 'the operation timed out'],
+  [-EALREADY, 'the operation is already in progress'],
 ]);
 
-/** Events of a program's libcman go out without a bound on their size. */
+/** Messages to a libcman client have no size limit. */
 const ANY_SIZE = 1 << 30;
 
-/** What programs ask of cman, over Chorale's own connection: libcman's calls. */
+/** libcman's calls, over a Chorale connection. */
 export class CmanClient {
   private readonly reader = new PacketReader(ANY_SIZE);
   private readonly waiting: Waiting[] = [];
@@ -99,7 +99,7 @@ export class CmanClient {
     return (await this.ask(Command.IS_QUORATE)).status === 1;
   }
 
-  /** All nodes, those too that are not here, and the quorum device with id 0. */
+  /** All nodes, including non-members, and the quorum device with id 0. */
   async nodes(): Promise<NodeRecord[]> {
     const { status, body } = await this.ask(Command.GET_ALL_MEMBERS);
     return Array.from({ length: status }, (_, i) => decodeNode(body.subarray(i * NODE_BYTES, (i + 1) * NODE_BYTES)));
@@ -131,12 +131,12 @@ export class CmanClient {
     return { protocol: `${fields.u32(0)}.${fields.u32(4)}.${fields.u32(8)}`, configuration: fields.u32(12) };
   }
 
-  /** Programs that are connected, this one too. */
+  /** The number of connected clients, including this one. */
   async programs(): Promise<number> {
     return (await this.ask(Command.GET_JOIN_COUNT)).status;
   }
 
-  /** Has all nodes read their configuration again, which has to have a newer version. */
+  /** Reloads the configuration on all nodes. It must have a newer version. */
   async reload(): Promise<void> {
     const { major, minor, patch } = VERSION;
     await this.ask(Command.SET_VERSION, numbers(major, minor, patch, 0)).catch((error: unknown) => {
@@ -150,7 +150,7 @@ export class CmanClient {
     await this.ask(Command.SET_EXPECTED_VOTES, numbers(votes));
   }
 
-  /** Of this node if none is given. */
+  /** Defaults to this node. */
   async setVotes(votes: number, nodeId = 0): Promise<void> {
     await this.ask(Command.SET_VOTES, numbers(nodeId, votes));
   }
@@ -159,7 +159,7 @@ export class CmanClient {
     await this.ask(Command.KILL_NODE, numbers(nodeId));
   }
 
-  /** Resolves when the others know that this node leaves. Programs that listen may refuse it, unless it is forced. */
+  /** Resolves when the other nodes know that this node is leaving. Listening clients may veto it, unless it is forced. */
   async leave({ isRemoved = false, isForced = false } = {}): Promise<void> {
     const flags = (isForced ? ShutdownFlag.ANYWAY : 0) | (isRemoved ? ShutdownFlag.REMOVED : 0);
     await this.ask(Command.TRY_SHUTDOWN, numbers(flags));
@@ -177,7 +177,7 @@ export class CmanClient {
     await this.ask(Command.UPDATE_DEVICE, device(name, votes));
   }
 
-  /** To be said again before `quorum_dev_poll` is over. */
+  /** Must be repeated within `quorum_dev_poll`. */
   async pollQuorumDevice(isAvailable: boolean): Promise<void> {
     await this.ask(Command.POLL_DEVICE, numbers(Number(isAvailable)));
   }
@@ -186,7 +186,7 @@ export class CmanClient {
     await this.ask(Command.UNREGISTER_DEVICE);
   }
 
-  /** Events come from now on. */
+  /** Subscribes to events. */
   async listen(listener: (event: CmanEvent) => void): Promise<void> {
     this.listener = listener;
     await this.ask(Command.NOTIFY);
@@ -197,7 +197,7 @@ export class CmanClient {
     await this.ask(Command.BIND, numbers(port));
   }
 
-  /** To the port of a node, or of all; 0 is the port that this program has. */
+  /** Sends to a port of one node, or of all (node 0). Port 0 means the port that this client is bound to. */
   sendData(message: Bytes, { nodeId = 0, port = 0 } = {}): void {
     const data = toBytes(message, 'a message');
     this.send(Command.DATA, new Fields(8 + data.length).set32(0, nodeId).set32(4, port).set(8, data).bytes);
@@ -230,7 +230,7 @@ export class CmanClient {
     } else if (command === (Command.DATA | REPLY) >>> 0) {
       this.listener?.({ kind: 'data', nodeId: fields.u32(0), port: fields.u32(4), data: body.slice(8) });
     } else {
-      // Most answers come in the order of the questions; one that has to wait for others comes later.
+      // Replies mostly come in request order, but one that waits for other nodes comes later.
       const at = this.waiting.findIndex((one) => one.command === command);
       const [asked] = at < 0 ? [] : this.waiting.splice(at, 1);
       const status = fields.i32(0);

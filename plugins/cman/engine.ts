@@ -50,14 +50,14 @@ import { Shutdown } from './server/shutdown.js';
 
 export const SERVICE = { id: SERVICE_IDS.cman, name: 'cman' } as const;
 
-/** Where a message's own bytes begin, behind the host's header. */
+/** The offset of the payload, after the host's header. */
 const HEADER = 16;
-/** Where libcman looks for its sockets. */
+/** The directory in which libcman expects its sockets. */
 const RUN_DIRECTORY = '/var/run';
-/** Where frames for all go without a multicast address. */
+/** The destination when there is no multicast address. */
 const BROADCAST = Uint8Array.of(255, 255, 255, 255);
 
-/** cman: who is a member, whether the members are quorate, and what programs of the old stack ask about both. */
+/** cman: membership and quorum, and the libcman interface to both for the Red Hat cluster suite's programs. */
 export class CmanEngine implements ServiceEngine, SyncParticipant {
   readonly id = SERVICE.id;
   readonly name = SERVICE.name;
@@ -65,7 +65,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
   readonly version = 0;
   readonly sync: SyncParticipant = this;
   readonly messages: readonly MessageReceiver[] = [(message, sender) => this.came(message, sender)];
-  /** Request 0 has one of libcman's, for programs that connect as Chorale's do. What they are told comes as events. */
+  /** Request 0 carries libcman packets from clients on a Chorale connection. Replies are sent as events. */
   readonly requests: readonly RequestHandler[] = [(client, request) => this.asked(client, request)];
   readonly unanswered: ReadonlySet<number> = new Set([0]);
 
@@ -81,15 +81,15 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
   private readonly programs = new Set<Program>();
   private readonly clients = new Map<Client, readonly [Program, PacketReader]>();
   private configuration: CmanConfiguration;
-  /** A node has a newer one. */
+  /** The newest configuration version seen on another node. */
   private wantedVersion = 0;
   private isCatchingUp = false;
-  /** The version that people were told to copy. */
+  /** The version that the log has already asked the operator to copy. */
   private toldOf = 0;
   private readonly retry: Timer;
   private hasRing = false;
   private isIntroduced = false;
-  /** Of the ring before. */
+  /** The nodes that left in the last transitional configuration. */
   private left: readonly number[] = [];
 
   constructor(
@@ -179,7 +179,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     this.retry.stop();
   }
 
-  /** The quorum device's vote for the last ring counts until it has looked at the next. */
+  /** The quorum device's vote for the previous ring counts until the device has evaluated the new one. */
   get asksOutside(): boolean {
     return this.membership.device?.isUp === true;
   }
@@ -222,7 +222,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
   }
 
   syncAbort(): void {
-    // What the nodes said stays true; syncInit begins anew.
+    // The transitions received so far stay valid; syncInit starts over.
   }
 
   clientConnected(client: Client): void {
@@ -313,7 +313,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
         membership.leaves(sender, message.u16(at + 2));
         if (sender !== this.context.nodeId) return;
         this.shutdown.left();
-        this.control.leave('a program has had cman leave the cluster');
+        this.control.leave('a program asked cman to leave the cluster');
         return;
       case Notice.RECONFIGURE:
         if (message.u32(at + 12) !== membership.messageRing) return;
@@ -345,7 +345,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     else if (parameter === Parameter.NODE_VOTES) this.membership.setVotes(nodeId, value);
   }
 
-  /** Others have a newer configuration: until this node has it too, and they know its votes, it may not serve. */
+  /** Other nodes have a newer configuration. This node stays inquorate until it has loaded it too, and has announced its votes. */
   private catchUp(version: number): void {
     this.wantedVersion = Math.max(version, this.wantedVersion);
     if (this.isCatchingUp) return;
@@ -374,7 +374,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     this.retry.start(configuration.reloadRetryMs);
   }
 
-  /** What this node's configuration says now. */
+  /** Reads this node's configuration from its source. */
   private read(done: (next: Candidate | string) => void): void {
     this.control.readConfiguration((next) => {
       if (typeof next === 'string') return done(next);
@@ -401,7 +401,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     });
   }
 
-  /** Where it says nothing new of the nodes, votes that people have set stay. */
+  /** Votes set at run time stay if the cluster-wide part is unchanged. */
   private count(next: CmanConfiguration): void {
     const isNew = commonPartOf(next) !== commonPartOf(this.configuration);
     this.configuration = next;
@@ -417,7 +417,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     this.control.end(cause);
   }
 
-  /** As cmap shows them: `r(0) ip(10.0.0.1) r(1) ip(10.0.1.1) `. */
+  /** Parses cmap's format: `r(0) ip(10.0.0.1) r(1) ip(10.0.1.1) `. */
   private addressesOf(nodeId: number): readonly Uint8Array[] {
     const text = String(this.keys.get(`runtime.members.${nodeId}.ip`) ?? '');
     return [...text.matchAll(/ip\(([^)]*)\)/g)].flatMap(([, address]) => ipBytes(address!) ?? []);

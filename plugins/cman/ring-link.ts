@@ -10,23 +10,23 @@ interface Message {
   readonly guarantee: 0 | 1;
 }
 
-/** Sends to the other nodes, in order, as soon as the ring takes it; nothing goes out while services are synchronized. */
+/** Queues messages and multicasts them in order when the ring has room. Nothing is sent during service synchronization. */
 export class RingLink {
   private readonly waiting: Message[] = [];
   private isWaitingForRoom = false;
   private sent = 0;
   private back = 0;
-  /** What is done when so many of this node's messages have come back. */
+  /** Callbacks that wait for this many of this node's messages to be delivered. */
   private readonly whenBack: (readonly [count: number, done: () => void])[] = [];
 
   constructor(private readonly ring: ServiceRing) {}
 
-  /** To the nodes' own port; to all if no target is given. */
+  /** Sends on port 0, to all nodes unless a target is given. */
   send(body: Uint8Array, target = 0): void {
     this.push({ port: 0, sourcePort: 0, flags: 0, target }, body, AGREED);
   }
 
-  /** Every node has it before any is shown it. */
+  /** Multicasts with safe delivery. */
   sendSafe(body: Uint8Array): void {
     this.push({ port: 0, sourcePort: 0, flags: 0, target: 0 }, body, SAFE);
   }
@@ -38,12 +38,12 @@ export class RingLink {
     this.flush();
   }
 
-  /** Calls back when all that was sent so far holds on this node. */
+  /** Calls back when all messages sent so far have been delivered on this node. */
   whenDone(done: () => void): void {
     this.whenBack.push([this.sent, done]);
   }
 
-  /** A message that was sent here has come back. */
+  /** One of this node's own messages has been delivered. */
   cameBack(): void {
     this.back++;
     while (this.whenBack.length > 0 && this.whenBack[0]![0] <= this.back) this.whenBack.shift()![1]();

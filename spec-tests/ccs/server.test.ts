@@ -91,7 +91,7 @@ describe('the server of ccs', () => {
     new CcsServer(sockets.capability(user), () => document, log).listen(PATH);
     await user.until(() => complaints[0]);
     expect(complaints).to.deep.equal([
-      'The programs of the cluster suite get no configuration from here: /run/ccs is taken',
+      "Cannot serve the configuration to the cluster suite's programs: /run/ccs is taken",
     ]);
   });
 });

@@ -78,7 +78,7 @@ describe('cli: chorale qdisk', () => {
 
   it('says what is wrong with a device or label', async () => {
     const { err, exitCodes } = await qdisk('list', device);
-    expect(err).to.deep.equal([`chorale: ${device} is no quorum disk: it is blank`]);
+    expect(err).to.deep.equal([`chorale: ${device} is not a quorum disk: it is blank`]);
     expect(exitCodes).to.deep.equal([1]);
     expect((await refusal('make', join(directory, 'nothing'), 'shop')).message).to.contain('ENOENT');
     writeFileSync(device, new Uint8Array(512));

@@ -92,7 +92,7 @@ describe('cman: its configuration', () => {
     simulated.start(3);
     await simulated.formed(1, 2, 3);
     expect(machine.ended[0]).to.match(
-      /^this node has version 2 of the configuration: the cluster uses version 1\. Have it/,
+      /^this node has version 2 of the configuration: the cluster uses version 1\. Load the newer one/,
     );
     expect([1, 2].map((id) => cluster.isQuorate(id))).to.deep.equal([true, true]);
   });
@@ -142,7 +142,7 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
   it('not while a node has the old file, which is named with what to do', async () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     for (const id of [1, 2]) write(cluster, id, NEWER);
-    await refused(cluster, /node 3: it has version 1: copy the new file there, and ask again$/);
+    await refused(cluster, /node 3: it has version 1: copy the new file there, and try again$/);
     write(cluster, 3, NEWER);
     expect(await cluster.settled(cluster.machines.get(1)!.reload())).to.equal(undefined);
     expect(await versions(cluster)).to.deep.equal([2, 2, 2]);
@@ -152,7 +152,7 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     for (const id of [1, 2]) write(cluster, id, NEWER);
     write(cluster, 3, { ...NEWER, 'quorum.expected_votes': 3 });
-    await refused(cluster, /node 3: its version 2 says other things of the nodes and their votes/);
+    await refused(cluster, /node 3: its version 2 differs in the nodes or their votes/);
   });
 
   it('not while a node cannot read its own, or takes for ever', async () => {

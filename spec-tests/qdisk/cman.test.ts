@@ -134,6 +134,6 @@ describe('qdisk: with cman', () => {
     const { cluster, users } = await begin([16, 17]);
     await cluster.simulated.run(1000);
     expect(users[0]!.ending).to.equal(undefined);
-    expect(users[1]!.ending).to.match(/places for nodes 1 to 16, and this is node 17/);
+    expect(users[1]!.ending).to.match(/slots for nodes 1 to 16, and this is node 17/);
   });
 });

@@ -64,7 +64,7 @@ describe('qdisk: a disk in a file', () => {
   it('is not made of what is too short, and not opened if it is none', async () => {
     const device = await open(true);
     expect(await contentOf(device)).to.equal(undefined);
-    expect(await refusal(openDisk(device))).to.match(/is blank, and is no quorum disk/);
+    expect(await refusal(openDisk(device))).to.match(/is blank, and is not a quorum disk/);
     truncateSync(path, DISK_BYTES - 1);
     const short = await open(true);
     expect(await refusal(contentOf(short))).to.match(/73727 bytes long/);
@@ -77,7 +77,7 @@ describe('qdisk: a disk in a file', () => {
     const bytes = Buffer.alloc(DISK_BYTES);
     bytes.write('_BHRfS_M', 65_600);
     writeFileSync(path, bytes);
-    expect(await contentOf(await open())).to.equal('something else than zeros');
+    expect(await contentOf(await open())).to.equal('data other than zeros');
     expect(readFileSync(path)).to.deep.equal(bytes);
   });
 

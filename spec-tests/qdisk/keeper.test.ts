@@ -180,7 +180,7 @@ describe('qdisk: keepers on one disk', () => {
     only!.stop();
     expect(await timeUntil(() => only!.ending !== undefined)).to.be.below(4100);
     expect(cluster.counting).to.deep.equal([]);
-    expect(logOf(1)).to.contain('the disk hangs');
+    expect(logOf(1)).to.contain('disk I/O hangs');
   });
 
   it('give a node more time that says that the disk hangs', async () => {
@@ -222,7 +222,7 @@ describe('qdisk: keepers on one disk', () => {
     const [, second] = cluster.nodes;
     second!.path.trouble = 'lies';
     expect(await timeUntil(() => !cluster.counting.includes(2))).to.be.within(2900, 4100);
-    expect(logOf(2)).to.contain('old data');
+    expect(logOf(2)).to.contain('stale data');
     second!.path.trouble = undefined;
     await cluster.run(3000);
     expect(cluster.counting).to.deep.equal([1, 2]);
@@ -242,7 +242,7 @@ describe('qdisk: keepers on one disk', () => {
     const [, second] = cluster.nodes;
     second!.path.trouble = 'tears';
     await cluster.run(2000);
-    expect(logOf(1)).to.contain('the place of node 2 was written in part only');
+    expect(logOf(1)).to.contain('the slot of node 2 was only partly written');
     second!.path.trouble = undefined;
     await cluster.run(5000);
     expect(cluster.counting).to.deep.equal([1, 2, 3]);
@@ -261,14 +261,14 @@ describe('qdisk: keepers on one disk', () => {
     expect(cluster.node(1).restarts).to.deep.equal([]);
     cluster.node(1).path.trouble = undefined;
     await cluster.run(100);
-    expect(cluster.node(1).restarts[0]).to.match(/^a look at the disk took \d+ ms$/);
+    expect(cluster.node(1).restarts[0]).to.match(/^a quorum disk cycle took \d+ ms$/);
   });
 
   it('give up after so many looks with errors, if they are to', async () => {
     await begin({ nodes: 1, rules: { maxErrorCycles: 3 } });
     cluster.node(1).path.trouble = 'fails';
     await timeUntil(() => cluster.node(1).ending !== undefined);
-    expect(cluster.node(1).ending).to.match(/3 looks at the disk in a row had errors, the last: EIO/);
+    expect(cluster.node(1).ending).to.match(/3 consecutive quorum disk cycles had errors, the last: EIO/);
     expect(cluster.counting).to.deep.equal([]);
   });
 

@@ -103,7 +103,7 @@ describe('qdisk: one node at the disk', () => {
   it('goes by nothing while somebody else writes to its place', () => {
     const table = new Table();
     table.settle({ 3: {} });
-    expect(table.look({ 3: {} }, { writer: 3 }).problem).to.equal('node 3 writes to the place of node 2');
+    expect(table.look({ 3: {} }, { writer: 3 }).problem).to.equal('node 3 writes to the slot of node 2');
     expect(table.look({ 3: {} }, { incarnation: 5n }).problem).to.contain('another node has the same id');
   });
 

@@ -38,7 +38,7 @@ describe('qdisk: settings', () => {
     expect(read({}, FOUR).rules.votes).to.equal(3);
     expect(read({ votes: '0' }, FOUR).rules.votes).to.equal(0);
     const uneven = { ...TWO, nodeVotes: [1, 2] };
-    expect(() => read({}, uneven)).to.throw(/say how many votes/);
+    expect(() => read({}, uneven)).to.throw(/set the votes/);
     expect(read({ votes: '2' }, uneven).rules.votes).to.equal(2);
   });
 
@@ -74,7 +74,7 @@ describe('qdisk: settings', () => {
     expect(() => read({ reboot: 'maybe' })).to.throw('reboot of quorumd is "maybe", and has to be 0 or 1');
     expect(() => read({ scheduler: 'fair' })).to.throw(/one of rr, fifo, other/);
     expect(() => read({}, TWO, [{ score: '1' }])).to.throw(/heuristic has no program/);
-    expect(() => read({}, TWO, Array<Record<string, string>>(11).fill({ program: 'a' }))).to.throw(/10 is the most/);
+    expect(() => read({}, TWO, Array<Record<string, string>>(11).fill({ program: 'a' }))).to.throw(/the limit is 10/);
   });
 
   it('are found in cluster.conf', () => {

@@ -2,10 +2,10 @@ import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
 import { attributeOf } from './query.js';
 
-/** How a daemon of the cluster suite logs, in the numbers of syslog.h. */
+/** The logging settings of a cluster suite daemon, with the numeric values of syslog.h. */
 export interface DaemonLogging {
   readonly debug: boolean;
-  /** Bits of `OUTPUT`, and others that are the daemon's. */
+  /** The bits of `OUTPUT`, and others that only the daemon interprets. */
   readonly mode: number;
   readonly facility: number;
   readonly syslogPriority: number;
@@ -30,17 +30,17 @@ const FACILITIES = new Map(
   }).map(([name, number]) => [name, number << 3]),
 );
 
-/** What `logging` in cluster.conf makes of a daemon's own settings: first for all daemons, then for this one. */
+/** Applies `logging` in cluster.conf to a daemon's own settings: first the global section, then the daemon's. */
 export function loggingOf(root: ClusterElement, daemon: string, own: DaemonLogging): DaemonLogging {
   const logging = childrenOf([root], 'logging');
   const its = logging.flatMap(([, , sections]) => sections.filter((section) => isOf(section, daemon)));
   const configured = [...logging, ...its].reduce(withSection, own);
-  // Who starts a daemon with debugging gets it, whatever the file says.
+  // Debugging that was enabled at the daemon's start overrides the file.
   const debug = own.debug || configured.debug;
   return { ...configured, debug, filePriority: debug ? LOG_DEBUG : configured.filePriority };
 }
 
-/** `logging_daemon`, and what it was called before. One with a `subsys` is for a part of corosync. */
+/** Matches `logging_daemon` and its former names. A `logging_daemon` with a `subsys` is for a corosync subsystem. */
 function isOf(section: ClusterElement, daemon: string): boolean {
   const subsystem = attributeOf(section, 'subsys');
   // qdiskd calls itself QDISKD.
@@ -56,7 +56,7 @@ function isOf(section: ClusterElement, daemon: string): boolean {
   }
 }
 
-/** What a section does not say, or says in words that nobody knows, stays. */
+/** Missing or unrecognized attributes leave a setting unchanged. */
 function withSection(before: DaemonLogging, section: ClusterElement): DaemonLogging {
   const said = (name: string): string => attributeOf(section, name) ?? '';
   const output = (mode: number, name: string, bit: number): number =>

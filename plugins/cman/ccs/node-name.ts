@@ -18,8 +18,8 @@ export function nodesOf(root: ClusterElement): readonly NamedNode[] {
 }
 
 /**
- * The name in cluster.conf of the node that somebody calls `called`: itself, a name in another network, with a domain or without.
- * A way that leads to several nodes leads to none of them, lest the wrong one be fenced.
+ * Resolves a node name or altname, with or without a domain, to the node's name in cluster.conf. A rule that matches several nodes is
+ * skipped, so that the wrong node is never fenced.
  */
 export function nodeCalled(root: ClusterElement, called: string): string | undefined {
   const wanted = called.toLowerCase();
@@ -41,7 +41,7 @@ export function nodeCalled(root: ClusterElement, called: string): string | undef
   return undefined;
 }
 
-/** Without the domain; an address has none. */
+/** Strips the domain, except from an IP address. */
 function hostOf(name: string): string {
   return /^[\d.]+$|:/.test(name) ? name : name.replace(/\..*$/, '');
 }

@@ -1,6 +1,6 @@
 import type { ClusterElement } from 'chorale/sdk/engine';
 
-/** `simple` is what libccs understands by itself, `xpath` what it does for programs that set `fullxpath`. */
+/** `simple` is libccs's built-in query language; `xpath` is for programs that set `fullxpath`. */
 export type Language = 'simple' | 'xpath';
 /** `one` is for `ccs_get`, `list` for `ccs_get_list`. */
 export type Mode = 'one' | 'list';
@@ -19,16 +19,16 @@ const ELEMENTS = String.raw`(?:child::)?(?<name>\*|${NAME})(?<predicates>(?:${PR
 const STEPS = new RegExp(String.raw`(?<slashes>//?)(?:@(?<attribute>\*|${NAME})$|${ELEMENTS})`, 'gy');
 
 interface Step {
-  /** Two: from all elements below, too. */
+  /** `//` also searches all descendants. */
   readonly slashes: string;
-  /** At the end; `*` for all. */
+  /** Only in the last step; `*` selects all attributes. */
   readonly attribute?: string;
   /** `*` is any element. */
   readonly name: string;
   readonly predicates: string;
 }
 
-/** Everything that a query stands for, in the order of the document; undefined if it is not of the language. */
+/** All results of a query in document order; undefined if the query is not valid in the language. */
 export function valuesOf(
   root: ClusterElement,
   query: string,
@@ -42,7 +42,7 @@ export function valuesOf(
   let elements: readonly ClusterElement[] = [['', {}, [root]]];
   for (const { groups } of steps) {
     const { slashes, attribute, name, predicates } = groups as unknown as Step;
-    // The simple language goes one way, also where another would lead to a value.
+    // The simple language follows only the first match, even if another would lead to a value.
     if (isSimple) elements = elements.slice(0, 1);
     if (slashes === '//') elements = [...new Set(elements.flatMap(withAllBelow))];
     if (attribute !== undefined) return elements.flatMap((element) => attributesOf(element, attribute));
@@ -51,11 +51,11 @@ export function valuesOf(
       return [...predicates.matchAll(PREDICATES)].reduce(narrow, named);
     });
   }
-  // Elements have no text; what asks for children gets their names.
+  // Elements have no text, so a query for children returns their names.
   return query.includes('child::*') ? elements.map(([name]) => `${name}=`) : [];
 }
 
-/** Undefined where there is none, also for names that every object has. */
+/** Ignores inherited properties such as `constructor`. */
 export function attributeOf([, attributes]: ClusterElement, name: string): string | undefined {
   return Object.hasOwn(attributes, name) ? attributes[name] : undefined;
 }

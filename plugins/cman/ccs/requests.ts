@@ -5,18 +5,18 @@ import { attributeOf, valuesOf } from './query.js';
 import type { Language, Mode } from './query.js';
 
 /**
- * What the C library (native/ccs) asks, in words, and what follows `ok` in the answer:
+ * The requests of the C library (native/ccs), and the strings that follow `ok` in each reply:
  *
  *     version                        config_version
  *     get LANGUAGE QUERY             the value
- *     list LANGUAGE QUERY PLACE      a value, and the place for the next request; at first it is empty
+ *     list LANGUAGE QUERY PLACE      a value, and the PLACE for the next request; the first is empty
  *     node NAME                      the name that this node has in cluster.conf
- *     names                          all names of all nodes, after each the one that its node has in cluster.conf
+ *     names                          every name and altname, each followed by its node's name
  *     logging DAEMON DEBUG MODE FACILITY SYSLOG_PRIORITY FILE_PRIORITY FILE
- *                                    the last six, as they are to be
+ *                                    the last six, with the configuration applied
  *
- * Another answer is the name of an errno: ENODATA where there is no configuration, EINVAL for a query that leads to nothing.
- * Throws an Error that says what is wrong with a request that cannot be understood.
+ * Any other reply is an errno name: ENODATA without a configuration, EINVAL for a query without a result.
+ * Throws a descriptive Error for a malformed request.
  */
 export function answerTo(
   [operation, ...words]: readonly string[],
@@ -48,7 +48,7 @@ function found(value: string | undefined, ...more: readonly string[]): readonly 
 }
 
 function queried(root: ClusterElement, [language, query = '']: readonly string[], mode: Mode): readonly string[] {
-  if (!isLanguage(language)) throw new Error(`"${language}" is no language of queries: simple and xpath are`);
+  if (!isLanguage(language)) throw new Error(`"${language}" is not a query language: use simple or xpath`);
   const values = valuesOf(root, query, { language, mode });
   if (values === undefined) throw new Error(`the query ${query} is not understood: see docs/operating/cman/ccs.md`);
   return values;
@@ -58,7 +58,7 @@ function isLanguage(word: string | undefined): word is Language {
   return word === 'simple' || word === 'xpath';
 }
 
-/** A list begins again when the configuration has changed, as its places mean others then. */
+/** A list restarts when the configuration has changed, because its positions are no longer valid. */
 function placeAfter(place = '', version: string): number {
   const [, next, then] = /^(\d+) (.*)$/s.exec(place) ?? [];
   return then === version ? Number(next) : 0;
@@ -68,7 +68,7 @@ function logging(root: ClusterElement, [daemon, ...own]: readonly string[]): rea
   const [file] = own.slice(5);
   const numbers = own.slice(0, 5).map(Number);
   if (file === undefined || !numbers.every(Number.isInteger)) {
-    throw new Error(`the logging of "${daemon}" is asked for without the settings that it has`);
+    throw new Error(`the logging of "${daemon}" was requested without its current settings`);
   }
   const [debug, mode, facility, syslogPriority, filePriority] = numbers;
   const settings = { debug: debug !== 0, mode, facility, syslogPriority, filePriority, file };

@@ -3,14 +3,14 @@ import { answerTo } from './requests.js';
 import { packed, wordsIn } from './words.js';
 
 /**
- * Gives the programs of the cluster suite their configuration, through the C library in native/ccs. A connection is for one
- * request, and nothing is kept after it: programs do not notice that the daemon was started again.
+ * Serves the configuration to the cluster suite's programs, through the C library in native/ccs. Each connection carries one request
+ * and no state outlives it, so a restart of the daemon is invisible to them.
  */
 export class CcsServer {
-  /** What has come of requests that are not complete, by connection. */
+  /** Partial requests, by connection. */
   private readonly begun = new Map<number, Uint8Array>();
 
-  /** `document` gives the configuration as it is now, undefined if there is none. */
+  /** `document` returns the current configuration, if there is one. */
   constructor(
     private readonly sockets: Sockets,
     private readonly document: () => ClusterElement | undefined,
@@ -21,7 +21,7 @@ export class CcsServer {
   listen(path: string): void {
     const socket = this.sockets.listen({ path }, (event) => {
       if (event.kind === 'failed') {
-        this.log.log('error', `The programs of the cluster suite get no configuration from here: ${event.why}`);
+        this.log.log('error', `Cannot serve the configuration to the cluster suite's programs: ${event.why}`);
       }
       if (event.kind === 'connected') this.begun.set(event.connection, new Uint8Array());
       if (event.kind === 'received') this.received(socket, event.connection, event.bytes);
@@ -31,7 +31,7 @@ export class CcsServer {
 
   private received(socket: ListeningSocket, connection: number, piece: Uint8Array): void {
     const before = this.begun.get(connection);
-    // It has its answer.
+    // The request has been answered already.
     if (before === undefined) return;
     const bytes = new Uint8Array(before.length + piece.length);
     bytes.set(before);

@@ -1,8 +1,8 @@
-/** Of the words' bytes: a query and the name of a file have up to 4096, PATH_MAX. */
+/** Room for a query or a file name, which have up to 4096 bytes (PATH_MAX). */
 const REQUEST_MOST = 8192;
 const HEADER = 4;
 
-/** Words as they travel: in UTF-8, a zero byte after each, behind the number of those bytes (32 bits, the highest first). */
+/** The wire format: a big-endian 32-bit length, then NUL-terminated UTF-8 strings. */
 export function packed(words: readonly string[]): Uint8Array {
   const text = new TextEncoder().encode(words.map((word) => `${word}\0`).join(''));
   const bytes = new Uint8Array(HEADER + text.length);
@@ -11,13 +11,13 @@ export function packed(words: readonly string[]): Uint8Array {
   return bytes;
 }
 
-/** The words of a request; undefined while there is more to come. Throws an Error if they are none. */
+/** The strings of a request; undefined while it is incomplete. Throws an Error if it is malformed. */
 export function wordsIn(bytes: Uint8Array): readonly string[] | undefined {
   if (bytes.length < HEADER) return undefined;
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
   if (length === 0 || length > REQUEST_MOST) throw new Error(`it has ${length} bytes, not 1 to ${REQUEST_MOST}`);
   if (bytes.length < HEADER + length) return undefined;
   const words = new TextDecoder().decode(bytes.subarray(HEADER, HEADER + length)).split('\0');
-  if (words.pop() !== '') throw new Error('its last word has no end');
+  if (words.pop() !== '') throw new Error('its last string is not terminated');
   return words;
 }

@@ -22,16 +22,16 @@ interface NodeOption {
   readonly node?: string;
 }
 
-/** Commands about cman: what cman_tool does. */
+/** The equivalent of cman_tool. */
 const cmanFamily: CommandFamily = (program, context) => {
   const cman = program
     .command('cman')
     .summary('the Red Hat cluster suite’s membership')
-    .description('Shows and commands what the service chorale/cman counts, as cman_tool does.');
+    .description('Shows and changes the membership and quorum of chorale/cman, as cman_tool does.');
   withExamples(cman, [
     ['After cluster.conf has a larger config_version on every node:', ['chorale cman reload', 'chorale cman version']],
     [
-      'Take a machine out of the cluster for good, so that the others need fewer votes:',
+      'Remove a node from the cluster permanently, so that the others need fewer votes:',
       ['chorale cman leave --remove'],
     ],
   ]);
@@ -48,7 +48,7 @@ function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void
       .command('status', { isDefault: true })
       .summary('the cluster and this node in it (also without "status")')
       .description(
-        'Shows the cluster, its votes, and this node, in the lines of "cman_tool status". Ends with 4 if it is not quorate.',
+        'Shows the cluster, its votes, and this node, in the lines of "cman_tool status". Exits with 4 if it is not quorate.',
       ),
   ).action(async (json: JsonOption) => {
     const picture = await asked(daemon(), pictureOf);
@@ -71,9 +71,9 @@ function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void
   withJson(
     cman
       .command('nodes')
-      .summary('all nodes, those too that are not here')
+      .summary('all nodes, including non-members')
       .description(
-        'Shows all nodes that are configured or were seen, in the columns of "cman_tool nodes": M is a member, X is not here.',
+        'Shows all nodes that are configured or were seen, in the columns of "cman_tool nodes": M is a member, X is not.',
       )
       .option('-a, --addresses', 'with their addresses'),
   ).action(async ({ addresses, json }: JsonOption & { readonly addresses?: true }) => {
@@ -89,9 +89,9 @@ function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void
   cman
     .command('wait')
     .summary('wait until the node is a member')
-    .description('Ends when this node is a member of the cluster, or when --for is over, with 1.')
+    .description('Exits when this node is a member of the cluster, or with 1 when --for expires.')
     .option('-q, --quorum', 'and the members are quorate')
-    .option('--for <seconds>', 'at most so long', seconds)
+    .option('--for <seconds>', 'timeout', seconds)
     .action(({ quorum, for: most }: { readonly quorum?: true; readonly for?: number }) =>
       followService(daemon(), open, (client) => wait(client, quorum === true, most)),
     );
@@ -101,9 +101,9 @@ function addChanges(cman: Command, { io, daemon }: CommandContext): void {
   withJson(
     cman
       .command('reload')
-      .summary('have all nodes read their configuration again')
+      .summary('reload the configuration on all nodes')
       .description(
-        'Has all nodes read their configuration. All use it from the same moment on, or none does: then it says which node ' +
+        'Reloads the configuration on all nodes. All apply it at the same moment, or none does: then the error names the node that ' +
           'cannot, and why.',
       ),
   ).action(async (json: JsonOption) => {
@@ -118,7 +118,7 @@ function addChanges(cman: Command, { io, daemon }: CommandContext): void {
       .description(
         'Sets expected votes on every node. Refused if this part of the cluster would not be quorate any more.',
       )
-      .argument('<votes>', 'more than half of them are needed then', votes),
+      .argument('<votes>', 'quorum is more than half of them', votes),
   ).action(async (number: number, json: JsonOption) => {
     await asked(daemon(), (client) => client.expectVotes(number));
     done(io, json, `${number} votes are expected`, { expectedVotes: number });
@@ -127,8 +127,8 @@ function addChanges(cman: Command, { io, daemon }: CommandContext): void {
     cman
       .command('votes')
       .summary('set the votes of a node')
-      .argument('<votes>', 'its votes from now on', votes)
-      .option('-n, --node <name>', 'its name or id; missing: this node'),
+      .argument('<votes>', 'its new votes', votes)
+      .option('-n, --node <name>', 'its name or id (default: this node)'),
   ).action(async (number: number, { node, json }: JsonOption & NodeOption) => {
     const { name } = await asked(daemon(), async (client) => {
       const one = await nodeOf(client, node ?? '0');
@@ -143,10 +143,10 @@ function addLeaving(cman: Command, { io, daemon }: CommandContext): void {
   withJson(
     cman
       .command('leave')
-      .summary('have this node leave the cluster, and its daemon end')
+      .summary('leave the cluster and stop the daemon')
       .description('Programs that listen to cman are asked first, and may refuse.')
-      .option('--remove', 'for good: the others need fewer votes then')
-      .option('--force', 'whatever programs say'),
+      .option('--remove', 'permanently: lowers the expected votes')
+      .option('--force', 'ignore refusals by programs'),
   ).action(async ({ remove, force, json }: JsonOption & { readonly remove?: true; readonly force?: true }) => {
     await asked(daemon(), (client) => client.leave({ isRemoved: remove === true, isForced: force === true }));
     done(io, { ...(json && { json }) }, 'this node leaves the cluster');
@@ -154,8 +154,8 @@ function addLeaving(cman: Command, { io, daemon }: CommandContext): void {
   withJson(
     cman
       .command('kill')
-      .summary('end the daemon of a node')
-      .description('Has a node end its daemon at once. It can be started again.')
+      .summary('stop the daemon of a node')
+      .description('Stops the daemon of a node at once. It can be started again.')
       .argument('<node...>', 'names or ids'),
   ).action(async (wanted: string[], json: JsonOption) => {
     const names = await asked(daemon(), async (client) => {
@@ -171,7 +171,7 @@ async function open(where: ConnectOptions): Promise<CmanClient> {
   return CmanClient.open(where);
 }
 
-/** Asks cman something; what it refuses is the command's error. */
+/** Runs requests against cman, and turns its errors into command errors. */
 async function asked<T>(choice: DaemonChoice, work: (client: CmanClient) => Promise<T>): Promise<T> {
   try {
     return await withService(choice, open, work);
@@ -202,7 +202,7 @@ async function nodeOf(client: CmanClient, which: string): ReturnType<CmanClient[
   throw new CommandError(CommandExit.FAILED, `there is no node "${which}"; there are ${names}`);
 }
 
-/** Resolves when the node is a member, and quorate if that is wanted. */
+/** Resolves when the node is a member and, if requested, quorate. */
 async function wait(client: CmanClient, forQuorum: boolean, seconds: number | undefined): Promise<void> {
   let look = (): void => undefined;
   const isDone = async (): Promise<boolean> => {
@@ -216,7 +216,7 @@ async function wait(client: CmanClient, forQuorum: boolean, seconds: number | un
     for (;;) {
       const changed = new Promise<void>((resolve) => (look = resolve));
       if (await isDone()) return;
-      if (isOver) throw new CommandError(CommandExit.FAILED, `not within ${seconds} s: see "chorale cman status"`);
+      if (isOver) throw new CommandError(CommandExit.FAILED, `timed out after ${seconds} s: see "chorale cman status"`);
       await changed;
     }
   } finally {

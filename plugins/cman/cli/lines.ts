@@ -2,7 +2,7 @@ import { addressText, printable } from 'chorale/sdk/cli';
 import { ExtraFlag, NodeState } from '../index.js';
 import type { ClusterRecord, ExtraRecord, NodeRecord, VersionRecord } from '../index.js';
 
-/** All that `chorale cman status` shows. */
+/** The data of `chorale cman status`. */
 export interface CmanPicture {
   readonly version: VersionRecord;
   readonly cluster: ClusterRecord;
@@ -10,7 +10,7 @@ export interface CmanPicture {
   readonly own: NodeRecord;
   readonly device: NodeRecord | undefined;
   readonly isQuorate: boolean;
-  /** Connected ones, this command too. */
+  /** The number of connected clients, including this command. */
   readonly programs: number;
 }
 
@@ -74,7 +74,6 @@ export function nodeLines(nodes: readonly NodeRecord[], withAddresses: boolean):
   ];
 }
 
-/** A node for a program. */
 export function nodeJson({ id, name, state, votes, incarnation, joinedUs, address }: NodeRecord): object {
   const joined = state === NodeState.MEMBER ? { joinedMs: Number(joinedUs / 1000n) } : {};
   const where = address === undefined ? {} : { address: addressText(address) };

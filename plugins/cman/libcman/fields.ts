@@ -2,8 +2,8 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /**
- * A C structure of libcman's protocol, in the byte order of this machine's processors. What is missing at the end of a short one
- * reads as 0, as in the zeroed buffer of the original.
+ * A C structure of libcman's protocol, in little-endian host byte order. Bytes missing from a short one read as 0, as in cman's zeroed
+ * buffer.
  */
 export class Fields {
   readonly bytes: Uint8Array;
@@ -59,7 +59,7 @@ export class Fields {
     return this;
   }
 
-  /** With a NUL behind it; what has no room is cut off. */
+  /** NUL-terminated, and truncated to fit. */
   setText(at: number, room: number, text: string): this {
     this.bytes.set(encoder.encode(text).subarray(0, room - 1), at);
     return this;

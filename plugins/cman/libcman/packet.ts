@@ -1,7 +1,7 @@
 import { Fields } from './fields.js';
 import { Command, HEADER_BYTES, MAGIC, PROTOCOL_VERSION, REPLY, REQUEST_MOST_BYTES } from './protocol.js';
 
-/** One message of either side. `body` is what follows the header. */
+/** A message in either direction. `body` follows the header. */
 export interface Packet {
   readonly command: number;
   readonly flags: number;
@@ -20,17 +20,17 @@ export function packet(command: number, body: Uint8Array = new Uint8Array(0), fl
     .set(HEADER_BYTES, body).bytes;
 }
 
-/** The answer to a request: a status, and what was asked for. */
+/** A reply: a status and the requested data. */
 export function reply(command: number, status: number, body: Uint8Array = new Uint8Array(0)): Uint8Array {
   return packet((command | REPLY) >>> 0, new Fields(4 + body.length).set32(0, status).set(4, body).bytes);
 }
 
-/** What a program is told that listens. */
+/** A notification for a listening client. */
 export function eventPacket(reason: number, argument: number): Uint8Array {
   return packet(Command.EVENT, new Fields(8).set32(0, reason).set32(4, argument).bytes);
 }
 
-/** A message of data as the program gets it that is bound to its port. */
+/** A data message, as delivered to the client bound to its port. */
 export function dataPacket(source: number, port: number, data: Uint8Array): Uint8Array {
   return packet(
     (Command.DATA | REPLY) >>> 0,
@@ -49,21 +49,21 @@ export function confchgPacket(
   return packet(Command.CONFCHG, body.bytes);
 }
 
-/** A length that no message has: nothing that follows can be made out. */
+/** A header has an invalid length, so the rest of the stream cannot be parsed. */
 export class BrokenStream extends Error {
   constructor(readonly command: number) {
-    super('a message with an impossible length came');
+    super('received a message with an invalid length');
   }
 }
 
-/** Cuts a stream into messages. */
+/** Splits a stream into messages. */
 export class PacketReader {
   private rest = new Uint8Array(0);
 
-  /** `most`: bytes of a body. */
+  /** `maxBytes` limits a body. */
   constructor(private readonly most = REQUEST_MOST_BYTES) {}
 
-  /** The messages that are complete with these bytes. Throws a BrokenStream, after those before it were given. */
+  /** Yields the messages that these bytes complete. Throws a BrokenStream after yielding the valid ones before it. */
   *read(bytes: Uint8Array): Generator<Packet> {
     const all = new Uint8Array(this.rest.length + bytes.length);
     all.set(this.rest);

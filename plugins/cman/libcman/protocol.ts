@@ -1,11 +1,11 @@
-/** Numbers of libcman's protocol, release 3: what a program says to cman, and what it is told. */
+/** Constants of the libcman protocol, release 3. */
 
 export const MAGIC = 0x434d414e;
 export const PROTOCOL_VERSION = 0x10000003;
 export const HEADER_BYTES = 20;
-/** Most bytes behind the header of a request. */
+/** The limit of a request's body. */
 export const REQUEST_MOST_BYTES = 1500;
-/** Bits of a command's number: only administrators may give it; the message is an answer. */
+/** Bits of a command code: the command is for administrators only; the message is a reply. */
 export const PRIVILEGED = 0x80000000;
 export const REPLY = 0x40000000;
 
@@ -57,7 +57,7 @@ export const Reason = {
   CONFIG_UPDATE: 4,
 } as const;
 
-/** errno as a status has it, negative. */
+/** A status carries these negated. */
 export const Errno = {
   EPERM: 1,
   ENOENT: 2,
@@ -90,7 +90,7 @@ export const ExtraFlag = {
   DISALLOWED_MODE: 32,
 } as const;
 
-/** The version that all releases 3 report. */
+/** The version that all cman 3 releases report. */
 export const VERSION = { major: 6, minor: 2, patch: 0 } as const;
 
 /** Selects the quorum device in GET_NODE. */

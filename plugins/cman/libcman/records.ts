@@ -2,7 +2,7 @@ import { Fields } from './fields.js';
 import { VERSION } from './protocol.js';
 import type { NodeState } from './protocol.js';
 
-/** A node, or the quorum device, as GET_NODE and GET_ALL_MEMBERS have it. */
+/** A node, or the quorum device, as GET_NODE and GET_ALL_MEMBERS return it. */
 export interface NodeRecord {
   /** 0 for the quorum device. */
   readonly id: number;
@@ -80,7 +80,7 @@ export function encodeVersion(configVersion: number): Uint8Array {
   return new Fields(16).set32(0, major).set32(4, minor).set32(8, patch).set32(12, configVersion).bytes;
 }
 
-/** What `cman_tool status` shows besides. */
+/** The additional data of `cman_tool status`. */
 export interface ExtraRecord {
   readonly state: number;
   readonly flags: number;
@@ -91,7 +91,7 @@ export interface ExtraRecord {
   readonly members: number;
   /** A bit for each port in use here. */
   readonly ports: Uint8Array;
-  /** Of each link: where frames for all go, and this node. */
+  /** Per link: the multicast address, and this node's address. */
   readonly multicast: readonly Uint8Array[];
   readonly addresses: readonly Uint8Array[];
 }
@@ -141,7 +141,7 @@ export function encodeAddresses(addresses: readonly Uint8Array[]): Uint8Array {
   return fields.bytes;
 }
 
-/** When and by what a node was fenced last. */
+/** The time and agent of a node's last fencing. */
 export interface FenceRecord {
   readonly nodeId: number;
   readonly isFenced: boolean;

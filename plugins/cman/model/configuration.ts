@@ -2,14 +2,13 @@ import { childrenOf } from 'chorale/sdk/engine';
 import type { ConfigurationView } from 'chorale/sdk/engine';
 import { documentOf } from './document-of.js';
 
-/** A node that the configuration names. */
 export interface ConfiguredNode {
   readonly id: number;
   readonly name: string;
   readonly votes: number;
 }
 
-/** What cman follows of the configuration, whichever format it came in. */
+/** cman's settings, from any configuration format. */
 export interface CmanConfiguration {
   readonly clusterName: string;
   readonly clusterId: number;
@@ -17,25 +16,25 @@ export interface CmanConfiguration {
   readonly nodes: readonly ConfiguredNode[];
   readonly expectedVotes: number;
   readonly twoNode: boolean;
-  /** Nodes that may have a state of their own are refused. */
+  /** Nodes that may have diverged state (dirty nodes) are disallowed. */
   readonly refusesDirty: boolean;
-  /** Without a word of the quorum device for so long its votes are gone. */
+  /** The quorum device loses its votes when it has not polled for this long. */
   readonly devicePollMs: number;
-  /** Programs may say no to a shutdown for so long. */
+  /** The time that clients have to veto a shutdown. */
   readonly shutdownTimeoutMs: number;
-  /** Between two tries to get a newer configuration. */
+  /** The interval between attempts to load a newer configuration. */
   readonly reloadRetryMs: number;
 }
 
-/** What has to be the same on all nodes, to compare. */
+/** The settings that must be identical on all nodes, as a comparable string. */
 export function commonPartOf(configuration: CmanConfiguration): string {
   const { clusterName, clusterId, version, nodes, expectedVotes, twoNode, refusesDirty } = configuration;
   return JSON.stringify({ clusterName, clusterId, version, nodes, expectedVotes, twoNode, refusesDirty });
 }
 
 /**
- * Reads the keys of cmap, or of a configuration that is not in use yet. Throws an Error that says what to change.
- * @param tokenMs how long the ring's token may take
+ * Reads the keys of cmap, or of a configuration that is not in use yet. Throws an Error with the remedy. `tokenMs` is the token
+ * timeout.
  */
 export function readConfiguration(view: Pick<ConfigurationView, 'get' | 'keys'>, tokenMs: number): CmanConfiguration {
   const document = documentOf(view);

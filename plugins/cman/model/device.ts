@@ -1,7 +1,7 @@
 import type { Clock, Timer } from 'chorale/sdk/engine';
 import { NodeState } from '../libcman/protocol.js';
 
-/** The quorum device: a program of this node that says again and again whether it has a vote. */
+/** The quorum device: a client on this node that periodically reports whether its votes count. */
 export class QuorumDevice {
   state: typeof NodeState.MEMBER | typeof NodeState.DEAD = NodeState.DEAD;
   /** The program that has registered it. */
@@ -15,14 +15,16 @@ export class QuorumDevice {
     clock: Clock,
     private readonly changed: (cause: string) => void,
   ) {
-    this.silence = clock.timer(() => this.become(NodeState.DEAD, `the quorum device ${name} is silent: it is lost`));
+    this.silence = clock.timer(() =>
+      this.become(NodeState.DEAD, `the quorum device ${name} was not polled in time and is lost`),
+    );
   }
 
   get isUp(): boolean {
     return this.state === NodeState.MEMBER;
   }
 
-  /** A word of the program, which holds for `holdsMs`. */
+  /** A poll by the client, valid for `holdsMs`. */
   polled(isAvailable: boolean, holdsMs: number): void {
     if (isAvailable) this.silence.start(holdsMs);
     else this.silence.stop();
@@ -32,7 +34,7 @@ export class QuorumDevice {
     );
   }
 
-  /** Without its keeper nobody knows whether the device is well: its word holds no longer. */
+  /** Once its client is gone the device's state is unknown, so the last poll expires at once. */
   gone(program: object): void {
     if (program !== this.keeper) return;
     this.silence.stop();

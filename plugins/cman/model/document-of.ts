@@ -1,14 +1,11 @@
 import { CLUSTER_DOCUMENT_KEY, clusterIdOf, parseClusterDocument } from 'chorale/sdk/engine';
 import type { ClusterElement, ConfigurationView } from 'chorale/sdk/engine';
 
-/** What it reads of a configuration, in use or not. */
+/** The keys of a configuration, in use or not. */
 type Keys = Pick<ConfigurationView, 'get' | 'keys'>;
 type Attributes = Readonly<Record<string, string>>;
 
-/**
- * The node's cluster.conf; where it has a corosync.conf, what that says in the words of the other. As with the original, programs find the
- * name of their own node in it.
- */
+/** The node's cluster.conf, or the equivalent of its corosync.conf. As with cman, it includes the local node's name. */
 export function documentOf(view: Keys): ClusterElement {
   const written = view.get(CLUSTER_DOCUMENT_KEY);
   const [name, attributes, children] =
@@ -50,7 +47,7 @@ function textAt(view: Keys, key: string): string {
   return String(view.get(key) ?? '');
 }
 
-/** Without those that are not set. */
+/** Drops the attributes that are not set. */
 function given(attributes: Attributes): Attributes {
   return Object.fromEntries(Object.entries(attributes).filter(([, value]) => value !== ''));
 }

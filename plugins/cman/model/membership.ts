@@ -9,17 +9,16 @@ import type { CmanNode } from './node-table.js';
 import { count } from './quorum.js';
 import type { CountingRules } from './quorum.js';
 
-/** What membership does to its surroundings. */
 export interface MembershipEffects {
-  /** Tells all nodes, or one. */
+  /** Sends to all nodes, or to one. */
   send(body: Uint8Array, target?: number): void;
-  /** The quorum service is told. */
+  /** Reports to the quorum service. */
   decide(report: QuorumReport): void;
-  /** Programs are told to look again. */
+  /** Notifies clients of a state change. */
   stateChanged(): void;
   /** Another node has a newer configuration. */
   isOutdated(version: number): void;
-  /** This node may not go on. */
+  /** Stops the daemon. */
   end(cause: string): void;
   nowUs(): bigint;
 }
@@ -29,13 +28,13 @@ interface CountBefore {
   readonly rules: Pick<CountingRules, 'twoNode' | 'atLeast'>;
 }
 
-/** A node that was fenced while it was a member stays fenced for so long when it is gone. */
+/** A node that was fenced while a member still counts as fenced if it leaves within this time. */
 const FENCED_FOR_SECONDS = 120n;
 const NOWHERE: RingId = { representative: 0, seq: 0 };
 
 /**
- * Who is a member of the cluster, which is stricter than being on the ring, and whether the members are quorate. It is lost at once and
- * won when the services are synchronized.
+ * Cluster membership, which is stricter than ring membership, and quorum. Quorum is lost at once, but gained only after service
+ * synchronization.
  */
 export class Membership {
   readonly nodes = new NodeTable();
@@ -46,12 +45,12 @@ export class Membership {
   ringId = NOWHERE;
   /** The configuration that this node should have could not be read. */
   isMisconfigured = false;
-  /** Not on a ring with others yet. */
+  /** This node has not been on a ring with others yet. */
   private isFirst = true;
   private synchronizing = true;
-  /** The sequence number of the ring whose messages are shown. */
+  /** The sequence number of the ring whose messages are being delivered. */
   messageRing = 0;
-  /** How it was counted before a change that others may not have seen. */
+  /** The votes and rules before a change that other nodes may not have delivered. */
   private before: CountBefore | undefined;
   private told: QuorumReport = { quorate: false, members: [], ringId: NOWHERE };
 
@@ -69,7 +68,7 @@ export class Membership {
     this.own.expectedVotes = configuration.expectedVotes;
   }
 
-  /** As everybody is told. */
+  /** As last reported. */
   get isQuorate(): boolean {
     return this.told.quorate;
   }
@@ -82,7 +81,7 @@ export class Membership {
     return this.nodes.all.filter(({ state }) => state === NodeState.DISALLOWED);
   }
 
-  /** Another configuration is in use: votes may fall with it. */
+  /** Applies a new configuration, which may lower the quorum. */
   reconfigure(configuration: CmanConfiguration): void {
     this.keepCount();
     this.configuration = configuration;
@@ -104,7 +103,7 @@ export class Membership {
     if (left.length > 0) this.effects.stateChanged();
   }
 
-  /** What this node says of itself on the ring. */
+  /** This node's TRANSITION message. */
   get transition(): Omit<Transition, 'major'> {
     const { clusterId, clusterName, version } = this.configuration;
     const { votes, expectedVotes, isDirty, fencing } = this.own;
@@ -123,7 +122,7 @@ export class Membership {
     };
   }
 
-  /** A node has said who it is: it becomes a member if it belongs here. */
+  /** Handles a node's TRANSITION: it becomes a member if it belongs to this cluster. */
   introduced(sender: number, transition: Transition): void {
     const node = this.nodes.seen(sender);
     if (!this.belongsHere(node, transition)) return;
@@ -150,7 +149,7 @@ export class Membership {
     this.recount(false);
   }
 
-  /** A node has said that it leaves. */
+  /** A node has announced that it is leaving. */
   leaves(sender: number, reason: number): void {
     const node = this.nodes.seen(sender);
     node.leaveReason = reason;
@@ -176,13 +175,13 @@ export class Membership {
     this.recount(true);
   }
 
-  /** A node was fenced, or another node knows when that was last. */
+  /** A node was fenced, or another node reports its last fencing. */
   fenced(node: CmanNode, isFenced: boolean, time: bigint, agent: string): void {
     const whileUp = isFenced && node.state === NodeState.MEMBER;
     node.fencing = { isFenced, whileUp, time, agent };
   }
 
-  /** What the quorum would be if so many votes were expected, or if a node had other votes. */
+  /** The quorum that would result from other expected votes, or other votes of a node. */
   quorumWith(change: { readonly expectedVotes?: number; readonly votesOf?: readonly [number, number] }): {
     readonly quorum: number;
     readonly total: number;
@@ -199,7 +198,7 @@ export class Membership {
     this.recount(mayDecrease);
   }
 
-  /** The next ring may take long, and others may have formed theirs already. */
+  /** The next ring may take long to form, and other nodes may have formed theirs already. */
   ringLeft(companions: readonly number[]): void {
     this.synchronizing = true;
     this.countOn(companions);
@@ -237,15 +236,18 @@ export class Membership {
         : clusterId !== ours.clusterId
           ? `has cluster id ${clusterId}, this node ${ours.clusterId}`
           : major !== VERSION.major
-            ? `speaks protocol ${major}, this node ${VERSION.major}`
+            ? `uses protocol ${major}, this node ${VERSION.major}`
             : undefined;
     if (other !== undefined) {
-      this.log.log('error', `node ${id} ${other}: it is no member; give all nodes of the ring the same configuration`);
+      this.log.log(
+        'error',
+        `node ${id} ${other}: it is not a member; give all nodes of the ring the same configuration`,
+      );
     }
     return other === undefined;
   }
 
-  /** A node that comes with a newer configuration than a running cluster has may not stop that for it. */
+  /** A node that joins with a newer configuration must not stop the running cluster. */
   private isAhead({ id }: CmanNode, { isFirst, configVersion }: Transition): boolean {
     const { version } = this.configuration;
     if (isFirst === this.isFirst) return false;
@@ -258,7 +260,7 @@ export class Membership {
     return true;
   }
 
-  /** Two partitions whose programs have a state of their own may not become one. */
+  /** Prevents the merge of two partitions whose clients have diverged state. */
   private isRefused(node: CmanNode, transition: Transition): boolean {
     const { own, configuration } = this;
     if (node === own) return false;
@@ -274,7 +276,7 @@ export class Membership {
       (transition.isFirst && others.length > 0);
     if (!isRefused) return false;
     node.state = NodeState.DISALLOWED;
-    this.log.log('error', `node ${node.id} has joined with a state of its own and is disallowed: restart it`);
+    this.log.log('error', `node ${node.id} has joined with existing state and is disallowed: restart it`);
     if (this.isQuorate && !(configuration.twoNode && node.id < own.id)) this.kill(node, KillReason.REJOINED);
     this.recount(false);
     return true;
@@ -315,7 +317,7 @@ export class Membership {
     return !this.isMisconfigured && this.quorum <= this.totalVotes && this.sufficedBefore;
   }
 
-  /** Those who have not seen the last change count as before, and may have a majority so. */
+  /** Nodes that missed the last change still count the old way, and may have a majority that way. */
   private get sufficedBefore(): boolean {
     if (this.before === undefined) return true;
     const { votes, rules } = this.before;
@@ -324,7 +326,7 @@ export class Membership {
     return quorum <= total;
   }
 
-  /** Changes are seen by all nodes or by none, except when a ring has ended and its last messages are shown. */
+  /** A change reaches all nodes or none, except when it is delivered in a transitional configuration. */
   private keepCount(): void {
     if (this.messageRing === this.ringId.seq) return;
     this.before ??= {
@@ -352,7 +354,7 @@ export class Membership {
     const members = this.nodes.members.map(({ id }) => id);
     const wasQuorate = this.told.quorate;
     this.report({ quorate: this.suffices, members, ringId: this.ringId });
-    // With a majority by either count there is none elsewhere.
+    // A majority by both counts rules out one elsewhere.
     if (this.told.quorate) this.before = undefined;
     if (this.told.quorate && !wasQuorate) for (const node of this.disallowed) this.kill(node, KillReason.REJOINED);
   }
@@ -365,5 +367,5 @@ export class Membership {
 }
 
 function adviceFor(used: number): string {
-  return `the cluster uses version ${used}. Have it use the newer one ("chorale cman reload", when all nodes have the file), then start that node again`;
+  return `the cluster uses version ${used}. Load the newer one ("chorale cman reload", when all nodes have the file), then start that node again`;
 }

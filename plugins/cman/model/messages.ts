@@ -2,7 +2,7 @@ import type { MessageView } from 'chorale/sdk/library';
 import { Fields } from '../libcman/fields.js';
 import { VERSION } from '../libcman/protocol.js';
 
-/** What nodes tell each other, on port 0. */
+/** The messages between nodes, on port 0. */
 export const Notice = {
   PORT_OPENED: 2,
   PORT_CLOSED: 3,
@@ -25,7 +25,7 @@ export const Parameter = { EXPECTED_VOTES: 1, NODE_VOTES: 2 } as const;
 export const KillReason = { REJECTED: 1, BY_COMMAND: 2, REJOINED: 3 } as const;
 export const BarrierStep = { WAIT: 4, COMPLETE: 5 } as const;
 
-/** Bytes before a message's body: ports, flags, who sends it and to whom. */
+/** The header before a message's body: ports, flags, source and target. */
 export const ADDRESS_BYTES = 16;
 
 export interface Address {
@@ -59,7 +59,7 @@ export function decodeAddress(message: MessageView, at: number): Address {
 /** Flags of a TRANSITION. */
 const Flag = { BEEN_DOWN: 1, FENCED: 2, FENCED_WHILE_UP: 4, SEES_DISALLOWED: 8, DIRTY: 16 } as const;
 
-/** What a node says of itself on each new ring; it is a member when the others have heard it. */
+/** A node's introduction on each new ring. The node becomes a member when it is delivered. */
 export interface Transition {
   /** It has not been on a ring with others yet. */
   readonly isFirst: boolean;
@@ -70,7 +70,7 @@ export interface Transition {
   readonly configVersion: number;
   readonly isDirty: boolean;
   readonly seesDisallowed: boolean;
-  /** Of its last fencing, as far as it knows. */
+  /** Its last fencing, as far as it knows. */
   readonly fencedAt: bigint;
   readonly fencedBy: string;
   /** Seconds since 1970. */
@@ -78,7 +78,7 @@ export interface Transition {
   readonly clusterName: string;
 }
 
-/** Characters of a cluster's name that count. */
+/** The significant length of a cluster name. */
 export const NAME_MOST = 15;
 
 export function encodeTransition(
@@ -125,7 +125,7 @@ export function textAt(message: MessageView, at: number, room: number): string {
   return new Fields(0, message.subarray(at, room)).text(0, room);
 }
 
-/** Other votes. They were thought of for the members of one ring, and mean nothing on another. */
+/** A change of votes. It was validated for the members of one ring, and is ignored on any other. */
 export function encodeReconfigure(parameter: number, nodeId: number, value: number, ring: number): Uint8Array {
   return new Fields(16)
     .setU8(0, Notice.RECONFIGURE)
@@ -135,11 +135,11 @@ export function encodeReconfigure(parameter: number, nodeId: number, value: numb
     .set32(12, ring).bytes;
 }
 
-/** A configuration that a node would have all use. */
+/** A configuration that a node proposes for the whole cluster. */
 export interface Proposal {
-  /** Of those of its node. */
+  /** A sequence number of the proposer. */
   readonly number: number;
-  /** For whose members it is. */
+  /** The ring for whose members it is meant. */
   readonly ring: number;
   readonly version: number;
   readonly text: string;
@@ -198,7 +198,7 @@ export function encodePortStatus(ports: Uint8Array): Uint8Array {
   return Uint8Array.of(Notice.PORT_STATUS, ...ports);
 }
 
-/** Somebody waits at a barrier: a node, the how manieth time. COMPLETE names the last of those who were waited for. */
+/** A node's arrival at a barrier, with that node's arrival count. COMPLETE names the last arrival. */
 export interface Arrival {
   readonly node: number;
   readonly count: number;

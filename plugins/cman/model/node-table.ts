@@ -1,7 +1,7 @@
 import { NodeState } from '../libcman/protocol.js';
 import type { ConfiguredNode } from './configuration.js';
 
-/** What this node knows of a node of the cluster. */
+/** This node's record of a cluster node. */
 export interface CmanNode {
   readonly id: number;
   name: string;
@@ -11,23 +11,23 @@ export interface CmanNode {
   leaveReason: number;
   /** When it became a member as seen here; 0 before. */
   joinedUs: bigint;
-  /** When its cman was started, in seconds since 1970, as it says. */
+  /** The start time of its cman, in seconds since 1970, as it reports it. */
   startedAt: bigint;
   /** Sequence number of the ring on which it joined. */
   incarnation: number;
-  /** A bit for each port that a program of it is bound to; undefined: it has not said. */
+  /** A bitmap of its bound ports; undefined until it has reported them. */
   ports: Uint8Array | undefined;
   /** It was gone at least once since this node has been up. */
   hasBeenDown: boolean;
-  /** It may have a state of its own. */
+  /** It may have diverged state. */
   isDirty: boolean;
   fencing: Fencing;
 }
 
-/** What is known of a node's last fencing. */
+/** A node's last fencing. */
 export interface Fencing {
   readonly isFenced: boolean;
-  /** It was a member still. */
+  /** It was still a member when it was fenced. */
   readonly whileUp: boolean;
   /** Seconds since 1970; 0: never. */
   readonly time: bigint;
@@ -56,12 +56,12 @@ export class NodeTable {
     return this.all.find((node) => node.name === name);
   }
 
-  /** A node that is on the ring, and that nobody has configured perhaps. */
+  /** Returns a ring member's record, creating one if the node is not configured. */
   seen(id: number): CmanNode {
     return this.byId.get(id) ?? this.add({ id, name: `Node${id}`, votes: 1 });
   }
 
-  /** Takes over names and votes; who is not configured any more and not here is forgotten. */
+  /** Applies names and votes, and removes dead nodes that are no longer configured. */
   configure(nodes: readonly ConfiguredNode[]): void {
     for (const configured of nodes) {
       const node = this.byId.get(configured.id);

@@ -1,4 +1,3 @@
-/** What a member brings to the count. */
 export interface Voter {
   readonly votes: number;
   readonly expectedVotes: number;
@@ -12,14 +11,14 @@ export interface Count {
 }
 
 export interface CountingRules {
-  /** Votes of the quorum device, if it is there. */
+  /** The votes of the quorum device, if it is available. */
   readonly deviceVotes: number;
   readonly twoNode: boolean;
-  /** The quorum until now, below which it does not fall by itself: members may be alive elsewhere. 0: it may. */
+  /** The previous quorum, as a lower bound because lost members may be alive elsewhere. 0 lets the quorum decrease. */
   readonly atLeast: number;
 }
 
-/** cman's arithmetic. */
+/** cman's quorum calculation. */
 export function count(members: readonly Voter[], { deviceVotes, twoNode, atLeast }: CountingRules): Count {
   const highestExpected = Math.max(0, ...members.map(({ expectedVotes }) => expectedVotes));
   const total = members.reduce((sum, { votes }) => sum + votes, deviceVotes);

@@ -2,16 +2,16 @@ import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import { encodeAnswer, encodeProposal, encodeWithdrawal } from './messages.js';
 import type { Answer, Proposal } from './messages.js';
 
-/** What this node's configuration says now, while another one is in use. */
+/** A configuration that this node has read and does not use yet. */
 export interface Candidate {
   readonly version: number;
   /** The part that has to be the same on all nodes. */
   readonly text: string;
-  /** Why this node could not go over to it. */
+  /** Why this node cannot switch to it. */
   readonly refusal?: string;
-  /** Votes count by it from now on. */
+  /** Applies its votes. */
   count(): void;
-  /** The whole node goes over to it; `done` gets what went wrong. */
+  /** Applies it to the whole node; `done` receives any error. */
   use(done: Done): void;
 }
 
@@ -21,15 +21,15 @@ export interface UpdateSurroundings {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Every one of them has to be ready. */
+  /** All of these must accept a proposal. */
   members(): readonly number[];
   isQuorate(): boolean;
-  /** Whose messages are shown. */
+  /** The ring whose messages are being delivered. */
   ring(): number;
   inUse(): Pick<Candidate, 'version' | 'text'>;
-  /** Reads this node's configuration; a text says why it cannot. */
+  /** Reads this node's configuration; a string is an error message. */
   read(done: (next: Candidate | string) => void): void;
-  /** To all nodes; every node has it before any is shown it. */
+  /** Multicasts with safe delivery. */
   send(body: Uint8Array): void;
 }
 
@@ -39,16 +39,16 @@ interface Round extends Proposal {
   readonly missing: Set<number>;
   readonly refusals: Map<number, string>;
   next?: Candidate;
-  /** A request of this node ends with it. */
+  /** A local request waits for its outcome. */
   isWaitedFor: boolean;
 }
 
-/** A node that has not read its configuration by then holds the others up no longer. */
+/** The time that nodes have to answer a proposal. */
 const ANSWER_MS = 8000;
 
 /**
- * Brings a new configuration into use on all members at one place of the order, or on none: a node proposes what its file says, each
- * looks whether its own says the same, and the last to be ready decides for all.
+ * Applies a new configuration on all members at the same point of the message order, or on none. One node proposes its file, each
+ * member checks that its own matches, and the last answer decides.
  */
 export class ConfigurationUpdates {
   private readonly requests: Done[] = [];
@@ -61,7 +61,7 @@ export class ConfigurationUpdates {
     this.limit = about.clock.timer(() => about.send(encodeWithdrawal(this.proposals)));
   }
 
-  /** This node's configuration shall be used. One request is done after the other. */
+  /** Requests a reload of this node's configuration. Requests run one at a time. */
   request(done: Done): void {
     this.requests.push(done);
     if (this.requests.length === 1) this.begin();
@@ -77,7 +77,7 @@ export class ConfigurationUpdates {
     if (this.round !== undefined) {
       if (!isOwn) return;
       if (this.round.text === proposal.text) this.round.isWaitedFor = true;
-      else this.finish(`the nodes are about to use version ${this.round.version} of the configuration: ask again`);
+      else this.finish(`the nodes are about to use version ${this.round.version} of the configuration: try again`);
       return;
     }
     const round = {
@@ -110,7 +110,7 @@ export class ConfigurationUpdates {
     this.drop(round);
   }
 
-  /** All nodes of another ring have told their votes. */
+  /** All nodes of a new ring have announced their votes. */
   membersChanged(): void {
     const isWaitedFor = this.round?.isWaitedFor;
     this.end();
@@ -135,10 +135,10 @@ export class ConfigurationUpdates {
     });
   }
 
-  /** Nodes came or went before all had decided. What was asked of a majority may not bring about another one. */
+  /** The membership changed before the decision. Retry only if still quorate, or the change could create a second majority. */
   private goOn(): void {
     if (this.about.isQuorate()) this.begin();
-    else this.finish('nodes went before all had answered, and those that are left are not quorate: ask again');
+    else this.finish('nodes left before all had answered, and the remaining ones are not quorate: try again');
   }
 
   private finish(problem?: string): void {
@@ -169,7 +169,7 @@ export class ConfigurationUpdates {
     this.end();
     const done = (problem?: string): void => {
       if (problem !== undefined) {
-        const text = `votes count by version ${version} of the configuration, the rest of this node goes by the one before (${problem})`;
+        const text = `votes count by version ${version} of the configuration, but the rest of this node uses the previous one (${problem})`;
         this.about.log.log('error', `${text}: restart the node`);
       }
       if (isWaitedFor) this.finish(problem);
@@ -194,8 +194,8 @@ export class ConfigurationUpdates {
 }
 
 function problemOf(next: Candidate, { version, text }: Proposal): string | undefined {
-  if (next.version < version) return `it has version ${next.version}: copy the new file there, and ask again`;
+  if (next.version < version) return `it has version ${next.version}: copy the new file there, and try again`;
   if (next.refusal !== undefined) return next.refusal;
   if (next.text === text) return undefined;
-  return `its version ${next.version} says other things of the nodes and their votes: give all nodes the same file, and ask again`;
+  return `its version ${next.version} differs in the nodes or their votes: give all nodes the same file, and try again`;
 }

@@ -1,14 +1,14 @@
 const YES: readonly string[] = ['1', 'yes', 'on', 'true'];
 const NO: readonly string[] = ['0', 'no', 'off', 'false'];
 
-/** The attributes of an element. What is wrong with one is an Error that names it. */
+/** The attributes of an element. An invalid value throws an Error that names the attribute. */
 export class Attributes {
   constructor(
     private readonly element: string,
     private readonly values: Readonly<Record<string, string>>,
   ) {}
 
-  /** Nothing is as good as missing. */
+  /** An empty value counts as missing. */
   text(name: string): string | undefined {
     return this.values[name] || undefined;
   }

@@ -2,7 +2,7 @@ import { childrenOf, parseClusterDocument } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
 import type { GivenSettings } from './settings.js';
 
-/** What cluster.conf, as the key `cluster.document` has it, says of a quorum disk. Throws an Error if it is none. */
+/** Extracts the quorum disk's settings from the key `cluster.document`. Throws an Error if it is not a cluster.conf. */
 export function readClusterDocument(text: string): GivenSettings {
   const disks = childrenOf([parse(text)], 'quorumd').slice(0, 1);
   return {

@@ -2,23 +2,22 @@ import { NodeState } from '../client.js';
 import type { CmanClient } from '../client.js';
 import type { ClusterManager, DiskOperation } from './engine/contracts.js';
 
-/** Where the keepers of all nodes tell each other that a disk hangs. */
+/** The cman port on which nodes report hung disk I/O to each other. */
 const HUNG_PORT = 178;
 
-/** What a keeper hears from cman. */
+/** Notifications from cman. */
 export interface CmanListener {
-  /** The disk does not answer another node. */
+  /** Another node's disk I/O hangs. */
   hung(node: number): void;
   /** The node is to leave the cluster. */
   shutdown(): void;
   configurationChanged(): void;
 }
 
-/** What a quorum disk says to cman. */
+/** The quorum disk's connection to cman. */
 export class CmanLink implements ClusterManager {
   constructor(private readonly client: CmanClient) {}
 
-  /** The id of this node. */
   async ownId(): Promise<number> {
     return (await this.client.node(0)).id;
   }
@@ -67,7 +66,6 @@ export class CmanLink implements ClusterManager {
     this.client.sendData(data);
   }
 
-  /** This program agrees that the node leaves. */
   agreeToShutdown(): void {
     this.client.replyToShutdown(true);
   }

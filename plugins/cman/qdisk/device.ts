@@ -6,7 +6,7 @@ import { idleBlock, readNodeBlock, writeNodeBlock } from './layout-status.js';
 import type { NodeBlock } from './layout-status.js';
 import { MOST_NODES, leastDiskBytes, placeOf } from './layout.js';
 
-/** A block device or plain file, read and written past this machine's memory. */
+/** A block device or regular file, accessed without the page cache. */
 export interface Device {
   readonly sectorBytes: number;
   readonly bytes: number;
@@ -15,21 +15,21 @@ export interface Device {
   write(at: number, bytes: Uint8Array): Promise<void>;
 }
 
-/** What the device says of itself. */
 export async function labelOf(device: Device): Promise<DiskLabel | Damage> {
   return readLabel(await device.read(0, device.sectorBytes));
 }
 
-/** The disk that its nodes share. Rejects with an Error that says what is wrong if the device is none. */
+/** Opens the shared disk. Rejects with a descriptive Error if the device is not a usable quorum disk. */
 export async function openDisk(device: Device): Promise<SharedDisk & { readonly label: DiskLabel }> {
   checkLength(device);
   const label = await labelOf(device);
-  if (typeof label === 'string') throw new Error(`it ${label}, and is no quorum disk: "chorale qdisk make" makes one`);
+  if (typeof label === 'string')
+    throw new Error(`it ${label}, and is not a quorum disk: "chorale qdisk make" makes one`);
   const { sectorBytes } = device;
   if (label.sectorBytes !== sectorBytes) {
     throw new Error(
-      `it was made with sectors of ${label.sectorBytes} bytes and has ${sectorBytes} here, so nodes would look for each other at ` +
-        'other places: make it anew where it has the sectors that all nodes see',
+      `it was made with sectors of ${label.sectorBytes} bytes and has ${sectorBytes} here, so nodes would use different ` +
+        'offsets: format it again on a node that sees the same sector size as all others',
     );
   }
   return {
@@ -56,16 +56,16 @@ async function readPlaces(device: Device): Promise<Uint8Array[]> {
   return Array.from({ length: MOST_NODES }, (_, index) => all.subarray(index * first, index * first + sectorBytes));
 }
 
-/** What a device has that may be wanted still; undefined: nothing but zeros. */
+/** Describes data that formatting would destroy; undefined if there are only zeros. */
 export async function contentOf(device: Device): Promise<string | undefined> {
   checkLength(device);
   const label = await labelOf(device);
   if (typeof label !== 'string') return `the quorum disk "${label.label}"`;
   const all = await device.read(0, leastDiskBytes(device.sectorBytes));
-  return all.every((byte) => byte === 0) ? undefined : 'something else than zeros';
+  return all.every((byte) => byte === 0) ? undefined : 'data other than zeros';
 }
 
-/** Makes a quorum disk of a device, whatever it holds. The label comes last: what has one is whole. */
+/** Formats a device as a quorum disk, whatever it holds. The label is written last, so a labelled disk is complete. */
 export async function makeDisk(
   device: Device,
   { label, host, created }: Omit<DiskLabel, 'sectorBytes'>,

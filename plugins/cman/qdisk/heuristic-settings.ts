@@ -2,20 +2,19 @@ import type { Attributes } from './attributes.js';
 
 export const MOST_HEURISTICS = 10;
 
-/** A program that says whether this node is well. */
+/** A program that tests whether this node is healthy. */
 export interface HeuristicSettings {
-  /** For a shell. Its exit status 0 is good. */
+  /** A shell command. Exit status 0 means healthy. */
   readonly program: string;
-  /** What it is worth. */
   readonly score: number;
   readonly intervalMs: number;
-  /** Bad results in a row that make it count no more. */
+  /** Consecutive failures after which its score no longer counts. */
   readonly tko: number;
-  /** A run that takes longer is as bad as all of them. */
+  /** A run that takes longer fails the heuristic at once. */
   readonly longestMs: number;
 }
 
-/** Usual seconds between two runs, by how long a node has before others find it dead. */
+/** The default interval in seconds, by the time until other nodes declare this one dead. */
 const INTERVALS: readonly (readonly [mostSeconds: number, interval: number])[] = [
   [4, 1],
   [22, 2],
@@ -25,7 +24,7 @@ const INTERVALS: readonly (readonly [mostSeconds: number, interval: number])[] =
 ];
 const SHORT_SECONDS = 3;
 
-/** `longest`: seconds in which a heuristic has to come to an end, so that this node knows before the others do. */
+/** `longest` is the heuristic's time limit in seconds, so that this node detects its failure before the others do. */
 export function readHeuristic(heuristic: Attributes, longest: number): HeuristicSettings {
   const program = heuristic.text('program');
   if (program === undefined) throw new Error('a heuristic has no program');
@@ -38,7 +37,7 @@ export function readHeuristic(heuristic: Attributes, longest: number): Heuristic
 
 const ANY = { least: -0x8000_0000 };
 
-/** Old configurations have numbers below 1, and what they always meant. */
+/** Old configurations use numbers below 1 to select a fixed fallback. */
 function positive(number: number, otherwise: number): number {
   return number > 0 ? number : otherwise;
 }

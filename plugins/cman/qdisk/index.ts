@@ -1,4 +1,4 @@
-/** The quorum disk of the Red Hat cluster suite: a disk that nodes share, and that has votes. */
+/** The quorum disk of the Red Hat cluster suite: a shared disk that contributes votes. */
 export { readClusterDocument } from './cluster-document.js';
 export { blocksOf, contentOf, labelOf, makeDisk } from './device.js';
 export type { Device } from './device.js';

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 
 /**
- * What every block of a quorum disk begins with. Little-endian on every machine; what follows is big-endian.
+ * The header of every block on a quorum disk. It is little-endian on every machine; the data after it is big-endian.
  *
  * | bytes | |
  * | --- | --- |
@@ -15,23 +15,23 @@ import { crc32 } from 'node:zlib';
 const HEADER_BYTES = 32;
 const MAGIC = 0x00de_bb1e;
 
-/** Why a sector has no data to trust. */
+/** The reasons why a sector is invalid. */
 export const Damage = {
-  /** Nothing but zeros. */
+  /** Only zeros. */
   BLANK: 'is blank',
-  /** It does not begin as a block does. */
+  /** Wrong magic number. */
   FOREIGN: 'holds something else',
   HEADER: 'has a damaged header',
-  /** The data are not those that its header was made for: the write was cut off, or two came at once. */
-  TORN: 'was written in part only',
-  /** An intact block, of another kind or for another place. */
+  /** The data does not match its checksum: the write was interrupted, or two writes overlapped. */
+  TORN: 'was only partly written',
+  /** An intact block of another type or another node. */
   MISPLACED: 'holds a block that does not belong there',
-  /** Made by a cluster suite that kept other data. */
+  /** Written by an older cluster suite with another layout. */
   OLD: 'has the layout of an older cluster suite',
 } as const;
 export type Damage = (typeof Damage)[keyof typeof Damage];
 
-/** A sector with `data` in it. */
+/** Builds a sector from `data`, with its header and checksums. */
 export function sealBlock(data: Uint8Array, sectorBytes: number, unixTime: number): Uint8Array {
   const sector = new Uint8Array(sectorBytes);
   sector.set(data, HEADER_BYTES);

@@ -1,26 +1,26 @@
 import { Damage, openBlock, sealBlock } from './layout-block.js';
 import { LEAST_SECTOR_BYTES } from './layout.js';
 
-/** What the first block says of the whole disk. */
+/** The disk's header block. */
 export interface DiskLabel {
   readonly label: string;
   /** The host that made it. */
   readonly host: string;
   /** Seconds since 1970. */
   readonly created: number;
-  /** Bytes of a sector when it was made; another number has the nodes' blocks at other places. */
+  /** The sector size at creation. A different size would move the nodes' blocks. */
   readonly sectorBytes: number;
 }
 
 const MAGIC = 0xeb7a_62c2;
 const OLD_MAGIC = 0x3911_9fcd;
-/** Says that the size of a sector is known. */
+/** Marks a header that records the sector size. */
 const VERSION = 0x389f_abc4;
 const DATA_BYTES = 272;
 const HOST = { at: 16, bytes: 128 };
 const LABEL = { at: 144, bytes: 120 };
 
-/** Bytes that a label may have: one is the end. */
+/** One byte is reserved for the NUL. */
 export const MOST_LABEL_BYTES = LABEL.bytes - 1;
 
 export function writeLabel({ label, host, created, sectorBytes }: DiskLabel): Uint8Array {
@@ -60,7 +60,7 @@ function putText(data: Uint8Array, { at, bytes }: TextField, text: string): void
   new TextEncoder().encodeInto(text, data.subarray(at, at + bytes - 1));
 }
 
-/** What is behind the end of a text is whatever was in memory. */
+/** The bytes after the NUL may be uninitialized memory. */
 function textOf(data: Uint8Array, { at, bytes }: TextField): string {
   const field = data.subarray(at, at + bytes);
   const end = field.indexOf(0);

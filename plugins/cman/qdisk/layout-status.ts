@@ -1,6 +1,6 @@
 import { Damage, openBlock, sealBlock } from './layout-block.js';
 
-/** What a node is on the disk. */
+/** A node's state on the disk. */
 export const DiskState = {
   NONE: 0,
   EVICTED: 1,
@@ -12,36 +12,36 @@ export const DiskState = {
 } as const;
 export type DiskState = (typeof DiskState)[keyof typeof DiskState];
 
-/** What a node says to the others about who is to be master. */
+/** Master election messages. */
 export const Message = { NONE: 0, BID: 1, ACK: 2, NACK: 3 } as const;
 export type Message = (typeof Message)[keyof typeof Message];
 
-/** The block of a node. */
+/** A node's status block. */
 export interface NodeBlock {
-  /** Whose block it is. */
+  /** The node that owns the block. */
   readonly node: number;
-  /** Who wrote it last: the node itself, or the one that evicted it. */
+  /** The last writer: the node itself, or the one that evicted it. */
   readonly writer: number;
-  /** Seconds since 1970, by the writer's clock: the others look only whether it changes. */
+  /** Seconds since 1970, by the writer's clock. Other nodes only check whether it changes. */
   readonly time: number;
   readonly state: DiskState;
-  /** Tells the lives of a node apart. Its bytes have the writer's own order, so it can only be compared. */
+  /** Distinguishes the runs of a node. It is in the writer's byte order, so it can only be compared for equality. */
   readonly incarnation: bigint;
   readonly message: Message;
-  /** Counts its bids; an ACK has that of the bid. */
+  /** The bid's sequence number, which an ACK repeats. */
   readonly sequence: number;
-  /** Of an ACK: whose bid. */
+  /** In an ACK: the bidder. */
   readonly about: number;
   /** Nodes that it sees on the disk. */
   readonly visible: readonly number[];
-  /** Of the master: who may count the disk's votes. */
+  /** In the master's block: the nodes that may count the disk's votes. */
   readonly quorate: readonly number[];
-  /** How long its writes take, in microseconds. */
+  /** Write latency, in microseconds. */
   readonly averageWriteUs: number;
   readonly lastWriteUs: number;
 }
 
-/** As the writer of a block: whoever made the disk. */
+/** The writer of a block that has not been written since formatting. */
 const NOBODY = 0;
 
 /** The block of a node that has not used the disk yet. */
@@ -87,7 +87,7 @@ export function writeNodeBlock(block: NodeBlock, sectorBytes: number): Uint8Arra
   return sealBlock(data, sectorBytes, block.time);
 }
 
-/** The block at the place of `node`, or what is wrong with it. */
+/** Decodes the block in the slot of `node`, or returns why it is invalid. */
 export function readNodeBlock(sector: Uint8Array, node: number): NodeBlock | Damage {
   const data = openBlock(sector);
   if (typeof data === 'string') return data;
@@ -98,7 +98,7 @@ export function readNodeBlock(sector: Uint8Array, node: number): NodeBlock | Dam
   if (magic !== MAGIC || view.getUint32(16) !== node) return Damage.MISPLACED;
   const writer = view.getUint32(4);
   const time = Number(view.getBigUint64(8));
-  // The original's mkqdisk leaves the rest as it was in its memory.
+  // mkqdisk leaves the remaining fields uninitialized.
   if (writer === NOBODY) return idleBlock(node, time);
   const state = view.getUint8(24);
   const message = view.getUint16(56);
@@ -128,7 +128,7 @@ function durationAt(view: DataView, at: number): number {
   return view.getUint32(at) * MICROSECONDS + view.getUint32(at + 4);
 }
 
-/** A bit for each node, that of node 1 the lowest of the first byte. */
+/** A bitmap in which node 1 is the lowest bit of the first byte. */
 function putNodes(data: Uint8Array, at: number, nodes: readonly number[]): void {
   for (const node of nodes) data[at + ((node - 1) >> 3)]! |= 1 << ((node - 1) & 7);
 }

@@ -13,7 +13,6 @@ import type { Report } from './engine/report.js';
 import { MOST_NODES } from './layout.js';
 import type { Settings } from './settings.js';
 
-/** What a node needs to use a quorum disk. */
 export interface ProgramBindings {
   readonly clock: Clock;
   /** Milliseconds since 1970. */
@@ -24,15 +23,15 @@ export interface ProgramBindings {
   readonly programs: { readonly run: RunProgram };
   readonly status: { write(report: Report): void };
   readonly restart: (reason: string) => void;
-  /** The settings as they are now. */
+  /** Reads the current settings. */
   readonly readAgain: () => Promise<Settings>;
-  /** Calls back when a person wants them to be read again. */
+  /** Calls back when the operator requests a reload. */
   readonly onReload: (reload: () => void) => void;
 }
 
 /**
- * Has this node use a quorum disk until `stop`, or until the node leaves the cluster. Rejects with a KeeperError when it cannot go on. A node
- * that had to be restarted, and was not, has left the cluster.
+ * Runs the quorum disk on this node until `stop`, or until the node leaves the cluster. Rejects with a KeeperError on a fatal error.
+ * If a required reboot fails, the node leaves the cluster instead.
  */
 export async function useQuorumDisk(settings: Settings, given: ProgramBindings, stop: AbortSignal): Promise<Ending> {
   const { clock, now, log, restart, programs, status } = given;
@@ -40,7 +39,7 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   const cman = new CmanLink(given.cman);
   const node = await cman.ownId();
   if (node > MOST_NODES) {
-    throw new KeeperError(`a quorum disk has places for nodes 1 to ${MOST_NODES}, and this is node ${node}`);
+    throw new KeeperError(`a quorum disk has slots for nodes 1 to ${MOST_NODES}, and this is node ${node}`);
   }
   const unixTime = (): number => Math.floor(now() / 1000);
   const heuristics = new Heuristics(settings.heuristics, clock, programs.run, log);
@@ -76,7 +75,7 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   }
 }
 
-/** A daemon may be gone before it has answered: then it has left too. */
+/** The daemon may exit before it replies, in which case the node has left too. */
 async function leaveWith(cman: CmanLink): Promise<void> {
   try {
     await cman.leave();

@@ -3,39 +3,39 @@ import { MOST_HEURISTICS, readHeuristic } from './heuristic-settings.js';
 import type { HeuristicSettings } from './heuristic-settings.js';
 import { Attributes } from './attributes.js';
 
-/** How this program is scheduled: before others, or as they are. */
+/** The scheduling policy: real-time or normal. */
 export type Scheduling = 'rr' | 'fifo' | 'other';
 
-/** Everything that can be said of a quorum disk. */
+/** All settings of a quorum disk. */
 export interface Settings {
   readonly rules: Rules;
   readonly device: string | undefined;
-  /** Finds the device wherever it is; goes before `device`. */
+  /** Finds the device on any path; overrides `device`. */
   readonly label: string | undefined;
   /** `-`: standard output. */
   readonly statusFile: string | undefined;
   readonly scheduler: Scheduling;
   readonly priority: number;
   readonly heuristics: readonly HeuristicSettings[];
-  /** What is allowed, and hardly meant. */
+  /** Warnings about settings that are valid but probably unintended. */
   readonly warnings: readonly string[];
 }
 
-/** What settings are given as: attributes of the elements `quorumd` and `heuristic` of cluster.conf. */
+/** The raw settings: the attributes of the elements `quorumd` and `heuristic` of cluster.conf. */
 export interface GivenSettings {
   readonly quorumd: Readonly<Record<string, string>>;
   readonly heuristics: readonly Readonly<Record<string, string>>[];
 }
 
-/** What the settings have to fit. */
+/** The cluster properties that the settings must fit. */
 export interface ClusterFacts {
-  /** How long the ring waits for its token. */
+  /** The token timeout. */
   readonly tokenMs: number;
   /** The votes of each configured node. */
   readonly nodeVotes: readonly number[];
 }
 
-/** The least time that a ring with a quorum disk may wait for its token. */
+/** The minimum token timeout with a quorum disk. */
 const LEAST_TOKEN_MS = 10_000;
 const FEW_LOOKS = 4;
 
@@ -45,7 +45,7 @@ export function readSettings(given: GivenSettings, cluster: ClusterFacts): Setti
   const quorumd = new Attributes('quorumd', given.quorumd);
   const times = readTimes(quorumd, cluster.tokenMs, warnings);
   if (given.heuristics.length > MOST_HEURISTICS) {
-    throw new Error(`there are ${given.heuristics.length} heuristics, and ${MOST_HEURISTICS} is the most`);
+    throw new Error(`there are ${given.heuristics.length} heuristics, and the limit is ${MOST_HEURISTICS}`);
   }
   const longestMs = times.intervalMs * (times.tko - 1);
   const heuristics = given.heuristics.map((one) => readHeuristic(new Attributes('heuristic', one), longestMs / 1000));
@@ -79,7 +79,7 @@ export function readSettings(given: GivenSettings, cluster: ClusterFacts): Setti
 
 type Times = Pick<Rules, 'intervalMs' | 'tko' | 'tkoUp' | 'upgradeWait' | 'masterWait'>;
 
-/** A new master has to be there before the ring gives up a lost node: then its death costs nobody the quorum. */
+/** A new master must be elected before the ring drops a lost node, so that no survivor loses quorum. */
 function readTimes(quorumd: Attributes, tokenMs: number, warnings: string[]): Times {
   const interval = quorumd.number('interval', { least: 1 }) ?? 1;
   const tko = quorumd.number('tko', { least: 1 }) ?? Math.max(1, Math.floor((tokenMs / 1000 - interval) / 2));
@@ -89,22 +89,21 @@ function readTimes(quorumd: Attributes, tokenMs: number, warnings: string[]): Ti
   const neededMs = 1000 * interval * (masterWait + upgradeWait + tko);
   if (tokenMs < LEAST_TOKEN_MS || neededMs >= tokenMs) {
     throw new Error(
-      `the ring waits ${tokenMs} ms for its token, and with a quorum disk that has to be ${LEAST_TOKEN_MS} ms at least, and more than ` +
+      `the token timeout is ${tokenMs} ms, and with a quorum disk that has to be ${LEAST_TOKEN_MS} ms at least, and more than ` +
         `interval * (tko + master_wait + upgrade_wait) = ${neededMs} ms: raise totem.token, or lower those`,
     );
   }
-  if (tko < FEW_LOOKS)
-    warnings.push(`tko is ${tko}: a disk that is slow for ${tko * interval} s costs a node its life`);
+  if (tko < FEW_LOOKS) warnings.push(`tko is ${tko}: a disk that is slow for ${tko * interval} s gets a node evicted`);
   return { intervalMs: 1000 * interval, tko, tkoUp, upgradeWait, masterWait };
 }
 
-/** As many as let the last node go on alone. */
+/** Enough votes for the last node to stay quorate alone. */
 function usualVotes({ nodeVotes }: ClusterFacts): number {
   if (nodeVotes.length > 0 && nodeVotes.every((votes) => votes === 1)) return nodeVotes.length - 1;
-  throw new Error('say how many votes the quorum disk has: there is a usual number only if every node has one vote');
+  throw new Error('set the votes of the quorum disk: there is a default only if every node has one vote');
 }
 
-/** A disk that only breaks the tie between two nodes needs no heuristics: who is master goes on. */
+/** A pure tie-breaker between two nodes needs no heuristics: the master survives. */
 function readMasterWins(
   quorumd: Attributes,
   { nodeVotes }: ClusterFacts,

@@ -14,7 +14,7 @@ export function stateName(state: DiskState): string {
   return STATE_NAMES[state];
 }
 
-/** What the status file says, line for line as scripts know it. */
+/** The status file, in qdiskd's format, which scripts parse. */
 export function statusText(report: Report): string {
   const { time, node, score, mostScore, neededScore, state, initializing, visible, master, quorate } = report;
   const lines = [

@@ -14,11 +14,11 @@ const Bit = { AUTO_DELETE: 1, MULTISTEP: 2 } as const;
 
 interface Barrier {
   owner: Program;
-  /** Nodes that have to wait; 0: all members. */
+  /** The number of nodes to wait for; 0: all members. */
   nodes: number;
   deletesItself: boolean;
   timeoutMs: number;
-  /** Nodes that wait, with the number of their arrival. */
+  /** The waiting nodes, with their arrival counts. */
   readonly arrived: Map<number, number>;
   isComplete: boolean;
   waiter: Program | undefined;
@@ -29,18 +29,18 @@ export interface BarrierSurroundings {
   readonly nodeId: number;
   readonly clock: Clock;
   members(): readonly number[];
-  /** Safe: who completes a barrier has all that was said before it. */
+  /** Multicasts with safe delivery, so that a node that completes a barrier has all earlier messages. */
   send(body: Uint8Array): void;
 }
 
-/** Programs of several nodes wait for each other at a name. Each node knows the barriers that its programs have registered. */
+/** Named barriers at which clients on several nodes wait for each other. Each node knows only those that its own clients registered. */
 export class Barriers {
   private readonly byName = new Map<string, Barrier>();
   private arrivals = 0;
 
   constructor(private readonly surroundings: BarrierSurroundings) {}
 
-  /** The status to answer with; undefined: it comes when the barrier is complete. */
+  /** Returns the reply status, or undefined if the reply follows when the barrier completes. */
   request(program: Program, body: Fields): number | undefined {
     const name = body.text(1, BARRIER_NAME_MOST + 1);
     const flags = body.u32(36);
@@ -57,18 +57,18 @@ export class Barriers {
     return 0;
   }
 
-  /** A node waits at a barrier, or has seen all wait. */
+  /** A node has arrived at a barrier, or has seen all arrive. */
   told(step: number, name: string, arrival: Arrival): void {
     const barrier = this.byName.get(name);
     if (barrier === undefined) return;
     if (step === BarrierStep.WAIT) {
       barrier.arrived.set(arrival.node, arrival.count);
       this.look(name, barrier, arrival);
-      // Every node that has seen all says so, and the barrier may have been used again since the first did.
+      // Every node sends COMPLETE, and the barrier may have been reused since the first one did.
     } else if (barrier.arrived.get(arrival.node) === arrival.count) this.complete(name, barrier);
   }
 
-  /** Where all members are waited for, nobody waits for one that is gone. */
+  /** A barrier for all members stops waiting for those that have left. */
   membersChanged(): void {
     const members = this.surroundings.members();
     for (const [name, barrier] of this.byName) {

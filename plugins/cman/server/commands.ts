@@ -34,7 +34,6 @@ import type { Program } from './program.js';
 import { Refusal } from './refusal.js';
 import type { Shutdown } from './shutdown.js';
 
-/** What the commands work on. */
 export interface CommandSurroundings {
   readonly clock: Clock;
   readonly membership: Membership;
@@ -43,37 +42,37 @@ export interface CommandSurroundings {
   readonly shutdown: Shutdown;
   readonly programs: ReadonlySet<Program>;
   configuration(): CmanConfiguration;
-  /** The node was on a ring. */
+  /** The node has been on a ring. */
   hasRing(): boolean;
   addressesOf(nodeId: number): readonly Uint8Array[];
   multicastAddress(): Uint8Array;
   send(body: Uint8Array, target?: number): void;
-  /** To all nodes; every node has it before any is shown it. */
+  /** Multicasts with safe delivery. */
   sendSafe(body: Uint8Array): void;
-  /** Calls back when all that was sent before has come back to this node. */
+  /** Calls back when all messages sent so far have been delivered on this node. */
   whenDone(done: () => void): void;
-  /** Has all nodes read their configuration again, and use it if all can; `done` gets what went wrong. */
+  /** Reloads the configuration on all nodes or none; `done` receives any error. */
   reload(done: (problem?: string) => void): void;
   /** Ends the daemon before it is on a ring. */
   end(cause: string): void;
   nowUs(): bigint;
 }
 
-/** A status, a status with what was asked for, or nothing: it comes later, or never. */
+/** A status, a status with data, or undefined if the reply comes later or never. */
 type Answer = number | readonly [status: number, body: Uint8Array] | undefined;
 type Handler = (body: Fields, program: Program, packet: Packet) => Answer;
 
-/** Longer than what any command has behind its header. */
+/** Large enough for the fixed-size body of any command. */
 const BODY_BYTES = NODE_BYTES;
 const THIS_NODE = 0;
 /** Raw numbers, not errno values, of SET_VERSION. */
 const OLDER = -1;
 const NOT_RELOADED = -2;
 
-/** What programs may ask of cman, and what they are answered. */
+/** Handles libcman's commands. */
 export class Commands {
   private readonly handlers: ReadonlyMap<number, Handler>;
-  /** Commands that need a ring, with what they say without one. */
+  /** Commands that need a ring, and their error without one. */
   private readonly onRing = new Map<number, 'ENOENT' | 'ENOTCONN'>([
     ...[
       Command.SET_EXPECTED_VOTES,
@@ -94,7 +93,7 @@ export class Commands {
     this.handlers = new Map([...this.questions(), ...this.changes(), ...this.talk()]);
   }
 
-  /** Does what a program asks, and answers. */
+  /** Executes a request and replies. */
   do(program: Program, request: Packet): void {
     const { command } = request;
     try {
@@ -103,7 +102,7 @@ export class Commands {
       program.write(typeof answer === 'number' ? reply(command, answer) : reply(command, ...answer));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      // A program would take the answer to data for data, and waits for none; this one has none ever.
+      // A client would mistake a reply to DATA for data, and expects none; SHUTDOWN_REPLY never has one.
       if (command !== Command.DATA && command !== Command.SHUTDOWN_REPLY) program.write(reply(command, error.status));
     }
   }
@@ -238,7 +237,7 @@ export class Commands {
         Command.LEAVE_CLUSTER,
         (body) => {
           if (this.about.hasRing()) this.about.send(encodeLeave(body.i32(0) & 0xf));
-          else this.about.end('a program had cman leave before it was on a ring');
+          else this.about.end('a program asked cman to leave before it was on a ring');
           return 0;
         },
       ],
@@ -331,7 +330,7 @@ export class Commands {
     ];
   }
 
-  /** Between programs, and what they are told. */
+  /** Notifications, and messaging between clients. */
   private talk(): [number, Handler][] {
     const { ports, shutdown, barriers } = this.about;
     return [
@@ -379,13 +378,13 @@ export class Commands {
     ];
   }
 
-  /** Refuses what would make the members lose quorum, or would let two halves have it. */
+  /** Refuses a change that would lose quorum, or allow a split brain. */
   private checkQuorum({ quorum, total }: { readonly quorum: number; readonly total: number }): void {
     const isTwoNode = this.about.configuration().twoNode;
     if (quorum > total || (!isTwoNode && quorum < total / 2)) throw new Refusal('EINVAL');
   }
 
-  /** Tells all nodes of a change, and answers when it holds here. */
+  /** Multicasts a change, and replies when it has been delivered on this node. */
   private told(program: Program, command: number, parameter: number, nodeId: number, value: number): undefined {
     const { about } = this;
     const { membership } = about;

@@ -6,7 +6,7 @@ import type { Address } from '../model/messages.js';
 import type { Program } from './program.js';
 import { Refusal } from './refusal.js';
 
-/** Flags of a message of data: every node has it before any delivers it. */
+/** The flag of a data message that requests safe delivery. */
 const SAFE = 0x02000000;
 
 /** Sends to ports of other nodes. */
@@ -15,20 +15,20 @@ export interface PortRing {
   push(address: Omit<Address, 'source'>, data: Uint8Array, guarantee: 0 | 1): void;
 }
 
-/** Ports of this node: programs that are bound to them, and what they are sent. */
+/** This node's ports: the clients bound to them, and the delivery of their messages. */
 export class Ports {
   private readonly bound = new Map<number, Program>();
 
   constructor(private readonly ring: PortRing) {}
 
-  /** A bit for each port in use. Port 0 is the nodes' own. */
+  /** A bit for each port in use. Port 0 is cman's own. */
   get bitmap(): Uint8Array {
     const bits = new Uint8Array(PORTS / 8);
     for (const port of [0, ...this.bound.keys()]) bits[port >> 3]! |= 1 << (port & 7);
     return bits;
   }
 
-  /** One program has one port: another one gives the first back. */
+  /** A client has one port: binding another releases the first. */
   bind(program: Program, port: number): void {
     if (port === 0 || port >= PORTS || !program.mayListen) throw new Refusal('EINVAL');
     const owner = this.bound.get(port);
@@ -46,7 +46,7 @@ export class Ports {
     program.port = undefined;
   }
 
-  /** A program sends: without a port of the other side to the one of its own. Port 0 is no program's. */
+  /** Sends a client's data. Port 0 is reserved, and selects the port that the client is bound to. */
   send(program: Program, target: number, wanted: number, flags: number, data: Uint8Array): void {
     const port = wanted === 0 ? (program.port ?? 0) : wanted;
     if (!program.mayListen || port === 0 || port >= PORTS) throw new Refusal('EINVAL');
@@ -61,7 +61,7 @@ export class Ports {
     program.write(dataPacket(source, sourcePort, data));
   }
 
-  /** Programs on the same port of two nodes are told of each other. */
+  /** Notifies the local client when the same port opens or closes on a node. */
   changed(node: number, port: number, isOpen: boolean): void {
     this.bound.get(port)?.write(eventPacket(isOpen ? Reason.PORT_OPENED : Reason.PORT_CLOSED, node));
   }

@@ -52,7 +52,7 @@ export class ProgramSockets {
     });
   }
 
-  /** False: nothing more can be made out of what comes. */
+  /** Returns false if the stream can no longer be parsed. */
   private read(program: Program, reader: PacketReader, bytes: Uint8Array): boolean {
     try {
       for (const request of reader.read(bytes)) this.events.asked(program, request);

@@ -1,16 +1,13 @@
-/** A program that is connected to cman, as the rest of the service sees it. */
+/** A client connected to cman. */
 export class Program {
-  /** It is told of changes. */
+  /** It has subscribed to events. */
   listens = false;
-  /** It is told who is on the ring. */
+  /** It has subscribed to ring changes. */
   followsRing = false;
-  /** The port whose messages it gets. */
+  /** The port that it is bound to. */
   port: number | undefined;
 
-  /**
-   * @param mayCommand it may give commands for administrators
-   * @param mayListen it may be told of things, and send to other programs
-   */
+  /** `mayCommand` allows privileged commands. `mayListen` allows notifications, and sending to other clients. */
   constructor(
     readonly mayCommand: boolean,
     readonly mayListen: boolean,

@@ -1,7 +1,7 @@
 import { Errno } from '../libcman/protocol.js';
 import type { ErrnoName } from '../libcman/protocol.js';
 
-/** A request is answered with this status. */
+/** Thrown to reply to a request with this status. */
 export class Refusal extends Error {
   readonly status: number;
 

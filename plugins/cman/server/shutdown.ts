@@ -6,10 +6,10 @@ import { Refusal } from './refusal.js';
 
 export interface ShutdownSurroundings {
   readonly clock: Clock;
-  /** Those that are asked. */
+  /** The clients that may veto a shutdown. */
   listeners(): readonly Program[];
   timeoutMs(): number;
-  /** Has the node tell the others that it leaves. */
+  /** Multicasts that this node is leaving. */
   leave(reason: number): void;
 }
 
@@ -19,10 +19,10 @@ interface Question {
   readonly answers: Map<Program, boolean | undefined>;
 }
 
-/** Programs are asked whether the node may leave. */
+/** Asks the clients whether the node may leave. */
 export class Shutdown {
   private question: Question | undefined;
-  /** Who is told that the node leaves. */
+  /** Clients that wait for the leave to complete. */
   private readonly waiting = new Set<Program>();
   private readonly patience: Timer;
   private isLeaving = false;
@@ -44,7 +44,7 @@ export class Shutdown {
     this.decideIfAnswered();
   }
 
-  /** It listens from now on, so it is asked too. */
+  /** A client that subscribes during a shutdown request is asked too. */
   joined(program: Program): void {
     const { question } = this;
     if (question === undefined) return;
@@ -58,7 +58,7 @@ export class Shutdown {
     this.decideIfAnswered();
   }
 
-  /** Who is gone has nothing against it; without the one who asked there is no question. */
+  /** A disconnected client counts as agreeing. If it made the request, the request is cancelled. */
   gone(program: Program): void {
     this.waiting.delete(program);
     if (this.question?.asker === program) {
@@ -67,7 +67,7 @@ export class Shutdown {
     } else this.answered(program, true);
   }
 
-  /** The others know that this node leaves. */
+  /** This node's LEAVE has been delivered. */
   left(): void {
     this.isLeaving = true;
     for (const program of this.waiting) program.write(reply(Command.TRY_SHUTDOWN, 0));

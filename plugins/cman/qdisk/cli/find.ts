@@ -2,10 +2,10 @@ import { CommandError, CommandExit, SectorDevice, blockDevices, messageOf } from
 import { blocksOf, labelOf } from '../index.js';
 import type { Damage, DiskLabel, NodeBlock, Settings } from '../index.js';
 
-/** A quorum disk, and where it is. */
+/** A quorum disk and its device path. */
 export interface FoundDisk extends DiskLabel {
   readonly device: string;
-  /** Of nodes 1 to 16, in that order. */
+  /** The blocks of nodes 1 to 16, in order. */
   readonly blocks: readonly (NodeBlock | Damage)[];
 }
 
@@ -30,11 +30,11 @@ export async function findDisks(devices: readonly string[] = blockDevices()): Pr
     else if (found.startsWith('EACCES')) closed.push(path);
   }
   if (disks.length > 0 || closed.length === 0) return disks;
-  const text = `no quorum disk is found, but this user may not read ${closed.join(', ')}: be root`;
+  const text = `no quorum disk is found, but this user may not read ${closed.join(', ')}: run as root`;
   throw new CommandError(CommandExit.FAILED, text);
 }
 
-/** The path of the quorum disk that is meant. */
+/** The path of the configured quorum disk. */
 export async function deviceWith(
   { label, device }: Pick<Settings, 'label' | 'device'>,
   devices?: readonly string[],

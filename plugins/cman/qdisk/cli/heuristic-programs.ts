@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import type { ProcessControl } from 'chorale/sdk/cli';
 import type { RunProgram } from '../index.js';
 
-/** Starts heuristics. They have ordinary priority, whatever this program has, and do not outlive it. */
+/** Runs heuristics. They get normal scheduling priority, whatever this process has, and do not outlive it. */
 export class HeuristicPrograms {
   private readonly running = new Set<ChildProcess>();
 
@@ -21,7 +21,7 @@ export class HeuristicPrograms {
     child.once('error', () => ended(false));
   };
 
-  /** Kills those that run, with all that they started. */
+  /** Kills the running heuristics and their process groups. */
   end(): void {
     for (const { pid } of this.running) if (pid !== undefined) process.kill(-pid, 'SIGKILL');
     this.running.clear();

@@ -7,51 +7,48 @@ import { runQuorumDisk } from './run.js';
 import { settingOptions } from './settings.js';
 import type { SettingOptions } from './settings.js';
 
-/** Commands about a disk that nodes share, and that has votes. */
+/** The equivalent of mkqdisk and qdiskd. */
 const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {
   const qdisk = program
     .command('qdisk')
     .summary('a shared disk that has votes')
     .description(
-      'Makes, shows and uses quorum disks, as mkqdisk and qdiskd do. Nodes 1 to 16 of a cluster with cman can share one, also with nodes ' +
-        'that run the original.',
+      'Creates, lists and runs quorum disks, as mkqdisk and qdiskd do. Nodes 1 to 16 of a cluster with cman can share one, also with nodes ' +
+        'that run qdiskd.',
     );
   withExamples(qdisk, [
     [
       'Share a disk, made once, on every node:',
       ['chorale qdisk make /dev/sdb1 shop', 'chorale qdisk run --label shop'],
     ],
-    [
-      'Who uses it as master:',
-      ['chorale qdisk list --json | jq -r \'.[].nodes[] | select(.state == "master") | .nodeId\''],
-    ],
+    ['Find the master:', ['chorale qdisk list --json | jq -r \'.[].nodes[] | select(.state == "master") | .nodeId\'']],
   ]);
   withJson(
     qdisk
       .command('make')
-      .summary('make a quorum disk of a device')
+      .summary('format a device as a quorum disk')
       .description(
-        'Makes a quorum disk of a block device that all nodes reach, or of a plain file. It refuses one that holds anything but zeros.',
+        'Formats a shared block device, or a regular file, as a quorum disk. It refuses one that holds anything but zeros.',
       )
       .argument('<device>', 'its path')
       .argument('<label>', 'the name by which nodes find it', label)
-      .option('-f, --force', 'whatever the device holds: that is lost'),
+      .option('-f, --force', 'overwrite existing data'),
   ).action((device: string, name: string, options: MakeOptions) => makeQuorumDisk(device, name, options, io));
   withJson(
     qdisk
       .command('list')
-      .summary('quorum disks, and who uses them')
+      .summary('quorum disks, and the nodes that use them')
       .description(
         "Shows the quorum disks among this machine's block devices, or on the devices named, and which nodes use them.",
       )
-      .argument('[device...]', 'where to look'),
+      .argument('[device...]', 'the devices to scan'),
   ).action((devices: string[], options: JsonOption) => listDisks(devices, options, io, finish));
   const run = qdisk
     .command('run')
     .summary('use a quorum disk on this node, until Ctrl-C')
     .description(
-      "Keeps this node's block on the quorum disk alive, runs its heuristics, and tells cman whether the disk's votes count here. The " +
-        'settings are those of the element "quorumd" of cluster.conf; options go before them. A node that the others evict restarts its ' +
+      "Updates this node's block on the quorum disk, runs its heuristics, and reports to cman whether the disk's votes count here. The " +
+        'settings are those of the element "quorumd" of cluster.conf; options override them. A node that the others evict restarts its ' +
         'machine at once.',
     );
   for (const option of settingOptions()) run.addOption(option);

@@ -5,7 +5,7 @@ import type { Damage, NodeBlock } from '../index.js';
 import { findDisks, lookAt } from './find.js';
 import type { FoundDisk } from './find.js';
 
-/** A node that has not written for longer has stopped, whatever it said last. */
+/** A node that has not written for longer has stopped, whatever its last state was. */
 const SILENT_MS = 60_000;
 
 const COLUMNS = ['device', 'label', 'made', 'host', 'nodes'].map((title) => ({ title }));
@@ -22,7 +22,7 @@ export async function listDisks(
   for (const path of devices) {
     const found = await lookAt(path);
     if (typeof found === 'string') {
-      io.err(`chorale: ${path} is no quorum disk: ${found}`);
+      io.err(`chorale: ${path} is not a quorum disk: ${found}`);
       finish(CommandExit.FAILED);
     } else {
       disks.push(found);
@@ -49,7 +49,7 @@ function row({ device, label, created, host, blocks }: FoundDisk): string[] {
   return [device, label, date, host, nodes.join(', ') || 'none'];
 }
 
-/** Undefined: it does not use the disk. */
+/** Undefined if the node does not use the disk. */
 function nodeText(block: NodeBlock | Damage, index: number): string | undefined {
   const node = index + 1;
   if (typeof block === 'string') return `${node} ${block}`;

@@ -27,7 +27,7 @@ export async function makeQuorumDisk(
     throw new CommandError(CommandExit.FAILED, `${path} cannot be made a quorum disk: ${messageOf(error)}`);
   }
   if (content !== undefined && !force) {
-    const text = `${path} holds ${content}, and was not touched: name another device, or have that destroyed with --force`;
+    const text = `${path} holds ${content}, and was not touched: name another device, or overwrite it with --force`;
     throw new CommandError(CommandExit.FAILED, text);
   }
   done(io, { ...(json && { json }) }, `${path} is the quorum disk "${label}"`, { device: path, label });

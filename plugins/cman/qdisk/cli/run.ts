@@ -24,7 +24,7 @@ import type { SettingOptions } from './settings.js';
 import { StatusFile } from './status-file.js';
 
 const RETRY_MS = 500;
-/** How long the end waits for a disk that hangs. */
+/** The time to wait for a hung disk on exit. */
 const END_MS = 1000;
 
 /** `chorale qdisk run`. */
@@ -80,7 +80,7 @@ async function openOnRing(where: ConnectOptions, stop: AbortSignal, log: Logger)
   }
 }
 
-/** Two of them would take each other for a disk that answers with old data. */
+/** Two instances would mistake each other's writes for stale data from the disk. */
 function lock(native: ProcessControl, path: string): void {
   const { locked, pid } = native.lockPidFile(path);
   if (locked) return;
@@ -90,10 +90,10 @@ function lock(native: ProcessControl, path: string): void {
 function goFirst(native: ProcessControl, { scheduler, priority }: Settings, log: Logger): void {
   try {
     native.lockMemory();
-    // What tells "rr" from "fifo" matters among several of the same priority only.
+    // "rr" and "fifo" differ only among processes of the same priority.
     if (scheduler !== 'other') native.setRoundRobin(priority);
   } catch (error) {
-    log.log('warning', `a busy machine can delay this program until others find it dead: ${messageOf(error)}`);
+    log.log('warning', `a busy machine can delay this program until other nodes declare it dead: ${messageOf(error)}`);
   }
 }
 
@@ -106,7 +106,7 @@ function restartMachine(reason: string, log: Logger): void {
   }
 }
 
-/** Node.js waits at its end for all that it has asked of a disk. */
+/** Node.js does not exit while disk I/O is outstanding. */
 async function closeInTime(device: SectorDevice, native: ProcessControl): Promise<void> {
   const isClosed = device.close().then(() => true);
   const isLate = delay(END_MS, false, { ref: false });

@@ -8,35 +8,35 @@ import type { GivenSettings, Settings } from '../index.js';
 
 /** Attributes of the element `quorumd`, which are options too: `master_wins` is `--master-wins`. */
 const SETTINGS: readonly (readonly [attribute: string, value: string, meaning: string])[] = [
-  ['label', 'name', 'the disk with this label, wherever it is; goes before --device'],
+  ['label', 'name', 'the disk with this label, on any device; overrides --device'],
   ['device', 'path', 'the disk'],
-  ['cman_label', 'name', 'what cman calls it'],
+  ['cman_label', 'name', 'its name in cman'],
   ['votes', 'number', 'its votes; one less than there are nodes if each of them has one'],
-  ['interval', 'seconds', 'between two looks at the disk (1)'],
-  ['tko', 'looks', 'a node that has not written for more is dead (half of what the token of the ring takes)'],
-  ['tko_up', 'looks', 'a node that has written at more is there (a third of tko, at least 2)'],
-  ['upgrade_wait', 'looks', 'before a node that is well again can be master (2)'],
-  ['master_wait', 'looks', 'until a node is master (half of tko, more than tko_up)'],
-  ['min_score', 'number', 'the least score of the heuristics (more than half)'],
-  ['master_wins', '0|1', 'the master alone has the votes (1 for two nodes that say nothing of votes and heuristics)'],
-  ['reboot', '0|1', 'restart the machine when its score falls below the least (1)'],
+  ['interval', 'seconds', 'length of a cycle (1)'],
+  ['tko', 'looks', 'missed updates before a node is declared dead (about half of the token timeout)'],
+  ['tko_up', 'looks', 'updates before a node is declared up (a third of tko, at least 2)'],
+  ['upgrade_wait', 'looks', 'before a recovered node can bid for master (2)'],
+  ['master_wait', 'looks', 'from a bid until the node is master (half of tko, more than tko_up)'],
+  ['min_score', 'number', 'the minimum score of the heuristics (more than half)'],
+  ['master_wins', '0|1', 'the master alone has the votes (1 for two nodes without configured votes or heuristics)'],
+  ['reboot', '0|1', 'restart the machine when its score falls below the minimum (1)'],
   ['io_timeout', '0|1', 'restart the machine when the disk does not answer (0)'],
-  ['paranoid', '0|1', 'restart the machine when a look takes too long (0)'],
+  ['paranoid', '0|1', 'restart the machine when a cycle takes too long (0)'],
   ['allow_kill', '0|1', 'have cman kill a node that is evicted (1)'],
   ['stop_cman', '0|1', 'leave the cluster if disk or score are not good at the start (0)'],
   ['max_error_cycles', 'looks', 'with errors, after which this program ends (0: never)'],
-  ['status_file', 'path', 'where to write how things are at each look; "-" is standard output'],
-  ['scheduler', 'rr|fifo|other', 'go before other programs, or not (rr)'],
-  ['priority', 'number', 'of a program that goes before others (1)'],
+  ['status_file', 'path', 'file to write the status to after each cycle; "-" is standard output'],
+  ['scheduler', 'rr|fifo|other', 'scheduling policy (rr)'],
+  ['priority', 'number', 'real-time priority (1)'],
 ];
 
-/** As commander gives them. */
+/** As parsed by commander. */
 export type SettingOptions = Readonly<Record<string, unknown>> & { readonly heuristic?: readonly string[] };
 
 export function settingOptions(): Option[] {
   const heuristic = new Option(
     '--heuristic <command>',
-    'says by its exit status whether this node is well; may be repeated',
+    'a health test, which passes with exit status 0; may be repeated',
   );
   return [
     ...SETTINGS.map((setting) => optionOf(setting)),
@@ -44,7 +44,7 @@ export function settingOptions(): Option[] {
   ];
 }
 
-/** What is in effect: options go before cluster.conf. */
+/** The effective settings: options override cluster.conf. */
 export async function readSettingsOf(
   options: SettingOptions,
   choice: DaemonChoice,
@@ -71,7 +71,7 @@ function optionOf([attribute, value, meaning]: (typeof SETTINGS)[number]): Optio
   return new Option(`--${attribute.replaceAll('_', '-')} <${value}>`, meaning);
 }
 
-/** What the options say, as cluster.conf would. */
+/** The options as cluster.conf attributes. */
 function givenAttributes(options: SettingOptions): Record<string, string> {
   const given = SETTINGS.map((setting) => [setting[0], options[optionOf(setting).attributeName()]]);
   return Object.fromEntries(given.filter(([, value]) => value !== undefined)) as Record<string, string>;

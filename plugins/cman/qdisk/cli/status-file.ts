@@ -7,7 +7,7 @@ import type { Report } from '../index.js';
 
 const STANDARD_OUTPUT = '-';
 
-/** The file that says how things are after the last look. Whoever reads it finds it whole. */
+/** The status file, replaced atomically after each cycle. */
 export class StatusFile {
   private isWriting = false;
 

@@ -3,8 +3,8 @@ import type { NodeBlock } from '../layout-status.js';
 import type { Peer } from './peer.js';
 
 /**
- * How a master is found where there is none: the lowest node bids, all others acknowledge. A bid takes so many looks at least that
- * everybody who is there has been seen before it is won.
+ * Master election: the lowest node bids, and all others acknowledge. A bid lasts enough cycles for every live node to be seen before
+ * it wins.
  */
 export class Bidding {
   private message: Message = Message.NONE;
@@ -22,7 +22,7 @@ export class Bidding {
     return { message, sequence, about };
   }
 
-  /** Another look without a master. True: this node's bid is won. */
+  /** Runs one cycle without a master. Returns whether this node's bid has won. */
   look(live: readonly Peer[], mayBid: boolean): boolean {
     const lower = live.find(({ node, block }) => node < this.node && block?.message === Message.BID);
     if (lower !== undefined) {
@@ -36,13 +36,13 @@ export class Bidding {
     return false;
   }
 
-  /** This node shall not be master any more, whoever else is. */
+  /** This node is giving up the master role: it acknowledges any bid. */
   yield(live: readonly Peer[]): void {
     const bidder = live.find(({ block }) => block?.message === Message.BID);
     if (bidder !== undefined) this.acknowledge(bidder);
   }
 
-  /** There is a master. An acknowledgement may stay for it to see. */
+  /** There is a master. An acknowledgement stays, so that the master can still read it. */
   end(): void {
     if (this.message === Message.BID) this.withdraw();
   }

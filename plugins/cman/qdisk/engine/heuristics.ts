@@ -2,10 +2,10 @@ import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import type { HeuristicSettings } from '../heuristic-settings.js';
 import type { Score } from './contracts.js';
 
-/** Runs a program for a shell, and tells whether it found all well. */
+/** Runs a shell command, and reports whether it succeeded. */
 export type RunProgram = (program: string, done: (isGood: boolean) => void) => void;
 
-/** Runs the heuristics of this node again and again, and adds up what they are worth. */
+/** Runs this node's heuristics periodically, and sums their scores. */
 export class Heuristics {
   private readonly heuristics: readonly Heuristic[];
 
@@ -13,7 +13,7 @@ export class Heuristics {
     this.heuristics = settings.map((one) => new Heuristic(one, clock, run, log));
   }
 
-  /** Without heuristics a node is well. */
+  /** Without heuristics a node has the full score. */
   get score(): Score {
     if (this.heuristics.length === 0) return { score: 1, most: 1 };
     const sum = (list: readonly Heuristic[]): number => list.reduce((all, { settings }) => all + settings.score, 0);
@@ -29,7 +29,7 @@ export class Heuristics {
   }
 }
 
-/** One program. It runs once at a time, however long it takes. */
+/** One heuristic. Its runs never overlap, however long they take. */
 class Heuristic {
   isGood = false;
   private misses = 0;
@@ -67,7 +67,7 @@ class Heuristic {
     if (this.isStopped) return;
     this.late.stop();
     this.misses = isGood ? 0 : this.misses + 1;
-    if (isGood) this.found(true, 'all well');
+    if (isGood) this.found(true, 'passed');
     else if (this.misses >= this.settings.tko) this.found(false, `it failed ${this.misses} times`);
     this.next.start(Math.max(0, this.began + this.settings.intervalMs - this.clock.now()));
   }

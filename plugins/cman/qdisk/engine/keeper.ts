@@ -9,55 +9,54 @@ import type { Report } from './report.js';
 import { Wait } from './wait.js';
 import { WriteTimes } from './write-times.js';
 
-/** What a keeper is given. */
 export interface KeeperBindings {
   readonly node: number;
   readonly rules: Rules;
   readonly clock: Clock;
   /** Seconds since 1970. */
   readonly unixTime: () => number;
-  /** Another number in each life of the program. */
+  /** Differs in each run of the program. */
   readonly incarnation: bigint;
   readonly disk: SharedDisk;
   readonly cman: ClusterManager;
   readonly score: () => Score;
-  /** Ends this machine at once: others act as if it were gone. */
+  /** Reboots this machine at once, because other nodes act as if it were gone. */
   readonly restart: (reason: string) => void;
   readonly log: Logger;
-  /** Told after each look. */
+  /** Called after each cycle. */
   readonly report: (report: Report) => void;
 }
 
-/** How a keeper ended: it was asked to, or the machine is restarted. */
+/** The keeper was stopped, or is rebooting the machine. */
 export type Ending = 'stopped' | 'restarted';
 
-/** The keeper cannot go on; the message says why. */
+/** A fatal error of the keeper. */
 export class KeeperError extends Error {
   override name = 'KeeperError';
 }
 
 /**
- * Keeps the block of this node alive, and tells cman whether the disk's votes count.
+ * qdiskd's main loop: updates this node's block, and reports to cman whether the disk's votes count.
  *
- * They do by what it knows well only: for `tko` intervals from the start of a look that ended with its own block written. Others need
- * longer than that to find it dead, and longer still to have another master. A disk that hangs keeps its promises waiting, not the clock.
+ * The votes count only on a lease: `tko` intervals from the start of a cycle that wrote this node's block. Other nodes need longer
+ * than that to declare it dead, and longer still to elect another master. The lease is a timer, so it expires even if I/O hangs.
  */
 export class Keeper {
   private rules: Rules;
   private readonly member: Member;
   private readonly patienceMs: number;
-  /** Between looks, until the end. */
+  /** The wait between cycles, which ends early on exit. */
   private readonly wait: Wait;
-  /** Runs as long as what it knows is good. */
+  /** Runs while the last cycle's result is valid. */
   private readonly lease: Timer;
-  /** Runs while the disk is at work. */
+  /** Runs while disk I/O is outstanding. */
   private readonly hung: Timer;
   private operation: DiskOperation = DiskOperation.READ;
   private readonly writes = new WriteTimes();
   private looking: Promise<void> | undefined;
   private lastTime = 0;
   private badLooks = 0;
-  /** As cman has them. */
+  /** As last reported to cman. */
   private votes: number;
   private counts = false;
   private isRegistered = false;
@@ -76,20 +75,20 @@ export class Keeper {
     this.hung = clock.timer(() => given.cman.tellHung(this.operation));
   }
 
-  /** Rejects with a KeeperError when it cannot go on: the disk's votes do not count here then. */
+  /** Rejects with a KeeperError on a fatal error, after which the disk's votes do not count on this node. */
   async run(stop: AbortSignal): Promise<Ending> {
     const end = (): void => this.wait.end();
     stop.addEventListener('abort', end);
     if (stop.aborted) end();
     const isOver = (): boolean => stop.aborted || this.isRestarting || this.failure !== undefined;
-    // Others see this node, and it them, before it takes part.
+    // This node and the others must see each other before it participates.
     for (let look = 0; look < this.rules.tko && !isOver(); look++) await this.interval();
     if (!isOver()) await this.begin();
     while (!isOver()) await this.interval();
     stop.removeEventListener('abort', end);
     this.lease.stop();
     if (!this.isRestarting) await this.leave();
-    // A master that hands over has used the disk until now.
+    // A master's handover may have renewed the lease.
     this.lease.stop();
     this.hung.stop();
     if (this.isRestarting) return 'restarted';
@@ -97,7 +96,7 @@ export class Keeper {
     return 'stopped';
   }
 
-  /** Takes over what may change while nodes work together. Times may not: all nodes count on each other's. */
+  /** Applies the settings that may change at run time. Timings may not, because all nodes rely on each other's. */
   follow({ votes, masterWins, reboot, stopCman, ioTimeout, paranoid, allowKill, maxErrorCycles }: Rules): void {
     this.rules = {
       ...this.rules,
@@ -107,7 +106,7 @@ export class Keeper {
     this.member.follow(this.rules);
   }
 
-  /** Another node says that the disk does not answer it. */
+  /** Another node reports that its disk I/O hangs. */
   hears(node: number): void {
     this.member.giveTime(node);
   }
@@ -122,18 +121,18 @@ export class Keeper {
     }
     let refusal: unknown;
     try {
-      // An earlier life of this program may have left it there, with other votes, and counting.
+      // A previous run may have left the device registered and available, with other votes.
       await cman.registerQuorumDevice(rules.name, this.votes).catch((error: unknown) => (refusal = error));
       await cman.updateQuorumDevice(rules.name, this.votes);
       this.isRegistered = true;
       this.tell(false);
     } catch (error) {
-      this.fail(`cman does not take the quorum disk: ${textOf(refusal ?? error)}`);
+      this.fail(`cman refused the quorum disk: ${textOf(refusal ?? error)}`);
     }
     this.member.rest();
   }
 
-  /** A look, and the rest of its time. */
+  /** Runs one cycle and waits for the rest of the interval. */
   private async interval(): Promise<void> {
     const { clock } = this.given;
     const started = clock.now();
@@ -141,7 +140,7 @@ export class Keeper {
     this.looking = looking;
     await this.wait.until(looking);
     const used = clock.now() - started;
-    if (this.rules.paranoid && used > this.patienceMs) this.restart(`a look at the disk took ${Math.round(used)} ms`);
+    if (this.rules.paranoid && used > this.patienceMs) this.restart(`a quorum disk cycle took ${Math.round(used)} ms`);
     await this.wait.for(this.rules.intervalMs - used);
   }
 
@@ -152,7 +151,7 @@ export class Keeper {
         throw new KeeperError(`cman does not answer: ${textOf(error)}`);
       });
       const [sectors, members] = await Promise.all([this.timed(DiskOperation.READ, disk.read()), answered]);
-      // Much may have happened since.
+      // The data is too old to act on.
       if (clock.now() - started > this.patienceMs) return;
       const blocks = sectors.map((sector, index) => readNodeBlock(sector, index + 1));
       const turn = this.member.look({ blocks, members, score: score() });
@@ -166,7 +165,7 @@ export class Keeper {
     report(this.reported());
   }
 
-  /** What is lost is told at once; what is won, when the others can see this node's part in it. */
+  /** Losing the votes is reported at once; gaining them only after this node's block is written, where others can see it. */
   private async act(
     { vote, evict, restart, problem }: Turn,
     members: readonly number[],
@@ -196,13 +195,13 @@ export class Keeper {
     await this.timed(DiskOperation.WRITE, disk.write(node, writeNodeBlock(notice, disk.sectorBytes)));
     if (!this.rules.allowKill || !members.includes(node)) return;
     cman.killNode(node).catch((error: unknown) => {
-      log.log('error', `cman does not kill node ${node}: ${textOf(error)}`);
+      log.log('error', `cman failed to kill node ${node}: ${textOf(error)}`);
     });
   }
 
   private async writeOwn(): Promise<void> {
     const { clock, disk, node, incarnation, unixTime } = this.given;
-    // The others see by it that this node lives, also while its clock is set back.
+    // The timestamp is the heartbeat, so it must change even if the wall clock is set back.
     this.lastTime = Math.max(unixTime(), this.lastTime + 1);
     const { averageWriteUs, lastWriteUs } = this.writes;
     const own: NodeBlock = {
@@ -231,10 +230,10 @@ export class Keeper {
     this.badLooks++;
     this.given.log.log('error', problem);
     if (ioTimeout || maxErrorCycles === 0 || this.badLooks < maxErrorCycles) return;
-    this.fail(`${this.badLooks} looks at the disk in a row had errors, the last: ${problem}`);
+    this.fail(`${this.badLooks} consecutive quorum disk cycles had errors, the last: ${problem}`);
   }
 
-  /** Others may find this node dead soon. */
+  /** Other nodes may soon declare this one dead. */
   private loseTouch(): void {
     const { rules } = this;
     const reason = `the disk has not been read and written for ${this.patienceMs / 1000} s`;
@@ -268,7 +267,7 @@ export class Keeper {
     try {
       await this.given.cman.leave();
     } catch (error) {
-      this.restart(`${reason}, and cman does not end: ${textOf(error)}`);
+      this.restart(`${reason}, and cman failed to stop: ${textOf(error)}`);
     }
   }
 
@@ -292,19 +291,19 @@ export class Keeper {
     this.tell(false);
     if (this.looking !== undefined) await last.until(this.looking, this.patienceMs);
     if (this.looking === undefined) await last.until(this.handOver(), this.handOverMs + this.patienceMs);
-    else log.log('error', 'the disk hangs: it does not say that this node has left');
+    else log.log('error', 'disk I/O hangs: cannot record that this node has left');
     if (!this.isRegistered) return;
     const unregistered = cman.unregisterQuorumDevice().catch((error: unknown) => log.log('warning', textOf(error)));
     await last.until(unregistered, this.patienceMs);
   }
 
-  /** How long the others may take to have another master. */
+  /** The time that the other nodes may need to elect a new master. */
   private get handOverMs(): number {
     const { intervalMs, tko, upgradeWait, masterWait } = this.rules;
     return intervalMs * (tko + upgradeWait + masterWait);
   }
 
-  /** The last block says that this node takes part no more. */
+  /** Hands over the master role, then writes a final block that marks this node as stopped. */
   private async handOver(): Promise<void> {
     const { clock, log } = this.given;
     const wait = new Wait(clock);

@@ -8,52 +8,50 @@ import { neededScore } from './contracts.js';
 import type { Rules, Score } from './contracts.js';
 import { Peer } from './peer.js';
 
-/** What one look at the disk, at cman and at the heuristics showed. */
+/** The input of one cycle: the disk, cman's members and the heuristics. */
 export interface Sight {
-  /** Of nodes 1 to 16, in that order. */
+  /** The blocks of nodes 1 to 16, in order. */
   readonly blocks: readonly (NodeBlock | Damage)[];
   readonly members: readonly number[];
   readonly score: Score;
 }
 
-/**
- * Whether the disk's votes count here. `renew`: they go on to if they do; `keep`: the same, for as long as cman goes on by itself.
- */
+/** Whether the disk's votes count on this node. `renew` extends them if they count now; `keep` leaves them to cman's poll timeout. */
 export type Vote = 'yes' | 'no' | 'renew' | 'keep';
 
-/** What follows from a look. */
+/** The outcome of a cycle. */
 export interface Turn {
   readonly vote: Vote;
-  /** Nodes whose blocks have to say that they are evicted. */
+  /** Nodes to which an eviction notice must be written. */
   readonly evict: readonly number[];
-  /** Why this machine has to be restarted at once. */
+  /** The reason to reboot at once. */
   readonly restart?: string;
-  /** Why the look shows nothing to go by. */
+  /** Why the cycle's data cannot be trusted. */
   readonly problem?: string;
 }
 
 const NOTHING: Turn = { vote: 'keep', evict: [] };
 
-/** What a member says in its block about itself. */
+/** The fields of its block that a member decides. */
 export type Said = Pick<NodeBlock, 'state' | 'message' | 'sequence' | 'about' | 'visible' | 'quorate'>;
 
 /**
- * One node's part in the use of the disk: who is there, who is master, whether this node may count the disk's votes. It decides at each
- * look, and does nothing itself.
+ * One node's quorum disk state machine: the live nodes, the master, and whether this node may count the disk's votes. It decides once
+ * per cycle, and performs no I/O.
  */
 export class Member {
   state: DiskState = DiskState.INITIALIZING;
   readonly peers: readonly Peer[];
-  /** The master, as the last look showed it. */
+  /** The master as of the last cycle. */
   master: number | undefined;
-  /** Another node says that it is master, too. */
+  /** Another node also claims to be master. */
   private isContested = false;
-  /** Whom this node lets count the disk's votes while it is master. */
+  /** The nodes that this node, as master, allows to count the disk's votes. */
   private admitted: readonly number[] = [];
   private isWell = false;
   private upgradeWait = 0;
   private readonly bidding: Bidding;
-  /** What it has written last, if that is known. */
+  /** The last block written, if the write is known to have succeeded. */
   private written: NodeBlock | undefined;
   private hasWritten = false;
 
@@ -68,7 +66,7 @@ export class Member {
     this.bidding = new Bidding(node, rules.masterWait);
   }
 
-  /** Nodes that take part, this one too if its score is good. */
+  /** The participating nodes, including this one if its score suffices. */
   get visible(): number[] {
     const live = this.live.map(({ node }) => node);
     return (this.isWell ? [...live, this.node] : live).sort((a, b) => a - b);
@@ -80,7 +78,7 @@ export class Member {
     return [...own, ...others].sort((a, b) => a - b);
   }
 
-  /** Whom the master lets count the disk's votes. */
+  /** The nodes that the master allows to count the disk's votes. */
   get quorate(): readonly number[] {
     return this.master === this.node ? this.admitted : (this.masterPeer?.block?.quorate ?? []);
   }
@@ -94,7 +92,7 @@ export class Member {
     this.rules = rules;
   }
 
-  /** The disk does not answer another node, which says so: it is not dead. */
+  /** Another node reports hung disk I/O, so it is not dead. */
   giveTime(node: number): void {
     const peer = this.peers.find((one) => one.node === node);
     if (peer === undefined) return;
@@ -102,13 +100,13 @@ export class Member {
     peer.giveTime();
   }
 
-  /** What is on the disk now; undefined: what, nobody knows. */
+  /** Records this node's block on the disk; undefined while the outcome of a write is unknown. */
   wrote(block: NodeBlock | undefined): void {
     this.written = block;
     this.hasWritten ||= block !== undefined;
   }
 
-  /** What it was on the disk for is over: it begins again as one of many. */
+  /** Gives up the master role and any bid. */
   stepDown(): void {
     if (this.state !== DiskState.RUNNING && this.state !== DiskState.MASTER) return;
     this.state = DiskState.RUNNING;
@@ -117,13 +115,13 @@ export class Member {
     this.admitted = [];
   }
 
-  /** It leaves. With `masterWins` the others need the disk's votes: it shows itself until they have another master. */
+  /** With `masterWins` the others need the disk's votes, so a leaving master keeps writing until they have elected another. */
   leave(): void {
     this.rest();
     if (this.master === this.node && this.rules.masterWins) this.state = DiskState.EXITING;
   }
 
-  /** It takes no part, for now or for ever. */
+  /** Stops participating. */
   rest(): void {
     this.state = DiskState.NONE;
     this.isWell = false;
@@ -131,7 +129,7 @@ export class Member {
     this.admitted = [];
   }
 
-  /** Others are there who have no other master yet. */
+  /** Other nodes are live and have not elected a new master yet. */
   get isAwaited(): boolean {
     return this.state === DiskState.EXITING && this.live.length > 0 && !this.live.some(({ isMaster }) => isMaster);
   }
@@ -142,7 +140,7 @@ export class Member {
     const isWhole = this.lookAtPeers(sight);
     if (this.state === DiskState.INITIALIZING || this.state === DiskState.EXITING) {
       this.findMaster();
-      // Before release 3.2 the original knows no such state, and waits for the answer of everybody who is there.
+      // Before release 3.2 qdiskd has no EXITING state, and waits for an acknowledgement from every live node.
       if (this.state === DiskState.EXITING) this.bidding.yield(this.live);
       return NOTHING;
     }
@@ -179,40 +177,41 @@ export class Member {
 
   /** The reason to restart, if this node's own block is an eviction notice. */
   evictionIn(own: NodeBlock | Damage): string | undefined {
-    // What is there before its first write is from an earlier life.
+    // A block found before the first write is from a previous run.
     if (!this.hasWritten || typeof own === 'string') return undefined;
     const isNotice = own.writer !== this.node && own.state === DiskState.EVICTED;
     return isNotice ? `node ${own.writer} has evicted this node` : undefined;
   }
 
-  /** What this node's own place says, if that is all that matters. */
+  /** Checks this node's own block. Returns an outcome if that alone decides the cycle. */
   private lookAtOwn(found: NodeBlock | Damage): Turn | undefined {
     const { node, written } = this;
     const isIntact = typeof found !== 'string';
     const restart = this.evictionIn(found);
     if (restart !== undefined) return { vote: 'no', evict: [], restart };
     if (written === undefined) return undefined;
-    if (!isIntact) return { ...NOTHING, problem: `the place of this node ${found}` };
+    if (!isIntact) return { ...NOTHING, problem: `the slot of this node ${found}` };
     const isOwn = found.writer === node && found.incarnation === written.incarnation;
     if (isOwn && found.time === written.time) return undefined;
     const problem =
       found.writer === node
-        ? `the disk does not show what node ${node} wrote last: it answers with old data, or another node has the same id`
-        : `node ${found.writer} writes to the place of node ${node}`;
+        ? `the disk does not show what node ${node} wrote last: it returns stale data, or another node has the same id`
+        : `node ${found.writer} writes to the slot of node ${node}`;
     return { ...NOTHING, problem };
   }
 
-  /** False if a node takes part whose block cannot be read: it may be master. */
+  /** Returns false if a live node's block is unreadable, because that node may be master. */
   private lookAtPeers({ blocks, members }: Sight): boolean {
     let isWhole = true;
     for (const peer of this.peers) {
       const found = blocks[peer.node - 1]!;
       const news = peer.look(found, members.includes(peer.node));
-      if (news === 'up') this.log.log('notice', `node ${peer.node} is there`);
+      if (news === 'up') this.log.log('notice', `node ${peer.node} is up`);
       if (news === 'left') this.log.log('notice', `node ${peer.node} has left, or was evicted`);
-      if (news === 'dead') this.log.log('warning', `node ${peer.node} has not written for ${peer.misses} looks: dead`);
+      if (news === 'dead')
+        this.log.log('warning', `node ${peer.node} missed ${peer.misses} quorum disk updates and is declared dead`);
       if (!peer.isLive || typeof found !== 'string') continue;
-      this.log.log('warning', `the place of node ${peer.node} ${found}`);
+      this.log.log('warning', `the slot of node ${peer.node} ${found}`);
       isWhole = false;
     }
     return isWhole;
@@ -226,7 +225,7 @@ export class Member {
     return { vote: 'no', evict: [], ...(this.rules.reboot && { restart: text }) };
   }
 
-  /** Of several masters the lowest stays. */
+  /** Among several masters, the lowest node id wins. */
   private findMaster(): void {
     const others = this.peers.filter(({ isMaster }) => isMaster).map(({ node }) => node);
     this.isContested = this.state === DiskState.MASTER && others.length > 0;
@@ -248,9 +247,9 @@ export class Member {
   }
 
   /**
-   * A new master waits for a look, so that others see it first. Who finds itself left out, or another master, loses at once. When a master
-   * dies the votes stay with the others until there is a new one, so that it costs nobody the quorum, unless the ring is cut: the other
-   * side may think the same.
+   * A new master waits one cycle, so that the others see it first. A node that is excluded, or a master that sees another, loses the
+   * votes at once. When a master dies the others keep the votes until the next election, so that nobody loses quorum, unless the ring
+   * is partitioned: the other side might do the same.
    */
   private vote(wasMaster: boolean, members: readonly number[]): Vote {
     const { master, node } = this;

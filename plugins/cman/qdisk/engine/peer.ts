@@ -3,26 +3,26 @@ import { DiskState } from '../layout-status.js';
 import type { NodeBlock } from '../layout-status.js';
 import type { Rules } from './contracts.js';
 
-/** What became of another node at a look. */
+/** A change of another node's state in one cycle. */
 export type News = 'up' | 'left' | 'dead';
 
 /** Another node, as its blocks show it. */
 export class Peer {
-  /** It takes part: it has written often enough, and not stopped. */
+  /** It has written often enough to participate, and has not stopped. */
   isLive = false;
   /** Its last intact block. */
   block: NodeBlock | undefined;
-  /** Looks since it wrote last. */
+  /** Cycles since its last write. */
   misses = 0;
-  /** Its last write made it master. The original says with the next one only who may count the votes. */
+  /** Its last write made it master. qdiskd publishes the quorate set only with the next write. */
   isNewMaster = false;
-  /** Looks at which it had written though cman had lost it: the ring is cut, not the node dead. */
+  /** Cycles in which it wrote although it is not a cman member, which indicates a partition. */
   private writesApart = 0;
-  /** Looks at which it had written. */
+  /** Cycles in which it wrote. */
   private seen = 0;
-  /** The life of it that is live. */
+  /** Its live incarnation. */
   private incarnation: bigint | undefined;
-  /** The life of it that was found dead. It must not go on: others act as if it were over. */
+  /** The incarnation that was declared dead. It must not continue, because other nodes act as if it were gone. */
   private condemned: bigint | undefined;
 
   constructor(
@@ -38,7 +38,7 @@ export class Peer {
     return this.block?.state === DiskState.INITIALIZING && this.seen > 0 && !this.isOverdue;
   }
 
-  /** It was there, stopped writing, and the disk still says that it takes part. */
+  /** It has stopped writing, while its block still marks it as participating. */
   get isOverdue(): boolean {
     return this.misses > this.rules.tko && isInUse(this.block);
   }
@@ -49,7 +49,7 @@ export class Peer {
     return isInUse(block) && !this.isOverdue && block.writer === this.node && block.incarnation === this.condemned;
   }
 
-  /** The ring is cut between this node and us. One write may have been its last. */
+  /** The ring is partitioned between that node and this one. A single write is no proof: it may have been the node's last. */
   get isApart(): boolean {
     return this.writesApart > 1;
   }
@@ -59,7 +59,7 @@ export class Peer {
     if (isMember || !this.isLive) this.writesApart = 0;
     else if (this.misses === 0) this.writesApart++;
     const { block } = this;
-    // A master that hands over takes part no more.
+    // A master that is handing over no longer participates.
     if (!isInUse(block) || block.state === DiskState.EXITING || this.isAnotherLife(block)) {
       this.misses = 0;
       return this.forget('left');
@@ -74,7 +74,7 @@ export class Peer {
     return 'up';
   }
 
-  /** Looks are counted anew, unless it was found dead already. */
+  /** Resets the miss count, unless the node is already declared dead. */
   giveTime(): void {
     if (!this.isOverdue) this.misses = 0;
   }
@@ -82,7 +82,7 @@ export class Peer {
   private count(found: NodeBlock | Damage): void {
     const last = this.block;
     if (typeof found !== 'string') this.block = found;
-    // What is there at the first look may be as old as the disk.
+    // The block seen in the first cycle may be arbitrarily old.
     if (last !== undefined && this.block?.time !== last.time) {
       this.misses = 0;
       this.seen++;

@@ -1,6 +1,6 @@
 import type { DiskState } from '../layout-status.js';
 
-/** How things are after a look at the disk. */
+/** The status after a cycle. */
 export interface Report {
   /** Seconds since 1970. */
   readonly time: number;
@@ -9,12 +9,12 @@ export interface Report {
   readonly mostScore: number;
   readonly neededScore: number;
   readonly state: DiskState;
-  /** Nodes that have begun to write, and do not take part yet. */
+  /** Nodes that have begun to write, and do not participate yet. */
   readonly initializing: readonly number[];
   readonly visible: readonly number[];
   readonly master: number | undefined;
-  /** Whom the master lets count the disk's votes. */
+  /** The nodes that the master allows to count the disk's votes. */
   readonly quorate: readonly number[];
-  /** Whether they count here. */
+  /** Whether the votes count on this node. */
   readonly counts: boolean;
 }

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from 'chorale/sdk/engine';
 
-/** Waits, one at a time. */
+/** An interruptible wait, used by one caller at a time. */
 export class Wait {
   private readonly timer: Timer;
   private isEnded = false;
@@ -10,12 +10,11 @@ export class Wait {
     this.timer = clock.timer(() => this.finish());
   }
 
-  /** Until so many milliseconds are over. */
   for(milliseconds: number): Promise<void> {
     return this.begin(() => this.timer.start(Math.max(0, milliseconds)));
   }
 
-  /** Until the work is done, or the time is over. */
+  /** Resolves when the work settles or the timeout expires. */
   until(work: Promise<unknown>, milliseconds = Infinity): Promise<void> {
     return this.begin(() => {
       work.then(this.finish, this.finish);

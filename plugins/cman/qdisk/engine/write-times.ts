@@ -1,7 +1,7 @@
-/** A new write changes the average by so much of what it differs. */
+/** The weight of a new sample in the moving average. */
 const SHARE = 1 / 8;
 
-/** How long writes to the disk take, in microseconds. */
+/** Write latency, in microseconds. */
 export class WriteTimes {
   lastWriteUs = 0;
   averageWriteUs = 0;
