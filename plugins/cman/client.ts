@@ -74,7 +74,7 @@ export class CmanClient {
   constructor(private readonly connection: ServiceConnection) {
     connection.onEvent((message) => {
       if (messageId(message) !== 0) return;
-      for (const one of this.reader.read(responseBody(message, 'cman'))) this.came(one);
+      for (const one of this.reader.read(responseBody(message, 'cman'))) this.received(one);
     });
     connection.onClose((reason) => {
       const error = reason ?? new Error('the connection to cman was closed');
@@ -214,9 +214,9 @@ export class CmanClient {
     this.connection.send(requestMessage(0, packet(command, body)));
   }
 
-  private came({ command, body }: Packet): void {
+  private received({ command, body }: Packet): void {
     const fields = new Fields(12, body);
-    if (command === Command.EVENT) this.told(fields.i32(0), fields.i32(4));
+    if (command === Command.EVENT) this.notified(fields.i32(0), fields.i32(4));
     else if (command === Command.CONFCHG) {
       const ids = Array.from({ length: (body.length - 12) / 4 }, (_, i) => fields.u32(12 + 4 * i));
       const left = fields.u32(0);
@@ -239,7 +239,7 @@ export class CmanClient {
     }
   }
 
-  private told(reason: number, argument: number): void {
+  private notified(reason: number, argument: number): void {
     const { PORT_CLOSED, PORT_OPENED, STATE_CHANGE, TRY_SHUTDOWN, CONFIG_UPDATE } = Reason;
     if (reason === STATE_CHANGE) this.listener?.({ kind: 'state', quorate: argument !== 0 });
     if (reason === CONFIG_UPDATE) this.listener?.({ kind: 'configuration', version: argument });

@@ -64,7 +64,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
   readonly priority = 1;
   readonly version = 0;
   readonly sync: SyncParticipant = this;
-  readonly messages: readonly MessageReceiver[] = [(message, sender) => this.came(message, sender)];
+  readonly messages: readonly MessageReceiver[] = [(message, sender) => this.received(message, sender)];
   /** Request 0 carries libcman packets from clients on a Chorale connection. Replies are sent as events. */
   readonly requests: readonly RequestHandler[] = [(client, request) => this.asked(client, request)];
   readonly unanswered: ReadonlySet<number> = new Set([0]);
@@ -85,7 +85,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
   private wantedVersion = 0;
   private isCatchingUp = false;
   /** The version that the log has already asked the operator to copy. */
-  private toldOf = 0;
+  private reportedVersion = 0;
   private readonly retry: Timer;
   private hasRing = false;
   private isIntroduced = false;
@@ -107,7 +107,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     this.membership = new Membership(nodeId, machine.name, this.configuration, nowUs() / 1_000_000n, log, {
       send,
       decide: (report) => seat.decide(report),
-      stateChanged: () => this.tell(eventPacket(Reason.STATE_CHANGE, Number(this.membership.isQuorate))),
+      stateChanged: () => this.notify(eventPacket(Reason.STATE_CHANGE, Number(this.membership.isQuorate))),
       isOutdated: (version) => this.catchUp(version),
       end: (cause) => this.end(cause),
       nowUs,
@@ -196,8 +196,8 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     for (const program of this.programs) if (program.followsRing) program.write(packet);
   }
 
-  ringLeft(companions: readonly number[]): void {
-    this.membership.ringLeft(companions);
+  ringLeft(survivors: readonly number[]): void {
+    this.membership.ringLeft(survivors);
   }
 
   ballot(members: readonly number[]): Ballot {
@@ -265,11 +265,11 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     this.membership.device?.gone(program);
   }
 
-  private tell(packet: Uint8Array): void {
+  private notify(packet: Uint8Array): void {
     for (const program of this.programs) if (program.listens) program.write(packet);
   }
 
-  private came(message: MessageView, sender: number): void {
+  private received(message: MessageView, sender: number): void {
     const address = decodeAddress(message, HEADER);
     const at = HEADER + ADDRESS_BYTES;
     const { nodeId } = this.context;
@@ -280,7 +280,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
       this.membership.introduced(sender, decodeTransition(message, at));
       return;
     } else if (isForUs) this.noticed(message, at, sender);
-    if (sender === nodeId) this.link.cameBack();
+    if (sender === nodeId) this.link.ownDelivered();
   }
 
   private noticed(message: MessageView, at: number, sender: number): void {
@@ -303,7 +303,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
         return;
       case Notice.BARRIER: {
         const arrival = { node: message.u32(at + 40), count: message.u32(at + 44) };
-        barriers.told(message.u8(at + 1), textAt(message, at + 4, 33), arrival);
+        barriers.received(message.u8(at + 1), textAt(message, at + 4, 33), arrival);
         return;
       }
       case Notice.KILL_NODE:
@@ -367,10 +367,10 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     this.isCatchingUp = false;
     const { configuration, wantedVersion } = this;
     const advice = `copy that file to this node, which has version ${configuration.version}`;
-    if (this.toldOf !== wantedVersion) {
+    if (this.reportedVersion !== wantedVersion) {
       this.context.log.log('error', `the cluster has version ${wantedVersion} of the configuration: ${advice}`);
     }
-    this.toldOf = wantedVersion;
+    this.reportedVersion = wantedVersion;
     this.retry.start(configuration.reloadRetryMs);
   }
 
@@ -393,7 +393,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
           next.use((problem) => {
             if (problem === undefined) {
               this.count(configuration);
-              this.tell(eventPacket(Reason.CONFIG_UPDATE, configuration.version));
+              this.notify(eventPacket(Reason.CONFIG_UPDATE, configuration.version));
             }
             used(problem);
           }),

@@ -44,7 +44,7 @@ export class RingLink {
   }
 
   /** One of this node's own messages has been delivered. */
-  cameBack(): void {
+  ownDelivered(): void {
     this.back++;
     while (this.whenBack.length > 0 && this.whenBack[0]![0] <= this.back) this.whenBack.shift()![1]();
   }

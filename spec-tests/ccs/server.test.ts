@@ -26,7 +26,7 @@ describe('the server of ccs', () => {
   /** The words of the answer to a request in these pieces. */
   function answerTo(...pieces: readonly Uint8Array[]): readonly string[] {
     const program = sockets.connect(PATH);
-    for (const piece of pieces) program.write(piece);
+    for (const chunk of pieces) program.write(chunk);
     expect(program.open, 'the connection is open').to.equal(false);
     expect(program.received).to.have.length(1);
     return textOf(program.received[0]!);

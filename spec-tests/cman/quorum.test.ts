@@ -10,12 +10,12 @@ describe('cman: votes and quorum', () => {
   it('counts as the formula does', () => {
     const members = (...votes: number[]): { votes: number; expectedVotes: number }[] =>
       votes.map((one) => ({ votes: one, expectedVotes: 5 }));
-    const rules = { deviceVotes: 0, twoNode: false, atLeast: 0 };
+    const rules = { deviceVotes: 0, twoNode: false, minQuorum: 0 };
     expect(count(members(1, 1, 1), rules)).to.deep.equal({ quorum: 3, total: 3, highestExpected: 5 });
     expect(count(members(3, 3, 2), rules).quorum, 'a majority of the votes that are here').to.equal(5);
     expect(count(members(1, 1), { ...rules, deviceVotes: 1 }).total).to.equal(3);
-    expect(count(members(1, 1), { ...rules, atLeast: 4 }).quorum, 'it does not fall by itself').to.equal(4);
-    expect(count(members(1, 1), { ...rules, twoNode: true, atLeast: 4 }).quorum).to.equal(1);
+    expect(count(members(1, 1), { ...rules, minQuorum: 4 }).quorum, 'it does not fall by itself').to.equal(4);
+    expect(count(members(1, 1), { ...rules, twoNode: true, minQuorum: 4 }).quorum).to.equal(1);
     expect(count(members(1, 1, 1), { ...rules, twoNode: true }).quorum).to.equal(3);
   });
 

@@ -5,7 +5,7 @@ import type { CmanClient } from '../../plugins/cman/index.js';
 import { makeDisk, readSettings, useQuorumDisk } from '../../plugins/cman/qdisk/index.js';
 import type { Ending, Settings } from '../../plugins/cman/qdisk/index.js';
 import { DiskState, idleBlock, writeNodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
-import { placeOf } from '../../plugins/cman/qdisk/layout.js';
+import { slotOffset } from '../../plugins/cman/qdisk/layout.js';
 import { CmanCluster } from '../cman/cluster.js';
 import { MemoryDevice } from './memory-device.js';
 
@@ -115,7 +115,7 @@ describe('qdisk: with cman', () => {
       await cluster.simulated.run(15_000);
       prepare(user!);
       const notice = { ...idleBlock(1, 1), writer: 2, state: DiskState.EVICTED };
-      await device.write(placeOf(1, device.sectorBytes), writeNodeBlock(notice, device.sectorBytes));
+      await device.write(slotOffset(1, device.sectorBytes), writeNodeBlock(notice, device.sectorBytes));
       await cluster.simulated.run(2000);
       expect([user!.restarts, user!.ending]).to.deep.equal([['node 2 has evicted this node'], 'restarted']);
       return cluster.machines.get(1)!.ended;

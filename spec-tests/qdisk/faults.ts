@@ -79,7 +79,7 @@ function happen(cluster: DiskCluster, random: Random): void {
       cluster.partition(ids);
       break;
     case 'score':
-      node.score = { score: random.below(2), most: 1 };
+      node.score = { score: random.below(2), max: 1 };
       break;
     case 'crash':
       if (node.isUp) node.crash();

@@ -31,9 +31,9 @@ describe('qdisk: heuristics', () => {
 
   it('are worth nothing before they have found all well', () => {
     const all = heuristics();
-    expect(all.score).to.deep.equal({ score: 0, most: 3 });
+    expect(all.score).to.deep.equal({ score: 0, max: 3 });
     round({ gateway: true, storage: false });
-    expect(all.score).to.deep.equal({ score: 2, most: 3 });
+    expect(all.score).to.deep.equal({ score: 2, max: 3 });
   });
 
   it('count until they have failed so many times in a row', () => {
@@ -66,6 +66,6 @@ describe('qdisk: heuristics', () => {
 
   it('are not needed', () => {
     const none = new Heuristics([], new FakeClock(), () => undefined, silentLogger);
-    expect(none.score).to.deep.equal({ score: 1, most: 1 });
+    expect(none.score).to.deep.equal({ score: 1, max: 1 });
   });
 });

@@ -119,18 +119,18 @@ describe('qdisk: keepers on one disk', () => {
   it('take no part with too low a score, and restart if they are to', async () => {
     await begin({ nodes: 2, rules: { reboot: false } });
     const [first] = cluster.nodes;
-    first!.score = { score: 1, most: 2 };
+    first!.score = { score: 1, max: 2 };
     expect(await timeUntil(() => !cluster.counting.includes(1))).to.be.below(1100);
     await cluster.run(12_000);
     expect(cluster.masters).to.deep.equal([2]);
     expect(blockOf(1).state).to.equal(DiskState.NONE);
-    first!.score = { score: 2, most: 2 };
+    first!.score = { score: 2, max: 2 };
     await cluster.run(10_000);
     expect(cluster.counting).to.deep.equal([1, 2]);
     expect(cluster.masters).to.deep.equal([2]);
 
     await begin({ nodes: 1 });
-    cluster.node(1).score = { score: 0, most: 1 };
+    cluster.node(1).score = { score: 0, max: 1 };
     await cluster.run(1100);
     expect(cluster.node(1).restarts).to.deep.equal(['score 0 of 1 is not enough: 1 needed']);
   });
@@ -274,7 +274,7 @@ describe('qdisk: keepers on one disk', () => {
 
   it('leave the cluster at the start if disk or score are not good, if they are to', async () => {
     cluster = new DiskCluster({ nodes: 1, rules: { stopCman: true } });
-    cluster.node(1).score = { score: 0, most: 3 };
+    cluster.node(1).score = { score: 0, max: 3 };
     cluster.node(1).start();
     expect(await timeUntil(() => cluster.node(1).restarts.length > 0)).to.be.below(4100);
     expect(cluster.node(1).restarts).to.deep.equal(['killed by node 1']);

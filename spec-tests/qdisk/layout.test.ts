@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { leastDiskBytes, placeOf } from '../../plugins/cman/qdisk/layout.js';
-import { Damage, openBlock, sealBlock } from '../../plugins/cman/qdisk/layout-block.js';
+import { minDiskBytes, slotOffset } from '../../plugins/cman/qdisk/layout.js';
+import { Damage, decodeBlock, encodeBlock } from '../../plugins/cman/qdisk/layout-block.js';
 import { readLabel, writeLabel } from '../../plugins/cman/qdisk/layout-label.js';
 import {
   DiskState,
@@ -80,10 +80,10 @@ describe('qdisk: layout', () => {
   });
 
   it('has every block at a place of 4096 bytes, or of a sector where that is more', () => {
-    expect([placeOf(0, 512), placeOf(1, 512), placeOf(16, 4096), placeOf(2, 8192)]).to.deep.equal([
+    expect([slotOffset(0, 512), slotOffset(1, 512), slotOffset(16, 4096), slotOffset(2, 8192)]).to.deep.equal([
       0, 4096, 65_536, 16_384,
     ]);
-    expect(leastDiskBytes(512)).to.equal(73_728);
+    expect(minDiskBytes(512)).to.equal(73_728);
   });
 
   it('gives back every block and label that is written', () => {
@@ -102,7 +102,7 @@ describe('qdisk: layout', () => {
     const swapped = MASTER.slice();
     const at = 32 + 48;
     swapped.set(MASTER.slice(at, at + 8).reverse(), at);
-    const sector = sealBlock(swapped.subarray(32), 512, 1);
+    const sector = encodeBlock(swapped.subarray(32), 512, 1);
     const block = readNodeBlock(sector, 1) as NodeBlock;
     expect(hex(writeNodeBlock(block, 512).subarray(32), 80)).to.equal(hex(swapped.subarray(32), 80));
   });
@@ -115,9 +115,9 @@ describe('qdisk: layout', () => {
 
   it('does not show what is behind the end of a text', () => {
     const sector = writeLabel({ label: 'shop', host: 'n1', created: 1, sectorBytes: 512 });
-    const data = (openBlock(sector) as Uint8Array).slice();
+    const data = (decodeBlock(sector) as Uint8Array).slice();
     data.fill(0x41, 16 + 3, 16 + 128);
-    expect(readLabel(sealBlock(data, 512, 1))).to.deep.include({ host: 'n1', label: 'shop' });
+    expect(readLabel(encodeBlock(data, 512, 1))).to.deep.include({ host: 'n1', label: 'shop' });
   });
 
   it('finds every change of a bit that is not behind the data', () => {
@@ -138,7 +138,7 @@ describe('qdisk: layout', () => {
     const header = sector.slice();
     header[25]! ^= 1;
     const text = new TextEncoder().encode('an ext4 file system, for example'.repeat(16));
-    const old = (openBlock(sector) as Uint8Array).slice();
+    const old = (decodeBlock(sector) as Uint8Array).slice();
     new DataView(old.buffer).setUint32(0, 0xf1840dce);
     const cases: readonly (readonly [Uint8Array, Damage])[] = [
       [new Uint8Array(512), Damage.BLANK],
@@ -147,7 +147,7 @@ describe('qdisk: layout', () => {
       [torn, Damage.TORN],
       [writeNodeBlock(follower, 512), Damage.MISPLACED],
       [writeLabel({ label: 'shop', host: 'n1', created: 1, sectorBytes: 512 }), Damage.MISPLACED],
-      [sealBlock(old, 512, 1), Damage.OLD],
+      [encodeBlock(old, 512, 1), Damage.OLD],
     ];
     for (const [bad, damage] of cases) expect(readNodeBlock(bad, 1)).to.equal(damage);
     expect(readLabel(sector)).to.equal(Damage.MISPLACED);
@@ -155,7 +155,7 @@ describe('qdisk: layout', () => {
   });
 
   it('believes no length that a header claims', () => {
-    const sector = sealBlock(new Uint8Array(480), 512, 1);
-    expect(openBlock(sector.subarray(0, 500))).to.equal(Damage.HEADER);
+    const sector = encodeBlock(new Uint8Array(480), 512, 1);
+    expect(decodeBlock(sector.subarray(0, 500))).to.equal(Damage.HEADER);
   });
 });

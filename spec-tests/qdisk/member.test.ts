@@ -24,7 +24,7 @@ class Table {
     };
     put(2, { time: time - 1, ...own });
     for (const [node, block] of Object.entries(others)) put(Number(node), block);
-    const turn = this.member.look({ blocks, members: [1, 2, 3], score: { score: 1, most: 1 } });
+    const turn = this.member.cycle({ blocks, members: [1, 2, 3], score: { score: 1, max: 1 } });
     this.member.wrote({ ...idleBlock(2, time), writer: 2 });
     return turn;
   }
@@ -36,7 +36,7 @@ class Table {
 
   /** The answer of node 3 to the last bid. */
   answer(message: Message): Partial<NodeBlock> {
-    return { message, sequence: this.member.said.sequence, about: 2 };
+    return { message, sequence: this.member.blockFields.sequence, about: 2 };
   }
 }
 
@@ -44,7 +44,7 @@ describe('qdisk: one node at the disk', () => {
   it('bids when it is the lowest, and is master when all have agreed and time enough has passed', () => {
     const table = new Table();
     table.settle({ 3: {} });
-    expect(table.member.said).to.include({ message: Message.BID, sequence: 1 });
+    expect(table.member.blockFields).to.include({ message: Message.BID, sequence: 1 });
     for (let look = 0; look < 10; look++) table.look({ 3: {} });
     expect(table.member.state).to.equal(DiskState.RUNNING);
     // An answer to an earlier bid is none.
@@ -59,13 +59,13 @@ describe('qdisk: one node at the disk', () => {
     const table = new Table();
     table.settle({ 3: {} });
     table.look({ 3: table.answer(Message.NACK) });
-    expect(table.member.said.message).to.equal(Message.NONE);
+    expect(table.member.blockFields.message).to.equal(Message.NONE);
 
     const other = new Table();
     other.settle({ 1: {}, 3: {} });
-    expect(other.member.said.message).to.equal(Message.BID);
+    expect(other.member.blockFields.message).to.equal(Message.BID);
     other.look({ 1: { message: Message.BID, sequence: 7 }, 3: {} });
-    expect(other.member.said).to.include({ message: Message.ACK, sequence: 7, about: 1 });
+    expect(other.member.blockFields).to.include({ message: Message.ACK, sequence: 7, about: 1 });
   });
 
   it('steps down for a lower master; for a higher one it waits, without the votes', () => {
@@ -88,9 +88,14 @@ describe('qdisk: one node at the disk', () => {
     for (let look = 0; look < 4; look++) table.look({ 3: table.answer(Message.ACK) });
     table.member.leave();
     table.look({ 3: {} });
-    expect(table.member.said).to.include({ state: DiskState.EXITING, message: Message.NONE });
+    expect(table.member.blockFields).to.include({ state: DiskState.EXITING, message: Message.NONE });
     table.look({ 3: { message: Message.BID, sequence: 7 } });
-    expect(table.member.said).to.include({ state: DiskState.EXITING, message: Message.ACK, sequence: 7, about: 3 });
+    expect(table.member.blockFields).to.include({
+      state: DiskState.EXITING,
+      message: Message.ACK,
+      sequence: 7,
+      about: 3,
+    });
   });
 
   it('restarts at its eviction notice, but not at one from before its first write', () => {

@@ -114,7 +114,7 @@ export class DiskCluster {
 export class DiskNode {
   readonly log: string[] = [];
   report: Report | undefined;
-  score: Score = { score: 1, most: 1 };
+  score: Score = { score: 1, max: 1 };
   /** Where it does not go by the rules of the others. */
   ownRules: Partial<Rules> = {};
   ending: Ending | Error | undefined;
@@ -229,8 +229,8 @@ export class DiskNode {
       node: this.id,
       members: () => this.members,
       kill: killed,
-      tellHung: () => {
-        for (const id of this.members) if (id !== this.id) cluster.node(id).keeper?.hears(this.id);
+      reportHung: () => {
+        for (const id of this.members) if (id !== this.id) cluster.node(id).keeper?.peerHung(this.id);
       },
     });
     return { clock, cman, path: new DiskPath(cluster.disk, this.id, onNode) };

@@ -5,7 +5,7 @@ export interface CmanSurroundings {
   readonly node: number;
   members(): readonly number[];
   kill(node: number): void;
-  tellHung(): void;
+  reportHung(): void;
 }
 
 /** cman of one node, as far as a quorum disk is concerned. */
@@ -63,8 +63,8 @@ export class SimulatedCman implements ClusterManager {
     return Promise.resolve();
   }
 
-  tellHung(): void {
-    this.about.tellHung();
+  reportHung(): void {
+    this.about.reportHung();
   }
 
   members(): Promise<readonly number[]> {

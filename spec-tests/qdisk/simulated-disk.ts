@@ -1,6 +1,6 @@
 import type { SharedDisk } from '../../plugins/cman/qdisk/engine/contracts.js';
 import { DiskState, idleBlock, readNodeBlock, writeNodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
-import { MOST_NODES } from '../../plugins/cman/qdisk/layout.js';
+import { MAX_NODES } from '../../plugins/cman/qdisk/layout.js';
 import type { Random } from '../../core/sim/random.js';
 import type { Scheduler } from '../../core/sim/scheduler.js';
 
@@ -11,7 +11,7 @@ export type Trouble = 'hangs' | 'fails' | 'lies' | 'tears' | 'is blind';
 
 /** A disk that several nodes share. Reads and writes take a few milliseconds, and happen at some moment of them. */
 export class SimulatedDisk {
-  readonly sectors = Array.from({ length: MOST_NODES }, (_, index) =>
+  readonly sectors = Array.from({ length: MAX_NODES }, (_, index) =>
     writeNodeBlock(idleBlock(index + 1, 0), SECTOR_BYTES),
   );
   /** Nodes that write as the original does: a new master says one look later who may count the votes. */

@@ -58,16 +58,16 @@ function isOf(section: ClusterElement, daemon: string): boolean {
 
 /** Missing or unrecognized attributes leave a setting unchanged. */
 function withSection(before: DaemonLogging, section: ClusterElement): DaemonLogging {
-  const said = (name: string): string => attributeOf(section, name) ?? '';
+  const valueOf = (name: string): string => attributeOf(section, name) ?? '';
   const output = (mode: number, name: string, bit: number): number =>
-    turned(said(name), ['yes', 'no'], (mode & bit) !== 0) ? mode | bit : mode & ~bit;
+    turned(valueOf(name), ['yes', 'no'], (mode & bit) !== 0) ? mode | bit : mode & ~bit;
   return {
-    debug: turned(said('debug'), ['on', 'off'], before.debug),
+    debug: turned(valueOf('debug'), ['on', 'off'], before.debug),
     mode: output(output(before.mode, 'to_syslog', OUTPUT.syslog), 'to_logfile', OUTPUT.file),
-    facility: FACILITIES.get(said('syslog_facility').toLowerCase()) ?? before.facility,
-    syslogPriority: PRIORITIES.get(said('syslog_priority').toLowerCase()) ?? before.syslogPriority,
-    filePriority: PRIORITIES.get(said('logfile_priority').toLowerCase()) ?? before.filePriority,
-    file: said('logfile') || before.file,
+    facility: FACILITIES.get(valueOf('syslog_facility').toLowerCase()) ?? before.facility,
+    syslogPriority: PRIORITIES.get(valueOf('syslog_priority').toLowerCase()) ?? before.syslogPriority,
+    filePriority: PRIORITIES.get(valueOf('logfile_priority').toLowerCase()) ?? before.filePriority,
+    file: valueOf('logfile') || before.file,
   };
 }
 

@@ -29,13 +29,13 @@ export class CcsServer {
     });
   }
 
-  private received(socket: ListeningSocket, connection: number, piece: Uint8Array): void {
+  private received(socket: ListeningSocket, connection: number, chunk: Uint8Array): void {
     const before = this.begun.get(connection);
     // The request has been answered already.
     if (before === undefined) return;
-    const bytes = new Uint8Array(before.length + piece.length);
+    const bytes = new Uint8Array(before.length + chunk.length);
     bytes.set(before);
-    bytes.set(piece, before.length);
+    bytes.set(chunk, before.length);
     const answer = this.answer(bytes);
     if (answer === undefined) {
       this.begun.set(connection, bytes);

@@ -16,7 +16,7 @@ import type { Command, CommandContext, CommandFamily, DaemonChoice, JsonOption }
 import type { ConnectOptions } from 'chorale/sdk/library';
 import { CmanClient, CmanError, NodeState } from '../index.js';
 import { flagsOf, nodeJson, nodeLines, statusLines } from './lines.js';
-import type { CmanPicture } from './lines.js';
+import type { CmanStatus } from './lines.js';
 
 interface NodeOption {
   readonly node?: string;
@@ -51,8 +51,8 @@ function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void
         'Shows the cluster, its votes, and this node, in the lines of "cman_tool status". Exits with 4 if it is not quorate.',
       ),
   ).action(async (json: JsonOption) => {
-    const picture = await asked(daemon(), pictureOf);
-    const { cluster, version, extra, own, isQuorate } = picture;
+    const status = await asked(daemon(), statusOf);
+    const { cluster, version, extra, own, isQuorate } = status;
     const data = {
       cluster: cluster.name,
       clusterId: cluster.id,
@@ -65,7 +65,7 @@ function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void
       node: nodeJson(own),
       addresses: extra.addresses.map(addressText),
     };
-    show(io, json, data, () => statusLines(picture).join('\n'));
+    show(io, json, data, () => statusLines(status).join('\n'));
     if (!isQuorate) finish(CommandExit.UNHEALTHY);
   });
   withJson(
@@ -92,8 +92,8 @@ function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void
     .description('Exits when this node is a member of the cluster, or with 1 when --for expires.')
     .option('-q, --quorum', 'and the members are quorate')
     .option('--for <seconds>', 'timeout', seconds)
-    .action(({ quorum, for: most }: { readonly quorum?: true; readonly for?: number }) =>
-      followService(daemon(), open, (client) => wait(client, quorum === true, most)),
+    .action(({ quorum, for: timeout }: { readonly quorum?: true; readonly for?: number }) =>
+      followService(daemon(), open, (client) => wait(client, quorum === true, timeout)),
     );
 }
 
@@ -180,7 +180,7 @@ async function asked<T>(choice: DaemonChoice, work: (client: CmanClient) => Prom
   }
 }
 
-async function pictureOf(client: CmanClient): Promise<CmanPicture> {
+async function statusOf(client: CmanClient): Promise<CmanStatus> {
   const [version, cluster, extra, own, isQuorate, programs, device] = await Promise.all([
     client.version(),
     client.cluster(),
@@ -204,17 +204,17 @@ async function nodeOf(client: CmanClient, which: string): ReturnType<CmanClient[
 
 /** Resolves when the node is a member and, if requested, quorate. */
 async function wait(client: CmanClient, forQuorum: boolean, seconds: number | undefined): Promise<void> {
-  let look = (): void => undefined;
+  let wake = (): void => undefined;
   const isDone = async (): Promise<boolean> => {
     const own = await client.node(0).catch(() => undefined);
     return own?.state === NodeState.MEMBER && (!forQuorum || (await client.isQuorate()));
   };
   let isOver = false;
-  const timer = seconds === undefined ? undefined : setTimeout(() => ((isOver = true), look()), seconds * 1000);
-  await client.listen(() => look());
+  const timer = seconds === undefined ? undefined : setTimeout(() => ((isOver = true), wake()), seconds * 1000);
+  await client.listen(() => wake());
   try {
     for (;;) {
-      const changed = new Promise<void>((resolve) => (look = resolve));
+      const changed = new Promise<void>((resolve) => (wake = resolve));
       if (await isDone()) return;
       if (isOver) throw new CommandError(CommandExit.FAILED, `timed out after ${seconds} s: see "chorale cman status"`);
       await changed;

@@ -3,7 +3,7 @@ import { ExtraFlag, NodeState } from '../index.js';
 import type { ClusterRecord, ExtraRecord, NodeRecord, VersionRecord } from '../index.js';
 
 /** The data of `chorale cman status`. */
-export interface CmanPicture {
+export interface CmanStatus {
   readonly version: VersionRecord;
   readonly cluster: ClusterRecord;
   readonly extra: ExtraRecord;
@@ -32,7 +32,7 @@ const FLAGS: readonly (readonly [number, string])[] = [
 ];
 
 /** Names and order are those of `cman_tool status`, which scripts read. */
-export function statusLines({ version, cluster, extra, own, device, isQuorate, programs }: CmanPicture): string[] {
+export function statusLines({ version, cluster, extra, own, device, isQuorate, programs }: CmanStatus): string[] {
   const ports = [...extra.ports].flatMap((byte, i) =>
     Array.from({ length: 8 }, (_, bit) => 8 * i + bit).filter((port) => (byte >> (port & 7)) & 1),
   );

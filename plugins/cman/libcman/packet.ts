@@ -1,5 +1,5 @@
 import { Fields } from './fields.js';
-import { Command, HEADER_BYTES, MAGIC, PROTOCOL_VERSION, REPLY, REQUEST_MOST_BYTES } from './protocol.js';
+import { Command, HEADER_BYTES, MAGIC, PROTOCOL_VERSION, REPLY, MAX_REQUEST_BYTES } from './protocol.js';
 
 /** A message in either direction. `body` follows the header. */
 export interface Packet {
@@ -61,7 +61,7 @@ export class PacketReader {
   private rest = new Uint8Array(0);
 
   /** `maxBytes` limits a body. */
-  constructor(private readonly most = REQUEST_MOST_BYTES) {}
+  constructor(private readonly maxBytes = MAX_REQUEST_BYTES) {}
 
   /** Yields the messages that these bytes complete. Throws a BrokenStream after yielding the valid ones before it. */
   *read(bytes: Uint8Array): Generator<Packet> {
@@ -73,7 +73,7 @@ export class PacketReader {
       const header = new Fields(HEADER_BYTES, this.rest.subarray(0, HEADER_BYTES));
       const length = header.u32(8);
       const command = header.u32(12);
-      if (length < HEADER_BYTES || length > HEADER_BYTES + this.most) throw new BrokenStream(command);
+      if (length < HEADER_BYTES || length > HEADER_BYTES + this.maxBytes) throw new BrokenStream(command);
       if (this.rest.length < length) return;
       const body = this.rest.slice(HEADER_BYTES, length);
       this.rest = this.rest.subarray(length);

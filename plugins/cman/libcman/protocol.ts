@@ -4,7 +4,7 @@ export const MAGIC = 0x434d414e;
 export const PROTOCOL_VERSION = 0x10000003;
 export const HEADER_BYTES = 20;
 /** The limit of a request's body. */
-export const REQUEST_MOST_BYTES = 1500;
+export const MAX_REQUEST_BYTES = 1500;
 /** Bits of a command code: the command is for administrators only; the message is a reply. */
 export const PRIVILEGED = 0x80000000;
 export const REPLY = 0x40000000;
@@ -96,7 +96,7 @@ export const VERSION = { major: 6, minor: 2, patch: 0 } as const;
 /** Selects the quorum device in GET_NODE. */
 export const DEVICE_ID = -1;
 
-export const BARRIER_NAME_MOST = 32;
-export const DEVICE_NAME_MOST = 255;
-export const AGENT_NAME_MOST = 254;
+export const MAX_BARRIER_NAME = 32;
+export const MAX_DEVICE_NAME = 255;
+export const MAX_AGENT_NAME = 254;
 export const PORTS = 256;

@@ -2,7 +2,7 @@ import type { Ballot, Configuration, Logger, QuorumReport, RingId } from 'choral
 import { LeaveReason, NodeState, VERSION } from '../libcman/protocol.js';
 import type { CmanConfiguration } from './configuration.js';
 import type { QuorumDevice } from './device.js';
-import { encodeFenceStatus, encodeKill, KillReason, NAME_MOST } from './messages.js';
+import { encodeFenceStatus, encodeKill, KillReason, MAX_CLUSTER_NAME } from './messages.js';
 import type { Transition } from './messages.js';
 import { NodeTable } from './node-table.js';
 import type { CmanNode } from './node-table.js';
@@ -25,7 +25,7 @@ export interface MembershipEffects {
 
 interface CountBefore {
   readonly votes: ReadonlyMap<number, number>;
-  readonly rules: Pick<CountingRules, 'twoNode' | 'atLeast'>;
+  readonly rules: Pick<CountingRules, 'twoNode' | 'minQuorum'>;
 }
 
 /** A node that was fenced while a member still counts as fenced if it leaves within this time. */
@@ -52,7 +52,7 @@ export class Membership {
   messageRing = 0;
   /** The votes and rules before a change that other nodes may not have delivered. */
   private before: CountBefore | undefined;
-  private told: QuorumReport = { quorate: false, members: [], ringId: NOWHERE };
+  private reported: QuorumReport = { quorate: false, members: [], ringId: NOWHERE };
 
   constructor(
     ownId: number,
@@ -70,7 +70,7 @@ export class Membership {
 
   /** As last reported. */
   get isQuorate(): boolean {
-    return this.told.quorate;
+    return this.reported.quorate;
   }
 
   get expectedVotes(): number {
@@ -110,7 +110,7 @@ export class Membership {
     return {
       isFirst: this.isFirst,
       clusterId,
-      clusterName: clusterName.slice(0, NAME_MOST),
+      clusterName: clusterName.slice(0, MAX_CLUSTER_NAME),
       votes,
       expectedVotes,
       configVersion: version,
@@ -199,9 +199,9 @@ export class Membership {
   }
 
   /** The next ring may take long to form, and other nodes may have formed theirs already. */
-  ringLeft(companions: readonly number[]): void {
+  ringLeft(survivors: readonly number[]): void {
     this.synchronizing = true;
-    this.countOn(companions);
+    this.countOn(survivors);
   }
 
   /** Nodes on the ring that are not members of the cluster have no votes. One that has not introduced itself yet has its configured ones. */
@@ -218,7 +218,7 @@ export class Membership {
   synchronized(): void {
     if (this.nodes.members.length > 1) this.isFirst = false;
     this.synchronizing = false;
-    this.tell();
+    this.publish();
   }
 
   configurationFailed(hasFailed: boolean): void {
@@ -229,7 +229,7 @@ export class Membership {
 
   private belongsHere({ id }: CmanNode, { clusterName, clusterId, major }: Transition): boolean {
     const ours = this.configuration;
-    const name = ours.clusterName.slice(0, NAME_MOST);
+    const name = ours.clusterName.slice(0, MAX_CLUSTER_NAME);
     const other =
       clusterName !== name
         ? `is in cluster "${clusterName}", this node in "${name}"`
@@ -300,16 +300,16 @@ export class Membership {
     for (const node of this.nodes.members) node.expectedVotes = Math.min(node.expectedVotes, votes);
   }
 
-  private rules(atLeast: number): Parameters<typeof count>[1] {
+  private rules(minQuorum: number): Parameters<typeof count>[1] {
     const deviceVotes = this.device?.isUp === true ? this.device.votes : 0;
-    return { deviceVotes, twoNode: this.configuration.twoNode, atLeast };
+    return { deviceVotes, twoNode: this.configuration.twoNode, minQuorum };
   }
 
   private recount(mayDecrease: boolean): void {
     const { quorum, total } = count(this.nodes.members, this.rules(mayDecrease ? 0 : this.quorum));
     this.quorum = quorum;
     this.totalVotes = total;
-    if (!this.synchronizing) this.tell();
+    if (!this.synchronizing) this.publish();
     else if (!this.suffices) this.lose();
   }
 
@@ -331,36 +331,36 @@ export class Membership {
     if (this.messageRing === this.ringId.seq) return;
     this.before ??= {
       votes: new Map(this.nodes.all.map(({ id, votes }) => [id, votes])),
-      rules: { twoNode: this.configuration.twoNode, atLeast: this.quorum },
+      rules: { twoNode: this.configuration.twoNode, minQuorum: this.quorum },
     };
   }
 
-  private countOn(companions: readonly number[]): void {
-    const present = this.nodes.members.filter(({ id }) => companions.includes(id));
+  private countOn(survivors: readonly number[]): void {
+    const present = this.nodes.members.filter(({ id }) => survivors.includes(id));
     const { quorum, total } = count(present, this.rules(this.quorum));
     if (quorum > total) this.lose();
   }
 
   private lose(): void {
-    if (!this.told.quorate) return;
+    if (!this.reported.quorate) return;
     this.log.log(
       'notice',
       `node ${this.own.id} cannot count on enough votes: quorum is lost until they are on one ring again`,
     );
-    this.report({ ...this.told, quorate: false, interim: true });
+    this.report({ ...this.reported, quorate: false, interim: true });
   }
 
-  private tell(): void {
+  private publish(): void {
     const members = this.nodes.members.map(({ id }) => id);
-    const wasQuorate = this.told.quorate;
+    const wasQuorate = this.reported.quorate;
     this.report({ quorate: this.suffices, members, ringId: this.ringId });
     // A majority by both counts rules out one elsewhere.
-    if (this.told.quorate) this.before = undefined;
-    if (this.told.quorate && !wasQuorate) for (const node of this.disallowed) this.kill(node, KillReason.REJOINED);
+    if (this.reported.quorate) this.before = undefined;
+    if (this.reported.quorate && !wasQuorate) for (const node of this.disallowed) this.kill(node, KillReason.REJOINED);
   }
 
   private report(report: QuorumReport): void {
-    this.told = report;
+    this.reported = report;
     this.effects.decide(report);
     this.effects.stateChanged();
   }

@@ -79,7 +79,7 @@ export interface Transition {
 }
 
 /** The significant length of a cluster name. */
-export const NAME_MOST = 15;
+export const MAX_CLUSTER_NAME = 15;
 
 export function encodeTransition(
   one: Omit<Transition, 'major'>,
@@ -99,7 +99,7 @@ export function encodeTransition(
     .set32(28, (one.isDirty ? Flag.DIRTY : 0) | (one.seesDisallowed ? Flag.SEES_DISALLOWED : 0))
     .set64(32, one.fencedAt)
     .set64(40, one.startedAt)
-    .setText(48, NAME_MOST + 1, one.clusterName)
+    .setText(48, MAX_CLUSTER_NAME + 1, one.clusterName)
     .set(64, agent).bytes;
 }
 
@@ -116,7 +116,7 @@ export function decodeTransition(message: MessageView, at: number): Transition {
     seesDisallowed: (flags & Flag.SEES_DISALLOWED) !== 0,
     fencedAt: message.u64(at + 32),
     startedAt: message.u64(at + 40),
-    clusterName: textAt(message, at + 48, NAME_MOST + 1),
+    clusterName: textAt(message, at + 48, MAX_CLUSTER_NAME + 1),
     fencedBy: textAt(message, at + 64, message.length - at - 64),
   };
 }

@@ -15,13 +15,13 @@ export interface CountingRules {
   readonly deviceVotes: number;
   readonly twoNode: boolean;
   /** The previous quorum, as a lower bound because lost members may be alive elsewhere. 0 lets the quorum decrease. */
-  readonly atLeast: number;
+  readonly minQuorum: number;
 }
 
 /** cman's quorum calculation. */
-export function count(members: readonly Voter[], { deviceVotes, twoNode, atLeast }: CountingRules): Count {
+export function count(members: readonly Voter[], { deviceVotes, twoNode, minQuorum }: CountingRules): Count {
   const highestExpected = Math.max(0, ...members.map(({ expectedVotes }) => expectedVotes));
   const total = members.reduce((sum, { votes }) => sum + votes, deviceVotes);
-  const majority = Math.max(Math.floor((highestExpected + 2) / 2), Math.floor((total + 2) / 2), atLeast);
+  const majority = Math.max(Math.floor((highestExpected + 2) / 2), Math.floor((total + 2) / 2), minQuorum);
   return { quorum: twoNode && members.length <= 2 ? 1 : majority, total, highestExpected };
 }

@@ -17,7 +17,7 @@ export interface Candidate {
 
 type Done = (problem?: string) => void;
 
-export interface UpdateSurroundings {
+export interface UpdateDependencies {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
@@ -57,8 +57,8 @@ export class ConfigurationUpdates {
   private round: Round | undefined;
   private readonly limit: Timer;
 
-  constructor(private readonly about: UpdateSurroundings) {
-    this.limit = about.clock.timer(() => about.send(encodeWithdrawal(this.proposals)));
+  constructor(private readonly dependencies: UpdateDependencies) {
+    this.limit = dependencies.clock.timer(() => dependencies.send(encodeWithdrawal(this.proposals)));
   }
 
   /** Requests a reload of this node's configuration. Requests run one at a time. */
@@ -68,10 +68,10 @@ export class ConfigurationUpdates {
   }
 
   proposed(sender: number, proposal: Proposal): void {
-    const { nodeId, members, ring } = this.about;
+    const { nodeId, members, ring } = this.dependencies;
     const isOwn = sender === nodeId;
     if (proposal.ring !== ring()) {
-      if (isOwn) this.goOn();
+      if (isOwn) this.retry();
       return;
     }
     if (this.round !== undefined) {
@@ -114,7 +114,7 @@ export class ConfigurationUpdates {
   membersChanged(): void {
     const isWaitedFor = this.round?.isWaitedFor;
     this.end();
-    if (isWaitedFor === true) this.goOn();
+    if (isWaitedFor === true) this.retry();
   }
 
   close(): void {
@@ -122,22 +122,22 @@ export class ConfigurationUpdates {
   }
 
   private begin(): void {
-    const { about } = this;
-    const ring = about.ring();
-    about.read((next) => {
+    const { dependencies } = this;
+    const ring = dependencies.ring();
+    dependencies.read((next) => {
       if (typeof next === 'string') this.finish(next);
       else if (next.refusal !== undefined) this.finish(next.refusal);
-      else if (next.text === about.inUse().text) next.use((problem) => this.finish(problem));
+      else if (next.text === dependencies.inUse().text) next.use((problem) => this.finish(problem));
       else {
         this.offered = next;
-        about.send(encodeProposal({ number: ++this.proposals, ring, version: next.version, text: next.text }));
+        dependencies.send(encodeProposal({ number: ++this.proposals, ring, version: next.version, text: next.text }));
       }
     });
   }
 
   /** The membership changed before the decision. Retry only if still quorate, or the change could create a second majority. */
-  private goOn(): void {
-    if (this.about.isQuorate()) this.begin();
+  private retry(): void {
+    if (this.dependencies.isQuorate()) this.begin();
     else this.finish('nodes left before all had answered, and the remaining ones are not quorate: try again');
   }
 
@@ -148,15 +148,15 @@ export class ConfigurationUpdates {
   }
 
   private prepare(round: Round): void {
-    const { about, offered } = this;
+    const { dependencies, offered } = this;
     const { proposer, number, text } = round;
-    const answer = (problem = ''): void => about.send(encodeAnswer({ proposer, number, problem }));
-    if (text === about.inUse().text) answer();
+    const answer = (problem = ''): void => dependencies.send(encodeAnswer({ proposer, number, problem }));
+    if (text === dependencies.inUse().text) answer();
     else if (offered?.text === text) {
       round.next = offered;
       answer();
     } else {
-      about.read((next) => {
+      dependencies.read((next) => {
         if (this.round !== round) return;
         const problem = typeof next === 'string' ? next : problemOf(next, round);
         if (problem === undefined) round.next = next as Candidate;
@@ -170,7 +170,7 @@ export class ConfigurationUpdates {
     const done = (problem?: string): void => {
       if (problem !== undefined) {
         const text = `votes count by version ${version} of the configuration, but the rest of this node uses the previous one (${problem})`;
-        this.about.log.log('error', `${text}: restart the node`);
+        this.dependencies.log.log('error', `${text}: restart the node`);
       }
       if (isWaitedFor) this.finish(problem);
     };
@@ -183,7 +183,7 @@ export class ConfigurationUpdates {
     this.end();
     const causes = [...refusals].map(([node, problem]) => `node ${node}: ${problem}`).join('; ');
     const text = `no node uses version ${version} of the configuration, because not all can. ${causes}`;
-    this.about.log.log('error', text);
+    this.dependencies.log.log('error', text);
     if (isWaitedFor) this.finish(text);
   }
 

@@ -13,12 +13,12 @@ export class Attributes {
     return this.values[name] || undefined;
   }
 
-  number(name: string, { least }: { readonly least: number }): number | undefined {
+  number(name: string, { min }: { readonly min: number }): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
     const number = Number(text);
-    if (/^\s*-?\d+\s*$/.test(text) && number >= least && number <= 0x7fff_ffff) return number;
-    throw this.wrong(name, text, `a whole number from ${least}`);
+    if (/^\s*-?\d+\s*$/.test(text) && number >= min && number <= 0x7fff_ffff) return number;
+    throw this.wrong(name, text, `a whole number from ${min}`);
   }
 
   flag(name: string): boolean | undefined {

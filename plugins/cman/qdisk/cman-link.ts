@@ -60,7 +60,7 @@ export class CmanLink implements ClusterManager {
     return nodes.filter(({ id, state }) => id > 0 && state === NodeState.MEMBER).map(({ id }) => id);
   }
 
-  tellHung(operation: DiskOperation): void {
+  reportHung(operation: DiskOperation): void {
     const data = new Uint8Array(4);
     new DataView(data.buffer).setInt32(0, operation);
     this.client.sendData(data);

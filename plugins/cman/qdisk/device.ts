@@ -4,7 +4,7 @@ import type { DiskLabel } from './layout-label.js';
 import type { Damage } from './layout-block.js';
 import { idleBlock, readNodeBlock, writeNodeBlock } from './layout-status.js';
 import type { NodeBlock } from './layout-status.js';
-import { MOST_NODES, leastDiskBytes, placeOf } from './layout.js';
+import { MAX_NODES, minDiskBytes, slotOffset } from './layout.js';
 
 /** A block device or regular file, accessed without the page cache. */
 export interface Device {
@@ -34,26 +34,26 @@ export async function openDisk(device: Device): Promise<SharedDisk & { readonly 
   }
   return {
     ...{ label, sectorBytes },
-    read: () => readPlaces(device),
-    write: (node, sector) => device.write(placeOf(node, sectorBytes), sector),
+    read: () => readSlots(device),
+    write: (node, sector) => device.write(slotOffset(node, sectorBytes), sector),
   };
 }
 
 /** The blocks of all nodes, or what is wrong with them. */
 export async function blocksOf(device: Device): Promise<(NodeBlock | Damage)[]> {
-  return (await readPlaces(device)).map((sector, index) => readNodeBlock(sector, index + 1));
+  return (await readSlots(device)).map((sector, index) => readNodeBlock(sector, index + 1));
 }
 
 function checkLength({ bytes, sectorBytes }: Device): void {
-  const least = leastDiskBytes(sectorBytes);
-  if (bytes < least) throw new Error(`it is ${bytes} bytes long, and a quorum disk has ${least} at least`);
+  const min = minDiskBytes(sectorBytes);
+  if (bytes < min) throw new Error(`it is ${bytes} bytes long, and a quorum disk has ${min} at least`);
 }
 
-async function readPlaces(device: Device): Promise<Uint8Array[]> {
+async function readSlots(device: Device): Promise<Uint8Array[]> {
   const { sectorBytes } = device;
-  const first = placeOf(1, sectorBytes);
-  const all = await device.read(first, MOST_NODES * first);
-  return Array.from({ length: MOST_NODES }, (_, index) => all.subarray(index * first, index * first + sectorBytes));
+  const first = slotOffset(1, sectorBytes);
+  const all = await device.read(first, MAX_NODES * first);
+  return Array.from({ length: MAX_NODES }, (_, index) => all.subarray(index * first, index * first + sectorBytes));
 }
 
 /** Describes data that formatting would destroy; undefined if there are only zeros. */
@@ -61,7 +61,7 @@ export async function contentOf(device: Device): Promise<string | undefined> {
   checkLength(device);
   const label = await labelOf(device);
   if (typeof label !== 'string') return `the quorum disk "${label.label}"`;
-  const all = await device.read(0, leastDiskBytes(device.sectorBytes));
+  const all = await device.read(0, minDiskBytes(device.sectorBytes));
   return all.every((byte) => byte === 0) ? undefined : 'data other than zeros';
 }
 
@@ -72,8 +72,8 @@ export async function makeDisk(
 ): Promise<void> {
   const { sectorBytes } = device;
   await device.write(0, new Uint8Array(sectorBytes));
-  for (let node = 1; node <= MOST_NODES; node++) {
-    await device.write(placeOf(node, sectorBytes), writeNodeBlock(idleBlock(node, created), sectorBytes));
+  for (let node = 1; node <= MAX_NODES; node++) {
+    await device.write(slotOffset(node, sectorBytes), writeNodeBlock(idleBlock(node, created), sectorBytes));
   }
   await device.write(0, writeLabel({ label, host, created, sectorBytes }));
 }

@@ -1,6 +1,6 @@
 import type { Attributes } from './attributes.js';
 
-export const MOST_HEURISTICS = 10;
+export const MAX_HEURISTICS = 10;
 
 /** A program that tests whether this node is healthy. */
 export interface HeuristicSettings {
@@ -15,7 +15,7 @@ export interface HeuristicSettings {
 }
 
 /** The default interval in seconds, by the time until other nodes declare this one dead. */
-const INTERVALS: readonly (readonly [mostSeconds: number, interval: number])[] = [
+const INTERVALS: readonly (readonly [maxSeconds: number, interval: number])[] = [
   [4, 1],
   [22, 2],
   [39, 3],
@@ -24,18 +24,18 @@ const INTERVALS: readonly (readonly [mostSeconds: number, interval: number])[] =
 ];
 const SHORT_SECONDS = 3;
 
-/** `longest` is the heuristic's time limit in seconds, so that this node detects its failure before the others do. */
-export function readHeuristic(heuristic: Attributes, longest: number): HeuristicSettings {
+/** `limit` is the heuristic's time limit in seconds, so that this node detects its failure before the others do. */
+export function readHeuristic(heuristic: Attributes, limit: number): HeuristicSettings {
   const program = heuristic.text('program');
   if (program === undefined) throw new Error('a heuristic has no program');
-  const usual = longest < SHORT_SECONDS ? 2 : INTERVALS.find(([most]) => longest <= most)![1];
-  const interval = positive(heuristic.number('interval', ANY) ?? usual, 2);
-  const tko = positive(heuristic.number('tko', ANY) ?? Math.floor(longest / interval), 1);
+  const defaultInterval = limit < SHORT_SECONDS ? 2 : INTERVALS.find(([max]) => limit <= max)![1];
+  const interval = positive(heuristic.number('interval', ANY) ?? defaultInterval, 2);
+  const tko = positive(heuristic.number('tko', ANY) ?? Math.floor(limit / interval), 1);
   const score = positive(heuristic.number('score', ANY) ?? 1, 1);
-  return { program, score, intervalMs: 1000 * interval, tko, longestMs: 1000 * Math.max(1, longest) };
+  return { program, score, intervalMs: 1000 * interval, tko, longestMs: 1000 * Math.max(1, limit) };
 }
 
-const ANY = { least: -0x8000_0000 };
+const ANY = { min: -0x8000_0000 };
 
 /** Old configurations use numbers below 1 to select a fixed fallback. */
 function positive(number: number, otherwise: number): number {

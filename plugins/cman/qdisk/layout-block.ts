@@ -32,7 +32,7 @@ export const Damage = {
 export type Damage = (typeof Damage)[keyof typeof Damage];
 
 /** Builds a sector from `data`, with its header and checksums. */
-export function sealBlock(data: Uint8Array, sectorBytes: number, unixTime: number): Uint8Array {
+export function encodeBlock(data: Uint8Array, sectorBytes: number, unixTime: number): Uint8Array {
   const sector = new Uint8Array(sectorBytes);
   sector.set(data, HEADER_BYTES);
   const header = new DataView(sector.buffer, 0, HEADER_BYTES);
@@ -45,7 +45,7 @@ export function sealBlock(data: Uint8Array, sectorBytes: number, unixTime: numbe
 }
 
 /** The data of a sector, or what is wrong with it. */
-export function openBlock(sector: Uint8Array): Uint8Array | Damage {
+export function decodeBlock(sector: Uint8Array): Uint8Array | Damage {
   const header = sector.slice(0, HEADER_BYTES);
   const view = new DataView(header.buffer);
   if (view.getUint32(0, true) !== MAGIC) return sector.every((byte) => byte === 0) ? Damage.BLANK : Damage.FOREIGN;

@@ -1,5 +1,5 @@
-import { Damage, openBlock, sealBlock } from './layout-block.js';
-import { LEAST_SECTOR_BYTES } from './layout.js';
+import { Damage, decodeBlock, encodeBlock } from './layout-block.js';
+import { MIN_SECTOR_BYTES } from './layout.js';
 
 /** The disk's header block. */
 export interface DiskLabel {
@@ -32,11 +32,11 @@ export function writeLabel({ label, host, created, sectorBytes }: DiskLabel): Ui
   putText(data, HOST, host);
   putText(data, LABEL, label);
   view.setUint32(264, sectorBytes);
-  return sealBlock(data, sectorBytes, created);
+  return encodeBlock(data, sectorBytes, created);
 }
 
 export function readLabel(sector: Uint8Array): DiskLabel | Damage {
-  const data = openBlock(sector);
+  const data = decodeBlock(sector);
   if (typeof data === 'string') return data;
   if (data.length < DATA_BYTES) return Damage.MISPLACED;
   const view = new DataView(data.buffer, data.byteOffset, data.length);
@@ -47,7 +47,7 @@ export function readLabel(sector: Uint8Array): DiskLabel | Damage {
     label: textOf(data, LABEL),
     host: textOf(data, HOST),
     created: Number(view.getBigUint64(8)),
-    sectorBytes: view.getUint32(4) === VERSION ? view.getUint32(264) : LEAST_SECTOR_BYTES,
+    sectorBytes: view.getUint32(4) === VERSION ? view.getUint32(264) : MIN_SECTOR_BYTES,
   };
 }
 

@@ -1,4 +1,4 @@
-import { Damage, openBlock, sealBlock } from './layout-block.js';
+import { Damage, decodeBlock, encodeBlock } from './layout-block.js';
 
 /** A node's state on the disk. */
 export const DiskState = {
@@ -84,12 +84,12 @@ export function writeNodeBlock(block: NodeBlock, sectorBytes: number): Uint8Arra
   view.setUint32(60, block.about);
   putNodes(data, 64, block.visible);
   putNodes(data, 72, block.quorate);
-  return sealBlock(data, sectorBytes, block.time);
+  return encodeBlock(data, sectorBytes, block.time);
 }
 
 /** Decodes the block in the slot of `node`, or returns why it is invalid. */
 export function readNodeBlock(sector: Uint8Array, node: number): NodeBlock | Damage {
-  const data = openBlock(sector);
+  const data = decodeBlock(sector);
   if (typeof data === 'string') return data;
   if (data.length < DATA_BYTES) return Damage.MISPLACED;
   const view = new DataView(data.buffer, data.byteOffset, data.length);

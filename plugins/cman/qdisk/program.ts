@@ -10,7 +10,7 @@ import type { RunProgram } from './engine/heuristics.js';
 import { Keeper, KeeperError } from './engine/keeper.js';
 import type { Ending } from './engine/keeper.js';
 import type { Report } from './engine/report.js';
-import { MOST_NODES } from './layout.js';
+import { MAX_NODES } from './layout.js';
 import type { Settings } from './settings.js';
 
 export interface ProgramBindings {
@@ -38,8 +38,8 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   const disk = await openDisk(given.device);
   const cman = new CmanLink(given.cman);
   const node = await cman.ownId();
-  if (node > MOST_NODES) {
-    throw new KeeperError(`a quorum disk has slots for nodes 1 to ${MOST_NODES}, and this is node ${node}`);
+  if (node > MAX_NODES) {
+    throw new KeeperError(`a quorum disk has slots for nodes 1 to ${MAX_NODES}, and this is node ${node}`);
   }
   const unixTime = (): number => Math.floor(now() / 1000);
   const heuristics = new Heuristics(settings.heuristics, clock, programs.run, log);
@@ -58,7 +58,7 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   given.onReload(reload);
   const leaving = new AbortController();
   await cman.listen(node, {
-    hung: (other) => keeper.hears(other),
+    hung: (other) => keeper.peerHung(other),
     shutdown: () => leaving.abort(),
     configurationChanged: reload,
   });

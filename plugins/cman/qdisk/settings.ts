@@ -1,5 +1,5 @@
 import type { Rules } from './engine/contracts.js';
-import { MOST_HEURISTICS, readHeuristic } from './heuristic-settings.js';
+import { MAX_HEURISTICS, readHeuristic } from './heuristic-settings.js';
 import type { HeuristicSettings } from './heuristic-settings.js';
 import { Attributes } from './attributes.js';
 
@@ -36,16 +36,16 @@ export interface ClusterFacts {
 }
 
 /** The minimum token timeout with a quorum disk. */
-const LEAST_TOKEN_MS = 10_000;
-const FEW_LOOKS = 4;
+const MIN_TOKEN_MS = 10_000;
+const MIN_SAFE_TKO = 4;
 
 /** Throws an Error that names what is wrong, and what to do. */
 export function readSettings(given: GivenSettings, cluster: ClusterFacts): Settings {
   const warnings: string[] = [];
   const quorumd = new Attributes('quorumd', given.quorumd);
   const times = readTimes(quorumd, cluster.tokenMs, warnings);
-  if (given.heuristics.length > MOST_HEURISTICS) {
-    throw new Error(`there are ${given.heuristics.length} heuristics, and the limit is ${MOST_HEURISTICS}`);
+  if (given.heuristics.length > MAX_HEURISTICS) {
+    throw new Error(`there are ${given.heuristics.length} heuristics, and the limit is ${MAX_HEURISTICS}`);
   }
   const longestMs = times.intervalMs * (times.tko - 1);
   const heuristics = given.heuristics.map((one) => readHeuristic(new Attributes('heuristic', one), longestMs / 1000));
@@ -54,13 +54,13 @@ export function readSettings(given: GivenSettings, cluster: ClusterFacts): Setti
   if (device === undefined && label === undefined) {
     throw new Error('no quorum disk is named: give its label, or the path of its device');
   }
-  const ownVotes = quorumd.number('votes', { least: 0 });
+  const ownVotes = quorumd.number('votes', { min: 0 });
   const masterWins = readMasterWins(quorumd, cluster, heuristics.length, ownVotes === undefined, warnings);
   return {
     rules: {
       ...times,
-      votes: ownVotes ?? usualVotes(cluster),
-      minScore: quorumd.number('min_score', { least: 0 }) ?? 0,
+      votes: ownVotes ?? defaultVotes(cluster),
+      minScore: quorumd.number('min_score', { min: 0 }) ?? 0,
       name: quorumd.text('cman_label') ?? device ?? label!,
       masterWins,
       reboot: quorumd.flag('reboot') ?? true,
@@ -68,12 +68,12 @@ export function readSettings(given: GivenSettings, cluster: ClusterFacts): Setti
       ioTimeout: quorumd.flag('io_timeout') ?? false,
       paranoid: quorumd.flag('paranoid') ?? false,
       allowKill: quorumd.flag('allow_kill') ?? true,
-      maxErrorCycles: quorumd.number('max_error_cycles', { least: 0 }) ?? 0,
+      maxErrorCycles: quorumd.number('max_error_cycles', { min: 0 }) ?? 0,
     },
     ...{ device, label, heuristics, warnings },
     statusFile: quorumd.text('status_file'),
     scheduler: quorumd.oneOf('scheduler', ['rr', 'fifo', 'other']) ?? 'rr',
-    priority: quorumd.number('priority', { least: 1 }) ?? 1,
+    priority: quorumd.number('priority', { min: 1 }) ?? 1,
   };
 }
 
@@ -81,24 +81,25 @@ type Times = Pick<Rules, 'intervalMs' | 'tko' | 'tkoUp' | 'upgradeWait' | 'maste
 
 /** A new master must be elected before the ring drops a lost node, so that no survivor loses quorum. */
 function readTimes(quorumd: Attributes, tokenMs: number, warnings: string[]): Times {
-  const interval = quorumd.number('interval', { least: 1 }) ?? 1;
-  const tko = quorumd.number('tko', { least: 1 }) ?? Math.max(1, Math.floor((tokenMs / 1000 - interval) / 2));
-  const tkoUp = quorumd.number('tko_up', { least: 1 }) ?? Math.max(2, Math.floor(tko / 3));
-  const upgradeWait = quorumd.number('upgrade_wait', { least: 1 }) ?? 2;
-  const masterWait = Math.max(quorumd.number('master_wait', { least: 1 }) ?? Math.floor(tko / 2), tkoUp + 1);
+  const interval = quorumd.number('interval', { min: 1 }) ?? 1;
+  const tko = quorumd.number('tko', { min: 1 }) ?? Math.max(1, Math.floor((tokenMs / 1000 - interval) / 2));
+  const tkoUp = quorumd.number('tko_up', { min: 1 }) ?? Math.max(2, Math.floor(tko / 3));
+  const upgradeWait = quorumd.number('upgrade_wait', { min: 1 }) ?? 2;
+  const masterWait = Math.max(quorumd.number('master_wait', { min: 1 }) ?? Math.floor(tko / 2), tkoUp + 1);
   const neededMs = 1000 * interval * (masterWait + upgradeWait + tko);
-  if (tokenMs < LEAST_TOKEN_MS || neededMs >= tokenMs) {
+  if (tokenMs < MIN_TOKEN_MS || neededMs >= tokenMs) {
     throw new Error(
-      `the token timeout is ${tokenMs} ms, and with a quorum disk that has to be ${LEAST_TOKEN_MS} ms at least, and more than ` +
+      `the token timeout is ${tokenMs} ms, and with a quorum disk that has to be ${MIN_TOKEN_MS} ms at least, and more than ` +
         `interval * (tko + master_wait + upgrade_wait) = ${neededMs} ms: raise totem.token, or lower those`,
     );
   }
-  if (tko < FEW_LOOKS) warnings.push(`tko is ${tko}: a disk that is slow for ${tko * interval} s gets a node evicted`);
+  if (tko < MIN_SAFE_TKO)
+    warnings.push(`tko is ${tko}: a disk that is slow for ${tko * interval} s gets a node evicted`);
   return { intervalMs: 1000 * interval, tko, tkoUp, upgradeWait, masterWait };
 }
 
 /** Enough votes for the last node to stay quorate alone. */
-function usualVotes({ nodeVotes }: ClusterFacts): number {
+function defaultVotes({ nodeVotes }: ClusterFacts): number {
   if (nodeVotes.length > 0 && nodeVotes.every((votes) => votes === 1)) return nodeVotes.length - 1;
   throw new Error('set the votes of the quorum disk: there is a default only if every node has one vote');
 }
@@ -108,11 +109,11 @@ function readMasterWins(
   quorumd: Attributes,
   { nodeVotes }: ClusterFacts,
   heuristics: number,
-  hasUsualVotes: boolean,
+  hasDefaultVotes: boolean,
   warnings: string[],
 ): boolean {
   const given = quorumd.flag('master_wins');
   const isPossible = heuristics === 0 && nodeVotes.length <= 2;
   if (given === true && !isPossible) warnings.push('master_wins is for two nodes without heuristics: it is off');
-  return isPossible && (given ?? (hasUsualVotes && nodeVotes.length === 2));
+  return isPossible && (given ?? (hasDefaultVotes && nodeVotes.length === 2));
 }

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from 'chorale/sdk/engine';
 import { reply } from '../libcman/packet.js';
 import type { Fields } from '../libcman/fields.js';
-import { BARRIER_NAME_MOST, Command, Errno } from '../libcman/protocol.js';
+import { MAX_BARRIER_NAME, Command, Errno } from '../libcman/protocol.js';
 import { BarrierStep, encodeBarrier } from '../model/messages.js';
 import type { Arrival } from '../model/messages.js';
 import type { Program } from './program.js';
@@ -22,10 +22,10 @@ interface Barrier {
   readonly arrived: Map<number, number>;
   isComplete: boolean;
   waiter: Program | undefined;
-  readonly patience: Timer;
+  readonly timeout: Timer;
 }
 
-export interface BarrierSurroundings {
+export interface BarrierDependencies {
   readonly nodeId: number;
   readonly clock: Clock;
   members(): readonly number[];
@@ -38,14 +38,14 @@ export class Barriers {
   private readonly byName = new Map<string, Barrier>();
   private arrivals = 0;
 
-  constructor(private readonly surroundings: BarrierSurroundings) {}
+  constructor(private readonly dependencies: BarrierDependencies) {}
 
   /** Returns the reply status, or undefined if the reply follows when the barrier completes. */
   request(program: Program, body: Fields): number | undefined {
-    const name = body.text(1, BARRIER_NAME_MOST + 1);
+    const name = body.text(1, MAX_BARRIER_NAME + 1);
     const flags = body.u32(36);
     const value = Number(body.u64(40));
-    if (name === '' || body.u8(1 + BARRIER_NAME_MOST) !== 0) throw new Refusal('EINVAL');
+    if (name === '' || body.u8(1 + MAX_BARRIER_NAME) !== 0) throw new Refusal('EINVAL');
     const action = body.u8(0);
     if (action === Action.REGISTER) return this.register(program, name, flags, value);
     const barrier = this.byName.get(name);
@@ -58,23 +58,23 @@ export class Barriers {
   }
 
   /** A node has arrived at a barrier, or has seen all arrive. */
-  told(step: number, name: string, arrival: Arrival): void {
+  received(step: number, name: string, arrival: Arrival): void {
     const barrier = this.byName.get(name);
     if (barrier === undefined) return;
     if (step === BarrierStep.WAIT) {
       barrier.arrived.set(arrival.node, arrival.count);
-      this.look(name, barrier, arrival);
+      this.checkComplete(name, barrier, arrival);
       // Every node sends COMPLETE, and the barrier may have been reused since the first one did.
     } else if (barrier.arrived.get(arrival.node) === arrival.count) this.complete(name, barrier);
   }
 
   /** A barrier for all members stops waiting for those that have left. */
   membersChanged(): void {
-    const members = this.surroundings.members();
+    const members = this.dependencies.members();
     for (const [name, barrier] of this.byName) {
       for (const node of barrier.arrived.keys()) if (!members.includes(node)) barrier.arrived.delete(node);
       const last = [...barrier.arrived].at(-1);
-      if (last !== undefined) this.look(name, barrier, { node: last[0], count: last[1] });
+      if (last !== undefined) this.checkComplete(name, barrier, { node: last[0], count: last[1] });
     }
   }
 
@@ -98,7 +98,7 @@ export class Barriers {
       arrived: new Map(),
       isComplete: false,
       waiter: undefined,
-      patience: this.surroundings.clock.timer(() => this.release(barrier, -Errno.ETIMEDOUT)),
+      timeout: this.dependencies.clock.timer(() => this.release(barrier, -Errno.ETIMEDOUT)),
     };
     this.byName.set(name, barrier);
     return 0;
@@ -117,20 +117,20 @@ export class Barriers {
   private wait(barrier: Barrier, name: string, program: Program): number | undefined {
     if (barrier.isComplete) return 0;
     barrier.waiter = program;
-    if (barrier.timeoutMs > 0) barrier.patience.start(barrier.timeoutMs);
+    if (barrier.timeoutMs > 0) barrier.timeout.start(barrier.timeoutMs);
     this.arrive(name);
     return undefined;
   }
 
   private arrive(name: string): void {
-    const { nodeId, send } = this.surroundings;
+    const { nodeId, send } = this.dependencies;
     send(encodeBarrier(BarrierStep.WAIT, name, { node: nodeId, count: ++this.arrivals }));
   }
 
-  private look(name: string, barrier: Barrier, last: Arrival): void {
-    const wanted = barrier.nodes || this.surroundings.members().length;
+  private checkComplete(name: string, barrier: Barrier, last: Arrival): void {
+    const wanted = barrier.nodes || this.dependencies.members().length;
     if (barrier.isComplete || barrier.arrived.size < wanted) return;
-    this.surroundings.send(encodeBarrier(BarrierStep.COMPLETE, name, last));
+    this.dependencies.send(encodeBarrier(BarrierStep.COMPLETE, name, last));
   }
 
   private complete(name: string, barrier: Barrier): void {
@@ -141,13 +141,13 @@ export class Barriers {
   }
 
   private release(barrier: Barrier, status: number): void {
-    barrier.patience.stop();
+    barrier.timeout.stop();
     barrier.waiter?.write(reply(Command.BARRIER, status));
     barrier.waiter = undefined;
   }
 
   private remove(name: string, barrier: Barrier): void {
-    barrier.patience.stop();
+    barrier.timeout.stop();
     this.byName.delete(name);
   }
 }

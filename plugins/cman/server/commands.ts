@@ -3,10 +3,10 @@ import { Fields } from '../libcman/fields.js';
 import { reply } from '../libcman/packet.js';
 import type { Packet } from '../libcman/packet.js';
 import {
-  AGENT_NAME_MOST,
+  MAX_AGENT_NAME,
   Command,
   DEVICE_ID,
-  DEVICE_NAME_MOST,
+  MAX_DEVICE_NAME,
   ExtraFlag,
   NodeState,
   PRIVILEGED,
@@ -34,7 +34,7 @@ import type { Program } from './program.js';
 import { Refusal } from './refusal.js';
 import type { Shutdown } from './shutdown.js';
 
-export interface CommandSurroundings {
+export interface CommandDependencies {
   readonly clock: Clock;
   readonly membership: Membership;
   readonly ports: Ports;
@@ -89,8 +89,8 @@ export class Commands {
     [Command.REGISTER_DEVICE, 'ENOTCONN'],
   ]);
 
-  constructor(private readonly about: CommandSurroundings) {
-    this.handlers = new Map([...this.questions(), ...this.changes(), ...this.talk()]);
+  constructor(private readonly dependencies: CommandDependencies) {
+    this.handlers = new Map([...this.queries(), ...this.changes(), ...this.messaging()]);
   }
 
   /** Executes a request and replies. */
@@ -112,19 +112,19 @@ export class Commands {
     if (handler === undefined) throw new Refusal('EINVAL');
     if ((request.command & PRIVILEGED) !== 0 && !program.mayCommand) throw new Refusal('EPERM');
     const missing = this.onRing.get(request.command);
-    if (missing !== undefined && !this.about.hasRing()) throw new Refusal(missing);
+    if (missing !== undefined && !this.dependencies.hasRing()) throw new Refusal(missing);
     return handler(new Fields(BODY_BYTES, request.body), program, request);
   }
 
-  private questions(): [number, Handler][] {
-    const { membership, ports, programs, shutdown } = this.about;
+  private queries(): [number, Handler][] {
+    const { membership, ports, programs, shutdown } = this.dependencies;
     const { nodes, own } = membership;
     return [
       [Command.IS_QUORATE, () => Number(membership.isQuorate)],
       [Command.IS_ACTIVE, () => 1],
       [Command.GET_JOIN_COUNT, () => programs.size],
       [Command.GET_NODE_COUNT, () => nodes.all.length],
-      [Command.GET_VERSION, () => [0, encodeVersion(this.about.configuration().version)]],
+      [Command.GET_VERSION, () => [0, encodeVersion(this.dependencies.configuration().version)]],
       [Command.GET_ALL_MEMBERS, () => this.allMembers()],
       [Command.GET_NODE, (body) => [0, encodeNode(this.recordFor(body))]],
       [
@@ -139,14 +139,14 @@ export class Commands {
       [
         Command.GET_CLUSTER,
         () => {
-          const { clusterName, clusterId } = this.about.configuration();
+          const { clusterName, clusterId } = this.dependencies.configuration();
           return [0, encodeCluster({ name: clusterName, id: clusterId, generation: membership.ringId.seq })];
         },
       ],
       [
         Command.GET_EXTRA_INFO,
         () => {
-          const { twoNode, refusesDirty } = this.about.configuration();
+          const { twoNode, refusesDirty } = this.dependencies.configuration();
           const flags =
             (twoNode ? ExtraFlag.TWO_NODE : 0) |
             (membership.isMisconfigured ? ExtraFlag.ERROR : 0) |
@@ -154,7 +154,7 @@ export class Commands {
             (membership.disallowed.length > 0 ? ExtraFlag.DISALLOWED : 0) |
             (own.isDirty ? ExtraFlag.DIRTY : 0) |
             (refusesDirty ? ExtraFlag.DISALLOWED_MODE : 0);
-          const addresses = this.about.addressesOf(own.id);
+          const addresses = this.dependencies.addressesOf(own.id);
           const extra = {
             state: own.state,
             flags,
@@ -164,7 +164,7 @@ export class Commands {
             quorum: membership.quorum,
             members: nodes.members.length,
             ports: ports.bitmap,
-            multicast: addresses.map(() => this.about.multicastAddress()),
+            multicast: addresses.map(() => this.dependencies.multicastAddress()),
             addresses,
           };
           return [0, encodeExtra(extra)];
@@ -174,7 +174,7 @@ export class Commands {
         Command.GET_NODE_ADDRESSES,
         (body) => {
           const { id, state } = this.known(body.i32(0), 'EINVAL');
-          return [0, encodeAddresses(state === NodeState.MEMBER ? this.about.addressesOf(id) : [])];
+          return [0, encodeAddresses(state === NodeState.MEMBER ? this.dependencies.addressesOf(id) : [])];
         },
       ],
       [
@@ -192,7 +192,7 @@ export class Commands {
           const map = node === own ? ports.bitmap : node.ports;
           if (node.state !== NodeState.MEMBER) throw new Refusal('ENOTCONN');
           if (map !== undefined) return (map[port >> 3]! >> (port & 7)) & 1;
-          this.about.send(Uint8Array.of(Notice.PORT_ENQUIRY), node.id);
+          this.dependencies.send(Uint8Array.of(Notice.PORT_ENQUIRY), node.id);
           throw new Refusal('EBUSY');
         },
       ],
@@ -200,7 +200,7 @@ export class Commands {
   }
 
   private changes(): [number, Handler][] {
-    const { membership, shutdown } = this.about;
+    const { membership, shutdown } = this.dependencies;
     const { nodes, own } = membership;
     return [
       [
@@ -209,7 +209,7 @@ export class Commands {
           const votes = body.u32(0);
           if (membership.disallowed.length > 0) throw new Refusal('EINVAL');
           this.checkQuorum(membership.quorumWith({ expectedVotes: votes }));
-          return this.told(program, Command.SET_EXPECTED_VOTES, Parameter.EXPECTED_VOTES, own.id, votes);
+          return this.announce(program, Command.SET_EXPECTED_VOTES, Parameter.EXPECTED_VOTES, own.id, votes);
         },
       ],
       [
@@ -219,7 +219,7 @@ export class Commands {
           const votes = body.i32(4);
           if (votes < 0 || votes > 255) throw new Refusal('EINVAL');
           this.checkQuorum(membership.quorumWith({ votesOf: [node.id, votes] }));
-          return this.told(program, Command.SET_VOTES, Parameter.NODE_VOTES, node.id, votes);
+          return this.announce(program, Command.SET_VOTES, Parameter.NODE_VOTES, node.id, votes);
         },
       ],
       [Command.SET_VERSION, (body, program) => this.setVersion(body, program)],
@@ -236,8 +236,8 @@ export class Commands {
       [
         Command.LEAVE_CLUSTER,
         (body) => {
-          if (this.about.hasRing()) this.about.send(encodeLeave(body.i32(0) & 0xf));
-          else this.about.end('a program asked cman to leave before it was on a ring');
+          if (this.dependencies.hasRing()) this.dependencies.send(encodeLeave(body.i32(0) & 0xf));
+          else this.dependencies.end('a program asked cman to leave before it was on a ring');
           return 0;
         },
       ],
@@ -262,8 +262,8 @@ export class Commands {
         (body) => {
           const node = this.known(body.i32(0), 'EINVAL');
           const agent = body.text(16, FENCE_BYTES - 16);
-          if (agent.length > AGENT_NAME_MOST) throw new Refusal('EINVAL');
-          this.about.send(encodeFenceStatus(node.id, true, body.u64(8), agent));
+          if (agent.length > MAX_AGENT_NAME) throw new Refusal('EINVAL');
+          this.dependencies.send(encodeFenceStatus(node.id, true, body.u64(8), agent));
           return 0;
         },
       ],
@@ -272,14 +272,14 @@ export class Commands {
   }
 
   private deviceCommands(): [number, Handler][] {
-    const { membership, clock } = this.about;
+    const { membership, clock } = this.dependencies;
     const device = (): QuorumDevice => {
       if (membership.device === undefined) throw new Refusal('EINVAL');
       return membership.device;
     };
     const named = (body: Fields): readonly [string, number] => {
       const name = body.text(4, BODY_BYTES - 4);
-      if (name.length > DEVICE_NAME_MOST || body.i32(0) < 0) throw new Refusal('EINVAL');
+      if (name.length > MAX_DEVICE_NAME || body.i32(0) < 0) throw new Refusal('EINVAL');
       return [name, body.i32(0)];
     };
     const count = (votes: number): void => {
@@ -295,7 +295,7 @@ export class Commands {
           if (membership.device !== undefined && membership.device.name !== name) throw new Refusal('EBUSY');
           if (membership.nodes.named(name) !== undefined) throw new Refusal('EALREADY');
           const changed = (cause: string): void => membership.deviceChanged(cause, false);
-          membership.device ??= new QuorumDevice(name, votes, this.about.nowUs(), clock, changed);
+          membership.device ??= new QuorumDevice(name, votes, this.dependencies.nowUs(), clock, changed);
           device().keeper = program;
           count(votes);
           return 0;
@@ -323,7 +323,7 @@ export class Commands {
       [
         Command.POLL_DEVICE,
         (body) => {
-          device().polled(body.i32(0) !== 0, this.about.configuration().devicePollMs);
+          device().polled(body.i32(0) !== 0, this.dependencies.configuration().devicePollMs);
           return 0;
         },
       ],
@@ -331,8 +331,8 @@ export class Commands {
   }
 
   /** Notifications, and messaging between clients. */
-  private talk(): [number, Handler][] {
-    const { ports, shutdown, barriers } = this.about;
+  private messaging(): [number, Handler][] {
+    const { ports, shutdown, barriers } = this.dependencies;
     return [
       [
         Command.NOTIFY,
@@ -380,17 +380,17 @@ export class Commands {
 
   /** Refuses a change that would lose quorum, or allow a split brain. */
   private checkQuorum({ quorum, total }: { readonly quorum: number; readonly total: number }): void {
-    const isTwoNode = this.about.configuration().twoNode;
+    const isTwoNode = this.dependencies.configuration().twoNode;
     if (quorum > total || (!isTwoNode && quorum < total / 2)) throw new Refusal('EINVAL');
   }
 
   /** Multicasts a change, and replies when it has been delivered on this node. */
-  private told(program: Program, command: number, parameter: number, nodeId: number, value: number): undefined {
-    const { about } = this;
-    const { membership } = about;
+  private announce(program: Program, command: number, parameter: number, nodeId: number, value: number): undefined {
+    const { dependencies } = this;
+    const { membership } = dependencies;
     const ring = membership.messageRing;
-    about.sendSafe(encodeReconfigure(parameter, nodeId, value, ring));
-    about.whenDone(() =>
+    dependencies.sendSafe(encodeReconfigure(parameter, nodeId, value, ring));
+    dependencies.whenDone(() =>
       program.write(reply(command, ring === membership.messageRing ? 0 : new Refusal('EAGAIN').status)),
     );
   }
@@ -399,25 +399,25 @@ export class Commands {
     const { major, minor, patch } = VERSION;
     if (body.u32(0) !== major || body.u32(4) !== minor || body.u32(8) !== patch) throw new Refusal('EINVAL');
     const wanted = body.u32(12);
-    const { version: running } = this.about.configuration();
+    const { version: running } = this.dependencies.configuration();
     if (wanted !== 0 && wanted === running) return 0;
     if (wanted !== 0 && wanted < running) return OLDER;
-    this.about.reload((problem) => {
-      const isNewer = problem === undefined && this.about.configuration().version > running;
+    this.dependencies.reload((problem) => {
+      const isNewer = problem === undefined && this.dependencies.configuration().version > running;
       program.write(reply(Command.SET_VERSION, isNewer ? 0 : NOT_RELOADED));
     });
     return undefined;
   }
 
   private known(id: number, missing: 'EINVAL' | 'ENOENT'): CmanNode {
-    const { nodes, own } = this.about.membership;
+    const { nodes, own } = this.dependencies.membership;
     const node = id === THIS_NODE ? own : nodes.get(id);
     if (node === undefined) throw new Refusal(missing);
     return node;
   }
 
   private allMembers(): Answer {
-    const { nodes, device } = this.about.membership;
+    const { nodes, device } = this.dependencies.membership;
     const records = [...nodes.all.map((node) => this.recordOf(node)), ...(device ? [recordOfDevice(device)] : [])];
     const all = new Fields(NODE_BYTES * records.length);
     records.forEach((record, i) => all.set(NODE_BYTES * i, encodeNode(record)));
@@ -425,7 +425,7 @@ export class Commands {
   }
 
   private recordFor(body: Fields): NodeRecord {
-    const { nodes, device } = this.about.membership;
+    const { nodes, device } = this.dependencies.membership;
     const id = body.i32(4);
     const name = body.text(24, 255);
     if (id === DEVICE_ID) {
@@ -438,8 +438,8 @@ export class Commands {
   }
 
   private recordOf(node: CmanNode): NodeRecord {
-    const isSelf = node === this.about.membership.own;
-    return { ...node, isSelf, address: this.about.addressesOf(node.id)[0] };
+    const isSelf = node === this.dependencies.membership.own;
+    return { ...node, isSelf, address: this.dependencies.addressesOf(node.id)[0] };
   }
 }
 

@@ -4,7 +4,7 @@ import { Command, Errno, LeaveReason, Reason, ShutdownFlag } from '../libcman/pr
 import type { Program } from './program.js';
 import { Refusal } from './refusal.js';
 
-export interface ShutdownSurroundings {
+export interface ShutdownDependencies {
   readonly clock: Clock;
   /** The clients that may veto a shutdown. */
   listeners(): readonly Program[];
@@ -24,11 +24,11 @@ export class Shutdown {
   private question: Question | undefined;
   /** Clients that wait for the leave to complete. */
   private readonly waiting = new Set<Program>();
-  private readonly patience: Timer;
+  private readonly timeout: Timer;
   private isLeaving = false;
 
-  constructor(private readonly surroundings: ShutdownSurroundings) {
-    this.patience = surroundings.clock.timer(() => this.decide());
+  constructor(private readonly dependencies: ShutdownDependencies) {
+    this.timeout = dependencies.clock.timer(() => this.decide());
   }
 
   get isAsked(): boolean {
@@ -37,10 +37,10 @@ export class Shutdown {
 
   ask(asker: Program, flags: number): void {
     if (this.question !== undefined || this.isLeaving) throw new Refusal('EALREADY');
-    const listeners = this.surroundings.listeners();
+    const listeners = this.dependencies.listeners();
     this.question = { asker, flags, answers: new Map(listeners.map((program) => [program, undefined])) };
     for (const program of listeners) program.write(eventPacket(Reason.TRY_SHUTDOWN, flags));
-    this.patience.start(this.surroundings.timeoutMs());
+    this.timeout.start(this.dependencies.timeoutMs());
     this.decideIfAnswered();
   }
 
@@ -63,7 +63,7 @@ export class Shutdown {
     this.waiting.delete(program);
     if (this.question?.asker === program) {
       this.question = undefined;
-      this.patience.stop();
+      this.timeout.stop();
     } else this.answered(program, true);
   }
 
@@ -75,7 +75,7 @@ export class Shutdown {
   }
 
   close(): void {
-    this.patience.stop();
+    this.timeout.stop();
   }
 
   private decideIfAnswered(): void {
@@ -85,7 +85,7 @@ export class Shutdown {
   private decide(): void {
     const { asker, flags, answers } = this.question!;
     this.question = undefined;
-    this.patience.stop();
+    this.timeout.stop();
     const isAgreed = [...answers.values()].every((answer) => answer === true);
     if (!isAgreed && (flags & ShutdownFlag.ANYWAY) === 0) {
       asker.write(reply(Command.TRY_SHUTDOWN, -Errno.EBUSY));
@@ -93,6 +93,6 @@ export class Shutdown {
     }
     this.isLeaving = true;
     this.waiting.add(asker);
-    this.surroundings.leave((flags & ShutdownFlag.REMOVED) === 0 ? LeaveReason.DOWN : LeaveReason.REMOVED);
+    this.dependencies.leave((flags & ShutdownFlag.REMOVED) === 0 ? LeaveReason.DOWN : LeaveReason.REMOVED);
   }
 }

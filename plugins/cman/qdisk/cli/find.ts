@@ -10,7 +10,7 @@ export interface FoundDisk extends DiskLabel {
 }
 
 /** The quorum disk on a device, or why there is none. */
-export async function lookAt(path: string): Promise<FoundDisk | string> {
+export async function probeDevice(path: string): Promise<FoundDisk | string> {
   try {
     await using device = await SectorDevice.open(path);
     const label = await labelOf(device);
@@ -25,7 +25,7 @@ export async function findDisks(devices: readonly string[] = blockDevices()): Pr
   const disks: FoundDisk[] = [];
   const closed: string[] = [];
   for (const path of devices) {
-    const found = await lookAt(path);
+    const found = await probeDevice(path);
     if (typeof found !== 'string') disks.push(found);
     else if (found.startsWith('EACCES')) closed.push(path);
   }

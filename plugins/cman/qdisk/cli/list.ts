@@ -2,7 +2,7 @@ import { CommandExit, duration, show, tableLines } from 'chorale/sdk/cli';
 import type { CommandIo, Finish, JsonOption } from 'chorale/sdk/cli';
 import { DiskState, stateName } from '../index.js';
 import type { Damage, NodeBlock } from '../index.js';
-import { findDisks, lookAt } from './find.js';
+import { findDisks, probeDevice } from './find.js';
 import type { FoundDisk } from './find.js';
 
 /** A node that has not written for longer has stopped, whatever its last state was. */
@@ -20,7 +20,7 @@ export async function listDisks(
   const disks: FoundDisk[] = [];
   if (devices.length === 0) disks.push(...(await findDisks()));
   for (const path of devices) {
-    const found = await lookAt(path);
+    const found = await probeDevice(path);
     if (typeof found === 'string') {
       io.err(`chorale: ${path} is not a quorum disk: ${found}`);
       finish(CommandExit.FAILED);

@@ -43,7 +43,7 @@ export async function runQuorumDisk(options: SettingOptions, choice: DaemonChoic
       const path = await deviceWith(settings);
       const device = await SectorDevice.open(path, { write: true });
       if (!device.isDirect) log.log('warning', `${path} has no direct I/O: nodes on other machines cannot share it`);
-      goFirst(native, settings, log);
+      setRealTime(native, settings, log);
       const programs = new HeuristicPrograms(native);
       const status = new StatusFile(settings.statusFile, io, log);
       const restart = (reason: string): void => restartMachine(reason, log);
@@ -87,7 +87,7 @@ function lock(native: ProcessControl, path: string): void {
   throw new CommandError(CommandExit.FAILED, `this node uses its quorum disk already: process ${pid} has ${path}`);
 }
 
-function goFirst(native: ProcessControl, { scheduler, priority }: Settings, log: Logger): void {
+function setRealTime(native: ProcessControl, { scheduler, priority }: Settings, log: Logger): void {
   try {
     native.lockMemory();
     // "rr" and "fifo" differ only among processes of the same priority.

@@ -10,28 +10,28 @@ export class Bidding {
   private message: Message = Message.NONE;
   private sequence = 0;
   private about = 0;
-  private looks = 0;
+  private cycles = 0;
 
   constructor(
     private readonly node: number,
     private readonly masterWait: number,
   ) {}
 
-  get said(): Pick<NodeBlock, 'message' | 'sequence' | 'about'> {
+  get blockFields(): Pick<NodeBlock, 'message' | 'sequence' | 'about'> {
     const { message, sequence, about } = this;
     return { message, sequence, about };
   }
 
   /** Runs one cycle without a master. Returns whether this node's bid has won. */
-  look(live: readonly Peer[], mayBid: boolean): boolean {
+  cycle(live: readonly Peer[], mayBid: boolean): boolean {
     const lower = live.find(({ node, block }) => node < this.node && block?.message === Message.BID);
     if (lower !== undefined) {
       this.acknowledge(lower);
     } else if (this.message === Message.BID) {
       return this.count(live);
     } else if (mayBid && live.every(({ node }) => node > this.node)) {
-      this.say(Message.BID, (this.sequence + 1) & 0xffff, 0);
-      this.looks = 0;
+      this.post(Message.BID, (this.sequence + 1) & 0xffff, 0);
+      this.cycles = 0;
     }
     return false;
   }
@@ -48,27 +48,27 @@ export class Bidding {
   }
 
   withdraw(): void {
-    this.say(Message.NONE, this.sequence, 0);
+    this.post(Message.NONE, this.sequence, 0);
   }
 
   private acknowledge({ node, block }: Peer): void {
-    this.say(Message.ACK, block!.sequence, node);
+    this.post(Message.ACK, block!.sequence, node);
   }
 
   private count(live: readonly Peer[]): boolean {
-    this.looks++;
+    this.cycles++;
     const answers = live.map(({ block }) => block!).filter(({ about }) => about === this.node);
     if (answers.some(({ message }) => message === Message.NACK)) {
       this.withdraw();
       return false;
     }
     const agreed = answers.filter(({ message, sequence }) => message === Message.ACK && sequence === this.sequence);
-    if (agreed.length < live.length || this.looks < this.masterWait) return false;
+    if (agreed.length < live.length || this.cycles < this.masterWait) return false;
     this.withdraw();
     return true;
   }
 
-  private say(message: Message, sequence: number, about: number): void {
+  private post(message: Message, sequence: number, about: number): void {
     this.message = message;
     this.sequence = sequence;
     this.about = about;

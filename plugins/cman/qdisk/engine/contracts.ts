@@ -19,7 +19,7 @@ export interface ClusterManager {
   /** Ids of the nodes that are members now. */
   members(): Promise<readonly number[]>;
   /** Notifies all nodes that this node's disk I/O hangs, so that they give it more time. */
-  tellHung(operation: DiskOperation): void;
+  reportHung(operation: DiskOperation): void;
 }
 
 /** The operation that hangs, as encoded on the wire. */
@@ -29,7 +29,7 @@ export type DiskOperation = (typeof DiskOperation)[keyof typeof DiskOperation];
 /** The sum of this node's passing heuristics, and the maximum. */
 export interface Score {
   readonly score: number;
-  readonly most: number;
+  readonly max: number;
 }
 
 /** The settings that the engine uses. */
@@ -65,6 +65,6 @@ export interface Rules {
   readonly maxErrorCycles: number;
 }
 
-export function neededScore({ minScore }: Pick<Rules, 'minScore'>, { most }: Score): number {
-  return minScore > 0 ? minScore : Math.floor(most / 2) + 1;
+export function neededScore({ minScore }: Pick<Rules, 'minScore'>, { max }: Score): number {
+  return minScore > 0 ? minScore : Math.floor(max / 2) + 1;
 }

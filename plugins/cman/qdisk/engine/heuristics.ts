@@ -15,9 +15,9 @@ export class Heuristics {
 
   /** Without heuristics a node has the full score. */
   get score(): Score {
-    if (this.heuristics.length === 0) return { score: 1, most: 1 };
+    if (this.heuristics.length === 0) return { score: 1, max: 1 };
     const sum = (list: readonly Heuristic[]): number => list.reduce((all, { settings }) => all + settings.score, 0);
-    return { score: sum(this.heuristics.filter(({ isGood }) => isGood)), most: sum(this.heuristics) };
+    return { score: sum(this.heuristics.filter(({ isGood }) => isGood)), max: sum(this.heuristics) };
   }
 
   start(): void {

@@ -44,7 +44,7 @@ export class KeeperError extends Error {
 export class Keeper {
   private rules: Rules;
   private readonly member: Member;
-  private readonly patienceMs: number;
+  private readonly leaseMs: number;
   /** The wait between cycles, which ends early on exit. */
   private readonly wait: Wait;
   /** Runs while the last cycle's result is valid. */
@@ -53,9 +53,9 @@ export class Keeper {
   private readonly hung: Timer;
   private operation: DiskOperation = DiskOperation.READ;
   private readonly writes = new WriteTimes();
-  private looking: Promise<void> | undefined;
+  private running: Promise<void> | undefined;
   private lastTime = 0;
-  private badLooks = 0;
+  private badCycles = 0;
   /** As last reported to cman. */
   private votes: number;
   private counts = false;
@@ -68,11 +68,11 @@ export class Keeper {
     const { node, rules, clock, log } = given;
     this.rules = rules;
     this.member = new Member(node, rules, log);
-    this.patienceMs = rules.intervalMs * rules.tko;
+    this.leaseMs = rules.intervalMs * rules.tko;
     this.votes = rules.masterWins ? 0 : rules.votes;
     this.wait = new Wait(clock);
-    this.lease = clock.timer(() => this.loseTouch());
-    this.hung = clock.timer(() => given.cman.tellHung(this.operation));
+    this.lease = clock.timer(() => this.leaseExpired());
+    this.hung = clock.timer(() => given.cman.reportHung(this.operation));
   }
 
   /** Rejects with a KeeperError on a fatal error, after which the disk's votes do not count on this node. */
@@ -82,7 +82,7 @@ export class Keeper {
     if (stop.aborted) end();
     const isOver = (): boolean => stop.aborted || this.isRestarting || this.failure !== undefined;
     // This node and the others must see each other before it participates.
-    for (let look = 0; look < this.rules.tko && !isOver(); look++) await this.interval();
+    for (let cycle = 0; cycle < this.rules.tko && !isOver(); cycle++) await this.interval();
     if (!isOver()) await this.begin();
     while (!isOver()) await this.interval();
     stop.removeEventListener('abort', end);
@@ -107,7 +107,7 @@ export class Keeper {
   }
 
   /** Another node reports that its disk I/O hangs. */
-  hears(node: number): void {
+  peerHung(node: number): void {
     this.member.giveTime(node);
   }
 
@@ -117,7 +117,7 @@ export class Keeper {
     const last = score();
     if (rules.stopCman && !this.lease.running) return this.leaveCluster('the disk does not answer');
     if (rules.stopCman && last.score < neededScore(rules, last)) {
-      return this.leaveCluster(`score ${last.score} of ${last.most} is not enough`);
+      return this.leaveCluster(`score ${last.score} of ${last.max} is not enough`);
     }
     let refusal: unknown;
     try {
@@ -125,7 +125,7 @@ export class Keeper {
       await cman.registerQuorumDevice(rules.name, this.votes).catch((error: unknown) => (refusal = error));
       await cman.updateQuorumDevice(rules.name, this.votes);
       this.isRegistered = true;
-      this.tell(false);
+      this.poll(false);
     } catch (error) {
       this.fail(`cman refused the quorum disk: ${textOf(refusal ?? error)}`);
     }
@@ -136,15 +136,15 @@ export class Keeper {
   private async interval(): Promise<void> {
     const { clock } = this.given;
     const started = clock.now();
-    const looking = this.look(started).finally(() => (this.looking = undefined));
-    this.looking = looking;
-    await this.wait.until(looking);
+    const running = this.cycle(started).finally(() => (this.running = undefined));
+    this.running = running;
+    await this.wait.until(running);
     const used = clock.now() - started;
-    if (this.rules.paranoid && used > this.patienceMs) this.restart(`a quorum disk cycle took ${Math.round(used)} ms`);
+    if (this.rules.paranoid && used > this.leaseMs) this.restart(`a quorum disk cycle took ${Math.round(used)} ms`);
     await this.wait.for(this.rules.intervalMs - used);
   }
 
-  private async look(started: number): Promise<void> {
+  private async cycle(started: number): Promise<void> {
     const { clock, disk, cman, score, report } = this.given;
     try {
       const answered = cman.members().catch((error: unknown) => {
@@ -152,15 +152,15 @@ export class Keeper {
       });
       const [sectors, members] = await Promise.all([this.timed(DiskOperation.READ, disk.read()), answered]);
       // The data is too old to act on.
-      if (clock.now() - started > this.patienceMs) return;
+      if (clock.now() - started > this.leaseMs) return;
       const blocks = sectors.map((sector, index) => readNodeBlock(sector, index + 1));
-      const turn = this.member.look({ blocks, members, score: score() });
+      const turn = this.member.cycle({ blocks, members, score: score() });
       await this.act(turn, members, started);
-      if (turn.problem === undefined) this.badLooks = 0;
-      else this.badLook(turn.problem);
+      if (turn.problem === undefined) this.badCycles = 0;
+      else this.badCycle(turn.problem);
     } catch (error) {
       if (error instanceof KeeperError) this.fail(error.message);
-      else this.badLook(textOf(error));
+      else this.badCycle(textOf(error));
     }
     report(this.reported());
   }
@@ -173,19 +173,19 @@ export class Keeper {
   ): Promise<void> {
     const { rules } = this;
     const { state } = this.member;
-    if (vote === 'no') this.tell(false);
+    if (vote === 'no') this.poll(false);
     if (rules.masterWins && state !== DiskState.MASTER) this.setVotes(0);
     if (restart !== undefined) return this.restart(restart);
     for (const node of evict) await this.evict(node, members);
     await this.writeOwn();
-    const left = started + this.patienceMs - this.given.clock.now();
+    const left = started + this.leaseMs - this.given.clock.now();
     if (problem !== undefined || left <= 0) return;
     const wasGood = this.lease.running;
     this.lease.start(left);
     const isFor = vote === 'yes' || (vote === 'renew' && this.counts);
     if (!isFor || !wasGood || this.isLeaving) return;
     if (!rules.masterWins || state === DiskState.MASTER) this.setVotes(rules.votes);
-    this.tell(true);
+    this.poll(true);
   }
 
   private async evict(node: number, members: readonly number[]): Promise<void> {
@@ -206,7 +206,7 @@ export class Keeper {
     const { averageWriteUs, lastWriteUs } = this.writes;
     const own: NodeBlock = {
       ...{ node, writer: node, time: this.lastTime, incarnation, averageWriteUs, lastWriteUs },
-      ...this.member.said,
+      ...this.member.blockFields,
     };
     this.member.wrote(undefined);
     const began = clock.now();
@@ -217,7 +217,7 @@ export class Keeper {
 
   private async timed<T>(operation: DiskOperation, work: Promise<T>): Promise<T> {
     this.operation = operation;
-    this.hung.start(this.patienceMs / 2);
+    this.hung.start(this.leaseMs / 2);
     try {
       return await work;
     } finally {
@@ -225,26 +225,26 @@ export class Keeper {
     }
   }
 
-  private badLook(problem: string): void {
+  private badCycle(problem: string): void {
     const { ioTimeout, maxErrorCycles } = this.rules;
-    this.badLooks++;
+    this.badCycles++;
     this.given.log.log('error', problem);
-    if (ioTimeout || maxErrorCycles === 0 || this.badLooks < maxErrorCycles) return;
-    this.fail(`${this.badLooks} consecutive quorum disk cycles had errors, the last: ${problem}`);
+    if (ioTimeout || maxErrorCycles === 0 || this.badCycles < maxErrorCycles) return;
+    this.fail(`${this.badCycles} consecutive quorum disk cycles had errors, the last: ${problem}`);
   }
 
   /** Other nodes may soon declare this one dead. */
-  private loseTouch(): void {
+  private leaseExpired(): void {
     const { rules } = this;
-    const reason = `the disk has not been read and written for ${this.patienceMs / 1000} s`;
+    const reason = `the disk has not been read and written for ${this.leaseMs / 1000} s`;
     this.given.log.log('error', `${reason}: its votes do not count here`);
-    this.tell(false);
+    this.poll(false);
     this.member.stepDown();
     if (rules.masterWins) this.setVotes(0);
     if (rules.ioTimeout) this.restart(reason);
   }
 
-  private tell(available: boolean): void {
+  private poll(available: boolean): void {
     if (!this.isRegistered) return;
     const { cman, log } = this.given;
     if (available !== this.counts) log.log('notice', `the disk's votes ${available ? 'count' : 'do not count'} here`);
@@ -274,7 +274,7 @@ export class Keeper {
   private restart(reason: string): void {
     if (this.isRestarting) return;
     this.isRestarting = true;
-    this.tell(false);
+    this.poll(false);
     this.given.restart(reason);
     this.wait.end();
   }
@@ -288,13 +288,13 @@ export class Keeper {
     const { clock, cman, log } = this.given;
     const last = new Wait(clock);
     this.isLeaving = true;
-    this.tell(false);
-    if (this.looking !== undefined) await last.until(this.looking, this.patienceMs);
-    if (this.looking === undefined) await last.until(this.handOver(), this.handOverMs + this.patienceMs);
+    this.poll(false);
+    if (this.running !== undefined) await last.until(this.running, this.leaseMs);
+    if (this.running === undefined) await last.until(this.handOver(), this.handOverMs + this.leaseMs);
     else log.log('error', 'disk I/O hangs: cannot record that this node has left');
     if (!this.isRegistered) return;
     const unregistered = cman.unregisterQuorumDevice().catch((error: unknown) => log.log('warning', textOf(error)));
-    await last.until(unregistered, this.patienceMs);
+    await last.until(unregistered, this.leaseMs);
   }
 
   /** The time that the other nodes may need to elect a new master. */
@@ -312,7 +312,7 @@ export class Keeper {
     if (this.isRestarting) return;
     this.member.leave();
     while (this.member.isAwaited && clock.now() < end) {
-      await this.look(clock.now());
+      await this.cycle(clock.now());
       await wait.for(this.rules.intervalMs);
     }
     this.member.rest();
@@ -335,7 +335,7 @@ export class Keeper {
     const { state, initializing, visible, master, quorate } = this.member;
     const score = this.given.score();
     return {
-      ...{ time: unixTime(), node, score: score.score, mostScore: score.most },
+      ...{ time: unixTime(), node, score: score.score, mostScore: score.max },
       neededScore: neededScore(this.rules, score),
       ...{ state, initializing, visible, master, quorate, counts: this.counts },
     };

@@ -2,14 +2,14 @@ import type { Logger } from 'chorale/sdk/engine';
 import type { Damage } from '../layout-block.js';
 import { DiskState } from '../layout-status.js';
 import type { NodeBlock } from '../layout-status.js';
-import { MOST_NODES } from '../layout.js';
+import { MAX_NODES } from '../layout.js';
 import { Bidding } from './bidding.js';
 import { neededScore } from './contracts.js';
 import type { Rules, Score } from './contracts.js';
 import { Peer } from './peer.js';
 
 /** The input of one cycle: the disk, cman's members and the heuristics. */
-export interface Sight {
+export interface CycleInput {
   /** The blocks of nodes 1 to 16, in order. */
   readonly blocks: readonly (NodeBlock | Damage)[];
   readonly members: readonly number[];
@@ -33,7 +33,7 @@ export interface Turn {
 const NOTHING: Turn = { vote: 'keep', evict: [] };
 
 /** The fields of its block that a member decides. */
-export type Said = Pick<NodeBlock, 'state' | 'message' | 'sequence' | 'about' | 'visible' | 'quorate'>;
+export type BlockFields = Pick<NodeBlock, 'state' | 'message' | 'sequence' | 'about' | 'visible' | 'quorate'>;
 
 /**
  * One node's quorum disk state machine: the live nodes, the master, and whether this node may count the disk's votes. It decides once
@@ -48,7 +48,7 @@ export class Member {
   private isContested = false;
   /** The nodes that this node, as master, allows to count the disk's votes. */
   private admitted: readonly number[] = [];
-  private isWell = false;
+  private isHealthy = false;
   private upgradeWait = 0;
   private readonly bidding: Bidding;
   /** The last block written, if the write is known to have succeeded. */
@@ -60,7 +60,7 @@ export class Member {
     private rules: Rules,
     private readonly log: Logger,
   ) {
-    this.peers = Array.from({ length: MOST_NODES }, (_, index) => index + 1)
+    this.peers = Array.from({ length: MAX_NODES }, (_, index) => index + 1)
       .filter((other) => other !== node)
       .map((other) => new Peer(other, rules));
     this.bidding = new Bidding(node, rules.masterWait);
@@ -69,7 +69,7 @@ export class Member {
   /** The participating nodes, including this one if its score suffices. */
   get visible(): number[] {
     const live = this.live.map(({ node }) => node);
-    return (this.isWell ? [...live, this.node] : live).sort((a, b) => a - b);
+    return (this.isHealthy ? [...live, this.node] : live).sort((a, b) => a - b);
   }
 
   get initializing(): number[] {
@@ -83,9 +83,9 @@ export class Member {
     return this.master === this.node ? this.admitted : (this.masterPeer?.block?.quorate ?? []);
   }
 
-  get said(): Said {
+  get blockFields(): BlockFields {
     const { state, visible, admitted: quorate } = this;
-    return { state, ...this.bidding.said, visible, quorate };
+    return { state, ...this.bidding.blockFields, visible, quorate };
   }
 
   follow(rules: Rules): void {
@@ -124,7 +124,7 @@ export class Member {
   /** Stops participating. */
   rest(): void {
     this.state = DiskState.NONE;
-    this.isWell = false;
+    this.isHealthy = false;
     this.bidding.withdraw();
     this.admitted = [];
   }
@@ -134,21 +134,21 @@ export class Member {
     return this.state === DiskState.EXITING && this.live.length > 0 && !this.live.some(({ isMaster }) => isMaster);
   }
 
-  look(sight: Sight): Turn {
-    const own = this.lookAtOwn(sight.blocks[this.node - 1]!);
+  cycle(input: CycleInput): Turn {
+    const own = this.checkOwnBlock(input.blocks[this.node - 1]!);
     if (own !== undefined) return own;
-    const isWhole = this.lookAtPeers(sight);
+    const isWhole = this.checkPeers(input);
     if (this.state === DiskState.INITIALIZING || this.state === DiskState.EXITING) {
       this.findMaster();
       // Before release 3.2 qdiskd has no EXITING state, and waits for an acknowledgement from every live node.
       if (this.state === DiskState.EXITING) this.bidding.yield(this.live);
       return NOTHING;
     }
-    const { score } = sight;
-    this.isWell = score.score >= neededScore(this.rules, score);
-    if (!this.isWell) return this.unwell(score);
+    const { score } = input;
+    this.isHealthy = score.score >= neededScore(this.rules, score);
+    if (!this.isHealthy) return this.unwell(score);
     if (this.state === DiskState.NONE) {
-      this.log.log('notice', `score ${score.score} of ${score.most} is enough: taking part`);
+      this.log.log('notice', `score ${score.score} of ${score.max} is enough: taking part`);
       this.state = DiskState.RUNNING;
       this.upgradeWait = this.rules.upgradeWait;
     }
@@ -157,8 +157,8 @@ export class Member {
     if (this.master === undefined) this.bid();
     else this.bidding.end();
     if (this.upgradeWait > 0) this.upgradeWait--;
-    this.admitted = this.state === DiskState.MASTER ? this.visible.filter((node) => sight.members.includes(node)) : [];
-    const vote = this.vote(wasMaster, sight.members);
+    this.admitted = this.state === DiskState.MASTER ? this.visible.filter((node) => input.members.includes(node)) : [];
+    const vote = this.vote(wasMaster, input.members);
     return {
       vote: vote !== 'no' && !isWhole ? 'keep' : vote,
       evict: this.peers
@@ -184,7 +184,7 @@ export class Member {
   }
 
   /** Checks this node's own block. Returns an outcome if that alone decides the cycle. */
-  private lookAtOwn(found: NodeBlock | Damage): Turn | undefined {
+  private checkOwnBlock(found: NodeBlock | Damage): Turn | undefined {
     const { node, written } = this;
     const isIntact = typeof found !== 'string';
     const restart = this.evictionIn(found);
@@ -201,11 +201,11 @@ export class Member {
   }
 
   /** Returns false if a live node's block is unreadable, because that node may be master. */
-  private lookAtPeers({ blocks, members }: Sight): boolean {
+  private checkPeers({ blocks, members }: CycleInput): boolean {
     let isWhole = true;
     for (const peer of this.peers) {
       const found = blocks[peer.node - 1]!;
-      const news = peer.look(found, members.includes(peer.node));
+      const news = peer.cycle(found, members.includes(peer.node));
       if (news === 'up') this.log.log('notice', `node ${peer.node} is up`);
       if (news === 'left') this.log.log('notice', `node ${peer.node} has left, or was evicted`);
       if (news === 'dead')
@@ -217,10 +217,10 @@ export class Member {
     return isWhole;
   }
 
-  private unwell({ score, most }: Score): Turn {
+  private unwell({ score, max }: Score): Turn {
     if (this.state === DiskState.NONE) return { ...NOTHING, vote: 'no' };
     this.rest();
-    const text = `score ${score} of ${most} is not enough: ${neededScore(this.rules, { score, most })} needed`;
+    const text = `score ${score} of ${max} is not enough: ${neededScore(this.rules, { score, max })} needed`;
     this.log.log('warning', text);
     return { vote: 'no', evict: [], ...(this.rules.reboot && { restart: text }) };
   }
@@ -240,7 +240,7 @@ export class Member {
   }
 
   private bid(): void {
-    if (!this.bidding.look(this.live, this.upgradeWait === 0)) return;
+    if (!this.bidding.cycle(this.live, this.upgradeWait === 0)) return;
     this.log.log('notice', 'this node is master');
     this.state = DiskState.MASTER;
     this.master = this.node;

@@ -4,7 +4,7 @@ import type { NodeBlock } from '../layout-status.js';
 import type { Rules } from './contracts.js';
 
 /** A change of another node's state in one cycle. */
-export type News = 'up' | 'left' | 'dead';
+export type PeerChange = 'up' | 'left' | 'dead';
 
 /** Another node, as its blocks show it. */
 export class Peer {
@@ -54,7 +54,7 @@ export class Peer {
     return this.writesApart > 1;
   }
 
-  look(found: NodeBlock | Damage, isMember: boolean): News | undefined {
+  cycle(found: NodeBlock | Damage, isMember: boolean): PeerChange | undefined {
     this.count(found);
     if (isMember || !this.isLive) this.writesApart = 0;
     else if (this.misses === 0) this.writesApart++;
@@ -96,7 +96,7 @@ export class Peer {
     return this.isLive && incarnation !== this.incarnation;
   }
 
-  private forget(news: News): News | undefined {
+  private forget(news: PeerChange): PeerChange | undefined {
     const wasLive = this.isLive;
     this.isLive = false;
     this.seen = 0;
