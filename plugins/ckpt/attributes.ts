@@ -8,7 +8,7 @@ export interface CreationAttributes {
   readonly creationFlags: number;
   /** Maximum total size of all sections; at most maxSections * maxSectionSize. */
   readonly checkpointSize: number;
-  /** How long the checkpoint is retained after its last close; SA_TIME_END means forever. */
+  /** The time for which the checkpoint is retained after its last close; SA_TIME_END means forever. */
   readonly retentionDuration: SaTime;
   readonly maxSections: number;
   readonly maxSectionSize: number;

@@ -16,9 +16,9 @@ interface Reader {
 }
 
 /** Maximum bytes that one client may read at once or have unfetched; more is ERR_NO_RESOURCES. */
-export const MAX_READ_BYTES = 256 * 1024 * 1024;
+const MAX_READ_BYTES = 256 * 1024 * 1024;
 /** Maximum open iterations per client; more is ERR_NO_RESOURCES. */
-export const MAX_ITERATIONS = 1000;
+const MAX_ITERATIONS = 1000;
 
 /** Per-node state of local clients: large reads in progress, and iterations. */
 export class LocalReads {

@@ -215,7 +215,7 @@ export function checkOpenFlags(flags: number): void {
 }
 
 /** The timer key of a section. A checkpoint's own timer key is its id, which contains no `|`. */
-export function sectionTimer({ id }: Checkpoint, sectionId: string): string {
+function sectionTimer({ id }: Checkpoint, sectionId: string): string {
   return `${id}|${sectionId}`;
 }
 

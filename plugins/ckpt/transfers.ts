@@ -9,7 +9,7 @@ export interface Transfer {
 }
 
 /** Maximum bytes of incomplete requests per client; more is ERR_NO_RESOURCES. */
-export const MAX_TRANSFER_BYTES = 256 * 1024 * 1024;
+const MAX_TRANSFER_BYTES = 256 * 1024 * 1024;
 
 /** Reassembles requests that are too large for one message. Each is applied in one step, so that no reader sees half of it. */
 export class Transfers {

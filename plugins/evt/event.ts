@@ -11,7 +11,7 @@ export interface EventSettings {
   readonly patterns?: readonly (string | Uint8Array)[] | null;
   /** SA_EVT_HIGHEST_PRIORITY to SA_EVT_LOWEST_PRIORITY. */
   readonly priority: number;
-  /** How long the channel retains the event after it was published, in nanoseconds; SA_TIME_END: until it is cleared. */
+  /** Nanoseconds for which the channel retains the published event; SA_TIME_END means until it is cleared. */
   readonly retentionTime: SaTime;
   readonly publisherName?: SaName | null;
 }

@@ -45,7 +45,7 @@ export interface QueueCreationAttributes {
   readonly creationFlags: number;
   /** The capacity in bytes for each priority. */
   readonly size: readonly number[];
-  /** How long the queue is retained after it is closed, unless it is PERSISTENT. */
+  /** The time for which the queue is retained after it is closed, unless it is PERSISTENT. */
   readonly retentionTime: SaTime;
 }
 

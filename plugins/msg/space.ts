@@ -17,7 +17,7 @@ import { CreationFlags, GroupPolicy, MAX_MESSAGE_BYTES, OpenFlags, PRIORITIES } 
 import { Queue } from './queue.js';
 
 export const MAX_QUEUES = 4096;
-export const MAX_GROUPS = 1024;
+const MAX_GROUPS = 1024;
 export const MAX_MEMBERS = 1024;
 /** Maximum total capacity of all queues. */
 export const MAX_BYTES = 1024 * 1024 * 1024;

@@ -6,7 +6,7 @@ import { Deadlines } from './deadlines.js';
 import type { Deadline } from './deadlines.js';
 import { TimeType } from './operations.js';
 
-/** How soon a wall clock step is noticed while an ABSOLUTE timer runs. */
+/** The interval at which the wall clock is checked for steps while an ABSOLUTE timer runs. */
 const WALL_CLOCK_POLL_MS = 1000;
 /** Maximum delay of the underlying timer. Later deadlines are checked again then. */
 const MAX_WAIT_MS = 2 ** 30;

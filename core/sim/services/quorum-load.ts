@@ -83,7 +83,7 @@ const MIN_CLOCK_RATE = 0.9;
 /** Allows for frames in flight and for timer latency. */
 const SLACK_MS = 100;
 
-/** How long a node may consider itself in a ring that has excluded it: the token timeout plus the consensus timeout. */
+/** The failure detection time: a node may consider itself in a ring that has excluded it for the token and consensus timeouts. */
 function detectionMs({ tokenMs, consensusMs }: RingParameters): number {
   return (tokenMs + consensusMs) / MIN_CLOCK_RATE + SLACK_MS;
 }
