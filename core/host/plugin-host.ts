@@ -152,7 +152,7 @@ export class PluginHost {
     this.log.log('info', `service ${name} unloaded`);
   }
 
-  /** How a service was loaded. Throws a PluginError if there is none of this name. */
+  /** The request that loaded a service. Throws a PluginError if it is not loaded. */
   requestOf(name: string): LoadRequest {
     return this.find(name).request;
   }

@@ -5,7 +5,7 @@ import type { KeyReport } from '../../protocol/cfg.js';
 import type { KeyId, KeyStore } from './key-store.js';
 
 const TICK_MS = 250;
-/** How long members get to report before one that does not is assumed to have switched keys. */
+/** A member that has not reported within this time is assumed to have switched keys. */
 const FOLLOW_MS = 500;
 /** A key that no packet has used for this long is not in use by a member that sends no reports. */
 const QUIET_MS = 3000;
@@ -81,7 +81,7 @@ export class KeyRotation {
     });
   }
 
-  /** What legacy members announce from now on is about the key that this node is about to read. */
+  /** Later announcements of legacy members refer to the key that this node is about to read. */
   reloadStarted(): void {
     this.isReloading = true;
   }
