@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.js';
+import { invariant } from '../base/invariant.js';
 import type { Guarantee } from '../base/ring.js';
 import type { ServiceRing } from '../host/service-engine.js';
 import type { StateTransfer } from './state-transfer.js';
@@ -41,6 +42,7 @@ export class CatchUp {
   }
 
   begin(): void {
+    invariant(this.frozen || !this.hasSkipped, 'skipped messages wait only during a freeze', this.skipped.length);
     this.frozen = true;
     this.schedule();
   }

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.js';
+import { invariant } from '../base/invariant.js';
 import { DeadlineRecord } from './messages.proto.js';
 
 /** @internal */
@@ -132,13 +133,15 @@ export class Expiries {
       // The deadline stays until its announcement is delivered. This node's rank may change meanwhile.
       const at = isMine ? now + RANK_DELAY_MS : Math.min(deadline.due + waitMs, now + RANK_DELAY_MS);
       this.add({ ...deadline, at });
-      if (isMine) this.options.announce(deadline.key, deadline.stamp);
     }
+    // Announced only now, so that an exception cannot leave deadlines out of the heap.
+    for (const { key, stamp, due } of passed) if (due + waitMs <= now) this.options.announce(key, stamp);
     this.arm();
   }
 
   private arm(): void {
     const first = this.first();
+    invariant(this.heap.length >= this.deadlines.size, 'every deadline is in the heap', this.heap.length, this.size);
     if (first === undefined) this.timer.stop();
     else this.timer.start(Math.min(MAX_WAIT_MS, Math.max(0, first.at - this.options.clock.now())));
   }

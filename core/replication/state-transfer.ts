@@ -1,4 +1,5 @@
 import { concat } from '../base/bytes.js';
+import { invariant, rethrowViolation } from '../base/invariant.js';
 import { formatRingId } from '../base/ring.js';
 import type { RingId } from '../base/ring.js';
 import { inMergeOrder, latestRing } from './branch-order.js';
@@ -321,7 +322,8 @@ export class StateTransfer<S> {
     const allTrack = [...this.hellos.values()].every(({ catchesUp }) => catchesUp);
     const complete = [...this.staged].filter(([, staged]) => staged.complete);
     return inMergeOrder(
-      complete.map(([lineage, { state = this.source.state, deadlines }]) => {
+      complete.map(([lineage, { sender, state = this.source.state, deadlines }]) => {
+        invariant(this.hellos.get(sender)?.lineage === lineage, 'a state comes from a member of its lineage', sender);
         const members = [...this.hellos].filter(([, hello]) => hello.lineage === lineage).sort(([a], [b]) => a - b);
         const hellos = members.map(([, hello]) => hello);
         return {
@@ -402,6 +404,7 @@ export class StateTransfer<S> {
       if (isDeadline) staged.deadlines.push(this.source.expiries.read(record));
       else this.source.load(staged.state!, record);
     } catch (error) {
+      rethrowViolation(error);
       const why = error instanceof Error ? error.message : String(error);
       throw new Error(`node ${staged.sender} sent state that cannot be loaded: ${why}`, { cause: error });
     }

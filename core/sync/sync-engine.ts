@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.js';
+import { invariant } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
 import { isPowerOfTwo } from '../base/log-limits.js';
@@ -266,7 +267,10 @@ export class SyncEngine {
     }
     if (!this.awaited.delete(sender)) return this.violation(sender, 'it sent its barrier before');
     if (this.awaited.size > 0) return;
-    const phase = this.phases[this.current++]!;
+    const hasSent = this.state === 'barrier' || !this.members.includes(this.options.totem.nodeId);
+    invariant(hasSent, 'a service is activated after this node has sent its state', this.current);
+    const phase = this.phases[this.current++];
+    invariant(phase !== undefined, 'barriers end the phase of a listed service', this.current, this.phases.length);
     this.options.logger.log('debug', `Synchronized ${nameOf(phase)}`);
     phase.participant?.syncActivate();
     this.startPhase();
