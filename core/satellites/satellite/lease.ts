@@ -6,6 +6,7 @@ import type { Clock, Timer } from '../../base/clock.js';
  */
 export class Lease {
   private until = -Infinity;
+  private renewedAt = -Infinity;
   private durationMs = 0;
   private readonly timer: Timer;
 
@@ -20,12 +21,17 @@ export class Lease {
     return this.clock.now() < this.until;
   }
 
+  /** A shorter duration also applies to the running lease, because the cluster now removes a lost satellite sooner. */
   setDuration(milliseconds: number): void {
     this.durationMs = milliseconds;
+    if (this.until <= this.renewedAt + milliseconds) return;
+    this.until = this.renewedAt + milliseconds;
+    if (this.timer.running) this.timer.start(Math.max(0, this.until - this.clock.now()));
   }
 
   renew(sentAt: number): void {
     const held = this.holds;
+    this.renewedAt = Math.max(this.renewedAt, sentAt);
     this.until = Math.max(this.until, sentAt + this.durationMs);
     if (!this.holds) return;
     if (!this.timer.running) this.timer.start(this.until - this.clock.now());

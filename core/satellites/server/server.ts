@@ -145,6 +145,8 @@ export class SatelliteServer {
       case 'keys':
         return this.keysChanged(order.news, order.isFull);
       case 'times':
+        // Satellites need time to adopt a shorter interval.
+        if (order.times.beatMs < this.times.beatMs) this.heartbeatTimer.start(MAX_MISSED_BEATS * order.times.beatMs);
         this.times = order.times;
         return this.keysChanged(timeKeys(order.times), false);
       case 'parents':

@@ -35,6 +35,8 @@ export class RingNews {
   private works = false;
   private dueAt = 0;
   private told = '';
+  /** The link timeouts that the server has, as JSON. Undefined until it is ready. */
+  private sentTimes: string | undefined;
 
   constructor(private readonly options: RingNewsOptions) {
     const { clock } = options;
@@ -65,18 +67,14 @@ export class RingNews {
 
   /** Sends the full state to a server that has just started. */
   sendSnapshot(): void {
-    const { map, order, times } = this.options;
+    const { map, order } = this.options;
     const keys = COPIED.flatMap((prefix) => [...map.keys(prefix)]).filter((key) => !KEPT.has(key));
-    order({ kind: 'times', times: times() });
+    this.sentTimes = '';
+    this.sendTimes();
     order({ kind: 'keys', news: keys.map((key) => newsOf(key, map.get(key), false)), isFull: true });
     this.told = '';
     this.sendStatus();
     this.beat();
-  }
-
-  /** Other times hold. */
-  timesChanged(): void {
-    this.options.order({ kind: 'times', times: this.options.times() });
   }
 
   /** The ring has failed or is synchronizing. No lease is renewed until synchronization completes. */
@@ -108,6 +106,15 @@ export class RingNews {
     this.options.order({ kind: 'status', status });
   }
 
+  /** A reload may change the timeouts at any time. The removal timeout follows at once, so the satellites' lease must follow too. */
+  private sendTimes(): void {
+    const times = this.options.times();
+    const text = JSON.stringify(times);
+    if (this.sentTimes === undefined || this.sentTimes === text) return;
+    this.sentTimes = text;
+    this.options.order({ kind: 'times', times });
+  }
+
   private beat(): void {
     const { clock, order, times, quorum } = this.options;
     const now = clock.now();
@@ -116,6 +123,7 @@ export class RingNews {
     const wasLate = this.dueAt > 0 && now > this.dueAt + everyMs;
     this.dueAt = now + everyMs;
     this.pulse.start(everyMs);
+    this.sendTimes();
     const place = this.options.place();
     if (place !== undefined) order({ kind: 'passed', place });
     order({ kind: 'pulse', serves: !wasLate && this.works && quorum().quorate });
