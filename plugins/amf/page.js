@@ -40,7 +40,7 @@ export default function draw(amf, page) {
           ...application.groups.map((group) =>
             item(
               group,
-              [el('small', {}, `group, ${group.model} `), ...adminOf(group)],
+              [el('small', {}, `SG, ${group.model} `), ...adminOf(group)],
               ...group.units.map((unit) =>
                 item(unit, unitOf(unit), ...unit.components.map((component) => item(component, presenceOf(component)))),
               ),
@@ -51,7 +51,7 @@ export default function draw(amf, page) {
       ...nodes.map((node) =>
         item(node, [
           el('small', {}, 'node '),
-          state(node.isUp ? 'good' : 'bad', node.isUp ? 'up' : 'away'),
+          state(node.isUp ? 'good' : 'bad', node.isUp ? 'up' : 'down'),
           ' ',
           ...adminOf(node),
         ]),
@@ -78,14 +78,14 @@ function workOf({ assignment, active, standby, admin }) {
   const texts = roles
     .filter(([, units]) => units.length > 0)
     .map(([role, units]) => `${role} ${units.map(shortOf).join(', ')}`);
-  return [el('small', {}, 'work '), state(kind, plain(assignment)), ` ${texts.join('; ')} `, ...adminOf({ admin })];
+  return [el('small', {}, 'SI '), state(kind, plain(assignment)), ` ${texts.join('; ')} `, ...adminOf({ admin })];
 }
 
 function unitOf(unit) {
   const isFailed = unit.operational === 'DISABLED' || unit.presence.endsWith('FAILED');
   const kind = isFailed ? 'bad' : unit.readiness === 'IN_SERVICE' ? 'good' : 'warning';
   const text = isFailed ? plain(unit.presence) : plain(unit.readiness);
-  return [el('small', {}, `unit on ${shortOf(unit.node)} `), state(kind, text), ' ', ...adminOf(unit)];
+  return [el('small', {}, `SU on ${shortOf(unit.node)} `), state(kind, text), ' ', ...adminOf(unit)];
 }
 
 function presenceOf({ presence }) {

@@ -14,15 +14,15 @@ export function treeLines({ applications = [], nodes = [], started }: Partial<Am
       'AMF has no applications: write amf.conf beside corosync.conf, or give a file with "chorale amf load FILE"',
     ];
   }
-  const away = nodes.filter(({ isUp }) => !isUp).map(({ name }) => shortOf(name));
+  const down = nodes.filter(({ isUp }) => !isUp).map(({ name }) => shortOf(name));
   const waits = started
     ? []
     : [style.yellow('SIs are assigned when all nodes have joined, or the startup timeout expires')];
   return [
-    ...(away.length === nodes.length
+    ...(down.length === nodes.length
       ? [style.red('nothing runs: no node is quorate, see "chorale quorum status"')]
       : []),
-    ...(away.length > 0 && away.length < nodes.length ? [style.yellow(`away: ${away.join(', ')}`)] : []),
+    ...(down.length > 0 && down.length < nodes.length ? [style.yellow(`nodes down: ${down.join(', ')}`)] : []),
     ...waits,
     ...applications.flatMap((one) => applicationLines(one, nodes, style)),
   ];
@@ -51,9 +51,9 @@ function applicationLines(
   const columns = (...titles: string[]) => titles.map((title) => ({ title }));
   return [
     `${style.bold(shortOf(name))}${admin === 'UNLOCKED' ? '' : ` ${style.yellow(wordsOf(admin))}`}`,
-    ...tableLines(columns('unit', 'node', 'state', 'work', 'components'), units, style).map(indented),
+    ...tableLines(columns('SU', 'node', 'state', 'SIs', 'components'), units, style).map(indented),
     '',
-    ...tableLines(columns('instance', 'assignment', 'active', 'standby'), work, style).map(indented),
+    ...tableLines(columns('SI', 'assignment', 'active', 'standby'), work, style).map(indented),
   ];
 }
 
