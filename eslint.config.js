@@ -96,7 +96,7 @@ const mayNamePlugins = [
   'core/config/{directives/other,model,quorum}.ts',
   'core/cli/commands/quorum/status.ts',
   // cman_tool starts the daemon, and passes its settings and a status pipe in CMAN_* environment variables.
-  'core/config/{resolve,sources/join,sources/usual}.ts',
+  'core/config/{resolve,sources/join,sources/default}.ts',
   'core/daemon/process/{options,start-report}.ts',
 ];
 
