@@ -7,7 +7,7 @@ import { Writer } from '../../satellites/link/writer.js';
 import { TunnelOp } from '../../satellites/link/tunnel-entries.js';
 import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
 
-/** The parent's services that programs on satellites may use. Services that act on the client's machine, such as AMF, are excluded. */
+/** The parent's services that programs on satellites may use. Services that act on the client's machine are excluded. */
 export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr'] as const;
 
 /** Programs wait while the parent has not acknowledged this many bytes of requests. */
