@@ -23,7 +23,6 @@ export function openKey(owner: OwnerId, handle: number): string {
   return `${owner}/${handle}`;
 }
 
-/** An error in one element of an I/O vector. */
 export class ElementError extends Error {
   constructor(
     readonly error: SaErrorName,
@@ -36,7 +35,6 @@ export class ElementError extends Error {
 
 const NO_SECTION = 'there is no section with this id';
 
-/** The default section's id. */
 export const DEFAULT_ID = '';
 
 /** A checkpoint with its sections and open handles. A method that throws has changed nothing. */

@@ -30,7 +30,6 @@ interface Version {
   /** Since when the branch's state has belonged to a quorate ring. */
   readonly since: number;
   readonly checkpoint: Checkpoint;
-  /** The content was never changed. */
   readonly isEmpty: boolean;
 }
 
@@ -170,10 +169,7 @@ function isNewer({ checkpoint: one }: Version, { checkpoint: other }: Version): 
   return !one.history.isSame(other.history) && one.history.includes(other.history);
 }
 
-/**
- * Versions with content come first, then those whose branch has the older state, because restarted nodes have lost theirs. Ties are
- * broken by branch order.
- */
+/** Non-empty versions first, then the branch with the older state (restarted nodes have lost theirs), then branch order. */
 function compare(a: Version, b: Version): number {
   return (
     Number(a.isEmpty) - Number(b.isEmpty) ||

@@ -39,10 +39,7 @@ export const STAMPS_IN_ORDER = 3;
 
 const safe = { safe: true };
 
-/**
- * A `safe` operation has reached every replica when it is answered. Reads are ordered, so that a reader sees every write that was
- * acknowledged on any node.
- */
+/** `safe` operations are answered once every replica has them. Reads are ordered, so they see every acknowledged write. */
 export const Operations = {
   open: ordered(0, OpenRequest, OpenReply, safe),
   close: ordered(1, HandleRequest, Nothing),

@@ -92,13 +92,9 @@ export class CheckpointSpace {
   unlink(nameBytes: Uint8Array): void {
     const checkpoint = this.names.get(nameKey(nameBytes));
     if (checkpoint === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no checkpoint of this name');
-    this.unlinkOne(checkpoint);
-    if (checkpoint.opens.size === 0) this.remove(checkpoint);
-  }
-
-  unlinkOne(checkpoint: Checkpoint): void {
     checkpoint.unlinked = true;
     this.names.delete(checkpoint.name);
+    if (checkpoint.opens.size === 0) this.remove(checkpoint);
   }
 
   /** Sets a section's expiration time. If that is not after `now`, the section is deleted at once. */
@@ -161,7 +157,6 @@ export class CheckpointSpace {
     for (const [key, open] of checkpoint.opens) this.opens.set(key, { open, checkpoint });
   }
 
-  /** `key` is the handle's `openKey`. */
   addOpen(checkpoint: Checkpoint, key: string, open: Open): void {
     checkpoint.opens.set(key, open);
     this.opens.set(key, { open, checkpoint });

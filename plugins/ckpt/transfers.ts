@@ -1,7 +1,6 @@
 import { SaError } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 
-/** A request that arrives in parts. */
 export interface Transfer {
   readonly owner: OwnerId;
   readonly transfer: number;

@@ -114,10 +114,7 @@ export class Clm extends AisHandle<ClmCallbacks> {
     await this.call(Operations.trackStop, {});
   }
 
-  /**
-   * saClmClusterNodeGet: returns a member's record. ERR_TIMEOUT, at once for a timeout of 0; ERR_INVALID_PARAM if `nodeId` is not a
-   * member.
-   */
+  /** saClmClusterNodeGet. ERR_TIMEOUT, at once for a timeout of 0; ERR_INVALID_PARAM if `nodeId` is not a member. */
   async clusterNodeGet(nodeId: number, timeout: SaTime): Promise<ClusterNode> {
     return nodeOf(await this.call(Operations.nodeGet, { node: checkedId(nodeId) }, { timeout }), true);
   }

@@ -9,7 +9,6 @@ import { ClusterChange, LOCAL_NODE_ID, Operations, SERVICE, transition } from '.
 type Members = ReadonlyMap<number, Member>;
 
 interface State {
-  /** The current view number. */
   number: number;
   /** By node id, ascending. */
   members: Members;

@@ -11,7 +11,6 @@ export interface Open {
   readonly flags: number;
 }
 
-/** An event that the channel keeps for its retention time. */
 export interface Retained {
   readonly event: PublishedEvent;
   readonly bytes: number;

@@ -78,10 +78,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     });
   }
 
-  /**
-   * `channels`: the name, unlinked flag, open count per node and retained event ids. `waiting`: the events that local clients have not
-   * dispatched.
-   */
+  /** Each channel with its open count per node and retained event ids, and the undispatched events per local client. */
   dump(): unknown {
     const channels = [...this.state.channels].map(({ name, unlinked, opens, retained }) => {
       const open: Record<number, number> = {};

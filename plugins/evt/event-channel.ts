@@ -51,7 +51,6 @@ export class EvtChannel {
     return this.open;
   }
 
-  /** Whether the channel was opened with PUBLISHER. */
   get isPublisher(): boolean {
     return (this.flags & ChannelOpenFlags.PUBLISHER) !== 0;
   }

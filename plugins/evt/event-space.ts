@@ -99,7 +99,6 @@ export class EventSpace {
     this.release(channel, id);
   }
 
-  /** Releases an event whose retention time has expired. */
   expire(id: bigint): void {
     const channel = this.events.get(id);
     if (channel !== undefined) this.release(channel, id);

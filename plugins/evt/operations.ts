@@ -49,7 +49,6 @@ export const SA_EVT_LOWEST_PRIORITY = 3;
 export const SA_EVT_EVENTID_NONE = 0n;
 /** The id of a loss notice. */
 export const SA_EVT_EVENTID_LOST = 1n;
-/** Ids up to this one are reserved. */
 export const LAST_RESERVED_EVENT_ID = 1000n;
 /** The only pattern of a loss notice. */
 export const SA_EVT_LOST_EVENT = 'SA_EVT_LOST_EVENT_PATTERN';

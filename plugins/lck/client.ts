@@ -139,10 +139,7 @@ export class Lck extends AisHandle<LckCallbacks> {
     return resource;
   }
 
-  /**
-   * saLckResourceUnlock: releases a lock or cancels a pending request. ERR_NOT_EXIST if the id is not a current lock of this handle;
-   * ERR_TIMEOUT.
-   */
+  /** saLckResourceUnlock: releases a lock or cancels a request. ERR_NOT_EXIST if this handle has no such lock; ERR_TIMEOUT. */
   async resourceUnlock(lockId: bigint, timeout: SaTime): Promise<void> {
     this.check();
     const held = this.heldBy(lockId);

@@ -16,7 +16,6 @@ class Graph {
     return number;
   }
 
-  /** The processes that lie on a cycle. */
   get inCycles(): Set<string> {
     const sizes = componentSizes(this.edges);
     return new Set([...this.processes].filter(([, number]) => sizes[number]! > 1).map(([name]) => name));

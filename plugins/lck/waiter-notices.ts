@@ -7,7 +7,6 @@ const MAX_NOTICES_PER_ITERATION = 4096;
 
 export interface WaiterNoticesOptions {
   readonly clock: Clock;
-  /** Whether a holder is a client of this node. */
   readonly isLocal: (held: Lock) => boolean;
   readonly isWaiting: (request: Lock) => boolean;
   readonly notify: (held: Lock, request: Lock) => void;

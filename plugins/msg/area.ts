@@ -61,10 +61,7 @@ export class Area {
   }
 }
 
-/**
- * Splits areas into their common messages and the remainder of each. The remainders are usually small: the areas were equal before the
- * partition.
- */
+/** Splits areas into their common messages and each one's remainder, which is usually small: they were equal before the split. */
 export function compareAreas(areas: readonly Area[]): { alike: Message[]; others: readonly Message[][] } {
   const [first, ...rest] = areas.map((area) => [...area]);
   const alike: Message[] = [];

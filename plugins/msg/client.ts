@@ -388,7 +388,6 @@ export class Msg extends AisHandle<MsgCallbacks> {
     this.closed(queue.handle);
   }
 
-  /** Sends a request and ignores its result. */
   private callIgnoringResult<Q>(operation: Operation<Q, unknown>, request: Q): void {
     this.call(operation, request).catch(() => undefined);
   }

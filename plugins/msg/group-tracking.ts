@@ -28,7 +28,6 @@ export function groupBuffer(capacity?: number): QueueGroupNotificationBuffer {
   return { queueGroupPolicy: 0, numberOfItems: 0, notification: [], ...(capacity === undefined ? {} : { capacity }) };
 }
 
-/** The arguments of a group tracking callback. */
 export interface TrackCallbackArguments {
   readonly groupName: SaName;
   readonly buffer: QueueGroupNotificationBuffer;

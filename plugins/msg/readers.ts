@@ -5,7 +5,6 @@ import type { Queue } from './queue.js';
 /** Maximum outstanding receive callbacks per reader. More follow as it takes messages. */
 const MAX_NOTICES = 64;
 
-/** A call that waits for a message. */
 export interface Waiter {
   readonly to: ReplyTo;
   /** The client's number for this wait. */
@@ -101,7 +100,6 @@ export class Readers {
     this.readers.get(id)?.got.push(message);
   }
 
-  /** Removes and returns the pending confirmations. */
   takeConfirmations({ id }: Queue): MessageId[] {
     const reader = this.readers.get(id);
     if (reader === undefined) return [];

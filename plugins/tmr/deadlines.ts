@@ -12,7 +12,6 @@ export interface Deadline {
 export class Deadlines<T extends Deadline> {
   private readonly heap: T[] = [];
 
-  /** The earliest. */
   get first(): T | undefined {
     return this.heap[0];
   }

@@ -25,7 +25,6 @@ export class RunningTimer implements Deadline {
   /** On the wall clock for ABSOLUTE, otherwise on the monotonic clock. */
   due: SaTime = 0n;
   index = -1;
-  /** The number of expirations so far. */
   count = 0n;
   /** The expiration that awaits dispatch. */
   pending: object | undefined;

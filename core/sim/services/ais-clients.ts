@@ -63,7 +63,6 @@ class PatientLck extends Lck {
   protected override readonly patient = true;
 }
 
-/** Locks and unlocks. */
 export class LckUser extends AisClient<Lck> {
   /** The held locks, by lock id. */
   readonly held = new Map<bigint, { readonly resource: string; readonly isExclusive: boolean }>();
@@ -293,7 +292,6 @@ export class MsgUser extends AisClient<Msg> {
   }
 }
 
-/** Starts timers. */
 export class TmrUser extends AisClient<Tmr> {
   constructor(life: ServiceLife, shared: AisLog) {
     super('tmr', life, shared);

@@ -4,7 +4,6 @@ import evtPlugin from '../../../plugins/evt/index.js';
 import lckPlugin from '../../../plugins/lck/index.js';
 import msgPlugin from '../../../plugins/msg/index.js';
 import tmrPlugin from '../../../plugins/tmr/index.js';
-import type { Property } from '../checker/violation.js';
 import type { ServiceTraffic } from '../plan.js';
 import { AisLog } from './ais-client.js';
 import type { AisClient } from './ais-client.js';
@@ -30,14 +29,10 @@ export const aisService: SimService = {
       end: () => {
         for (const users of all) if (log.isAlive(users.life.process.index)) ends.push(users.end());
       },
-      properties: properties(ends, shared),
+      properties: aisProperties(ends, shared, log),
     };
   },
 };
-
-function properties(ends: readonly AisEnd[], shared: AisLog): Property[] {
-  return aisProperties(ends, shared, shared.log);
-}
 
 class AisUsers implements ServiceUsers {
   readonly inTurns = true;

@@ -30,7 +30,6 @@ const REPLICATED: Readonly<Record<string, (dump: unknown) => unknown>> = {
   evt: (dump) => (dump as { channels: unknown }).channels,
 };
 
-/** The properties of the SA Forum services. */
 export function aisProperties(
   ends: readonly AisEnd[],
   { waiting, stored, got }: Pick<AisLog, 'waiting' | 'stored' | 'got'>,

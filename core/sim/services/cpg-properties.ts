@@ -4,7 +4,6 @@ import { memberName, sessionName } from './cpg-log.js';
 import type { Segment, CpgLog, GroupSession } from './cpg-log.js';
 import type { ServiceLog } from './service-load.js';
 
-/** The properties of closed process groups. */
 export function cpgProperties(cpg: CpgLog, log: ServiceLog): Property[] {
   return [
     {

@@ -18,7 +18,6 @@ import type { Property } from '../checker/violation.js';
 import { simulatedMachine, simulatedPower, WATCHED_KEYS } from './machine.js';
 import type { ServiceLife, ServiceLog, ServiceUsers, SimService } from './service-load.js';
 
-/** A quorum notification that a client received. */
 interface Notification {
   readonly at: number;
   readonly process: number;
@@ -94,7 +93,6 @@ const stoppedClock: Clock = {
   timer: (): Timer => ({ running: false, start: () => undefined, stop: () => undefined }),
 };
 
-/** A client that tracks quorum. */
 class QuorumTracker implements ServiceUsers {
   pending = 0;
   private client: QuorumClient | undefined;

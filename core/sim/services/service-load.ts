@@ -32,7 +32,6 @@ export interface ServiceRun {
 
 /** The clients in one node process. They end with it, without notification. */
 export interface ServiceUsers {
-  /** Performs one client action. */
   act(): void;
   /** The number of unsettled promises. */
   readonly pending: number;

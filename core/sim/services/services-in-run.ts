@@ -67,7 +67,6 @@ export class ServicesInRun {
     }
   }
 
-  /** Makes the clients of a plan entry perform one action. */
   act(entry: number): void {
     this.users[entry]?.act();
   }
