@@ -3,23 +3,23 @@ import type { FrameMemory } from '../net/frame-memory.js';
 import type { DuplicateWindow } from './duplicates.js';
 import type { KnetPacket } from './packet.js';
 
-/** Messages of one host that may be half here, and how many newer ones end the wait for the rest of one. */
+/** Maximum partial messages per host, and the number of newer messages after which a partial one is dropped. */
 const HALVES_MOST = 32;
 
-/** A message of which pieces are here. */
+/** A partly received message. */
 interface Half {
   readonly seq: number;
   readonly fragments: number;
-  /** By number, from 1. */
+  /** One flag per fragment, indexed from 1. */
   readonly has: Uint8Array;
   readonly frame: number;
   missing: number;
-  /** Of every piece but the last; 0: only the last one is here, which waits at the end of the frame. */
+  /** The size of every fragment but the last. 0 if only the last has arrived, which then waits at the end of the frame. */
   pieceBytes: number;
   lastBytes: number;
 }
 
-/** Puts the messages of one host together from their pieces, in whatever order these come. */
+/** Reassembles one host's messages from fragments that arrive in any order. */
 export class Assembly {
   private readonly halves: Half[] = [];
 
@@ -32,8 +32,8 @@ export class Assembly {
   bytes = 0;
 
   /**
-   * Takes the piece that `packet` describes, `length` bytes at `offset` of the frame memory. Returns the frame that holds the whole
-   * message, which is the caller's then; -1 while some of it is missing, or if the piece cannot be one of it.
+   * Adds the fragment that `packet` describes, `length` bytes at `offset` of the frame memory. Returns the frame with the complete
+   * message, which the caller then owns; -1 if fragments are missing or this one is inconsistent.
    */
   take({ seq, fragments, fragment }: KnetPacket, offset: number, length: number): number {
     this.giveUpOld();
@@ -47,7 +47,7 @@ export class Assembly {
     if (isLast) half.lastBytes = length;
     else if (half.pieceBytes === 0) {
       half.pieceBytes = length;
-      // The last piece came first: now its place is known.
+      // The last fragment arrived first, and its offset is known only now.
       if (half.lastBytes > 0) {
         const end = at + LARGE_FRAME_BYTES;
         bytes.copyWithin(at + (fragments - 1) * length, end - half.lastBytes, end);
@@ -62,7 +62,7 @@ export class Assembly {
     return this.inSmallest(half.frame, at);
   }
 
-  /** Large frames are few, and the ring keeps a message for a while: one that had to begin in such moves to a small one if it fits. */
+  /** Moves a message to a small frame if it fits, because large frames are scarce and the ring keeps a message for a while. */
   private inSmallest(frame: number, at: number): number {
     const { frames } = this;
     if (this.bytes > frames.slotBytes || !frames.isLarge(frame)) return frame;
@@ -73,12 +73,12 @@ export class Assembly {
     return small;
   }
 
-  /** The host cannot be reached: what is half here stays so. */
+  /** Drops all partial messages; called when the host becomes unreachable. */
   reset(): void {
     for (const { frame } of this.halves.splice(0)) this.frames.release(frame);
   }
 
-  /** `room`: bytes that the message may have; the last piece says nothing of the others. */
+  /** `room` is the maximum message size. The last fragment does not reveal the size of the others. */
   private begin(seq: number, fragments: number, room: number): Half | undefined {
     if (this.halves.length === HALVES_MOST) this.frames.release(this.halves.shift()!.frame);
     const frame = this.frames.allocate(room);
@@ -89,7 +89,7 @@ export class Assembly {
     return half;
   }
 
-  /** All pieces but the last have one length, and together they are no longer than a frame. */
+  /** All fragments but the last have the same length, and together they must fit a frame. */
   private fits(half: Half, fragments: number, fragment: number, length: number): boolean {
     if (fragments !== half.fragments || half.has[fragment] !== 0 || length === 0) return false;
     const isLast = fragment === fragments;

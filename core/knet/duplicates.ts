@@ -1,10 +1,10 @@
-/** Messages back from the newest that are remembered. */
+/** The number of recent messages that are remembered. */
 const REMEMBERED = 4096;
 const NUMBERS = 0x10000;
 
 /**
- * Which messages of one host have been delivered: copies come over other links. Numbers are 16 bits wide and go round; a host that was
- * restarted counts from 1 again, and says so with a PING of number 0 first.
+ * Filters duplicates of one host's messages, which arrive over several links. Sequence numbers have 16 bits and wrap around. A
+ * restarted host counts from 1 again, and announces that with a PING with number 0.
  */
 export class DuplicateWindow {
   private readonly seen = new Uint8Array(REMEMBERED);
@@ -13,7 +13,7 @@ export class DuplicateWindow {
   private lastMark = -1;
   private heardDataSincePing = false;
 
-  /** Whether a message of this number is new. Its pieces ask one after the other, until it is `delivered`. */
+  /** Whether a message is new. It stays new for all its fragments, until `delivered` is called. */
   isNew(seq: number): boolean {
     this.heardDataSincePing = true;
     const behind = distance(seq, this.newest);
@@ -26,28 +26,29 @@ export class DuplicateWindow {
     this.seen[seq % REMEMBERED] = 1;
   }
 
-  /** How many messages have been begun after this one. */
+  /** The number of messages that have started after this one. */
   newerThan(seq: number): number {
     return distance(seq, this.newest);
   }
 
-  /** A PING with the number of the last message that its host has sent. */
+  /** Handles a PING, which carries the number of its host's last message. */
   ping(seq: number, timed: boolean): void {
     if (timed) {
       if (seq === 0 && this.lastTimedPing !== 0) this.reset();
       this.lastTimedPing = seq;
       return;
     }
-    // It comes over every link.
+    // The same PING arrives over every link.
     if (seq === this.lastMark) return;
     this.lastMark = seq;
-    // Between many messages: without any since the last one, all that is remembered may be a whole round old.
+    // An untimed PING is sent at fixed message counts. If no data has arrived since the last one, the window may be a full wraparound
+    // old.
     if (!this.heardDataSincePing) this.seen.fill(0);
     this.heardDataSincePing = false;
     if (distance(seq, this.newest) > REMEMBERED) this.advance(seq);
   }
 
-  /** The host was restarted, or cannot be reached over any link. */
+  /** Called when the host has restarted, or is unreachable over all links. */
   reset(): void {
     this.seen.fill(0);
     this.newest = 0;

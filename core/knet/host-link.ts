@@ -5,7 +5,7 @@ import type { RemoteHost } from './remote-host.js';
 import type { Traffic } from './traffic.js';
 import { LinkTraffic } from './traffic.js';
 
-/** What every network carries in one piece. */
+/** The MTU that every network supports. */
 const LEAST_MTU = { 4: 576, 6: 1280 } as const;
 
 /** One link to one host. */
@@ -14,17 +14,17 @@ export class HostLink {
   readonly health: LinkHealth;
   readonly path: PathMtu;
   readonly traffic = new LinkTraffic();
-  /** Its place among the hosts of the link's socket. */
+  /** The host's index in the link's socket. */
   place = -1;
   upCount = 0;
-  /** Setting it up counts. */
+  /** Starts at 1, because a new link is down. */
   downCount = 1;
   refusals = 0;
-  /** The packet size that the log has told of. */
+  /** The packet size that was last logged. */
   toldSize = 0;
-  /** See LinkHealth.isDoubtful; as of the last look. */
+  /** LinkHealth.isSuspect as of the last tick. */
   isDoubtful = false;
-  /** Messages for all hosts take it. */
+  /** Whether broadcasts use this link to the host. */
   private inAll = false;
   private readonly before = { packets: 0, bytes: 0 };
 
@@ -50,7 +50,7 @@ export class HostLink {
     return this.inAll;
   }
 
-  /** What is sent to all is counted once, by the link: this host's part is what has been added since it takes part. */
+  /** Broadcasts are counted once, by the link. This host's share is the increase while it receives them. */
   set takesAll(takes: boolean) {
     const { toAll } = this.link;
     if (takes === this.inAll) return;

@@ -1,35 +1,35 @@
-/** How a link is watched; times in milliseconds. */
+/** The heartbeat settings of a link; times are in milliseconds. */
 export interface LinkTiming {
   readonly pingIntervalMs: number;
   readonly pingTimeoutMs: number;
-  /** Answers before the one that brings the link up. */
+  /** The number of PONGs before the one that brings the link up. */
   readonly pongCount: number;
-  /** Answers that the average of the latency is taken over. */
+  /** The number of samples in the average latency. */
   readonly precision: number;
 }
 
-/** How many times the time-out a link may be silent that has just come up or gone down; one less each second. */
+/** The timeout multiplier of a link that is new or has just gone down. It decreases by one each second. */
 const CAUTION = 10;
 const SECOND_MS = 1000;
 const DOUBT_MS = 100;
-/** From one PING to the next where there is another link to the host. */
+/** The PING interval if the host has another link. */
 const WATCH_MS = 190;
 
 /**
- * Whether one host is reached over one link: up after some answers to PINGs, down when none came for a while. A link that has just
- * gone down, or is new, is trusted slowly and given up slowly.
+ * Failure detection for one link to one host: the link is up after several PONGs, and down after a timeout without any. A new or
+ * recently failed link starts with a longer timeout.
  */
 export class LinkHealth {
   isUp = false;
-  /** Of the answers so far. */
+  /** Statistics of the PONGs so far. */
   readonly latency = { least: Infinity, most: 0, average: 0, samples: 0 };
   private pongs = 0;
   private lastPongAt = 0;
   private nextPingAt = -Infinity;
   private pingedAt = -Infinity;
-  /** When the first PING left that has got no answer yet; Infinity: all have. */
+  /** Send time of the oldest unanswered PING; Infinity if there is none. */
   private askedAt = Infinity;
-  /** When a PING of the host last brought one of this node forward. */
+  /** The last time that a PING from the host triggered an early PING of this node. */
   private askedBackAt = -Infinity;
   private caution = CAUTION;
   private cautionFrom = -Infinity;
@@ -40,26 +40,25 @@ export class LinkHealth {
     this.reckon();
   }
 
-  /** It has begun to answer, and is not up yet. */
+  /** The link has started to answer, but is not up yet. */
   get isComing(): boolean {
     return !this.isUp && this.pongs > 0;
   }
 
-  /** When the next PING has to leave at the latest, if the link is up: its answer is still in time then. */
+  /** The latest time for the next PING of a link that is up, so that its PONG still arrives before the timeout. */
   get latestPingAt(): number {
     const { pingIntervalMs, pingTimeoutMs } = this.timing;
     return this.nextPingAt + Math.max(0, pingTimeoutMs - pingIntervalMs) / 2;
   }
 
-  /** New timing, from now on. */
   configure(timing: LinkTiming): void {
     this.timing = timing;
     this.reckon();
   }
 
   /**
-   * Whether a PING is due; then it counts as sent. A host that has begun to answer is asked at once for the answers that are missing.
-   * `hasOthers`: there are more links to the host, so that it is worth knowing early which are good.
+   * Whether a PING is due; if so it counts as sent. A link that is coming up is pinged at once for the missing PONGs. `hasOthers`: the
+   * host has more links, so it pays to detect a failure early.
    */
   pingIsDue(now: number, hasOthers = false): boolean {
     const isWatched = this.isUp && hasOthers && now - this.pingedAt >= WATCH_MS;
@@ -70,11 +69,11 @@ export class LinkHealth {
     return true;
   }
 
-  /** The answer to a PING that was sent at `sentAt`. True: the link is up with it. */
+  /** Handles the PONG for a PING sent at `sentAt`. Returns true if that brings the link up. */
   pong(now: number, sentAt: number): boolean {
     const { latency, timing } = this;
     const took = now - sentAt;
-    // Not `took > timeout`: whatever is no number is no answer either.
+    // Not `took > timeout`, because NaN must be rejected too.
     if (!(took >= 0 && took <= timing.pingTimeoutMs)) return false;
     this.lastPongAt = now;
     this.askedAt = Infinity;
@@ -87,30 +86,33 @@ export class LinkHealth {
     return (this.isUp = true);
   }
 
-  /** The host has sent a PING. True: it has not answered yet and is to be asked at once, as it may just have started. */
+  /**
+   * Handles a PING from the host. Returns true if the host has not answered yet and should be pinged at once, as it may have just
+   * started.
+   */
   pinged(now: number): boolean {
     if (this.isUp || this.pongs > 0 || now - this.askedBackAt < this.timing.pingIntervalMs) return false;
     this.askedBackAt = this.nextPingAt = now;
     return true;
   }
 
-  /** A message came. True: the link is up with it, because its host has answered before. */
+  /** Handles a data packet. Returns true if that brings the link up, which needs an earlier PONG. */
   heard(): boolean {
     if (this.isUp || this.pongs === 0 || this.latency.average >= this.limitMs) return false;
     return (this.isUp = true);
   }
 
-  /** It is up, but the last answer is late: where there is another link, messages need not wait until this one is given up. */
+  /** The link is up, but a PONG is overdue. Messages can move to another link without waiting for the timeout. */
   isDoubtful(now: number): boolean {
     return this.isUp && now - this.askedAt > DOUBT_MS + 4 * this.latency.average;
   }
 
-  /** The network said that nobody can be reached there. */
+  /** An ICMP error has reported the host as unreachable. */
   refused(): void {
     this.isBroken = true;
   }
 
-  /** Looks at the clock. True: the link is down from now on. */
+  /** Checks the timeout. Returns true if the link goes down now. */
   tick(now: number): boolean {
     if (now - this.cautionFrom >= SECOND_MS) {
       this.cautionFrom = now;

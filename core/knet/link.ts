@@ -5,9 +5,9 @@ import { Traffic } from './traffic.js';
 
 /** One of this node's links, and all hosts that may be reached over it. */
 export class Link {
-  /** By their places at the socket. */
+  /** Indexed as in the socket. */
   hosts: HostLink[] = [];
-  /** How many of them messages for all take. */
+  /** The number of hosts that receive broadcasts over this link. */
   takers = 0;
   readonly toAll = new Traffic();
 
@@ -20,7 +20,7 @@ export class Link {
     return this.options.link;
   }
 
-  /** Tells the socket who is where, and who gets what is for all. */
+  /** Gives the socket the hosts' addresses, and marks the broadcast recipients. */
   tellSocket(): void {
     this.takers = this.hosts.filter(({ takesAll }) => takesAll).length;
     this.socket.setHosts(this.hosts.map(({ address, takesAll }) => ({ address, inAll: takesAll })));

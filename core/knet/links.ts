@@ -12,28 +12,28 @@ import { RemoteHost } from './remote-host.js';
 import { payloadBytes, probeBytes } from './sizes.js';
 import type { LinkChange } from './status.js';
 
-/** What every IPv4 network carries: pieces of messages are no longer until more is known. */
+/** The MTU that every IPv4 network supports, used until the path MTU is known. */
 const LEAST_MTU = 576;
-/** An answer to a question of the packet size takes no longer than some heartbeats do, and this. */
+/** The timeout of an MTU probe is this plus a few heartbeat round trips. */
 const ANSWER_MS = 50;
 
 /**
- * This node's links and the hosts at their other ends: who is reached over which, what each message takes, and how long its pieces may
- * be. It has no clock of its own; `tick` looks at all of it.
+ * This node's links and the hosts at their other ends: reachability, link selection and fragment size. It has no timer; the owner
+ * calls `tick`.
  */
 export class Links {
   /** In the order of their numbers. */
   own: Link[] = [];
   readonly hosts = new Map<number, RemoteHost>();
-  /** Hosts that can be reached. */
+  /** The number of reachable hosts. */
   reachable = 0;
-  /** Some host has begun to answer. */
+  /** Some link has started to answer, but is not up yet. */
   isComing = false;
-  /** No look is needed before this, as long as nothing goes wrong; -Infinity where something has, or could be worked around. */
+  /** No tick is needed before this time while all links are healthy. -Infinity if a link is in trouble or a host has alternative links. */
   restsUntil = -Infinity;
-  /** Who is sent to; missing: all hosts. */
+  /** The hosts that messages are sent to; undefined: all. */
   private listed: ReadonlySet<number> | undefined;
-  /** Bytes of a message that a packet carries, to whomever it goes. */
+  /** The payload bytes per packet, the same for all destinations. */
   payload = 0;
   private readonly frames: FrameMemory;
   private readonly log: Logger;
@@ -42,19 +42,19 @@ export class Links {
   constructor(
     surroundings: { readonly frames: FrameMemory; readonly clock: Clock; readonly log: Logger },
     private readonly options: () => KnetOptions,
-    /** Has `tick` called soon. */
+    /** Schedules an early `tick`. */
     private readonly hurry: () => void,
   ) {
     this.frames = surroundings.frames;
     this.log = surroundings.log;
   }
 
-  /** Each time that a host is reached over a link, or no longer is. */
+  /** Registers a listener for links that go up or down. */
   onChange(follower: (change: LinkChange) => void): void {
     this.followers.push(follower);
   }
 
-  /** Makes links and hosts those of the options. What stays is in use meanwhile. */
+  /** Applies the current options. Unchanged links and hosts stay in use. */
   configure(sockets: ReadonlyMap<number, LinkSocket>): void {
     const { links, peers, nodeId } = this.options();
     const wanted = new Set(links.map(({ link }) => link));
@@ -83,7 +83,7 @@ export class Links {
       link.hosts.forEach((one, place) => (one.place = place));
     }
     this.choose();
-    // Each place may have been another host's.
+    // An index may have belonged to another host before.
     for (const link of this.own) for (const one of link.hosts) one.refusals = link.socket.refusals(one.place);
   }
 
@@ -98,7 +98,7 @@ export class Links {
     for (const host of this.hosts.values()) host.forget();
   }
 
-  /** Sends what is due, and finds out who is not there any more. */
+  /** Sends due heartbeats and MTU probes, and detects failed links. */
   tick(now: number, lastSeq: number): void {
     const { mtu } = this.options();
     let hasChanged = false;
@@ -128,12 +128,12 @@ export class Links {
     else this.measure();
   }
 
-  /** Tells all hosts how far the numbers have come. */
+  /** Announces the current sequence number to all hosts. */
   mark(now: number, lastSeq: number): void {
     for (const link of this.own) for (const one of link.hosts) this.ping(one, now, lastSeq, false);
   }
 
-  /** Over which link a packet came from which host; undefined: it is of none. */
+  /** The host and link that a packet came from; undefined if the sender is unknown. */
   senderOf(link: Link, packet: KnetPacket, source: number): HostLink | undefined {
     if (packet.type !== PacketType.DATA && packet.link !== link.number) return undefined;
     const bySource = link.hosts[source];
@@ -142,7 +142,7 @@ export class Links {
     return link.hosts.find(({ host }) => host.nodeId === packet.host);
   }
 
-  /** Data came from a host that is not reached yet. True: it is now, for it has answered before. */
+  /** Handles data from a host that is not reachable yet. Returns true if that brings the link up. */
   heardData(over: HostLink): boolean {
     if (!over.health.heard()) return false;
     this.cameUp(over);
@@ -169,7 +169,7 @@ export class Links {
     this.measure();
   }
 
-  /** Sends the answer that `frame` holds now. */
+  /** Sends the reply that `frame` now holds. */
   answer(over: HostLink, question: PacketType, frame: number, asked: number, bytes: number): void {
     const { received, sent } = over.traffic;
     const isPing = question === PacketType.PING;
@@ -188,7 +188,7 @@ export class Links {
 
   private ping(one: HostLink, now: number, lastSeq: number, timed: boolean): void {
     const { socket, number } = one.link;
-    // Until it has answered, a host may remember the numbers of an earlier life of this node: 0 tells that they begin anew.
+    // Until it has answered, a host may remember sequence numbers from before this node's restart. 0 makes it reset them.
     const seq = one.host.wasReached ? lastSeq : 0;
     writePing(socket.heads, socket.headAt, { host: this.options().nodeId, link: number, sentAt: now, seq, timed });
     socket.queue(PING_BYTES, 0, 0, 0, one.place);
@@ -201,7 +201,7 @@ export class Links {
     this.tellSize(one);
   }
 
-  /** Asks whether an IP packet of this size comes through. */
+  /** Sends a probe to test whether an IP packet of this size gets through. */
   private ask(one: HostLink, size: number): void {
     const bytes = probeBytes(size, one.family, this.options().sealing);
     const frame = this.frames.allocate(bytes);
@@ -245,7 +245,7 @@ export class Links {
     for (const follow of this.followers) follow({ nodeId: host.nodeId, link: link.number, isUp });
   }
 
-  /** Once a search is over. */
+  /** Logs a changed path MTU once the search has ended. */
   private tellSize(one: HostLink): void {
     const { host, link, family, path, toldSize } = one;
     if (path.isSearching || path.size === toldSize) return;
@@ -256,7 +256,7 @@ export class Links {
     this.log.log('info', text);
   }
 
-  /** Finds the links that messages take from now on. */
+  /** Recomputes the links that messages take. */
   private choose(): void {
     const { linkMode, blockUnlistedIps } = this.options();
     this.reachable = 0;
@@ -285,7 +285,7 @@ export class Links {
     } else this.log.log('info', `host: host: ${nodeId} has ${route.length} active links`);
   }
 
-  /** Pieces are as long as the narrowest way that is in use lets through. */
+  /** Sets the fragment size from the smallest MTU of all links that are up. */
   private measure(): void {
     const { mtu, sealing } = this.options();
     let payload = Infinity;

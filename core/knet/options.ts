@@ -11,29 +11,29 @@ export interface KnetLink extends LinkAddress {
 
 export interface KnetPeer {
   readonly nodeId: number;
-  /** Numeric, by the number of the link; missing where the node has none. */
+  /** Numeric addresses by link number; undefined where the node has none. */
   readonly addresses: readonly (string | undefined)[];
 }
 
-/** What a node is told of its links. All of it but the id and the mode may change while it runs. */
+/** A node's link settings. All but the id and the mode may change at run time. */
 export interface KnetOptions {
   readonly nodeId: number;
   readonly linkMode: LinkMode;
   readonly links: readonly KnetLink[];
   readonly peers: readonly KnetPeer[];
-  /** Heartbeats of others than the peers' addresses are refused. */
+  /** Rejects heartbeats from addresses that are not a peer's. */
   readonly blockUnlistedIps: boolean;
-  /** From one search for a longer packet size to the next. */
+  /** The interval between searches for a larger path MTU. */
   readonly mtuSearchMs: number;
-  /** Of the IP packets that are sent, without any search; 0 searches. */
+  /** A fixed MTU, which disables discovery; 0 enables discovery. */
   readonly mtu: number;
   readonly sealing: Sealing;
   readonly compression: Compression | undefined;
 }
 
-/** How messages are compressed that are longer than `threshold`. */
+/** Compression settings for messages longer than `threshold`. */
 export interface Compression {
-  /** As packets name it. */
+  /** The method number in the packet header. */
   readonly method: number;
   readonly level: number;
   readonly threshold: number;

@@ -4,7 +4,7 @@ const HEADER_BYTES = 6;
 export const DATA_HEADER_BYTES = 14;
 export const PING_BYTES = 26;
 const PMTUD_HEADER_BYTES = 9;
-/** Links that a host may have. */
+/** Maximum links per host. */
 export const LINKS_MOST = 8;
 export const FRAGMENTS_MOST = 254;
 
@@ -21,26 +21,26 @@ const LEAST_BYTES: Readonly<Record<number, number>> = {
 };
 
 /**
- * A packet of Kronosnet, after it was opened. One object reads all, so that reading allocates nothing; numbers are big-endian, but
- * for the size that a PMTUD tests, which comes back as its sender wrote it.
+ * A decrypted Kronosnet packet. One object parses all packets, so that parsing allocates nothing. Numbers are big-endian, except for
+ * the size in a PMTUD, which is echoed as its sender wrote it.
  */
 export class KnetPacket {
   type: PacketType = PacketType.DATA;
   /** The sender. */
   host = 0;
-  /** Of DATA: the message's number; of PING and PONG: the number of the last message that the one who asked has sent. */
+  /** DATA: the message's sequence number. PING and PONG: that of the last message from the PING's sender. */
   seq = 0;
-  /** Of DATA: how the whole message is compressed; 0: not at all. */
+  /** DATA: the compression method of the whole message; 0: none. */
   compression = 0;
   fragments = 1;
   /** From 1. */
   fragment = 1;
-  /** Of control packets. */
+  /** The link number in control packets. */
   link = 0;
-  /** Of PING and PONG: a regular one, not one between many messages. */
+  /** PING and PONG: a periodic heartbeat, not one triggered by the message count. */
   timed = false;
 
-  /** Reads `length` bytes at `offset`. False if they are no packet: nothing of them may be used. */
+  /** Parses `length` bytes at `offset`. Returns false for a malformed packet, whose fields must not be used. */
   read(view: DataView, offset: number, length: number): boolean {
     if (length < HEADER_BYTES + 1 || view.getUint8(offset) !== VERSION) return false;
     const type = view.getUint8(offset + 1) as PacketType;
@@ -55,7 +55,7 @@ export class KnetPacket {
     this.seq = view.getUint16(offset + 6);
     this.compression = view.getUint8(offset + 8);
     this.fragments = view.getUint8(offset + 11);
-    // A message in one piece has the number 0.
+    // An unfragmented message has the fragment number 0.
     this.fragment = view.getUint8(offset + 12) || (this.fragments === 1 ? 1 : 0);
     const isTotem = view.getInt8(offset + 13) === 0;
     return isTotem && this.fragments <= FRAGMENTS_MOST && this.fragment >= 1 && this.fragment <= this.fragments;
@@ -71,7 +71,7 @@ export class KnetPacket {
   }
 }
 
-/** What stands in front of a message, or of a piece of it. */
+/** The header of a message or fragment. */
 export interface DataHeader {
   readonly host: number;
   readonly seq: number;
@@ -94,7 +94,7 @@ export function writeDataHeader(view: DataView, offset: number, header: DataHead
   view.setInt8(offset + 13, 0);
 }
 
-/** Writes a PING of PING_BYTES; `sentAt` comes back in its PONG, whatever it means here. */
+/** Writes a PING of PING_BYTES. The PONG echoes `sentAt`, which is opaque to the peer. */
 export function writePing(
   view: DataView,
   offset: number,
@@ -114,7 +114,7 @@ export function writePing(
   view.setUint8(offset + 25, ping.timed ? 1 : 0);
 }
 
-/** Writes what stands in front of the filler of a PMTUD; `size`, of its whole IP packet, comes back as it is written here. */
+/** Writes the header of a PMTUD, which padding follows. `size` is that of the whole IP packet, and is echoed unchanged. */
 export function writePmtud(
   view: DataView,
   offset: number,
@@ -125,12 +125,12 @@ export function writePmtud(
   view.setUint16(offset + 7, pmtud.size);
 }
 
-/** When the PING was sent that this PONG answers. */
+/** The send time of the PING that this PONG answers. */
 export function sentAtOf(view: DataView, offset: number): number {
   return view.getFloat64(offset + 7);
 }
 
-/** Makes the answer of `host` out of a PING or a PMTUD, in place. Returns its length: never more than was asked with. */
+/** Turns a PING or a PMTUD into the reply of `host`, in place. Returns its length, which never exceeds the request's. */
 export function answerInPlace(view: DataView, offset: number, host: number): number {
   const isPing = view.getUint8(offset + 1) === PacketType.PING;
   view.setUint8(offset + 1, isPing ? PacketType.PONG : PacketType.PMTUD_REPLY);

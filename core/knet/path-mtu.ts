@@ -1,33 +1,36 @@
-/** Sizes that are tried at once where the longest does not come through. */
+/** The number of sizes probed at once when the largest does not get through. */
 const TRIES = 8;
-/** What gets no answer is asked for again, for a packet may be lost for any reason; so many times in all. */
+/** Attempts per probe, because a packet may be lost for other reasons than its size. */
 const ROUNDS_MOST = 2;
-/** Between two looks whether packets as long as those in use still come through; and to the first search after one that found less. */
+/**
+ * The interval for verifying the current size, and the delay of the first new search after one that found less than the interface's
+ * MTU.
+ */
 const CHECK_MS = 1000;
 const IP_BYTES_MOST = 65_535;
 
 /**
- * The longest IP packet that comes through to one host over one link. Several sizes are asked for at once, so that the answer is there
- * after one round trip where the interface's own size will do, and after a few elsewhere. The size in use is asked for again and again:
- * a way that has become narrower swallows messages while it lets the short heartbeats pass.
+ * Path MTU discovery for one link to one host. Several sizes are probed at once, so the search takes one round trip if the interface's
+ * MTU works, and a few otherwise. The current size is verified regularly: a path whose MTU has shrunk drops messages while the short
+ * heartbeats still pass.
  */
 export class PathMtu {
-  /** The longest that has come through; what every network carries until then. */
+  /** The largest size that got through; initially the minimum MTU. */
   size: number;
-  /** The shortest that has not, since the search began. */
+  /** The smallest size that has failed in this search. */
   private tooLong = 0;
   private asked: readonly number[] = [];
   private askedAt = -Infinity;
   private rounds = 0;
   private searchAt = -Infinity;
-  /** What made the way narrow may pass. */
+  /** The delay until the next search, because a reduced MTU may be temporary. */
   private againMs = CHECK_MS;
 
   constructor(private readonly least: number) {
     this.size = least;
   }
 
-  /** The link has come up anew: nothing is known. */
+  /** Forgets all results; called when the link comes up. */
   reset(): void {
     this.size = this.least;
     this.tooLong = this.rounds = 0;
@@ -36,12 +39,12 @@ export class PathMtu {
     this.againMs = CHECK_MS;
   }
 
-  /** More is about to be known. */
+  /** Whether a probe is outstanding or the search is unfinished. */
   get isSearching(): boolean {
     return this.asked.length > 0 || this.tooLong - 1 > this.size;
   }
 
-  /** More than the first question whether the size in use still holds is open. */
+  /** Whether more than a routine first probe of the current size is outstanding. */
   get isInDoubt(): boolean {
     return this.rounds > 0 || this.tooLong - 1 > this.size;
   }
@@ -50,14 +53,14 @@ export class PathMtu {
   answered(size: number): void {
     if (!this.asked.includes(size)) return;
     this.size = Math.max(this.size, size);
-    // Of a round the longest says all; and where some came through, the others are too long.
+    // The largest probe decides the round. If only some get through, the others are too large and need no retry.
     this.rounds = ROUNDS_MOST - 1;
     if (size === this.asked.at(-1)) this.endRound();
   }
 
   /**
-   * The sizes to ask for now, the longest last. `answerMs`: how long an answer may take; `searchMs`: from one
-   * search for a longer size to the next.
+   * The sizes to probe now, the largest last. `answerMs` is the probe timeout, and `searchMs` the interval between searches for a
+   * larger size.
    */
   due(now: number, interfaceMtu: number, answerMs: number, searchMs: number): readonly number[] {
     const most = Math.min(interfaceMtu, IP_BYTES_MOST);

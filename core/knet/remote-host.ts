@@ -11,9 +11,9 @@ export class RemoteHost {
   route: readonly HostLink[] = [];
   readonly window = new DuplicateWindow();
   readonly halves: Assembly;
-  /** Some link to it is up: what it sends is taken. */
+  /** Some link to the host is up, so its data is accepted. */
   isHeard = false;
-  /** It has heard from this node since that was started. */
+  /** The host has answered this node since this node started. */
   wasReached = false;
 
   constructor(
@@ -27,7 +27,7 @@ export class RemoteHost {
     return this.route.length > 0;
   }
 
-  /** Nothing is known any more of what it has sent. */
+  /** Discards the duplicate window and all partial messages. */
   forget(): void {
     this.window.reset();
     this.halves.reset();

@@ -1,12 +1,12 @@
 /** IP and UDP headers. */
 const NETWORK_BYTES = { 4: 28, 6: 48 } as const;
-/** Of the knet header and the longest control packet: the packets of a message use fewer. */
+/** Reserved for the knet header, and sized for the longest control packet; data packets use less. */
 const RESERVED_BYTES = 26;
 const CIPHER_BLOCK = 16;
 
-/** What sealing adds to a packet. */
+/** The overhead that encryption adds to a packet. */
 export interface Sealing {
-  /** Packets are encrypted, in blocks behind an initial vector of one. */
+  /** Packets are padded to whole cipher blocks, and preceded by a one-block IV. */
   readonly isEncrypted: boolean;
   readonly digestBytes: number;
 }
@@ -16,18 +16,18 @@ export function payloadBytes(interfaceMtu: number, family: 4 | 6, { isEncrypted,
   const room = interfaceMtu - NETWORK_BYTES[family] - digestBytes;
   if (!isEncrypted) return room - RESERVED_BYTES;
   const sealed = room - CIPHER_BLOCK;
-  // Padding takes a byte at the least.
+  // Padding takes at least one byte.
   return sealed - (sealed % CIPHER_BLOCK) - 1 - RESERVED_BYTES;
 }
 
-/** Bytes that a packet has once it is sealed. */
+/** The size of a packet after encryption. */
 export function sealedBytes(packetBytes: number, { isEncrypted, digestBytes }: Sealing): number {
-  // Reckoned in any case: code that was compiled in a rehearsal in clear text holds for an encrypted ring.
+  // Computed unconditionally, so that code optimized during the cleartext JIT warm-up stays valid for an encrypted ring.
   const cipherBytes = 2 * CIPHER_BLOCK - (packetBytes % CIPHER_BLOCK);
   return packetBytes + (isEncrypted ? cipherBytes : 0) + digestBytes;
 }
 
-/** Bytes of the packet that fills an IP packet of this size, or nearly, once it is sealed. */
+/** The size of a packet that, once encrypted, fills an IP packet of this size or nearly so. */
 export function probeBytes(size: number, family: 4 | 6, sealing: Sealing): number {
   return payloadBytes(size, family, sealing) + RESERVED_BYTES;
 }

@@ -4,7 +4,7 @@ import type { KnetOptions } from './options.js';
 import { payloadBytes } from './sizes.js';
 import type { Traffic } from './traffic.js';
 
-/** One of this node's links, and who is at its other ends; plain data, so that it can be kept and sent. */
+/** One of this node's links and the hosts at its other ends. Plain data, so that it can be stored and sent. */
 export interface LinkStatus {
   readonly link: number;
   readonly address: string;
@@ -15,15 +15,15 @@ export interface HostLinkStatus {
   readonly nodeId: number;
   readonly address: string;
   readonly isUp: boolean;
-  /** Messages to the node take it now. */
+  /** Messages to the node currently use this link. */
   readonly isUsed: boolean;
   /** Bytes of a message that a packet carries. */
   readonly mtu: number;
-  /** Of the heartbeats, in microseconds; 0 before the first answer. */
+  /** The heartbeat latency in microseconds; 0 before the first PONG. */
   readonly latencyUs: number;
 }
 
-/** A host is reached over a link, or no longer is. */
+/** A link to a host has gone up or down. */
 export interface LinkChange {
   readonly nodeId: number;
   readonly link: number;
@@ -36,7 +36,7 @@ const NO_LATENCY = 0xffffffff;
 type Count = Readonly<Pick<Traffic, 'packets' | 'bytes'>>;
 type Kinds = { readonly [Kind in 'data' | 'ping' | 'pong' | 'pmtu']: Count };
 
-/** What has passed over a link to one host, for statistics. Latencies are microseconds. */
+/** The statistics of a link to one host. Latencies are in microseconds. */
 export interface LinkStatistics {
   readonly isUp: boolean;
   readonly mtu: number;
@@ -94,7 +94,7 @@ export function statisticsOf(
   };
 }
 
-/** Of the way from a node to itself, which no packet takes. */
+/** The statistics of the loopback link, which sends no packets. */
 export function ownStatistics(looped: Count): LinkStatistics {
   const none = { packets: 0, bytes: 0 };
   const idle = { data: none, ping: none, pong: none, pmtu: none };

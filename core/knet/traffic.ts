@@ -1,4 +1,4 @@
-/** Packets and their bytes, of one kind, one way. */
+/** Packet and byte counts of one kind, in one direction. */
 export class Traffic {
   packets = 0;
   bytes = 0;
@@ -9,19 +9,19 @@ export class Traffic {
   }
 }
 
-/** What has become of packets and messages on their way, over all links. */
+/** Encryption and compression statistics over all links. Recordings store these field names. */
 export class Handling {
-  /** Packets that were sealed, and the bytes that it took. */
+  /** Encrypted packets, and the bytes of overhead. */
   readonly sealed = new Traffic();
   readonly opened = new Traffic();
-  /** Messages that were compressed: as they are, and as packets carry them. */
+  /** Compressed messages, with their original (`whole`) and compressed (`carried`) bytes. */
   readonly compressed = { packets: 0, whole: 0, carried: 0 };
   readonly decompressed = { packets: 0, whole: 0, carried: 0 };
-  /** Messages that were not worth it. */
+  /** Messages that compression did not shorten. */
   uncompressed = 0;
 }
 
-/** What has passed over a link to one host. Bytes of packets that are sent are counted as they are on the wire, without IP's headers. */
+/** The traffic of a link to one host. Sent bytes are counted as on the wire, without IP headers. */
 export class LinkTraffic {
   readonly sent = { data: new Traffic(), ping: new Traffic(), pong: new Traffic(), pmtu: new Traffic() };
   readonly received = { data: new Traffic(), ping: new Traffic(), pong: new Traffic(), pmtu: new Traffic() };

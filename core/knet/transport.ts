@@ -27,48 +27,50 @@ import { ownStatistics, statisticsOf, statusOf } from './status.js';
 import type { LinkStatistics, LinkStatus } from './status.js';
 import { Handling, Traffic } from './traffic.js';
 
-/** Corosync lets its ring begin so long after the links were made, whether or not any is up. Here it is sooner if all hosts are reached. */
+/**
+ * Corosync starts its ring this long after creating the links, whether or not any is up. Chorale starts earlier if all hosts are
+ * reachable.
+ */
 export const FIRST_FRAMES_MS = 100;
-/** Between two looks at the links. */
+/** The interval between link checks. */
 const TICK_MS = 200;
-/** The same while some host has begun to answer: a link is up with its third answer. */
+/** The interval while a link is coming up, which takes three PONGs. */
 const COMING_TICK_MS = 4;
-/** The same at most while all is well: the look waits for the token, so that idle nodes are woken for both at once. */
+/** The maximum interval while all is well. The check waits for the token, so that an idle node wakes once for both. */
 const CALM_TICK_MS = 400;
 const SEQ_LAST = 65_535;
-/** After so many messages all hosts are told how far the numbers have come. */
+/** After this many messages the sequence number is announced to all hosts. */
 const SEQ_MARK = 8191;
-/** Where a Totem frame names the only node it is for; 0: all. */
+/** The offset of a Totem frame's target node id, which is 0 for all nodes. */
 const TARGET_AT = 9;
 const TARGET_END = 13;
 
-/** Compresses and decompresses whole messages, each way from a place of the frame memory to another. */
+/** Compresses and decompresses whole messages between two offsets of the frame memory. */
 export interface MessageCodec {
-  /** Bytes of the result, -1 if it would be longer than `room` or the method is not there. */
+  /** Returns the result's length; -1 if it would exceed `room` or the method is unavailable. */
   compress(method: number, level: number, from: number, length: number, to: number, room: number): number;
   decompress(method: number, from: number, length: number, to: number, room: number): number;
-  /** What to do where a method is not there. */
+  /** The remedy for an unavailable method. */
   advice(method: number): string;
 }
 
-/** What the links stand on. */
 export interface KnetSurroundings {
   readonly frames: FrameMemory;
   readonly clock: Clock;
   readonly log: Logger;
   readonly codec: MessageCodec;
   readonly makeLoopBack: MakeLoopBack;
-  /** Called before what has arrived is handed over; see TransportOptions. */
+  /** Called before received frames are delivered; see TransportOptions. */
   readonly beforeFrames?: () => void;
-  /** Called after each look at the links. */
+  /** Called after each link check. */
   readonly looked?: () => void;
-  /** Milliseconds until the ring may begin at the latest; missing: as with Corosync. */
+  /** Maximum milliseconds until the ring may start; the default is Corosync's. */
   readonly firstFramesMs?: number;
-  /** The number of the last message before the first; 0 but in tests of what happens where the numbers go round. */
+  /** The initial sequence number; 0 except in wraparound tests. */
   readonly lastSeq?: number;
 }
 
-/** Frames between nodes over several links, as Kronosnet carries them: whole ones cut into packets that every link takes. */
+/** Carries frames between nodes over several links in Kronosnet's format, fragmented to fit every link. */
 export class KnetTransport implements Transport {
   readonly frames: FrameMemory;
   /** Its own counters and the sums of its sockets'. */
@@ -145,7 +147,7 @@ export class KnetTransport implements Transport {
     this.tick();
   }
 
-  /** Goes over to other links, hosts or settings. `sockets`: of the links that are new; those of links that go are closed. */
+  /** Applies new links, hosts or settings. `sockets` are those of the new links; the sockets of removed links are closed. */
   reconfigure(options: KnetOptions, sockets: ReadonlyMap<number, LinkSocket>): void {
     const known = new Set(this.links.own);
     this.flush();
@@ -155,7 +157,7 @@ export class KnetTransport implements Transport {
     for (const link of this.links.own) if (!known.has(link)) this.listen(link);
   }
 
-  /** Of the hosts that `reconfigure` has named, these are sent to; the others are listened to only where addresses are not checked. */
+  /** Limits sending to these of the configured hosts. Packets from the others are accepted only if unlisted addresses are not blocked. */
   setPeers(peers: readonly Peer[]): void {
     this.flush();
     this.links.list(new Set(peers.map(({ nodeId }) => nodeId)));
@@ -220,7 +222,7 @@ export class KnetTransport implements Transport {
     return statusOf(this.links, this.options);
   }
 
-  /** What has passed over a link to one host, or from this node to itself; undefined where there is none. */
+  /** The statistics of a link to one host, or of the loopback link; undefined if there is no such link. */
   statistics(nodeId: number, link: number): LinkStatistics | undefined {
     if (nodeId === this.options.nodeId && link === this.links.own[0]?.number) return ownStatistics(this.looped);
     return statisticsOf(this.links, this.options, nodeId, link);
@@ -258,10 +260,10 @@ export class KnetTransport implements Transport {
     } else this.counts.selfNoFrame++;
   }
 
-  /** Cuts a frame into packets and queues them on the links that it takes. `only`: missing: it is for all. */
+  /** Fragments a frame and queues the packets on the selected links. Without `only` it is a broadcast. */
   private send(frame: number, length: number, only: RemoteHost | undefined): void {
     const { links, header } = this;
-    // With nobody there yet it is no loss that nobody gets a message for all.
+    // A broadcast with no reachable host does not count as a loss.
     if (only === undefined && links.reachable === 0) return;
     if (only?.isReachable === false) {
       this.counts.sendUnreachable++;
@@ -291,7 +293,7 @@ export class KnetTransport implements Transport {
     const { links, turn } = this;
     const used = links.own.filter(({ takers }) => takers > 0);
     const link = used[turn % used.length]!;
-    // Sealed once for all, where all are on it.
+    // If all hosts are on this link, the packet is encrypted only once.
     if (link.takers === links.reachable) this.cut(link, ALL_HOSTS, link.toAll, frame, length);
     else for (const host of links.hosts.values()) if (host.isReachable) this.sendTo(host, frame, length);
   }
@@ -320,7 +322,7 @@ export class KnetTransport implements Transport {
     }
   }
 
-  /** The frame compressed, in a frame of its own; undefined if it stays as it is. */
+  /** Compresses a frame into a new one; undefined if it is sent uncompressed. */
   private compress(frame: number, length: number): { frame: number; length: number } | undefined {
     const { compression } = this.options;
     if (compression === undefined || length <= compression.threshold) return undefined;
@@ -343,7 +345,7 @@ export class KnetTransport implements Transport {
   private arrived(link: Link, batch: PacketBatch): void {
     this.surroundings.beforeFrames?.();
     if (this.closed) return;
-    // What this node sent itself before is older than anything the others answered to it.
+    // This node's own frames precede any replies to them.
     this.loop.deliver();
     const { out } = this;
     if (out.frames.length < batch.count) {
@@ -355,7 +357,7 @@ export class KnetTransport implements Transport {
     if (out.count > 0) this.receiver!.receive(out);
   }
 
-  /** Every packet's frame is released, or handed on. */
+  /** Each packet's frame is either released or passed on. */
   private take(link: Link, frame: number, length: number, source: number): void {
     const { frames, packet, counts } = this;
     const offset = frames.offsetOf(frame);
@@ -369,7 +371,7 @@ export class KnetTransport implements Transport {
     frames.release(frame);
   }
 
-  /** True: the packet was a whole message, and its frame is the ring's now. */
+  /** Returns true if the packet was a complete message, whose frame now belongs to the ring. */
   private data(over: HostLink, frame: number, length: number): boolean {
     const { frames, packet, counts } = this;
     const { host } = over;
@@ -426,7 +428,7 @@ export class KnetTransport implements Transport {
     if (bytes <= 0 || !this.handOn(to, bytes)) frames.release(to);
   }
 
-  /** Puts a frame with those for the ring; false if it is for another node. */
+  /** Adds a frame to the batch for the ring. Returns false if it is for another node. */
   private handOn(frame: number, length: number): boolean {
     const target = length < TARGET_END ? 0 : this.frames.view.getUint32(this.frames.offsetOf(frame) + TARGET_AT, true);
     if (target !== 0 && target !== this.options.nodeId) {

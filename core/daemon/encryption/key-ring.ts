@@ -8,12 +8,12 @@ import type { KeyId, KeyStore } from '../../services/cfg/key-store.js';
 import { keyIdOf, leaseKeyOf, withSecret } from './secret.js';
 
 const DIGEST_BYTES = { none: 0, md5: 16, sha1: 20, sha256: 32, sha384: 48, sha512: 64 } as const;
-/** What a cipher of Chorale's own adds to a packet. */
+/** The per-packet overhead of Chorale's own ciphers. */
 export const OWN_CIPHER_BYTES = 32;
 
 /** A loaded key with its cipher and hash. */
 interface Key {
-  /** In the sealer; null for no encryption. */
+  /** The key slot in the addon; null for no encryption. */
   readonly place: number | null;
   readonly name: string;
   readonly sealing: Sealing;
@@ -26,7 +26,7 @@ const CLEAR: Key = { place: null, name: 'none', sealing: { isEncrypted: false, d
 export class KeyRing implements KeyStore {
   wanted = NO_KEY;
   sending = NO_KEY;
-  /** For the driver. */
+  /** The keys in the addon, for the transport driver. */
   readonly sealer = new (loadNative().Sealer)();
   /** Called when `leaseKeys` has changed. */
   keysChanged: () => void = () => undefined;
@@ -45,7 +45,7 @@ export class KeyRing implements KeyStore {
     return this.keys.get(this.sending)!.sealing;
   }
 
-  /** The same for people: `aes256/sha256`, or `none`. */
+  /** The sending cipher for display: `aes256/sha256`, or `none`. */
   get name(): string {
     return this.keys.get(this.sending)!.name;
   }
@@ -63,7 +63,7 @@ export class KeyRing implements KeyStore {
     if (this.wanted !== NO_KEY) this.remove(NO_KEY);
   }
 
-  /** Accepts the key of a configuration and makes it the wanted one. Throws an Error that says what to do if it cannot be used. */
+  /** Accepts the key of a configuration and makes it the wanted one. Throws an Error with the remedy if it is unusable. */
   load(encryption: Encryption): void {
     const before = this.wanted;
     this.add(encryption);

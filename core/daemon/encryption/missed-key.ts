@@ -3,13 +3,13 @@ import type { Encryption } from '../../config/encryption.js';
 import { decryptsAny } from './key-ring.js';
 import type { KeyRing } from './key-ring.js';
 
-/** Between two reads of the configuration: anybody can send packets that no key decrypts. */
+/** Minimum time between two reads of the configuration, because anybody can send undecryptable packets. */
 const PAUSE_MS = 1000;
 
 export interface MissedKeyOptions {
   readonly keys: KeyRing;
   readonly now: () => number;
-  /** Reads what the configuration says about encryption now. */
+  /** Reads the current encryption settings from the configuration. */
   readonly read: () => Promise<Encryption>;
   /** The wanted key has changed, and another node is known to use it. */
   readonly loaded: () => void;

@@ -20,7 +20,7 @@ export interface PacketWatchOptions {
   readonly log: Logger;
 }
 
-/** Acts on what the sockets have noticed about incoming packets. The transport polls it with its other routine work. */
+/** Handles the sockets' reports about incoming packets. The transport polls it with its other routine work. */
 export class PacketWatch {
   readonly rejected: RejectedPackets;
   private readonly missedKey: MissedKey;

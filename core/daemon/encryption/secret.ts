@@ -18,8 +18,8 @@ export interface Secret {
 }
 
 /**
- * Reads the shared key into memory that is locked, and wiped after `use`. Throws an Error that says what to do if the key cannot be used.
- * Of a file the first 4096 bytes count.
+ * Reads the shared key into locked memory, which is wiped after `use`. Throws an Error with the remedy if the key is unusable. Only
+ * the first 4096 bytes of a file count.
  */
 export function withSecret<Result>(source: KeySource, cipher: string, use: (secret: Secret) => Result): Result {
   const memory = sodium().sodium_malloc(2 * MOST_BYTES);
