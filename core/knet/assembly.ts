@@ -4,10 +4,10 @@ import type { DuplicateWindow } from './duplicates.js';
 import type { KnetPacket } from './packet.js';
 
 /** Maximum partial messages per host, and the number of newer messages after which a partial one is dropped. */
-const HALVES_MOST = 32;
+const MAX_PARTIALS = 32;
 
 /** A partly received message. */
-interface Half {
+interface PartialMessage {
   readonly seq: number;
   readonly fragments: number;
   /** One flag per fragment, indexed from 1. */
@@ -15,13 +15,13 @@ interface Half {
   readonly frame: number;
   missing: number;
   /** The size of every fragment but the last. 0 if only the last has arrived, which then waits at the end of the frame. */
-  pieceBytes: number;
+  fragmentBytes: number;
   lastBytes: number;
 }
 
 /** Reassembles one host's messages from fragments that arrive in any order. */
 export class Assembly {
-  private readonly halves: Half[] = [];
+  private readonly partials: PartialMessage[] = [];
 
   constructor(
     private readonly frames: FrameMemory,
@@ -36,30 +36,31 @@ export class Assembly {
    * message, which the caller then owns; -1 if fragments are missing or this one is inconsistent.
    */
   take({ seq, fragments, fragment }: KnetPacket, offset: number, length: number): number {
-    this.giveUpOld();
+    this.dropStale();
     const isLast = fragment === fragments;
-    const half =
-      this.halves.find((one) => one.seq === seq) ??
+    const partial =
+      this.partials.find((one) => one.seq === seq) ??
       this.begin(seq, fragments, isLast ? LARGE_FRAME_BYTES : Math.min(fragments * length, LARGE_FRAME_BYTES));
-    if (half === undefined || !this.fits(half, fragments, fragment, length)) return -1;
+    if (partial === undefined || !this.fits(partial, fragments, fragment, length)) return -1;
     const { bytes } = this.frames;
-    const at = this.frames.offsetOf(half.frame);
-    if (isLast) half.lastBytes = length;
-    else if (half.pieceBytes === 0) {
-      half.pieceBytes = length;
+    const at = this.frames.offsetOf(partial.frame);
+    if (isLast) partial.lastBytes = length;
+    else if (partial.fragmentBytes === 0) {
+      partial.fragmentBytes = length;
       // The last fragment arrived first, and its offset is known only now.
-      if (half.lastBytes > 0) {
+      if (partial.lastBytes > 0) {
         const end = at + LARGE_FRAME_BYTES;
-        bytes.copyWithin(at + (fragments - 1) * length, end - half.lastBytes, end);
+        bytes.copyWithin(at + (fragments - 1) * length, end - partial.lastBytes, end);
       }
     }
-    const place = isLast && half.pieceBytes === 0 ? LARGE_FRAME_BYTES - length : (fragment - 1) * half.pieceBytes;
+    const place =
+      isLast && partial.fragmentBytes === 0 ? LARGE_FRAME_BYTES - length : (fragment - 1) * partial.fragmentBytes;
     bytes.copyWithin(at + place, offset, offset + length);
-    half.has[fragment] = 1;
-    if (--half.missing > 0) return -1;
-    this.halves.splice(this.halves.indexOf(half), 1);
-    this.bytes = (fragments - 1) * half.pieceBytes + half.lastBytes;
-    return this.inSmallest(half.frame, at);
+    partial.has[fragment] = 1;
+    if (--partial.missing > 0) return -1;
+    this.partials.splice(this.partials.indexOf(partial), 1);
+    this.bytes = (fragments - 1) * partial.fragmentBytes + partial.lastBytes;
+    return this.inSmallest(partial.frame, at);
   }
 
   /** Moves a message to a small frame if it fits, because large frames are scarce and the ring keeps a message for a while. */
@@ -75,36 +76,36 @@ export class Assembly {
 
   /** Drops all partial messages; called when the host becomes unreachable. */
   reset(): void {
-    for (const { frame } of this.halves.splice(0)) this.frames.release(frame);
+    for (const { frame } of this.partials.splice(0)) this.frames.release(frame);
   }
 
   /** `room` is the maximum message size. The last fragment does not reveal the size of the others. */
-  private begin(seq: number, fragments: number, room: number): Half | undefined {
-    if (this.halves.length === HALVES_MOST) this.frames.release(this.halves.shift()!.frame);
+  private begin(seq: number, fragments: number, room: number): PartialMessage | undefined {
+    if (this.partials.length === MAX_PARTIALS) this.frames.release(this.partials.shift()!.frame);
     const frame = this.frames.allocate(room);
     if (frame < 0) return undefined;
     const has = new Uint8Array(fragments + 1);
-    const half = { seq, fragments, has, frame, missing: fragments, pieceBytes: 0, lastBytes: 0 };
-    this.halves.push(half);
-    return half;
+    const partial = { seq, fragments, has, frame, missing: fragments, fragmentBytes: 0, lastBytes: 0 };
+    this.partials.push(partial);
+    return partial;
   }
 
   /** All fragments but the last have the same length, and together they must fit a frame. */
-  private fits(half: Half, fragments: number, fragment: number, length: number): boolean {
-    if (fragments !== half.fragments || half.has[fragment] !== 0 || length === 0) return false;
+  private fits(partial: PartialMessage, fragments: number, fragment: number, length: number): boolean {
+    if (fragments !== partial.fragments || partial.has[fragment] !== 0 || length === 0) return false;
     const isLast = fragment === fragments;
-    const pieceBytes = isLast ? half.pieceBytes : length;
-    if (!isLast && half.pieceBytes !== 0 && length !== half.pieceBytes) return false;
-    const lastBytes = isLast ? length : half.lastBytes;
-    if (pieceBytes !== 0 && lastBytes > pieceBytes) return false;
-    return (fragments - 1) * pieceBytes + lastBytes <= LARGE_FRAME_BYTES;
+    const fragmentBytes = isLast ? partial.fragmentBytes : length;
+    if (!isLast && partial.fragmentBytes !== 0 && length !== partial.fragmentBytes) return false;
+    const lastBytes = isLast ? length : partial.lastBytes;
+    if (fragmentBytes !== 0 && lastBytes > fragmentBytes) return false;
+    return (fragments - 1) * fragmentBytes + lastBytes <= LARGE_FRAME_BYTES;
   }
 
-  private giveUpOld(): void {
-    for (let i = this.halves.length - 1; i >= 0; i--) {
-      if (this.window.newerThan(this.halves[i]!.seq) <= HALVES_MOST) continue;
-      this.frames.release(this.halves[i]!.frame);
-      this.halves.splice(i, 1);
+  private dropStale(): void {
+    for (let i = this.partials.length - 1; i >= 0; i--) {
+      if (this.window.newerThan(this.partials[i]!.seq) <= MAX_PARTIALS) continue;
+      this.frames.release(this.partials[i]!.frame);
+      this.partials.splice(i, 1);
     }
   }
 }

@@ -11,11 +11,11 @@ export class DuplicateWindow {
   private newest = 0;
   private lastTimedPing = 0;
   private lastMark = -1;
-  private heardDataSincePing = false;
+  private hasDataSincePing = false;
 
   /** Whether a message is new. It stays new for all its fragments, until `delivered` is called. */
   isNew(seq: number): boolean {
-    this.heardDataSincePing = true;
+    this.hasDataSincePing = true;
     const behind = distance(seq, this.newest);
     if (behind <= REMEMBERED) return this.seen[seq % REMEMBERED] === 0;
     this.advance(seq);
@@ -43,8 +43,8 @@ export class DuplicateWindow {
     this.lastMark = seq;
     // An untimed PING is sent at fixed message counts. If no data has arrived since the last one, the window may be a full wraparound
     // old.
-    if (!this.heardDataSincePing) this.seen.fill(0);
-    this.heardDataSincePing = false;
+    if (!this.hasDataSincePing) this.seen.fill(0);
+    this.hasDataSincePing = false;
     if (distance(seq, this.newest) > REMEMBERED) this.advance(seq);
   }
 

@@ -6,7 +6,7 @@ import type { Traffic } from './traffic.js';
 import { LinkTraffic } from './traffic.js';
 
 /** The MTU that every network supports. */
-const LEAST_MTU = { 4: 576, 6: 1280 } as const;
+const MIN_MTU = { 4: 576, 6: 1280 } as const;
 
 /** One link to one host. */
 export class HostLink {
@@ -15,15 +15,15 @@ export class HostLink {
   readonly path: PathMtu;
   readonly traffic = new LinkTraffic();
   /** The host's index in the link's socket. */
-  place = -1;
+  index = -1;
   upCount = 0;
   /** Starts at 1, because a new link is down. */
   downCount = 1;
   refusals = 0;
   /** The packet size that was last logged. */
-  toldSize = 0;
+  loggedSize = 0;
   /** LinkHealth.isSuspect as of the last tick. */
-  isDoubtful = false;
+  isSuspect = false;
   /** Whether broadcasts use this link to the host. */
   private inAll = false;
   private readonly before = { packets: 0, bytes: 0 };
@@ -35,7 +35,7 @@ export class HostLink {
   ) {
     this.family = address.includes(':') ? 6 : 4;
     this.health = new LinkHealth(link.options.timing);
-    this.path = new PathMtu(LEAST_MTU[this.family]);
+    this.path = new PathMtu(MIN_MTU[this.family]);
   }
 
   get priority(): number {
@@ -46,12 +46,12 @@ export class HostLink {
     return this.health.isUp;
   }
 
-  get takesAll(): boolean {
+  get getsBroadcasts(): boolean {
     return this.inAll;
   }
 
   /** Broadcasts are counted once, by the link. This host's share is the increase while it receives them. */
-  set takesAll(takes: boolean) {
+  set getsBroadcasts(takes: boolean) {
     const { toAll } = this.link;
     if (takes === this.inAll) return;
     if (!takes) this.traffic.sent.data.add(toAll.packets - this.before.packets, toAll.bytes - this.before.bytes);
@@ -61,8 +61,8 @@ export class HostLink {
   }
 
   get sentData(): Readonly<Traffic> {
-    this.takesAll = !this.inAll;
-    this.takesAll = !this.inAll;
+    this.getsBroadcasts = !this.inAll;
+    this.getsBroadcasts = !this.inAll;
     return this.traffic.sent.data;
   }
 }

@@ -5,7 +5,7 @@ export interface ChoosableLink {
   readonly priority: number;
   readonly isUp: boolean;
   /** The link may be about to go down. */
-  readonly isDoubtful: boolean;
+  readonly isSuspect: boolean;
 }
 
 /**
@@ -14,7 +14,7 @@ export interface ChoosableLink {
  */
 export function routeTo<Link extends ChoosableLink>(mode: LinkMode, links: readonly Link[]): Link[] {
   const up = links.filter(({ isUp }) => isUp);
-  const sure = up.filter(({ isDoubtful }) => !isDoubtful);
+  const sure = up.filter(({ isSuspect }) => !isSuspect);
   const usable = sure.length > 0 ? sure : up;
   if (mode !== 'passive' || usable.length < 2) return usable;
   // The highest priority wins, then the lowest link number.

@@ -9,9 +9,9 @@ export interface LinkTiming {
 }
 
 /** The timeout multiplier of a link that is new or has just gone down. It decreases by one each second. */
-const CAUTION = 10;
+const INITIAL_BACKOFF = 10;
 const SECOND_MS = 1000;
-const DOUBT_MS = 100;
+const SUSPECT_MS = 100;
 /** The PING interval if the host has another link. */
 const WATCH_MS = 190;
 
@@ -31,17 +31,17 @@ export class LinkHealth {
   private askedAt = Infinity;
   /** The last time that a PING from the host triggered an early PING of this node. */
   private askedBackAt = -Infinity;
-  private caution = CAUTION;
-  private cautionFrom = -Infinity;
+  private backoff = INITIAL_BACKOFF;
+  private backoffFrom = -Infinity;
   private limitMs = 0;
   private isBroken = false;
 
   constructor(private timing: LinkTiming) {
-    this.reckon();
+    this.updateTimeout();
   }
 
   /** The link has started to answer, but is not up yet. */
-  get isComing(): boolean {
+  get isComingUp(): boolean {
     return !this.isUp && this.pongs > 0;
   }
 
@@ -53,7 +53,7 @@ export class LinkHealth {
 
   configure(timing: LinkTiming): void {
     this.timing = timing;
-    this.reckon();
+    this.updateTimeout();
   }
 
   /**
@@ -62,7 +62,7 @@ export class LinkHealth {
    */
   pingIsDue(now: number, hasOthers = false): boolean {
     const isWatched = this.isUp && hasOthers && now - this.pingedAt >= WATCH_MS;
-    if (now < this.nextPingAt && !this.isComing && !isWatched) return false;
+    if (now < this.nextPingAt && !this.isComingUp && !isWatched) return false;
     this.pingedAt = now;
     this.nextPingAt = now + this.timing.pingIntervalMs;
     this.askedAt = Math.min(this.askedAt, now);
@@ -97,14 +97,14 @@ export class LinkHealth {
   }
 
   /** Handles a data packet. Returns true if that brings the link up, which needs an earlier PONG. */
-  heard(): boolean {
+  dataReceived(): boolean {
     if (this.isUp || this.pongs === 0 || this.latency.average >= this.limitMs) return false;
     return (this.isUp = true);
   }
 
   /** The link is up, but a PONG is overdue. Messages can move to another link without waiting for the timeout. */
-  isDoubtful(now: number): boolean {
-    return this.isUp && now - this.askedAt > DOUBT_MS + 4 * this.latency.average;
+  isSuspect(now: number): boolean {
+    return this.isUp && now - this.askedAt > SUSPECT_MS + 4 * this.latency.average;
   }
 
   /** An ICMP error has reported the host as unreachable. */
@@ -114,10 +114,10 @@ export class LinkHealth {
 
   /** Checks the timeout. Returns true if the link goes down now. */
   tick(now: number): boolean {
-    if (now - this.cautionFrom >= SECOND_MS) {
-      this.cautionFrom = now;
-      this.caution = Math.max(1, this.caution - 1);
-      this.reckon();
+    if (now - this.backoffFrom >= SECOND_MS) {
+      this.backoffFrom = now;
+      this.backoff = Math.max(1, this.backoff - 1);
+      this.updateTimeout();
     }
     const isSilent = now - this.lastPongAt > this.limitMs;
     const goesDown = this.isUp && (isSilent || this.isBroken);
@@ -126,12 +126,12 @@ export class LinkHealth {
     this.isUp = false;
     this.askedAt = Infinity;
     this.pongs = 0;
-    this.caution = CAUTION;
-    this.reckon();
+    this.backoff = INITIAL_BACKOFF;
+    this.updateTimeout();
     return true;
   }
 
-  private reckon(): void {
-    this.limitMs = this.timing.pingTimeoutMs * this.caution + 2 * this.latency.average;
+  private updateTimeout(): void {
+    this.limitMs = this.timing.pingTimeoutMs * this.backoff + 2 * this.latency.average;
   }
 }

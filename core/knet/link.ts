@@ -8,7 +8,7 @@ export class Link {
   /** Indexed as in the socket. */
   hosts: HostLink[] = [];
   /** The number of hosts that receive broadcasts over this link. */
-  takers = 0;
+  recipients = 0;
   readonly toAll = new Traffic();
 
   constructor(
@@ -21,8 +21,8 @@ export class Link {
   }
 
   /** Gives the socket the hosts' addresses, and marks the broadcast recipients. */
-  tellSocket(): void {
-    this.takers = this.hosts.filter(({ takesAll }) => takesAll).length;
-    this.socket.setHosts(this.hosts.map(({ address, takesAll }) => ({ address, inAll: takesAll })));
+  updateSocket(): void {
+    this.recipients = this.hosts.filter(({ getsBroadcasts }) => getsBroadcasts).length;
+    this.socket.setHosts(this.hosts.map(({ address, getsBroadcasts }) => ({ address, inAll: getsBroadcasts })));
   }
 }

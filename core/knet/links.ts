@@ -13,7 +13,7 @@ import { payloadBytes, probeBytes } from './sizes.js';
 import type { LinkChange } from './status.js';
 
 /** The MTU that every IPv4 network supports, used until the path MTU is known. */
-const LEAST_MTU = 576;
+const MIN_MTU = 576;
 /** The timeout of an MTU probe is this plus a few heartbeat round trips. */
 const ANSWER_MS = 50;
 
@@ -28,30 +28,30 @@ export class Links {
   /** The number of reachable hosts. */
   reachable = 0;
   /** Some link has started to answer, but is not up yet. */
-  isComing = false;
+  isComingUp = false;
   /** No tick is needed before this time while all links are healthy. -Infinity if a link is in trouble or a host has alternative links. */
-  restsUntil = -Infinity;
+  idleUntil = -Infinity;
   /** The hosts that messages are sent to; undefined: all. */
   private listed: ReadonlySet<number> | undefined;
   /** The payload bytes per packet, the same for all destinations. */
   payload = 0;
   private readonly frames: FrameMemory;
   private readonly log: Logger;
-  private readonly followers: ((change: LinkChange) => void)[] = [];
+  private readonly listeners: ((change: LinkChange) => void)[] = [];
 
   constructor(
-    surroundings: { readonly frames: FrameMemory; readonly clock: Clock; readonly log: Logger },
+    dependencies: { readonly frames: FrameMemory; readonly clock: Clock; readonly log: Logger },
     private readonly options: () => KnetOptions,
     /** Schedules an early `tick`. */
-    private readonly hurry: () => void,
+    private readonly tickSoon: () => void,
   ) {
-    this.frames = surroundings.frames;
-    this.log = surroundings.log;
+    this.frames = dependencies.frames;
+    this.log = dependencies.log;
   }
 
   /** Registers a listener for links that go up or down. */
-  onChange(follower: (change: LinkChange) => void): void {
-    this.followers.push(follower);
+  onChange(listener: (change: LinkChange) => void): void {
+    this.listeners.push(listener);
   }
 
   /** Applies the current options. Unchanged links and hosts stay in use. */
@@ -80,11 +80,11 @@ export class Links {
     }
     for (const link of this.own) {
       link.hosts = [...this.hosts.values()].flatMap((host) => host.links.filter((one) => one.link === link));
-      link.hosts.forEach((one, place) => (one.place = place));
+      link.hosts.forEach((one, index) => (one.index = index));
     }
     this.choose();
     // An index may have belonged to another host before.
-    for (const link of this.own) for (const one of link.hosts) one.refusals = link.socket.refusals(one.place);
+    for (const link of this.own) for (const one of link.hosts) one.refusals = link.socket.refusals(one.index);
   }
 
   /** Only these hosts are sent to. */
@@ -102,8 +102,8 @@ export class Links {
   tick(now: number, lastSeq: number): void {
     const { mtu } = this.options();
     let hasChanged = false;
-    this.isComing = false;
-    this.restsUntil = Infinity;
+    this.isComingUp = false;
+    this.idleUntil = Infinity;
     for (const link of this.own) {
       const interfaceMtu = mtu === 0 ? link.socket.interfaceMtu() : 0;
       for (const one of link.hosts) {
@@ -112,15 +112,15 @@ export class Links {
           this.wentDown(one);
           hasChanged = true;
         }
-        const isDoubtful = one.health.isDoubtful(now);
-        hasChanged ||= isDoubtful !== one.isDoubtful;
-        one.isDoubtful = isDoubtful;
+        const isSuspect = one.health.isSuspect(now);
+        hasChanged ||= isSuspect !== one.isSuspect;
+        one.isSuspect = isSuspect;
         const hasOthers = one.host.links.length > 1;
         if (one.health.pingIsDue(now, hasOthers)) this.ping(one, now, lastSeq, true);
-        this.isComing ||= one.health.isComing;
-        if (one.isUp && interfaceMtu > 0) this.lookAtPath(one, now, interfaceMtu);
-        const isCalm = one.isUp && !isDoubtful && !hasOthers && !one.path.isInDoubt;
-        this.restsUntil = Math.min(this.restsUntil, isCalm ? one.health.latestPingAt : -Infinity);
+        this.isComingUp ||= one.health.isComingUp;
+        if (one.isUp && interfaceMtu > 0) this.probePath(one, now, interfaceMtu);
+        const isIdle = one.isUp && !isSuspect && !hasOthers && !one.path.isUncertain;
+        this.idleUntil = Math.min(this.idleUntil, isIdle ? one.health.latestPingAt : -Infinity);
       }
       link.socket.flush();
     }
@@ -143,8 +143,8 @@ export class Links {
   }
 
   /** Handles data from a host that is not reachable yet. Returns true if that brings the link up. */
-  heardData(over: HostLink): boolean {
-    if (!over.health.heard()) return false;
+  dataReceived(over: HostLink): boolean {
+    if (!over.health.dataReceived()) return false;
     this.cameUp(over);
     return true;
   }
@@ -152,20 +152,20 @@ export class Links {
   pong(over: HostLink, now: number, sentAt: number, bytes: number): void {
     over.traffic.received.pong.add(1, bytes);
     if (over.health.pong(now, sentAt)) this.cameUp(over);
-    else if (over.isDoubtful) {
-      over.isDoubtful = false;
+    else if (over.isSuspect) {
+      over.isSuspect = false;
       this.choose();
-    } else if (over.health.isComing && !this.isComing) this.hurry();
+    } else if (over.health.isComingUp && !this.isComingUp) this.tickSoon();
   }
 
   pinged(over: HostLink, now: number): void {
-    if (over.health.pinged(now)) this.hurry();
+    if (over.health.pinged(now)) this.tickSoon();
   }
 
   mtuAnswer(over: HostLink, size: number, bytes: number): void {
     over.traffic.received.pmtu.add(1, bytes);
     over.path.answered(size);
-    this.tellSize(over);
+    this.logSize(over);
     this.measure();
   }
 
@@ -175,7 +175,7 @@ export class Links {
     const isPing = question === PacketType.PING;
     (isPing ? received.ping : received.pmtu).add(1, asked);
     (isPing ? sent.pong : sent.pmtu).add(1, bytes);
-    over.link.socket.queue(0, frame, 0, bytes, over.place);
+    over.link.socket.queue(0, frame, 0, bytes, over.index);
     over.link.socket.flush();
   }
 
@@ -191,33 +191,33 @@ export class Links {
     // Until it has answered, a host may remember sequence numbers from before this node's restart. 0 makes it reset them.
     const seq = one.host.wasReached ? lastSeq : 0;
     writePing(socket.heads, socket.headAt, { host: this.options().nodeId, link: number, sentAt: now, seq, timed });
-    socket.queue(PING_BYTES, 0, 0, 0, one.place);
+    socket.queue(PING_BYTES, 0, 0, 0, one.index);
     one.traffic.sent.ping.add(1, PING_BYTES);
   }
 
-  private lookAtPath(one: HostLink, now: number, interfaceMtu: number): void {
+  private probePath(one: HostLink, now: number, interfaceMtu: number): void {
     const answerMs = ANSWER_MS + 4 * one.health.latency.average;
-    for (const size of one.path.due(now, interfaceMtu, answerMs, this.options().mtuSearchMs)) this.ask(one, size);
-    this.tellSize(one);
+    for (const size of one.path.due(now, interfaceMtu, answerMs, this.options().mtuSearchMs)) this.sendProbe(one, size);
+    this.logSize(one);
   }
 
   /** Sends a probe to test whether an IP packet of this size gets through. */
-  private ask(one: HostLink, size: number): void {
-    const bytes = probeBytes(size, one.family, this.options().sealing);
+  private sendProbe(one: HostLink, size: number): void {
+    const bytes = probeBytes(size, one.family, this.options().overhead);
     const frame = this.frames.allocate(bytes);
     if (frame < 0) return;
     const { socket } = one.link;
     const at = this.frames.offsetOf(frame);
     this.frames.bytes.fill(0, at, at + bytes);
     writePmtud(this.frames.view, at, { host: this.options().nodeId, link: one.link.number, size });
-    socket.queue(0, frame, 0, bytes, one.place);
+    socket.queue(0, frame, 0, bytes, one.index);
     socket.flush();
     this.frames.release(frame);
     one.traffic.sent.pmtu.add(1, bytes);
   }
 
   private readRefusals(one: HostLink): void {
-    const refusals = one.link.socket.refusals(one.place);
+    const refusals = one.link.socket.refusals(one.index);
     if (refusals !== one.refusals) one.health.refused();
     one.refusals = refusals;
   }
@@ -227,31 +227,31 @@ export class Links {
     one.upCount++;
     host.wasReached = true;
     one.path.reset();
-    one.toldSize = one.path.size;
+    one.loggedSize = one.path.size;
     this.log.log('info', `rx: host: ${host.nodeId} link: ${link.number} is up`);
-    this.tell(one, true);
+    this.notify(one, true);
     this.choose();
-    this.hurry();
+    this.tickSoon();
   }
 
   private wentDown(one: HostLink): void {
-    one.isDoubtful = false;
+    one.isSuspect = false;
     one.downCount++;
     this.log.log('info', `link: host: ${one.host.nodeId} link: ${one.link.number} is down`);
-    this.tell(one, false);
+    this.notify(one, false);
   }
 
-  private tell({ host, link }: HostLink, isUp: boolean): void {
-    for (const follow of this.followers) follow({ nodeId: host.nodeId, link: link.number, isUp });
+  private notify({ host, link }: HostLink, isUp: boolean): void {
+    for (const listener of this.listeners) listener({ nodeId: host.nodeId, link: link.number, isUp });
   }
 
   /** Logs a changed path MTU once the search has ended. */
-  private tellSize(one: HostLink): void {
-    const { host, link, family, path, toldSize } = one;
-    if (path.isSearching || path.size === toldSize) return;
-    one.toldSize = path.size;
-    const { sealing } = this.options();
-    const [from, to] = [toldSize, path.size].map((size) => payloadBytes(size, family, sealing));
+  private logSize(one: HostLink): void {
+    const { host, link, family, path, loggedSize } = one;
+    if (path.isSearching || path.size === loggedSize) return;
+    one.loggedSize = path.size;
+    const { overhead } = this.options();
+    const [from, to] = [loggedSize, path.size].map((size) => payloadBytes(size, family, overhead));
     const text = `pmtud: PMTUD link change for host: ${host.nodeId} link: ${link.number} from ${from} to ${to}`;
     this.log.log('info', text);
   }
@@ -263,19 +263,19 @@ export class Links {
     for (const host of this.hosts.values()) {
       const before = host.route;
       const isListed = this.listed?.has(host.nodeId) !== false;
-      const wasHeard = host.isHeard;
-      host.isHeard = host.links.some(({ isUp }) => isUp) && (isListed || !blockUnlistedIps);
+      const wasAccepted = host.isAccepted;
+      host.isAccepted = host.links.some(({ isUp }) => isUp) && (isListed || !blockUnlistedIps);
       host.route = isListed ? routeTo(linkMode, host.links) : [];
-      for (const one of host.links) one.takesAll = host.route.includes(one);
+      for (const one of host.links) one.getsBroadcasts = host.route.includes(one);
       if (host.isReachable) this.reachable++;
-      if (wasHeard && !host.isHeard) host.forget();
-      if (before.length !== host.route.length || before[0] !== host.route[0]) this.tellRoute(host);
+      if (wasAccepted && !host.isAccepted) host.forget();
+      if (before.length !== host.route.length || before[0] !== host.route[0]) this.logRoute(host);
     }
-    for (const link of this.own) link.tellSocket();
+    for (const link of this.own) link.updateSocket();
     this.measure();
   }
 
-  private tellRoute({ nodeId, route }: RemoteHost): void {
+  private logRoute({ nodeId, route }: RemoteHost): void {
     const { linkMode } = this.options();
     const [best] = route;
     if (best === undefined) this.log.log('warning', `host: host: ${nodeId} has no active links`);
@@ -287,14 +287,14 @@ export class Links {
 
   /** Sets the fragment size from the smallest MTU of all links that are up. */
   private measure(): void {
-    const { mtu, sealing } = this.options();
+    const { mtu, overhead } = this.options();
     let payload = Infinity;
     for (const { hosts } of this.own) {
       for (const { isUp, path, family } of hosts) {
-        if (isUp) payload = Math.min(payload, payloadBytes(mtu === 0 ? path.size : mtu, family, sealing));
+        if (isUp) payload = Math.min(payload, payloadBytes(mtu === 0 ? path.size : mtu, family, overhead));
       }
     }
-    if (payload === Infinity) payload = payloadBytes(mtu === 0 ? LEAST_MTU : mtu, 4, sealing);
+    if (payload === Infinity) payload = payloadBytes(mtu === 0 ? MIN_MTU : mtu, 4, overhead);
     if (payload === this.payload) return;
     this.payload = payload;
     if (!this.own.some(({ hosts }) => hosts.some(({ isUp, path }) => isUp && path.isSearching))) {

@@ -1,7 +1,7 @@
 import type { LinkAddress } from '../net/link-socket.js';
 import type { LinkMode } from './link-choice.js';
 import type { LinkTiming } from './link-health.js';
-import type { Sealing } from './sizes.js';
+import type { CipherOverhead } from './sizes.js';
 
 /** One of this node's links. */
 export interface KnetLink extends LinkAddress {
@@ -27,7 +27,7 @@ export interface KnetOptions {
   readonly mtuSearchMs: number;
   /** A fixed MTU, which disables discovery; 0 enables discovery. */
   readonly mtu: number;
-  readonly sealing: Sealing;
+  readonly overhead: CipherOverhead;
   readonly compression: Compression | undefined;
 }
 

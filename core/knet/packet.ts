@@ -5,14 +5,14 @@ export const DATA_HEADER_BYTES = 14;
 export const PING_BYTES = 26;
 const PMTUD_HEADER_BYTES = 9;
 /** Maximum links per host. */
-export const LINKS_MOST = 8;
-export const FRAGMENTS_MOST = 254;
+export const MAX_LINKS = 8;
+export const MAX_FRAGMENTS = 254;
 
 export const PacketType = { DATA: 0x00, PING: 0x81, PONG: 0x82, PMTUD: 0x83, PMTUD_REPLY: 0x84 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 
 /** The shortest packet of each type. */
-const LEAST_BYTES: Readonly<Record<number, number>> = {
+const MIN_BYTES: Readonly<Record<number, number>> = {
   [PacketType.DATA]: DATA_HEADER_BYTES,
   [PacketType.PING]: PING_BYTES,
   [PacketType.PONG]: PING_BYTES,
@@ -44,8 +44,8 @@ export class KnetPacket {
   read(view: DataView, offset: number, length: number): boolean {
     if (length < HEADER_BYTES + 1 || view.getUint8(offset) !== VERSION) return false;
     const type = view.getUint8(offset + 1) as PacketType;
-    const least = LEAST_BYTES[type];
-    if (least === undefined || length < least) return false;
+    const minBytes = MIN_BYTES[type];
+    if (minBytes === undefined || length < minBytes) return false;
     this.type = type;
     this.host = view.getUint16(offset + 2);
     return type === PacketType.DATA ? this.readData(view, offset) : this.readControl(view, offset);
@@ -58,7 +58,7 @@ export class KnetPacket {
     // An unfragmented message has the fragment number 0.
     this.fragment = view.getUint8(offset + 12) || (this.fragments === 1 ? 1 : 0);
     const isTotem = view.getInt8(offset + 13) === 0;
-    return isTotem && this.fragments <= FRAGMENTS_MOST && this.fragment >= 1 && this.fragment <= this.fragments;
+    return isTotem && this.fragments <= MAX_FRAGMENTS && this.fragment >= 1 && this.fragment <= this.fragments;
   }
 
   private readControl(view: DataView, offset: number): boolean {
@@ -67,7 +67,7 @@ export class KnetPacket {
       this.seq = view.getUint16(offset + 23);
       this.timed = view.getUint8(offset + 25) === 1;
     }
-    return this.link < LINKS_MOST;
+    return this.link < MAX_LINKS;
   }
 }
 

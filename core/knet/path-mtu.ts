@@ -1,13 +1,13 @@
 /** The number of sizes probed at once when the largest does not get through. */
 const TRIES = 8;
 /** Attempts per probe, because a packet may be lost for other reasons than its size. */
-const ROUNDS_MOST = 2;
+const MAX_ROUNDS = 2;
 /**
  * The interval for verifying the current size, and the delay of the first new search after one that found less than the interface's
  * MTU.
  */
 const CHECK_MS = 1000;
-const IP_BYTES_MOST = 65_535;
+const MAX_IP_BYTES = 65_535;
 
 /**
  * Path MTU discovery for one link to one host. Several sizes are probed at once, so the search takes one round trip if the interface's
@@ -19,43 +19,43 @@ export class PathMtu {
   size: number;
   /** The smallest size that has failed in this search. */
   private tooLong = 0;
-  private asked: readonly number[] = [];
-  private askedAt = -Infinity;
+  private probed: readonly number[] = [];
+  private probedAt = -Infinity;
   private rounds = 0;
   private searchAt = -Infinity;
   /** The delay until the next search, because a reduced MTU may be temporary. */
   private againMs = CHECK_MS;
 
-  constructor(private readonly least: number) {
-    this.size = least;
+  constructor(private readonly minSize: number) {
+    this.size = minSize;
   }
 
   /** Forgets all results; called when the link comes up. */
   reset(): void {
-    this.size = this.least;
+    this.size = this.minSize;
     this.tooLong = this.rounds = 0;
-    this.asked = [];
-    this.askedAt = this.searchAt = -Infinity;
+    this.probed = [];
+    this.probedAt = this.searchAt = -Infinity;
     this.againMs = CHECK_MS;
   }
 
   /** Whether a probe is outstanding or the search is unfinished. */
   get isSearching(): boolean {
-    return this.asked.length > 0 || this.tooLong - 1 > this.size;
+    return this.probed.length > 0 || this.tooLong - 1 > this.size;
   }
 
   /** Whether more than a routine first probe of the current size is outstanding. */
-  get isInDoubt(): boolean {
+  get isUncertain(): boolean {
     return this.rounds > 0 || this.tooLong - 1 > this.size;
   }
 
   /** A packet of this size got through. */
   answered(size: number): void {
-    if (!this.asked.includes(size)) return;
+    if (!this.probed.includes(size)) return;
     this.size = Math.max(this.size, size);
     // The largest probe decides the round. If only some get through, the others are too large and need no retry.
-    this.rounds = ROUNDS_MOST - 1;
-    if (size === this.asked.at(-1)) this.endRound();
+    this.rounds = MAX_ROUNDS - 1;
+    if (size === this.probed.at(-1)) this.endRound();
   }
 
   /**
@@ -63,50 +63,50 @@ export class PathMtu {
    * larger size.
    */
   due(now: number, interfaceMtu: number, answerMs: number, searchMs: number): readonly number[] {
-    const most = Math.min(interfaceMtu, IP_BYTES_MOST);
-    if (this.asked.length > 0) {
-      if (now - this.askedAt < answerMs) return [];
-      if (++this.rounds < ROUNDS_MOST) return this.ask(now, this.asked);
+    const maxSize = Math.min(interfaceMtu, MAX_IP_BYTES);
+    if (this.probed.length > 0) {
+      if (now - this.probedAt < answerMs) return [];
+      if (++this.rounds < MAX_ROUNDS) return this.probe(now, this.probed);
       this.giveUp();
     }
-    if (most < this.size) this.size = Math.max(this.least, most);
+    if (maxSize < this.size) this.size = Math.max(this.minSize, maxSize);
     if (now >= this.searchAt && this.tooLong - 1 <= this.size) {
-      const isLongest = this.size === most;
+      const isLongest = this.size === maxSize;
       this.searchAt = now + (isLongest ? searchMs : Math.min(searchMs, this.againMs));
       this.againMs = isLongest ? CHECK_MS : 2 * this.againMs;
-      this.tooLong = most + 1;
-      if (!isLongest) return this.ask(now, [most]);
+      this.tooLong = maxSize + 1;
+      if (!isLongest) return this.probe(now, [maxSize]);
     }
     const room = this.tooLong - 1 - this.size;
     if (room > 0) {
       const count = Math.min(TRIES, room);
-      return this.ask(
+      return this.probe(
         now,
         Array.from({ length: count }, (_, i) => this.size + Math.ceil((room * (i + 1)) / count)),
       );
     }
-    return this.size > this.least && now - this.askedAt >= CHECK_MS ? this.ask(now, [this.size]) : [];
+    return this.size > this.minSize && now - this.probedAt >= CHECK_MS ? this.probe(now, [this.size]) : [];
   }
 
   private giveUp(): void {
-    const first = this.asked.find((size) => size > this.size);
+    const first = this.probed.find((size) => size > this.size);
     if (first !== undefined) this.tooLong = first;
     else {
       this.tooLong = this.size;
-      this.size = this.least;
+      this.size = this.minSize;
       this.againMs = CHECK_MS;
     }
     this.endRound();
   }
 
   private endRound(): void {
-    this.asked = [];
+    this.probed = [];
     this.rounds = 0;
   }
 
-  private ask(now: number, sizes: readonly number[]): readonly number[] {
-    this.asked = sizes;
-    this.askedAt = now;
+  private probe(now: number, sizes: readonly number[]): readonly number[] {
+    this.probed = sizes;
+    this.probedAt = now;
     return sizes;
   }
 }

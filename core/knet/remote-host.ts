@@ -10,9 +10,9 @@ export class RemoteHost {
   /** The links that messages to it take; see `routeTo`. */
   route: readonly HostLink[] = [];
   readonly window = new DuplicateWindow();
-  readonly halves: Assembly;
+  readonly partials: Assembly;
   /** Some link to the host is up, so its data is accepted. */
-  isHeard = false;
+  isAccepted = false;
   /** The host has answered this node since this node started. */
   wasReached = false;
 
@@ -20,7 +20,7 @@ export class RemoteHost {
     readonly nodeId: number,
     frames: FrameMemory,
   ) {
-    this.halves = new Assembly(frames, this.window);
+    this.partials = new Assembly(frames, this.window);
   }
 
   get isReachable(): boolean {
@@ -30,6 +30,6 @@ export class RemoteHost {
   /** Discards the duplicate window and all partial messages. */
   forget(): void {
     this.window.reset();
-    this.halves.reset();
+    this.partials.reset();
   }
 }

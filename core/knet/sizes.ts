@@ -5,29 +5,33 @@ const RESERVED_BYTES = 26;
 const CIPHER_BLOCK = 16;
 
 /** The overhead that encryption adds to a packet. */
-export interface Sealing {
+export interface CipherOverhead {
   /** Packets are padded to whole cipher blocks, and preceded by a one-block IV. */
   readonly isEncrypted: boolean;
   readonly digestBytes: number;
 }
 
 /** Bytes of a message that one packet carries over an interface with this MTU; what tools show as the link's `mtu`. */
-export function payloadBytes(interfaceMtu: number, family: 4 | 6, { isEncrypted, digestBytes }: Sealing): number {
+export function payloadBytes(
+  interfaceMtu: number,
+  family: 4 | 6,
+  { isEncrypted, digestBytes }: CipherOverhead,
+): number {
   const room = interfaceMtu - NETWORK_BYTES[family] - digestBytes;
   if (!isEncrypted) return room - RESERVED_BYTES;
-  const sealed = room - CIPHER_BLOCK;
+  const encrypted = room - CIPHER_BLOCK;
   // Padding takes at least one byte.
-  return sealed - (sealed % CIPHER_BLOCK) - 1 - RESERVED_BYTES;
+  return encrypted - (encrypted % CIPHER_BLOCK) - 1 - RESERVED_BYTES;
 }
 
 /** The size of a packet after encryption. */
-export function sealedBytes(packetBytes: number, { isEncrypted, digestBytes }: Sealing): number {
+export function encryptedBytes(packetBytes: number, { isEncrypted, digestBytes }: CipherOverhead): number {
   // Computed unconditionally, so that code optimized during the cleartext JIT warm-up stays valid for an encrypted ring.
   const cipherBytes = 2 * CIPHER_BLOCK - (packetBytes % CIPHER_BLOCK);
   return packetBytes + (isEncrypted ? cipherBytes : 0) + digestBytes;
 }
 
 /** The size of a packet that, once encrypted, fills an IP packet of this size or nearly so. */
-export function probeBytes(size: number, family: 4 | 6, sealing: Sealing): number {
-  return payloadBytes(size, family, sealing) + RESERVED_BYTES;
+export function probeBytes(size: number, family: 4 | 6, overhead: CipherOverhead): number {
+  return payloadBytes(size, family, overhead) + RESERVED_BYTES;
 }

@@ -109,8 +109,8 @@ export function ownStatistics(looped: Count): LinkStatistics {
   };
 }
 
-function mtuOf({ path, family }: HostLink, { mtu, sealing }: KnetOptions): number {
-  return payloadBytes(mtu === 0 ? path.size : mtu, family, sealing);
+function mtuOf({ path, family }: HostLink, { mtu, overhead }: KnetOptions): number {
+  return payloadBytes(mtu === 0 ? path.size : mtu, family, overhead);
 }
 
 const microseconds = (milliseconds: number): number => Math.round(1000 * milliseconds);

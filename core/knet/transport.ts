@@ -12,7 +12,7 @@ import { Links } from './links.js';
 import type { KnetOptions } from './options.js';
 import {
   DATA_HEADER_BYTES,
-  FRAGMENTS_MOST,
+  MAX_FRAGMENTS,
   KnetPacket,
   PacketType,
   answerInPlace,
@@ -22,7 +22,7 @@ import {
 import type { DataHeader } from './packet.js';
 import type { Link } from './link.js';
 import type { RemoteHost } from './remote-host.js';
-import { sealedBytes } from './sizes.js';
+import { encryptedBytes } from './sizes.js';
 import { ownStatistics, statisticsOf, statusOf } from './status.js';
 import type { LinkStatistics, LinkStatus } from './status.js';
 import { Handling, Traffic } from './traffic.js';
@@ -35,9 +35,9 @@ export const FIRST_FRAMES_MS = 100;
 /** The interval between link checks. */
 const TICK_MS = 200;
 /** The interval while a link is coming up, which takes three PONGs. */
-const COMING_TICK_MS = 4;
+const COMING_UP_TICK_MS = 4;
 /** The maximum interval while all is well. The check waits for the token, so that an idle node wakes once for both. */
-const CALM_TICK_MS = 400;
+const IDLE_TICK_MS = 400;
 const SEQ_LAST = 65_535;
 /** After this many messages the sequence number is announced to all hosts. */
 const SEQ_MARK = 8191;
@@ -54,7 +54,7 @@ export interface MessageCodec {
   advice(method: number): string;
 }
 
-export interface KnetSurroundings {
+export interface KnetDependencies {
   readonly frames: FrameMemory;
   readonly clock: Clock;
   readonly log: Logger;
@@ -63,7 +63,7 @@ export interface KnetSurroundings {
   /** Called before received frames are delivered; see TransportOptions. */
   readonly beforeFrames?: () => void;
   /** Called after each link check. */
-  readonly looked?: () => void;
+  readonly onTick?: () => void;
   /** Maximum milliseconds until the ring may start; the default is Corosync's. */
   readonly firstFramesMs?: number;
   /** The initial sequence number; 0 except in wraparound tests. */
@@ -115,25 +115,25 @@ export class KnetTransport implements Transport {
   private closed = false;
 
   constructor(
-    private readonly surroundings: KnetSurroundings,
+    private readonly dependencies: KnetDependencies,
     private options: KnetOptions,
     sockets: ReadonlyMap<number, LinkSocket>,
   ) {
-    this.frames = surroundings.frames;
-    this.log = surroundings.log;
-    this.seq = surroundings.lastSeq ?? 0;
+    this.frames = dependencies.frames;
+    this.log = dependencies.log;
+    this.seq = dependencies.lastSeq ?? 0;
     this.header = { host: options.nodeId, seq: 0, compression: 0, toAll: true, fragments: 1, fragment: 1 };
-    this.loop = surroundings.makeLoopBack((batch) => this.receiver!.receive(batch));
+    this.loop = dependencies.makeLoopBack((batch) => this.receiver!.receive(batch));
     this.links = new Links(
-      surroundings,
+      dependencies,
       () => this.options,
       () => this.ticking.start(0),
     );
     this.links.configure(sockets);
     this.counted = [...sockets.values()];
     this.counters = this.describeCounters();
-    this.ticking = surroundings.clock.timer(() => this.tick());
-    this.beginning = surroundings.clock.timer(() => this.receiver!.interfaceChanged(true));
+    this.ticking = dependencies.clock.timer(() => this.tick());
+    this.beginning = dependencies.clock.timer(() => this.receiver!.interfaceChanged(true));
   }
 
   get receiveBuffer(): number {
@@ -143,7 +143,7 @@ export class KnetTransport implements Transport {
   open(receiver: FrameReceiver): void {
     this.receiver = receiver;
     for (const link of this.links.own) this.listen(link);
-    this.beginning.start(this.surroundings.firstFramesMs ?? FIRST_FRAMES_MS);
+    this.beginning.start(this.dependencies.firstFramesMs ?? FIRST_FRAMES_MS);
     this.tick();
   }
 
@@ -198,7 +198,7 @@ export class KnetTransport implements Transport {
   }
 
   expect(members: number): void {
-    for (const link of this.links.own) link.socket.expect(link.takers > 0 ? members : 0);
+    for (const link of this.links.own) link.socket.expect(link.recipients > 0 ? members : 0);
   }
 
   discardPending(): number {
@@ -245,12 +245,12 @@ export class KnetTransport implements Transport {
 
   private tick(): void {
     const { links } = this;
-    const now = this.surroundings.clock.now();
+    const now = this.dependencies.clock.now();
     links.tick(now, this.seq);
-    this.surroundings.looked?.();
+    this.dependencies.onTick?.();
     if (this.beginning.running && links.reachable === links.hosts.size) this.beginning.start(0);
-    const spareMs = Math.max(0, Math.min(CALM_TICK_MS, links.restsUntil - now) - TICK_MS);
-    this.ticking.start(links.isComing ? COMING_TICK_MS : TICK_MS + spareMs, spareMs);
+    const spareMs = Math.max(0, Math.min(IDLE_TICK_MS, links.idleUntil - now) - TICK_MS);
+    this.ticking.start(links.isComingUp ? COMING_UP_TICK_MS : TICK_MS + spareMs, spareMs);
   }
 
   private loopBack(frame: number, length: number): void {
@@ -271,9 +271,9 @@ export class KnetTransport implements Transport {
     }
     const packed = this.compress(frame, length);
     if (packed !== undefined) ({ frame, length } = packed);
-    const piece = links.payload;
-    const fragments = Math.ceil(length / piece);
-    if (fragments > FRAGMENTS_MOST) {
+    const fragmentBytes = links.payload;
+    const fragments = Math.ceil(length / fragmentBytes);
+    if (fragments > MAX_FRAGMENTS) {
       this.counts.sendTooLong++;
       return;
     }
@@ -285,16 +285,18 @@ export class KnetTransport implements Transport {
     this.turn++;
     if (only !== undefined) this.sendTo(only, frame, length);
     else if (this.options.linkMode === 'rr') this.sendInTurn(frame, length);
-    else for (const link of links.own) if (link.takers > 0) this.cut(link, ALL_HOSTS, link.toAll, frame, length);
-    if (this.seq % SEQ_MARK === 0) links.mark(this.surroundings.clock.now(), this.seq);
+    else
+      for (const link of links.own)
+        if (link.recipients > 0) this.queueFragments(link, ALL_HOSTS, link.toAll, frame, length);
+    if (this.seq % SEQ_MARK === 0) links.mark(this.dependencies.clock.now(), this.seq);
   }
 
   private sendInTurn(frame: number, length: number): void {
     const { links, turn } = this;
-    const used = links.own.filter(({ takers }) => takers > 0);
+    const used = links.own.filter(({ recipients }) => recipients > 0);
     const link = used[turn % used.length]!;
     // If all hosts are on this link, the packet is encrypted only once.
-    if (link.takers === links.reachable) this.cut(link, ALL_HOSTS, link.toAll, frame, length);
+    if (link.recipients === links.reachable) this.queueFragments(link, ALL_HOSTS, link.toAll, frame, length);
     else for (const host of links.hosts.values()) if (host.isReachable) this.sendTo(host, frame, length);
   }
 
@@ -305,20 +307,20 @@ export class KnetTransport implements Transport {
   }
 
   private sendOver(over: HostLink, frame: number, length: number): void {
-    this.cut(over.link, over.place, over.traffic.sent.data, frame, length);
+    this.queueFragments(over.link, over.index, over.traffic.sent.data, frame, length);
   }
 
-  private cut({ socket }: Link, place: number, traffic: Traffic, frame: number, length: number): void {
+  private queueFragments({ socket }: Link, index: number, traffic: Traffic, frame: number, length: number): void {
     const { header, options } = this;
-    const piece = this.links.payload;
-    for (let offset = 0, fragment = 1; offset < length; offset += piece, fragment++) {
+    const fragmentBytes = this.links.payload;
+    for (let offset = 0, fragment = 1; offset < length; offset += fragmentBytes, fragment++) {
       header.fragment = fragment;
       writeDataHeader(socket.heads, socket.headAt, header);
-      const bytes = Math.min(piece, length - offset);
-      socket.queue(DATA_HEADER_BYTES, frame, offset, bytes, place);
-      const sealed = sealedBytes(DATA_HEADER_BYTES + bytes, options.sealing);
-      traffic.add(1, sealed);
-      this.handling.sealed.add(1, sealed - DATA_HEADER_BYTES - bytes);
+      const bytes = Math.min(fragmentBytes, length - offset);
+      socket.queue(DATA_HEADER_BYTES, frame, offset, bytes, index);
+      const encrypted = encryptedBytes(DATA_HEADER_BYTES + bytes, options.overhead);
+      traffic.add(1, encrypted);
+      this.handling.sealed.add(1, encrypted - DATA_HEADER_BYTES - bytes);
     }
   }
 
@@ -330,7 +332,7 @@ export class KnetTransport implements Transport {
     const to = frames.allocate(LARGE_FRAME_BYTES);
     if (to < 0) return undefined;
     const { method, level } = compression;
-    const { codec } = this.surroundings;
+    const { codec } = this.dependencies;
     const bytes = codec.compress(method, level, frames.offsetOf(frame), length, frames.offsetOf(to), length - 1);
     if (bytes > 0) {
       count(this.handling.compressed, length, bytes);
@@ -343,7 +345,7 @@ export class KnetTransport implements Transport {
   }
 
   private arrived(link: Link, batch: PacketBatch): void {
-    this.surroundings.beforeFrames?.();
+    this.dependencies.beforeFrames?.();
     if (this.closed) return;
     // This node's own frames precede any replies to them.
     this.loop.deliver();
@@ -377,7 +379,7 @@ export class KnetTransport implements Transport {
     const { host } = over;
     over.traffic.received.data.add(1, length);
     this.handling.opened.packets++;
-    if (!host.isHeard && !this.links.heardData(over)) {
+    if (!host.isAccepted && !this.links.dataReceived(over)) {
       counts.notReachable++;
       return false;
     }
@@ -390,22 +392,22 @@ export class KnetTransport implements Transport {
     if (packet.fragments === 1 && packet.compression === 0) {
       frames.bytes.copyWithin(from - DATA_HEADER_BYTES, from, from + length);
       host.window.delivered(packet.seq);
-      return this.handOn(frame, length);
+      return this.deliver(frame, length);
     }
     if (packet.fragments === 1) {
       this.decompress(host, from, length);
       return false;
     }
-    const whole = host.halves.take(packet, from, length);
+    const whole = host.partials.take(packet, from, length);
     if (whole < 0) return false;
-    const bytes = host.halves.bytes;
+    const bytes = host.partials.bytes;
     if (packet.compression !== 0) {
       this.decompress(host, frames.offsetOf(whole), bytes);
       frames.release(whole);
       return false;
     }
     host.window.delivered(packet.seq);
-    if (!this.handOn(whole, bytes)) frames.release(whole);
+    if (!this.deliver(whole, bytes)) frames.release(whole);
     return false;
   }
 
@@ -416,20 +418,20 @@ export class KnetTransport implements Transport {
       counts.noFrame++;
       return;
     }
-    const { codec } = this.surroundings;
+    const { codec } = this.dependencies;
     const bytes = codec.decompress(packet.compression, from, length, frames.offsetOf(to), LARGE_FRAME_BYTES);
     if (bytes > 0) {
       count(this.handling.decompressed, bytes, length);
       host.window.delivered(packet.seq);
     } else if (isPowerOfTwo(++counts.notDecompressed)) {
       const text = `A message of host ${host.nodeId} cannot be decompressed (method ${packet.compression}) and is lost`;
-      this.log.log('warning', `${text}: ${this.surroundings.codec.advice(packet.compression)}`);
+      this.log.log('warning', `${text}: ${this.dependencies.codec.advice(packet.compression)}`);
     }
-    if (bytes <= 0 || !this.handOn(to, bytes)) frames.release(to);
+    if (bytes <= 0 || !this.deliver(to, bytes)) frames.release(to);
   }
 
   /** Adds a frame to the batch for the ring. Returns false if it is for another node. */
-  private handOn(frame: number, length: number): boolean {
+  private deliver(frame: number, length: number): boolean {
     const target = length < TARGET_END ? 0 : this.frames.view.getUint32(this.frames.offsetOf(frame) + TARGET_AT, true);
     if (target !== 0 && target !== this.options.nodeId) {
       this.counts.otherTarget++;
@@ -450,14 +452,14 @@ export class KnetTransport implements Transport {
       case PacketType.PMTUD: {
         if (packet.type === PacketType.PING) {
           over.host.window.ping(packet.seq, packet.timed);
-          links.pinged(over, this.surroundings.clock.now());
+          links.pinged(over, this.dependencies.clock.now());
         }
         const bytes = answerInPlace(frames.view, offset, this.options.nodeId);
         links.answer(over, packet.type, frame, length, bytes);
         return;
       }
       case PacketType.PONG:
-        links.pong(over, this.surroundings.clock.now(), sentAtOf(frames.view, offset), length);
+        links.pong(over, this.dependencies.clock.now(), sentAtOf(frames.view, offset), length);
         return;
       case PacketType.PMTUD_REPLY:
         links.mtuAnswer(over, frames.view.getUint16(offset + 7), length);

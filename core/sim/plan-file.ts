@@ -1,7 +1,7 @@
 import { FAILOVER_KINDS } from './failover.js';
 import { PacketType } from './conditions.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
-import { LINKS_MOST } from '../knet/packet.js';
+import { MAX_LINKS } from '../knet/packet.js';
 import { FrameType } from '../totem/wire/header.js';
 import type { Episode, Plan } from './plan.js';
 import { PROBE_HEADER_BYTES } from './probe-message.js';
@@ -105,7 +105,7 @@ function checkNetwork(network: Place): void {
 }
 
 function checkLinks(links: Place): void {
-  links.whole('count', 1, LINKS_MOST);
+  links.whole('count', 1, MAX_LINKS);
   links.oneOf('mode', ['passive', 'active', 'rr']);
   links.whole('mtu', 576, 65_535);
   links.whole('lastSeq', 0, 65_535);
@@ -166,7 +166,7 @@ const PROBABILISTIC = ['loss', 'duplicate', 'reorder', 'corrupt'];
 function checkEpisode(episode: Place, nodes: number, quietAt: number): Episode {
   const at = episode.number('at', 0, quietAt);
   const until = episode.field('until') === null ? Infinity : episode.number('until', at);
-  if (episode.has('link')) episode.whole('link', 0, LINKS_MOST - 1);
+  if (episode.has('link')) episode.whole('link', 0, MAX_LINKS - 1);
   const fault = episode.place('fault');
   const kind = fault.oneOf('kind', FAULTS);
   if (NODE_FAULTS.includes(kind)) fault.position('node', nodes);

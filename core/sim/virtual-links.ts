@@ -306,7 +306,7 @@ function optionsOf({ links, node, nodeIds, tokenMs }: VirtualLinksOptions): Knet
     blockUnlistedIps: true,
     mtuSearchMs: 30_000,
     mtu: 0,
-    sealing: { isEncrypted: false, digestBytes: DIGEST_BYTES },
+    overhead: { isEncrypted: false, digestBytes: DIGEST_BYTES },
     compression: undefined,
   };
 }

@@ -109,10 +109,10 @@ describe('knet: who follows the links', () => {
 
 describe('knet: which links a message takes', () => {
   const links = [
-    { link: 0, priority: 1, isUp: true, isDoubtful: false },
-    { link: 1, priority: 5, isUp: true, isDoubtful: false },
-    { link: 2, priority: 5, isUp: true, isDoubtful: false },
-    { link: 3, priority: 9, isUp: false, isDoubtful: false },
+    { link: 0, priority: 1, isUp: true, isSuspect: false },
+    { link: 1, priority: 5, isUp: true, isSuspect: false },
+    { link: 2, priority: 5, isUp: true, isSuspect: false },
+    { link: 3, priority: 9, isUp: false, isSuspect: false },
   ];
   const taken = (mode: LinkMode, from = links): number[] => routeTo(mode, from).map(({ link }) => link);
 
@@ -123,7 +123,7 @@ describe('knet: which links a message takes', () => {
     expect(taken('rr')).to.deep.equal([0, 1, 2]);
   });
   it('one whose answer is late is spared while there is another', () => {
-    const doubtful = links.map((one) => ({ ...one, isDoubtful: one.link === 1 }));
+    const doubtful = links.map((one) => ({ ...one, isSuspect: one.link === 1 }));
     expect(taken('passive', doubtful)).to.deep.equal([2]);
     expect(taken('passive', doubtful.slice(1, 2))).to.deep.equal([1]);
   });

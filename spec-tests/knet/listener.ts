@@ -37,7 +37,7 @@ export function listener(timing = TIMING, mtu = 0) {
     blockUnlistedIps: true,
     mtuSearchMs: 30_000,
     mtu,
-    sealing: { isEncrypted: false, digestBytes: 0 },
+    overhead: { isEncrypted: false, digestBytes: 0 },
     compression: undefined,
   };
   const loop = { add: () => true, schedule: () => undefined, deliver: () => undefined, discard: () => 0 };

@@ -44,7 +44,7 @@ describe('knet: looks at links that are well', () => {
           timed: true,
         });
         pong[1] = PacketType.PONG;
-        take(pong, link.place);
+        take(pong, link.index);
       }
       clock.advance(1);
     }

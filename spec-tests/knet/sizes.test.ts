@@ -15,8 +15,8 @@ const ROWS = [
 describe('knet: how much of a message a packet carries', () => {
   for (const [isEncrypted, digestBytes, over4, over6, jumbo] of ROWS) {
     it(`${isEncrypted ? 'encrypted' : 'clear'}, with a digest of ${digestBytes} bytes, is Corosync's`, () => {
-      const sealing = { isEncrypted, digestBytes };
-      const sizes = [payloadBytes(1500, 4, sealing), payloadBytes(1500, 6, sealing), payloadBytes(9000, 4, sealing)];
+      const overhead = { isEncrypted, digestBytes };
+      const sizes = [payloadBytes(1500, 4, overhead), payloadBytes(1500, 6, overhead), payloadBytes(9000, 4, overhead)];
       expect(sizes).to.deep.equal([over4, over6, jumbo]);
     });
   }

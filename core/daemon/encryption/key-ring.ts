@@ -1,7 +1,7 @@
 import type { Logger } from '../../base/logger.js';
 import { isOwnCipher } from '../../config/encryption.js';
 import type { Encryption } from '../../config/encryption.js';
-import type { Sealing } from '../../knet/sizes.js';
+import type { CipherOverhead } from '../../knet/sizes.js';
 import { KEY_SLOTS, loadNative } from '../../platform/native.js';
 import { NO_KEY } from '../../services/cfg/key-store.js';
 import type { KeyId, KeyStore } from '../../services/cfg/key-store.js';
@@ -14,13 +14,13 @@ export const OWN_CIPHER_BYTES = 32;
 /** A loaded key with its cipher and hash. */
 interface Key {
   /** The key slot in the addon; null for no encryption. */
-  readonly place: number | null;
+  readonly slot: number | null;
   readonly name: string;
-  readonly sealing: Sealing;
+  readonly overhead: CipherOverhead;
   readonly leaseKey: Uint8Array | null;
 }
 
-const CLEAR: Key = { place: null, name: 'none', sealing: { isEncrypted: false, digestBytes: 0 }, leaseKey: null };
+const CLEAR: Key = { slot: null, name: 'none', overhead: { isEncrypted: false, digestBytes: 0 }, leaseKey: null };
 
 /** The key material of a node. KeyRotation decides which key is used for sending, and when one is retired. */
 export class KeyRing implements KeyStore {
@@ -30,8 +30,8 @@ export class KeyRing implements KeyStore {
   readonly sealer = new (loadNative().Sealer)();
   /** Called when `leaseKeys` has changed. */
   keysChanged: () => void = () => undefined;
-  /** Called when `sealing` has changed. */
-  sealingChanged: () => void = () => undefined;
+  /** Called when `overhead` has changed. */
+  overheadChanged: () => void = () => undefined;
   private readonly keys = new Map<KeyId, Key>([[NO_KEY, CLEAR]]);
 
   constructor(private readonly log: Logger) {}
@@ -41,8 +41,8 @@ export class KeyRing implements KeyStore {
   }
 
   /** How outgoing packets are encrypted. */
-  get sealing(): Sealing {
-    return this.keys.get(this.sending)!.sealing;
+  get overhead(): CipherOverhead {
+    return this.keys.get(this.sending)!.overhead;
   }
 
   /** The sending cipher for display: `aes256/sha256`, or `none`. */
@@ -84,9 +84,9 @@ export class KeyRing implements KeyStore {
 
   /** The keys, other than the one for sending, that have decrypted a packet since the last call. */
   takeSeen(): KeyId[] {
-    const places = this.sealer.takeSeen();
-    if (places === 0) return [];
-    return [...this.keys].filter(([, { place }]) => place !== null && (places >> place) & 1).map(([id]) => id);
+    const slots = this.sealer.takeSeen();
+    if (slots === 0) return [];
+    return [...this.keys].filter(([, { slot }]) => slot !== null && (slots >> slot) & 1).map(([id]) => id);
   }
 
   private describe(id: KeyId): string {
@@ -98,10 +98,10 @@ export class KeyRing implements KeyStore {
     if (keySource === undefined) return this.want(NO_KEY, () => CLEAR);
     withSecret(keySource, cipher, (secret) => {
       this.want(keyIdOf(cipher, hash, secret.key), () => {
-        const place = this.freePlace();
-        this.sealer.set(place, { cipher, hash, ...secret });
+        const slot = this.freeSlot();
+        this.sealer.set(slot, { cipher, hash, ...secret });
         const name = hash === 'none' ? cipher : `${cipher}/${hash}`;
-        return { place, name, sealing: sealingOf(encryption), leaseKey: leaseKeyOf(secret.key) };
+        return { slot, name, overhead: overheadOf(encryption), leaseKey: leaseKeyOf(secret.key) };
       });
     });
   }
@@ -113,22 +113,22 @@ export class KeyRing implements KeyStore {
     if (isNew) this.acceptedChanged();
   }
 
-  private freePlace(): number {
-    const taken = [...this.keys.values()].map(({ place }) => place);
-    for (let place = 0; place < KEY_SLOTS; place++) if (!taken.includes(place)) return place;
+  private freeSlot(): number {
+    const taken = [...this.keys.values()].map(({ slot }) => slot);
+    for (let slot = 0; slot < KEY_SLOTS; slot++) if (!taken.includes(slot)) return slot;
     throw new Error(`${KEY_SLOTS} keys are still in use by members: give all nodes one of these keys, and reload`);
   }
 
   private select(id: KeyId): void {
-    this.sealer.sendWith(this.keys.get(id)!.place);
+    this.sealer.sendWith(this.keys.get(id)!.slot);
     this.sending = id;
-    this.sealingChanged();
+    this.overheadChanged();
     this.keysChanged();
   }
 
   private remove(id: KeyId): void {
-    const { place } = this.keys.get(id)!;
-    if (place !== null) this.sealer.forget(place);
+    const { slot } = this.keys.get(id)!;
+    if (slot !== null) this.sealer.forget(slot);
     this.keys.delete(id);
     this.acceptedChanged();
   }
@@ -156,7 +156,7 @@ export function decryptsAny(encryption: Encryption, packets: readonly Uint8Array
   return isAuthentic;
 }
 
-function sealingOf({ cryptoCipher, cryptoHash }: Encryption): Sealing {
+function overheadOf({ cryptoCipher, cryptoHash }: Encryption): CipherOverhead {
   if (isOwnCipher(cryptoCipher)) return { isEncrypted: false, digestBytes: OWN_CIPHER_BYTES };
   return { isEncrypted: cryptoCipher !== 'none', digestBytes: DIGEST_BYTES[cryptoHash] };
 }

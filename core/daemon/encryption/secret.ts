@@ -5,8 +5,8 @@ import type { KeySource } from '../../config/model.js';
 import { sodium } from '../../platform/sodium.js';
 import type { KeyId } from '../../services/cfg/key-store.js';
 
-const LEAST_BYTES = 128;
-const MOST_BYTES = 4096;
+const MIN_BYTES = 128;
+const MAX_BYTES = 4096;
 /** Earlier versions of Chorale ended an inline key with this byte, where Corosync has a zero. */
 const LEGACY_TERMINATOR = 0xdb;
 const KEY_ID_BYTES = 8;
@@ -22,12 +22,12 @@ export interface Secret {
  * the first 4096 bytes of a file count.
  */
 export function withSecret<Result>(source: KeySource, cipher: string, use: (secret: Secret) => Result): Result {
-  const memory = sodium().sodium_malloc(2 * MOST_BYTES);
+  const memory = sodium().sodium_malloc(2 * MAX_BYTES);
   try {
     memory.fill(0);
-    const key = readSecret(source, memory.subarray(0, MOST_BYTES));
+    const key = readSecret(source, memory.subarray(0, MAX_BYTES));
     if ('file' in source || key.at(-1) !== 0) return use({ key });
-    const legacyKey = memory.subarray(MOST_BYTES, MOST_BYTES + key.length);
+    const legacyKey = memory.subarray(MAX_BYTES, MAX_BYTES + key.length);
     key.copy(legacyKey);
     legacyKey[key.length - 1] = LEGACY_TERMINATOR;
     // Corosync does not have Chorale's own ciphers, so there is one form of their key, and it stays.
@@ -39,11 +39,11 @@ export function withSecret<Result>(source: KeySource, cipher: string, use: (secr
 
 function readSecret(source: KeySource, key: Buffer): Buffer {
   const isFile = 'file' in source;
-  const bytes = isFile ? readFile(source.file, key) : Math.min(key.write(source.text) + 1, MOST_BYTES);
+  const bytes = isFile ? readFile(source.file, key) : Math.min(key.write(source.text) + 1, MAX_BYTES);
   const what = isFile ? `the key file ${source.file}` : 'totem.key';
-  if (bytes < LEAST_BYTES) {
+  if (bytes < MIN_BYTES) {
     throw new Error(
-      `${what} has ${bytes} bytes, and a key has ${LEAST_BYTES} or more: make one with "chorale keygen" and copy it to every node`,
+      `${what} has ${bytes} bytes, and a key has ${MIN_BYTES} or more: make one with "chorale keygen" and copy it to every node`,
     );
   }
   return key.subarray(0, bytes);

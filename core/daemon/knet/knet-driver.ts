@@ -61,16 +61,16 @@ export class KnetDriver {
         ...(beforeFrames !== undefined && { beforeFrames }),
         // Always passed: if the object's shape differs from that of the JIT warm-up, V8 discards the compiled code.
         firstFramesMs: firstCheck,
-        looked: () => {
+        onTick: () => {
           const suspects = this.transport.links.own.flatMap(({ socket }) => (socket as UdpLinkSocket).takeSuspects());
           extras.onSuspects?.(suspects);
         },
       },
-      knetOptionsOf(config, keys.sealing),
+      knetOptionsOf(config, keys.overhead),
       sockets,
     );
     // Another cipher may leave less room in a packet.
-    keys.sealingChanged = () => this.reconfigure(this.config);
+    keys.overheadChanged = () => this.reconfigure(this.config);
   }
 
   /** Rejects with an Error that includes the remedy if a port cannot be bound. */
@@ -91,7 +91,7 @@ export class KnetDriver {
 
   reconfigure(next: ClusterConfig, sockets: ReadonlyMap<number, LinkSocket> = new Map()): void {
     this.config = next;
-    this.transport.reconfigure(knetOptionsOf(next, this.keys.sealing), sockets);
+    this.transport.reconfigure(knetOptionsOf(next, this.keys.overhead), sockets);
   }
 }
 

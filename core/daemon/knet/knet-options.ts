@@ -1,14 +1,14 @@
 import type { ClusterConfig } from '../../config/model.js';
 import { heartbeatOf } from '../../config/links.js';
 import type { KnetOptions } from '../../knet/options.js';
-import type { Sealing } from '../../knet/sizes.js';
+import type { CipherOverhead } from '../../knet/sizes.js';
 
 /** The compression method numbers used in packets. */
 const METHODS = { none: 0, zlib: 1, lz4: 2, lz4hc: 3, lzo2: 4, lzma: 5, bzip2: 6, zstd: 7 } as const;
 const DEFAULT_THRESHOLD = 100;
 
 /** The knet options of the configured node, given the encryption of its outgoing packets. */
-export function knetOptionsOf({ totem, nodes, localNode }: ClusterConfig, sealing: Sealing): KnetOptions {
+export function knetOptionsOf({ totem, nodes, localNode }: ClusterConfig, overhead: CipherOverhead): KnetOptions {
   const { knetCompressionModel: model, knetCompressionLevel: level, knetCompressionThreshold: threshold } = totem;
   return {
     nodeId: localNode.nodeId,
@@ -24,7 +24,7 @@ export function knetOptionsOf({ totem, nodes, localNode }: ClusterConfig, sealin
     blockUnlistedIps: totem.blockUnlistedIps,
     mtuSearchMs: 1000 * totem.knetPmtudIntervalS,
     mtu: totem.knetMtu,
-    sealing,
+    overhead,
     compression:
       model === 'none' ? undefined : { method: METHODS[model], level, threshold: threshold || DEFAULT_THRESHOLD },
   };
