@@ -424,7 +424,7 @@ export class KnetTransport implements Transport {
       count(this.handling.decompressed, bytes, length);
       host.window.delivered(packet.seq);
     } else if (isPowerOfTwo(++counts.notDecompressed)) {
-      const text = `A message of host ${host.nodeId} cannot be decompressed (method ${packet.compression}) and is lost`;
+      const text = `A message from host ${host.nodeId} cannot be decompressed (method ${packet.compression}) and is lost`;
       this.log.log('warning', `${text}: ${this.dependencies.codec.advice(packet.compression)}`);
     }
     if (bytes <= 0 || !this.deliver(to, bytes)) frames.release(to);

@@ -43,7 +43,7 @@ export class RejectedPackets {
       if (!this.note(this.undecryptable, address)) return;
       const why = isOwnCipher(cipher())
         ? `that node has another key or cipher; Corosync has no ${cipher()}: with it in the ring, use aes256 and sha256 on every node`
-        : 'its key, crypto_cipher or crypto_hash is another one: give all nodes the same';
+        : 'its key, crypto_cipher or crypto_hash differs: use the same on all nodes';
       log.log('error', `rx: Unable to decrypt packet from ${address}:${port} (size ${undecryptable.length})! ${why}`);
       return;
     }

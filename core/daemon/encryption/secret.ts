@@ -43,7 +43,7 @@ function readSecret(source: KeySource, key: Buffer): Buffer {
   const what = isFile ? `the key file ${source.file}` : 'totem.key';
   if (bytes < MIN_BYTES) {
     throw new Error(
-      `${what} has ${bytes} bytes, and a key has ${MIN_BYTES} or more: make one with "chorale keygen" and copy it to every node`,
+      `${what} has ${bytes} bytes, but a key needs at least ${MIN_BYTES}: create one with "chorale keygen" and copy it to every node`,
     );
   }
   return key.subarray(0, bytes);
@@ -66,7 +66,7 @@ function readFile(file: string, into: Buffer): number {
   try {
     const fd = openSync(file, 'r');
     try {
-      if (!fstatSync(fd).isFile()) throw new Error('it is no file');
+      if (!fstatSync(fd).isFile()) throw new Error('it is not a regular file');
       let length = 0;
       for (let read = 1; read > 0 && length < into.length; length += read) {
         read = readSync(fd, into, length, into.length - length, null);
@@ -77,7 +77,7 @@ function readFile(file: string, into: Buffer): number {
     }
   } catch (error) {
     throw new Error(
-      `the key file ${file} cannot be read: ${messageOf(error)}. Make it with "chorale keygen", copy it to every node, or name another in totem.keyfile`,
+      `the key file ${file} cannot be read: ${messageOf(error)}. Create it with "chorale keygen" and copy it to every node, or set totem.keyfile to another file`,
       { cause: error },
     );
   }
