@@ -61,14 +61,14 @@
           'src/verbs/verbs_watch.cc',
         ],
         'include_dirs': ['<!(node -p "require(\'node-addon-api\').include_dir")'],
-        # A thread that is being ended takes no exceptions: without the swallowing that would end the process.
+        # A terminating worker cannot take exceptions; unless they are swallowed, the process aborts.
         'defines': ['NAPI_VERSION=8', 'NAPI_CPP_EXCEPTIONS', 'NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS', '_GNU_SOURCE'],
         'cflags': ['-Wall', '-Wextra', '-O2', '-fvisibility=hidden'],
         'cflags!': ['-fno-exceptions'],
         'cflags_cc': ['-std=c++17', '-fexceptions'],
         'cflags_cc!': ['-fno-exceptions', '-std=gnu++17', '-std=gnu++20'],
-        # A worker that ends takes an addon that only it has loaded out of memory: the handler of SIGBUS has to stay.
-        # One that lacks a function here, built for another C library, has to fail when it is loaded, not when it calls it.
+        # nodelete: an exiting worker would unload an addon that only it has loaded, but the SIGBUS handler must stay.
+        # now: an addon built for another C library must fail at load time, not at the first call of a missing function.
         'ldflags': ['-Wl,-z,nodelete', '-Wl,-z,now'],
         'conditions': [
           ['sanitize==1', {
@@ -83,7 +83,7 @@
         'sources': ['src/subreaper/descendants.c', 'src/subreaper/launch.c', 'src/subreaper/main.c'],
         'defines': ['_GNU_SOURCE'],
         'cflags': ['-std=c11', '-Wall', '-Wextra', '-O2'],
-        # There is one for each running program: it does without the C++ library that the linker would add.
+        # One runs per supervised program, so it omits the C++ library that the linker would add.
         'ldflags': ['-Wl,--as-needed'],
       }],
     }, {

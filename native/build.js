@@ -1,13 +1,13 @@
 // Builds the addon with the node-gyp that npm brings: `node native/build.js`, or `npm run build:native`.
-//   --cross       for the other processor, if its compiler is here, as `npm pack` runs it
-//   --installed   only if the one that came with the package does not load, as npm runs it where the package is installed
+//   --cross       for the other architecture, if its cross compiler is installed; used by `npm pack`
+//   --installed   only if the prebuilt addon does not load; used when the package is installed
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const HERE = dirname(fileURLToPath(import.meta.url));
-/** What the names of a processor's compilers begin with. */
+/** The cross compiler prefix of each architecture. */
 const COMPILERS = { x64: 'x86_64-linux-gnu-', arm64: 'aarch64-linux-gnu-' };
 const NEEDS = `Building it needs a C++17 compiler, make and Python 3 (Debian: apt-get install g++ make python3; Alpine: apk add \
 g++ make python3 linux-headers), and the headers of Node.js ${process.version}: beside the program (include/node), where \
@@ -18,7 +18,7 @@ const IS_CHECKOUT = existsSync(join(HERE, '../core'));
 
 const nodePrefix = join(dirname(process.execPath), '..');
 
-/** The folder whose include/node has the headers of the running program: without it node-gyp downloads them. */
+/** The folder whose include/node has the headers of the running Node.js. Without it node-gyp downloads them. */
 function headersBesideNode() {
   if (process.env.npm_config_nodedir) return undefined;
   const version = join(nodePrefix, 'include/node/node_version.h');
@@ -27,17 +27,17 @@ function headersBesideNode() {
   return major === process.versions.node.split('.')[0] ? nodePrefix : undefined;
 }
 
-/** npm names its node-gyp to the scripts it runs. By hand it is the one of the npm beside Node.js, or one on the PATH. */
+/** npm passes its node-gyp to scripts. Otherwise the one in the npm beside Node.js is used, or the one on the PATH. */
 function nodeGyp() {
   const besideNode = join(nodePrefix, 'lib/node_modules/npm/node_modules/node-gyp/bin/node-gyp.js');
   const script = [process.env.npm_config_node_gyp, besideNode].find((path) => path && existsSync(path));
   return script ? [process.execPath, script] : ['node-gyp'];
 }
 
-/** Compiles in `folder` and keeps the result where the package has it; what went wrong, or undefined. */
+/** Compiles in `folder` and copies the result to prebuilt/. Returns an error message, or undefined. */
 function build(folder, arch, compilers = {}) {
   const env = { ...process.env, ...compilers };
-  // Compilers and C libraries elsewhere warn of other things (musl's CMSG_NXTHDR), which is no reason to install nothing.
+  // Other compilers and C libraries raise other warnings (musl's CMSG_NXTHDR), which must not fail an installation.
   if (IS_CHECKOUT) env.CXXFLAGS = `${env.CXXFLAGS ?? ''} -Werror`;
   const headers = headersBesideNode();
   const [program, ...words] = [...nodeGyp(), 'configure', 'build', '-C', folder, '--jobs=max', '--loglevel=error'];
@@ -55,7 +55,7 @@ function build(folder, arch, compilers = {}) {
   return undefined;
 }
 
-/** The same for a processor that is not this machine's, beside the usual build. */
+/** Builds for another architecture, in a separate folder. */
 function crossBuild(arch) {
   const compilers = COMPILERS[arch];
   if (spawnSync(`${compilers}g++`, ['--version']).status !== 0) {
@@ -69,7 +69,7 @@ function crossBuild(arch) {
   return build(folder, arch, { CC: `${compilers}gcc`, CXX: `${compilers}g++` });
 }
 
-/** Whether the addon that came with the package does; says which. */
+/** Whether the prebuilt addon loads. Prints the outcome. */
 async function cameWithPackage() {
   // A checkout's "prepare" script builds everything.
   if (IS_CHECKOUT) return true;
@@ -79,12 +79,12 @@ async function cameWithPackage() {
     console.log(`Chorale's native addon for ${process.arch} came with the package.`);
     return true;
   } catch (error) {
-    console.log(`Chorale's native addon is built now, because none that came with the package will do: ${error.message}`);
+    console.log(`Chorale's native addon is being built, because no prebuilt one is usable: ${error.message}`);
     return false;
   }
 }
 
-/** What went wrong; undefined if everything is there. */
+/** Returns an error message, or undefined on success. */
 async function run() {
   if (process.argv.includes('--cross')) {
     const others = Object.keys(COMPILERS).filter((arch) => arch !== process.arch);

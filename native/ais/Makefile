@@ -1,7 +1,7 @@
 # The SA Forum's C libraries, for programs of openais and of OpenSAF: docs/programming/ais-c.md. Needs libqb's headers (Debian: libqb-dev).
-#   make             builds those of both families
+#   make             builds the libraries of both families
 #   make install     puts libraries, headers and pkg-config files under PREFIX; then run ldconfig
-#   FAMILY=openais, or opensaf: one alone
+#   FAMILY=openais, or opensaf: only that family
 PREFIX ?= /usr/local
 LIBDIR ?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include
@@ -10,15 +10,15 @@ CFLAGS ?= -O2 -g
 
 ifndef FAMILY
 
-# Both have the same names for headers and for the links that the linker looks for: those of OpenSAF go to folders of their own.
+# The families share header and linker names, so OpenSAF's go to subdirectories.
 all install:
 	$(MAKE) FAMILY=openais $@
 	$(MAKE) FAMILY=opensaf APART=/opensaf $@
 
 else
 
-# Of each service the number in its library's soname; names and versions of packages, as configure scripts ask for them; what is exported:
-# openais's programs ask the loader for a version, those of OpenSAF for none.
+# Per family: each service's soname version, the pkg-config names and versions that configure scripts expect, and the exports.
+# openais programs require versioned symbols; OpenSAF programs do not.
 ifeq ($(FAMILY),openais)
 NUMBERS = Clm.3 Ckpt.3 Evt.3 Msg.4 Lck.3 Tmr.3 Amf.3
 HEADERS = $(INCLUDEDIR)/openais
@@ -42,7 +42,7 @@ LIBRARIES += $(SERVICES)
 LIBQB := $(or $(LIBQB),$(shell pkg-config --libs libqb 2>/dev/null),-lqb)
 FLAGS += -std=gnu11 -Wall -Wextra -fPIC -pthread -Iinclude -Isrc -MMD
 
-# A service is a file or a folder, and its messages; the other files are for all of them.
+# A service is a file or a folder, and its messages; the other files are shared.
 service = $(shell echo $(basename $(basename $1)) | tr A-Z a-z)
 own = $(wildcard src/$1.c src/$1/*.c src/messages/$1.c)
 common = $(filter-out $(foreach one,$(NUMBERS),src/$(call service,$(one).).c),$(wildcard src/*.c))
@@ -59,7 +59,7 @@ $(OUT)/%.o: src/%.c Makefile
 	@mkdir -p $(@D)
 	$(CC) $(FLAGS) $(CPPFLAGS) $(CFLAGS) -c -o $@ $<
 
-# openais's makefiles name this library; its programs ask the loader for it, and for nothing in it.
+# openais's makefiles link this library, so its programs need it at load time, but use none of its symbols.
 $(OUT)/libcoroipcc.so.4:
 	@mkdir -p $(@D)
 	$(CC) -shared -Wl,-soname,$(@F) -o $@ -xc /dev/null $(LDFLAGS)

@@ -1,6 +1,6 @@
 # The library through which programs of the old cluster suite read their configuration: docs/operating/cman/ccs.md.
 #   make                  builds it
-#   make install          puts it where the linker looks; then run ldconfig
+#   make install          installs the library; then run ldconfig
 PREFIX ?= /usr/local
 LIBDIR ?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include

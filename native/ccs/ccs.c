@@ -51,14 +51,14 @@ int ccs_get(int handle, const char *query, char **value) {
 
 int ccs_get_list(int handle, const char *query, char **value) {
   *value = NULL;
-  char place[PLACE_MOST] = "";
-  const char *language = begin_request(handle, query, place);
+  char cursor[MAX_CURSOR] = "";
+  const char *language = begin_request(handle, query, cursor);
   if (language == NULL) return -1;
-  const char *const words[] = {"list", language, query, place, NULL};
+  const char *const words[] = {"list", language, query, cursor, NULL};
   struct answer answer;
   if (ask(&answer, words) < 0) return -1;
-  /* A list that did not go on would never end. */
-  if (keep_place(handle, query, next_word(&answer, answer.first)) == 0) *value = strdup(answer.first);
+  /* Without a stored position the list would never end. */
+  if (keep_cursor(handle, query, next_word(&answer, answer.first)) == 0) *value = strdup(answer.first);
   free(answer.text);
   return *value == NULL ? -1 : 0;
 }

@@ -9,16 +9,16 @@ struct handle {
   struct handle *next;
   int number;
   const char *language;
-  /* The query whose next value is at `place`; empty for none. */
-  char list[QUERY_MOST];
-  char place[PLACE_MOST];
+  /* The query whose next value is at `cursor`; empty for none. */
+  char list[MAX_QUERY];
+  char cursor[MAX_CURSOR];
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct handle *handles;
 static int last_number;
 
-/* What points to the handle, or would. Called with the lock. */
+/* Returns the link that points to the handle, or the end of the list. Needs the lock. */
 static struct handle **find(int number) {
   struct handle **found = &handles;
   while (*found != NULL && (*found)->number != number) found = &(*found)->next;
@@ -30,7 +30,7 @@ int open_handle(const char *language) {
   if (handle == NULL) return -1;
   handle->language = language;
   pthread_mutex_lock(&lock);
-  /* Another thread may have closed it when the lock is free again. */
+  /* Copied, because another thread may close the handle once the lock is released. */
   int number = handle->number = ++last_number;
   handle->next = handles;
   handles = handle;
@@ -52,12 +52,12 @@ int close_handle(int number) {
   return 0;
 }
 
-const char *begin_request(int number, const char *list, char place[PLACE_MOST]) {
+const char *begin_request(int number, const char *list, char cursor[MAX_CURSOR]) {
   pthread_mutex_lock(&lock);
   struct handle *handle = *find(number);
   const char *language = handle == NULL ? NULL : handle->language;
   if (handle != NULL) {
-    if (list != NULL) strcpy(place, strcmp(handle->list, list) == 0 ? handle->place : "");
+    if (list != NULL) strcpy(cursor, strcmp(handle->list, list) == 0 ? handle->cursor : "");
     handle->list[0] = '\0';
   }
   pthread_mutex_unlock(&lock);
@@ -65,8 +65,8 @@ const char *begin_request(int number, const char *list, char place[PLACE_MOST]) 
   return language;
 }
 
-int keep_place(int number, const char *list, const char *place) {
-  if (strlen(list) >= QUERY_MOST || strlen(place) >= PLACE_MOST) {
+int keep_cursor(int number, const char *list, const char *cursor) {
+  if (strlen(list) >= MAX_QUERY || strlen(cursor) >= MAX_CURSOR) {
     errno = EINVAL;
     return -1;
   }
@@ -74,7 +74,7 @@ int keep_place(int number, const char *list, const char *place) {
   struct handle *handle = *find(number);
   if (handle != NULL) {
     strcpy(handle->list, list);
-    strcpy(handle->place, place);
+    strcpy(handle->cursor, cursor);
   }
   pthread_mutex_unlock(&lock);
   return 0;

@@ -1,19 +1,19 @@
 #ifndef CCS_HANDLES_H
 #define CCS_HANDLES_H
 
-enum { QUERY_MOST = 8192, PLACE_MOST = 64 };
+enum { MAX_QUERY = 8192, MAX_CURSOR = 64 };
 
-/* The number of a new handle whose queries are in this language, or -1. */
+/* Opens a handle for this query language. Returns its number, or -1. */
 int open_handle(const char *language);
 /* 0, or -1 and ENOENT if there is no such handle. */
 int close_handle(int number);
 
 /*
- * Before each request for a handle. The language of its queries, or NULL and ENOENT if there is no such handle. If the next value
- * of a list is asked for, `list` is its query, and `place` gets where it goes on: any other request makes lists begin again.
+ * Called before each request. Returns the handle's query language, or NULL and ENOENT if there is no such handle. For a list request,
+ * `list` is the query and `cursor` receives its position. Any other request restarts the list.
  */
-const char *begin_request(int number, const char *list, char place[PLACE_MOST]);
-/* Keeps where the list goes on the next time. 0, or -1 and EINVAL. */
-int keep_place(int number, const char *list, const char *place);
+const char *begin_request(int number, const char *list, char cursor[MAX_CURSOR]);
+/* Stores the position of the list's next value. Returns 0, or -1 and EINVAL. */
+int keep_cursor(int number, const char *list, const char *cursor);
 
 #endif

@@ -12,7 +12,7 @@ void ccs_read_logging(int handle, const char *daemon, int *debug, int *mode, int
                       int *logfile_priority, char *logfile) {
   int *const numbers[] = {debug, mode, syslog_facility, syslog_priority, logfile_priority};
   enum { COUNT = sizeof numbers / sizeof *numbers };
-  /* Also where there is no configuration. */
+  /* Applies even without a configuration. */
   if (*debug) *logfile_priority = LOG_DEBUG;
   if (begin_request(handle, NULL, NULL) == NULL) return;
 

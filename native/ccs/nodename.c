@@ -10,14 +10,14 @@
 #include "handles.h"
 #include "request.h"
 
-/* What addresses are compared with: an address, as it is usually written, or the name of a host. */
+/* The search target: a canonical numeric address, or a host name. */
 struct wanted {
   char host[NI_MAXHOST];
   /* For getnameinfo. */
   int flags;
 };
 
-/* Whether this name has an address that is the one wanted, or that belongs to the host wanted. */
+/* Whether this name resolves to the wanted address, or to an address of the wanted host. */
 static int leads_to(const char *name, const struct wanted *wanted) {
   struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
   struct addrinfo *addresses;

@@ -14,14 +14,14 @@
 #include <unistd.h>
 
 #define SOCKET_VARIABLE "CHORALE_CCS_SOCKET"
-#define SOCKET_USUAL "/var/run/chorale-ccs"
+#define DEFAULT_SOCKET "/var/run/chorale-ccs"
 
 enum {
-  /* For a whole request: a daemon that hangs is no reason to hang too. */
-  PATIENCE_MS = 5000,
-  /* The daemon takes no more. */
-  REQUEST_MOST = 8192,
-  ANSWER_MOST = 16 << 20,
+  /* The timeout of a whole request, so that a hung daemon does not block the program. */
+  TIMEOUT_MS = 5000,
+  /* The daemon's limit. */
+  MAX_REQUEST = 8192,
+  MAX_ANSWER = 16 << 20,
 };
 
 static int64_t now_ms(void) {
@@ -30,7 +30,7 @@ static int64_t now_ms(void) {
   return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* Lets the next call on the socket wait until the deadline. 0, or -1 if that has passed. */
+/* Sets the socket's timeout to the time left. Returns 0, or -1 if the deadline has passed. */
 static int wait_until(int64_t deadline, int socket, int option) {
   int64_t left = deadline - now_ms();
   if (left <= 0) return -1;
@@ -41,7 +41,7 @@ static int wait_until(int64_t deadline, int socket, int option) {
 static int reach(int socket, int64_t deadline) {
   const char *path = getenv(SOCKET_VARIABLE);
   struct sockaddr_un address = {.sun_family = AF_UNIX};
-  int length = snprintf(address.sun_path, sizeof address.sun_path, "%s", path ? path : SOCKET_USUAL);
+  int length = snprintf(address.sun_path, sizeof address.sun_path, "%s", path ? path : DEFAULT_SOCKET);
   if (length < 0 || (size_t)length >= sizeof address.sun_path) return -1;
   int result;
   do {
@@ -72,12 +72,12 @@ static int receive_all(int socket, int64_t deadline, void *bytes, size_t length)
   return 0;
 }
 
-/* Puts the words behind the number of their bytes. The length of all, or -1 if there is no room. */
+/* Encodes the words after a length prefix. Returns the total length, or -1 if they do not fit. */
 static int pack(char *request, const char *const words[]) {
   size_t length = sizeof(uint32_t);
   for (; *words != NULL; words++) {
     size_t size = strlen(*words) + 1;
-    if (size > sizeof(uint32_t) + REQUEST_MOST - length) return -1;
+    if (size > sizeof(uint32_t) + MAX_REQUEST - length) return -1;
     memcpy(request + length, *words, size);
     length += size;
   }
@@ -86,20 +86,20 @@ static int pack(char *request, const char *const words[]) {
   return (int)length;
 }
 
-/* The text of the answer, which the caller frees, with a zero byte behind it; NULL if none has come. */
+/* Returns the NUL-terminated reply, which the caller frees; NULL on failure. */
 static char *exchange(int socket, const char *request, size_t length, uint32_t *size) {
-  int64_t deadline = now_ms() + PATIENCE_MS;
+  int64_t deadline = now_ms() + TIMEOUT_MS;
   if (reach(socket, deadline) < 0 || send_all(socket, deadline, request, length) < 0) return NULL;
   if (receive_all(socket, deadline, size, sizeof *size) < 0) return NULL;
   *size = ntohl(*size);
-  char *text = *size > ANSWER_MOST ? NULL : calloc(1, *size + 1);
+  char *text = *size > MAX_ANSWER ? NULL : calloc(1, *size + 1);
   if (text == NULL || receive_all(socket, deadline, text, *size) == 0) return text;
   free(text);
   return NULL;
 }
 
 int ask(struct answer *answer, const char *const words[]) {
-  char request[sizeof(uint32_t) + REQUEST_MOST];
+  char request[sizeof(uint32_t) + MAX_REQUEST];
   int length = pack(request, words);
   if (length < 0) {
     errno = EINVAL;

@@ -1,19 +1,19 @@
 #ifndef CCS_REQUEST_H
 #define CCS_REQUEST_H
 
-/* What the daemon says: words that follow each other, each with its zero byte. */
+/* The daemon's reply: a sequence of NUL-terminated words. */
 struct answer {
   /* The caller frees it. */
   char *text;
-  /* The first word behind "ok". */
+  /* The first word after "ok". */
   const char *first;
-  /* Behind the last word; reads as an empty one. */
+  /* Points past the last word, and reads as an empty string. */
   const char *end;
 };
 
 /*
- * Sends words, up to a NULL; plugins/cman/ccs/requests.ts has those that there are. 0, or -1 without anything to free, and errno:
- * ENOMEM if the daemon does not answer, else what it says.
+ * Sends a NULL-terminated list of words; plugins/cman/ccs/requests.ts defines the requests. Returns 0, or -1 with nothing to free and
+ * errno set: ENOMEM if the daemon does not reply, else the daemon's error.
  */
 int ask(struct answer *answer, const char *const words[]);
 

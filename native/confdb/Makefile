@@ -1,6 +1,6 @@
-# What cman_tool needs of Corosync 1's libconfdb: docs/operating/cman/cman.md.
+# The part of Corosync 1's libconfdb that cman_tool needs: docs/operating/cman/cman.md.
 #   make                  builds it
-#   make install          puts it where the linker looks; then run ldconfig
+#   make install          installs the library; then run ldconfig
 PREFIX ?= /usr/local
 LIBDIR ?= $(PREFIX)/lib
 BUILD ?= ../build/confdb

@@ -1,6 +1,6 @@
 /*
- * What cman_tool asks of Corosync 1's configuration database, which Chorale has not: by which modules the cluster reads its
- * configuration. Without an answer "cman_tool version -r" gives up. What it would write there is taken, and nobody's.
+ * The part of Corosync 1's configuration database that cman_tool needs. Chorale has no such database, but "cman_tool version -r" fails
+ * unless it can read which configuration modules the cluster uses. Writes succeed and are discarded.
  */
 #include <stddef.h>
 #include <stdint.h>

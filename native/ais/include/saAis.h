@@ -1,4 +1,7 @@
-/* What all AIS services share. SA_AIS_OPENSAF chooses OpenSAF's types where they differ from openais's: docs/programming/ais-c.md. */
+/*
+ * Types common to all AIS services. SA_AIS_OPENSAF selects OpenSAF's types where they differ from openais's:
+ * docs/programming/ais-c.md.
+ */
 #ifndef SA_AIS_H
 #define SA_AIS_H
 
@@ -29,7 +32,7 @@ extern "C" {
 #define SA_TRACK_CURRENT 0x01
 #define SA_TRACK_CHANGES 0x02
 #define SA_TRACK_CHANGES_ONLY 0x04
-/* Of later versions: these services refuse them. */
+/* Flags of later versions, which these services reject. */
 #define SA_TRACK_LOCAL 0x08
 #define SA_TRACK_START_STEP 0x10
 #define SA_TRACK_VALIDATE_STEP 0x20
@@ -148,7 +151,7 @@ typedef struct {
     SaUint8T *bufferAddr;
 } SaAnyT;
 
-/* Text to name and back. A text longer than 255 bytes gives a name that every call refuses. */
+/* Convert between strings and names. A string longer than 255 bytes gives a name that every call rejects. */
 void saAisNameLend(SaConstStringT value, SaNameT *name);
 SaConstStringT saAisNameBorrow(const SaNameT *name);
 #endif

@@ -1,4 +1,4 @@
-/* Availability Management Framework, B.01.01: what its components call and are called with. */
+/* Availability Management Framework, B.01.01: the functions and callbacks for components. */
 #ifndef SA_AMF_H
 #define SA_AMF_H
 
@@ -138,7 +138,7 @@ typedef enum {
     SA_AMF_COMP_NON_PRE_INSTANTIABLE = 7
 } SaAmfCompCapabilityModelT;
 
-/* openais spells them so. */
+/* openais's spellings. */
 typedef SaAmfCompCategoryT saAmfCompCategoryT;
 typedef SaAmfRedundancyModelT saAmfRedundancyModelT;
 typedef SaAmfCompCapabilityModelT saAmfCompCapabilityModelT;

@@ -134,9 +134,9 @@ SaAisErrorT saCkptCheckpointSynchronize(SaCkptCheckpointHandleT checkpointHandle
 SaAisErrorT saCkptCheckpointSynchronizeAsync(SaCkptCheckpointHandleT checkpointHandle, SaInvocationT invocation);
 
 #ifdef SA_AIS_OPENSAF
-/* Frees what saCkptSectionIterationNext, or saCkptSectionCreate with a generated id, gave. */
+/* Frees an id from saCkptSectionIterationNext, or one that saCkptSectionCreate generated. */
 SaAisErrorT saCkptSectionIdFree(SaCkptCheckpointHandleT checkpointHandle, SaUint8T *id);
-/* Frees what saCkptCheckpointRead gave. */
+/* Frees a buffer that saCkptCheckpointRead allocated. */
 SaAisErrorT saCkptIOVectorElementDataFree(SaCkptCheckpointHandleT checkpointHandle, void *data);
 #endif
 

@@ -1,4 +1,4 @@
-/* Cluster Membership, B.01.01: who is in the cluster. */
+/* Cluster Membership, B.01.01. */
 #ifndef SA_CLM_H
 #define SA_CLM_H
 

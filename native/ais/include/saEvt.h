@@ -92,7 +92,7 @@ SaAisErrorT saEvtEventUnsubscribe(SaEvtChannelHandleT channelHandle, SaEvtSubscr
 SaAisErrorT saEvtEventRetentionTimeClear(SaEvtChannelHandleT channelHandle, SaEvtEventIdT eventId);
 
 #ifdef SA_AIS_OPENSAF
-/* Frees the patterns that saEvtEventAttributesGet gave. */
+/* Frees the patterns that saEvtEventAttributesGet allocated. */
 SaAisErrorT saEvtEventPatternFree(SaEvtEventHandleT eventHandle, SaEvtEventPatternT *patterns);
 #endif
 

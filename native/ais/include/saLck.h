@@ -1,4 +1,4 @@
-/* Lock, in the shape of B.03.01: shared and exclusive locks of the whole cluster. */
+/* Lock, with the API of B.03.01: cluster-wide shared and exclusive locks. */
 #ifndef SA_LCK_H
 #define SA_LCK_H
 

@@ -1,4 +1,4 @@
-/* Message, in the shape of B.03.01: queues and groups of queues. */
+/* Message, with the API of B.03.01: queues and queue groups. */
 #ifndef SA_MSG_H
 #define SA_MSG_H
 

@@ -4,18 +4,18 @@
 #include "runtime.h"
 
 enum {
-    /* Answers that a program which only asks may leave unread. */
-    UNREAD_MOST = 64,
+    /* Replies that may stay unread while a program only makes asynchronous calls. */
+    MAX_UNREAD = 64,
     FIRST_PAUSE = 1000000,
-    LONGEST_PAUSE = 16000000,
-    /* For a request that must not wait for long. */
-    START_PATIENCE = 100000000,
+    MAX_PAUSE = 16000000,
+    /* Maximum time that an asynchronous call waits for room to send. */
+    START_TIMEOUT = 100000000,
     RETRY_PAUSE = 10000000,
-    /* The numbers of calls begin again there, as the service knows it. */
+    /* Call numbers wrap around here, as the service expects. */
     CALLS = 1 << 30
 };
 
-/* What a request begins with. */
+/* The request header. */
 struct request_head {
     int32_t id __attribute__((aligned(8)));
     int32_t length __attribute__((aligned(8)));
@@ -30,7 +30,7 @@ static void add_call(struct session *session, struct call *call) {
     session->call_count++;
 }
 
-/* The call with this number, which is none of the session's any more; NULL if it is not awaited. */
+/* Removes and returns the pending call with this number; NULL if there is none. */
 static struct call *take_call(struct session *session, uint32_t number) {
     struct call **link = &session->calls;
     while (*link != NULL && (*link)->number != number) link = &(*link)->next;
@@ -42,7 +42,7 @@ static struct call *take_call(struct session *session, uint32_t number) {
     return call;
 }
 
-/* Writes a request; the parts are good as long as its bytes are. */
+/* Encodes a request. The parts may point into the request's data, which must stay valid. */
 static SaAisErrorT write_request(struct session *session, const struct operation *operation, const void *request,
                                  struct call *call, struct proto_parts *out) {
     if (!proto_write(operation->request, request, sizeof(struct request_head), out)) return SA_AIS_ERR_NO_MEMORY;
@@ -58,26 +58,23 @@ static bool never(void *about) {
     return false;
 }
 
-/*
- * Sends a request when there is room, and awaits its answer from then on. ERR_TIMEOUT: there was none until the
- * deadline.
- */
+/* Sends a request when there is room, and registers the call. Returns ERR_TIMEOUT if there was no room by the deadline. */
 static SaAisErrorT send_until(struct session *session, const struct proto_parts *parts, struct call *call,
                               bool may_keep, int64_t deadline) {
-    for (int64_t pause = FIRST_PAUSE;; pause = 2 * pause < LONGEST_PAUSE ? 2 * pause : LONGEST_PAUSE) {
+    for (int64_t pause = FIRST_PAUSE;; pause = 2 * pause < MAX_PAUSE ? 2 * pause : MAX_PAUSE) {
         SaAisErrorT error = session_state(session);
         if (error != SA_AIS_OK) return error;
         error = request_send(session, parts->parts, parts->count, call->number, may_keep);
         if (error == SA_AIS_OK) add_call(session, call);
         if (error != SA_AIS_ERR_TRY_AGAIN) return error;
-        int64_t now = wire_now(WIRE_STEADY);
+        int64_t now = wire_now(WIRE_MONOTONIC);
         if (now >= deadline) return SA_AIS_ERR_TIMEOUT;
         error = session_wait(session, never, NULL, deadline - now < pause ? deadline : now + pause);
         if (error != SA_AIS_ERR_TIMEOUT) return error;
     }
 }
 
-/* ---- Calls that wait ---- */
+/* ---- Synchronous calls ---- */
 
 struct waiting {
     struct call call;
@@ -99,7 +96,7 @@ static bool is_done(void *about) { return ((struct waiting *)about)->done; }
 
 static int64_t deadline_of(SaTimeT timeout) {
     if (timeout >= SA_TIME_END) return WIRE_NEVER;
-    int64_t now = wire_now(WIRE_STEADY);
+    int64_t now = wire_now(WIRE_MONOTONIC);
     return timeout >= WIRE_NEVER - now ? WIRE_NEVER : now + timeout;
 }
 
@@ -114,13 +111,13 @@ SaAisErrorT session_call(struct session *session, const struct operation *operat
     error = write_request(session, operation, request, &waiting.call, &parts);
     if (error != SA_AIS_OK) return error;
     int64_t deadline = deadline_of(timeout);
-    /* The selection object does not tell of the answer. */
-    session->asking++;
+    /* The reply must not make the selection object readable. */
+    session->sync_calls++;
     selection_update(session);
     error = send_until(session, &parts, &waiting.call, true, deadline);
     proto_parts_free(&parts);
     if (error == SA_AIS_OK) error = session_wait(session, is_done, &waiting, deadline);
-    session->asking--;
+    session->sync_calls--;
     if (error == SA_AIS_OK) return waiting.error;
     take_call(session, waiting.call.number);
     requests_take_back(session, waiting.call.number);
@@ -148,11 +145,11 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
     if (callback == NULL) return SA_AIS_ERR_NO_MEMORY;
     callback->call.ended = started_ended;
     callback->call.dropped = started_dropped;
-    if (session->call_count > UNREAD_MOST) session_look(session);
+    if (session->call_count > MAX_UNREAD) session_poll(session);
     struct proto_parts parts;
     SaAisErrorT error = write_request(session, operation, request, &callback->call, &parts);
     if (error == SA_AIS_OK) {
-        int64_t deadline = wire_now(WIRE_STEADY) + START_PATIENCE;
+        int64_t deadline = wire_now(WIRE_MONOTONIC) + START_TIMEOUT;
         error = send_until(session, &parts, &callback->call, callback->is_awaited, deadline);
         proto_parts_free(&parts);
     }
@@ -160,11 +157,11 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
     return error == SA_AIS_ERR_TIMEOUT ? SA_AIS_ERR_TRY_AGAIN : error;
 }
 
-/* ---- Calls that nobody waits for ---- */
+/* ---- Background calls ---- */
 
-struct insisted {
+struct background {
     struct call call;
-    struct insisted *next_unsent;
+    struct background *next_unsent;
     size_t length;
     /* The whole request. */
     max_align_t bytes[];
@@ -172,61 +169,61 @@ struct insisted {
 
 void calls_retry_before(struct session *session, int64_t at) {
     if (!calls_are_unsent(session) || at < session->retry_at) session->retry_at = at;
-    session_look_before(session, session->retry_at);
+    session_wake_by(session, session->retry_at);
 }
 
-static void again(struct session *session, struct insisted *insisted) {
-    calls_retry_before(session, wire_now(WIRE_STEADY) + RETRY_PAUSE);
-    struct insisted **last = &session->unsent;
+static void again(struct session *session, struct background *background) {
+    calls_retry_before(session, wire_now(WIRE_MONOTONIC) + RETRY_PAUSE);
+    struct background **last = &session->unsent;
     while (*last != NULL) last = &(*last)->next_unsent;
-    insisted->next_unsent = NULL;
-    *last = insisted;
+    background->next_unsent = NULL;
+    *last = background;
 }
 
-static void forget(struct session *session, struct insisted *insisted) {
-    session->insisted--;
-    free(insisted);
+static void forget(struct session *session, struct background *background) {
+    session->background--;
+    free(background);
 }
 
-static void send_insisted(struct session *session, struct insisted *insisted) {
-    struct iovec part = {insisted->bytes, insisted->length};
-    SaAisErrorT error = request_send(session, &part, 1, insisted->call.number, true);
-    if (error == SA_AIS_OK) add_call(session, &insisted->call);
-    else if (error == SA_AIS_ERR_TRY_AGAIN) again(session, insisted);
-    else forget(session, insisted);
+static void send_background(struct session *session, struct background *background) {
+    struct iovec part = {background->bytes, background->length};
+    SaAisErrorT error = request_send(session, &part, 1, background->call.number, true);
+    if (error == SA_AIS_OK) add_call(session, &background->call);
+    else if (error == SA_AIS_ERR_TRY_AGAIN) again(session, background);
+    else forget(session, background);
 }
 
-static void insisted_ended(struct session *session, struct call *call, SaAisErrorT error, const void *reply) {
+static void background_ended(struct session *session, struct call *call, SaAisErrorT error, const void *reply) {
     (void)reply;
-    struct insisted *insisted = (struct insisted *)call;
-    if (error == SA_AIS_ERR_TRY_AGAIN) again(session, insisted);
-    else forget(session, insisted);
+    struct background *background = (struct background *)call;
+    if (error == SA_AIS_ERR_TRY_AGAIN) again(session, background);
+    else forget(session, background);
 }
 
-static void insisted_dropped(struct session *session, struct call *call) {
-    forget(session, (struct insisted *)call);
+static void background_dropped(struct session *session, struct call *call) {
+    forget(session, (struct background *)call);
 }
 
-void session_insist(struct session *session, const struct operation *operation, const void *request) {
-    struct call call = {.ended = insisted_ended, .dropped = insisted_dropped};
+void session_call_background(struct session *session, const struct operation *operation, const void *request) {
+    struct call call = {.ended = background_ended, .dropped = background_dropped};
     struct proto_parts parts;
     if (session_state(session) != SA_AIS_OK) return;
     if (write_request(session, operation, request, &call, &parts) != SA_AIS_OK) return;
-    struct insisted *insisted = malloc(sizeof *insisted + parts.length);
-    if (insisted != NULL) {
-        insisted->call = call;
-        insisted->length = 0;
+    struct background *background = malloc(sizeof *background + parts.length);
+    if (background != NULL) {
+        background->call = call;
+        background->length = 0;
         for (size_t i = 0; i < parts.count; i++) {
-            memcpy((char *)insisted->bytes + insisted->length, parts.parts[i].iov_base, parts.parts[i].iov_len);
-            insisted->length += parts.parts[i].iov_len;
+            memcpy((char *)background->bytes + background->length, parts.parts[i].iov_base, parts.parts[i].iov_len);
+            background->length += parts.parts[i].iov_len;
         }
-        session->insisted++;
-        send_insisted(session, insisted);
+        session->background++;
+        send_background(session, background);
     }
     proto_parts_free(&parts);
 }
 
-bool session_tell(struct session *session, const struct operation *operation, const void *request) {
+bool session_send(struct session *session, const struct operation *operation, const void *request) {
     struct call call = {0};
     struct proto_parts parts;
     if (session_state(session) != SA_AIS_OK) return false;
@@ -240,18 +237,18 @@ bool calls_are_unsent(const struct session *session) { return session->unsent !=
 
 void calls_retry(struct session *session) {
     if (!calls_are_unsent(session) || session->state != SESSION_OPEN) return;
-    if (wire_now(WIRE_STEADY) < session->retry_at) return;
+    if (wire_now(WIRE_MONOTONIC) < session->retry_at) return;
     requests_send(session);
-    struct insisted *unsent = session->unsent;
+    struct background *unsent = session->unsent;
     session->unsent = NULL;
     while (unsent != NULL) {
-        struct insisted *next = unsent->next_unsent;
-        send_insisted(session, unsent);
+        struct background *next = unsent->next_unsent;
+        send_background(session, unsent);
         unsent = next;
     }
 }
 
-/* ---- Answers ---- */
+/* ---- Replies ---- */
 
 void calls_take(struct session *session, uint32_t number, SaAisErrorT error, const void *body, size_t length) {
     struct call *call = take_call(session, number);
@@ -260,7 +257,7 @@ void calls_take(struct session *session, uint32_t number, SaAisErrorT error, con
     struct proto_memory memory = {0};
     void *reply = NULL;
     if (error == SA_AIS_OK && type != NULL) {
-        reply = proto_take(&memory, type->size);
+        reply = proto_alloc(&memory, type->size);
         if (reply == NULL) error = SA_AIS_ERR_NO_MEMORY;
         else if (!proto_read(type, body, length, &memory, reply)) error = SA_AIS_ERR_LIBRARY;
     }
@@ -271,7 +268,7 @@ void calls_take(struct session *session, uint32_t number, SaAisErrorT error, con
 static void forget_unsent(struct session *session) {
     requests_forget(session);
     while (session->unsent != NULL) {
-        struct insisted *unsent = session->unsent;
+        struct background *unsent = session->unsent;
         session->unsent = unsent->next_unsent;
         forget(session, unsent);
     }

@@ -1,12 +1,12 @@
 #include "runtime.h"
 
 /*
- * A program may cancel its threads at any time, most often the one that dispatches. In here it ends only where it
- * holds nothing: while Dispatch waits, and in a callback. Everywhere else it goes on until it leaves.
+ * A program may cancel its threads at any time, most often the dispatching one. Inside the library, cancellation is enabled only where
+ * the thread holds nothing: while Dispatch waits, and in a callback. Elsewhere it is deferred.
  */
 
 static _Thread_local unsigned entered;
-/* As the program had it. */
+/* The program's cancellation state. */
 static _Thread_local int state;
 
 void cancel_forbid(void) {

@@ -1,15 +1,15 @@
-/* Where the daemon of this host has its sockets: docs/programming/ais-c.md. */
+/* Locates the sockets of the local daemon: docs/programming/ais-c.md. */
 #ifndef AIS_DAEMON_H
 #define AIS_DAEMON_H
 
 #include <stdbool.h>
 
-enum { DAEMON_NAME_MOST = 108 };
+enum { MAX_DAEMON_NAME = 108 };
 
-/* The name by which libqb finds a service. False: it is too long. */
-bool daemon_service_name(const char *service, char name[DAEMON_NAME_MOST]);
+/* The libqb name of a service. Returns false if it is too long. */
+bool daemon_service_name(const char *service, char name[MAX_DAEMON_NAME]);
 
-/* Whether the daemon itself listens. */
-bool daemon_is_there(void);
+/* Whether the daemon listens on its control socket. */
+bool daemon_is_listening(void);
 
 #endif

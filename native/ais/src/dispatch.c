@@ -2,10 +2,7 @@
 
 #include "runtime.h"
 
-/*
- * How long Dispatch waits for answers that nobody waits for: left behind, they would make the selection object
- * readable.
- */
+/* Time that Dispatch waits for the replies to background calls, which would otherwise make the selection object readable. */
 enum { SETTLE = 10000000 };
 
 void *callback_create(struct session *session, size_t size, void (*run)(struct callback *callback)) {
@@ -83,13 +80,13 @@ static bool has_callback(void *session) { return callbacks_first(session) != NUL
 
 static bool is_settled(void *about) {
     struct session *session = about;
-    return session->insisted == 0 || callbacks_first(session) != NULL;
+    return session->background == 0 || callbacks_first(session) != NULL;
 }
 
 static void run_all(struct session *session) {
     bool ran;
     do {
-        session_look(session);
+        session_poll(session);
         for (ran = false; run_one(session);) ran = true;
     } while (ran);
 }
@@ -102,14 +99,14 @@ SaAisErrorT session_dispatch(const struct library *library, SaUint64T handle, Sa
     SaAisErrorT error = session_enter(library, handle, &session);
     if (error != SA_AIS_OK) return error;
     if (flags == SA_DISPATCH_ONE) {
-        session_look(session);
+        session_poll(session);
         run_one(session);
     } else {
         run_all(session);
     }
-    while (flags == SA_DISPATCH_BLOCKING && session_wait_freely(session, has_callback, session) == SA_AIS_OK) {
+    while (flags == SA_DISPATCH_BLOCKING && session_wait_cancellable(session, has_callback, session) == SA_AIS_OK) {
         run_all(session);
     }
-    if (!is_settled(session)) session_wait(session, is_settled, session, wire_now(WIRE_STEADY) + SETTLE);
+    if (!is_settled(session)) session_wait(session, is_settled, session, wire_now(WIRE_MONOTONIC) + SETTLE);
     return session_leave(session, session->state == SESSION_LOST ? SA_AIS_ERR_LIBRARY : SA_AIS_OK);
 }

@@ -1,11 +1,11 @@
-/* How OpenSAF's programs write and read names. */
+/* OpenSAF's functions for writing and reading names. */
 #include <string.h>
 
 #include "saAis.h"
 
 #ifdef SA_AIS_OPENSAF
 
-/* A length that no name has: every function refuses it. */
+/* An invalid length, which every function rejects. */
 enum { TOO_LONG = 0xffff };
 
 void saAisNameLend(SaConstStringT value, SaNameT *name) {

@@ -1,14 +1,14 @@
 /*
- * What the libraries of all services have in common. A service's file describes itself by a `struct library`, and
- * each function of it enters a handle, does its work, and leaves:
+ * The runtime that all service libraries share. Each library describes itself with a `struct library`. Each of its functions
+ * enters a handle, does its work, and leaves:
  *
  *     struct queue *queue;
  *     SaAisErrorT error = object_enter(&QUEUE, queueHandle, &queue);
  *     if (error != SA_AIS_OK) return error;
  *     return object_leave(queue, session_call(queue->object.session, &CLOSE, &request, SA_TIME_END, NULL, NULL));
  *
- * Between them it has the session's lock, which is free only while session_call and session_wait wait, and while
- * callbacks run. "With the lock" is said of what is called so.
+ * In between it holds the session's lock, which is released only while session_call and session_wait wait, and while callbacks
+ * run. "With the lock" marks functions that are called in this state.
  */
 #ifndef AIS_LIBRARY_H
 #define AIS_LIBRARY_H
@@ -32,25 +32,25 @@
 
 struct session;
 
-/* ---- Objects: what handles stand for ---- */
+/* ---- Objects: the targets of handles ---- */
 
 struct object;
 
 struct kind {
-    /* Of the service's structure, which begins with a struct object. */
+    /* The size of the service's structure, which begins with a struct object. */
     size_t size;
-    /* With the lock: it was closed, or its session finalized. May be missing. */
+    /* Optional; with the lock. Called when the object is closed or its session finalized. */
     void (*closed)(struct object *object);
-    /* Nobody uses it any more: frees what it holds, not itself. May be missing. */
+    /* Optional. Called after the last use, to free the object's contents but not the object. */
     void (*freed)(struct object *object);
 };
 
 struct object {
     const struct kind *kind;
     struct session *session;
-    /* 0 once it is closed: then its functions answer ERR_BAD_HANDLE, what waited too. */
+    /* 0 once the object is closed. Its functions then return ERR_BAD_HANDLE, including those that were waiting. */
     SaUint64T handle;
-    /* What the service may know it by: no other object of this session has had it. */
+    /* Identifies the object to the service; never reused within the session. */
     uint32_t number;
     atomic_uint users;
     /* All objects of the session, the newest first. */
@@ -59,50 +59,44 @@ struct object {
     struct object *same_slot;
 };
 
-/* With the lock. All bytes behind the struct object are 0. NULL: no memory. */
+/* With the lock. The bytes after the struct object are zeroed. Returns NULL if memory runs out. */
 void *object_create(struct session *session, const struct kind *kind);
 
-/*
- * With the lock: its handle is none any more. Closing it twice is harmless. Who has entered it may use it until it
- * leaves; for others it is gone.
- */
+/* With the lock: invalidates the handle. Idempotent. A thread that has entered the object may use it until it leaves. */
 void object_close(void *object);
 
 /* With the lock: closes the object of this session with this handle, if there still is one. */
 void object_close_handle(struct session *session, const struct kind *kind, SaUint64T handle);
 
-/*
- * The object of a handle, of which `object` is the address of a pointer to it, with its session's lock.
- * ERR_BAD_HANDLE.
- */
+/* Looks up a handle and takes its session's lock. `object` is the address of the result pointer. May return ERR_BAD_HANDLE. */
 SaAisErrorT object_enter(const struct kind *kind, SaUint64T handle, void *object);
 
 /* With the lock: the object of this session with this handle, or this number. NULL for none. */
 void *object_find(struct session *session, const struct kind *kind, SaUint64T handle);
 void *object_numbered(struct session *session, const struct kind *kind, uint32_t number);
 
-/* Frees the lock, and gives `error` back. */
+/* Releases the lock, and returns `error`. */
 SaAisErrorT object_leave(void *object, SaAisErrorT error);
 
 /* ---- Sessions: library handles ---- */
 
 struct library {
     const char *service;
-    /* Of requests and events. */
-    size_t message_most;
-    /* The version written back, and the majors of its release that are served. */
+    /* The maximum size of requests and events. */
+    size_t max_message;
+    /* The version that Initialize returns, and the range of supported major versions. */
     SaVersionT version;
     unsigned char lowest_major;
     unsigned char highest_major;
-    /* The service's structure, which begins with a struct session, and has the program's callbacks there. */
+    /* The size of the service's structure, which begins with a struct session, and the offset and size of its callbacks. */
     size_t size;
     size_t callbacks;
     size_t callbacks_size;
-    /* Each with the lock; missing if there is nothing to do. */
+    /* Optional hooks, called with the lock. */
     void (*noticed)(struct session *session, uint32_t notice, const void *body, size_t length);
     void (*alarmed)(struct session *session);
     void (*finalized)(struct session *session);
-    /* Nobody uses it any more: frees what it holds. */
+    /* Called after the last use, to free the session's contents. */
     void (*freed)(struct session *session);
 };
 
@@ -116,7 +110,7 @@ SaAisErrorT session_finalize(const struct library *library, SaUint64T handle);
 SaAisErrorT session_enter(const struct library *library, SaUint64T handle, void *session);
 SaAisErrorT session_leave(void *session, SaAisErrorT error);
 
-/* With the lock: a number that neither an object nor another call of this has had. */
+/* With the lock: returns a number that is unique within the session. */
 uint32_t session_number(struct session *session);
 
 /* With the lock: ERR_LIBRARY when the service is gone, ERR_BAD_HANDLE when the session is finalized. */
@@ -124,92 +118,90 @@ SaAisErrorT session_state(const struct session *session);
 
 /* ---- Calls: all with the lock ---- */
 
-/* What the plugin's operations.ts declares. No type: the message has no fields. */
+/* An operation of the plugin's operations.ts. A NULL type stands for a message without fields. */
 struct operation {
     uint32_t id;
     const struct proto_type *request;
     const struct proto_type *reply;
 };
 
-/* With the lock, before anything that the service sent later is looked at. `reply` is good until it returns. */
+/* Called with the lock, before any later message from the service is processed. `reply` is valid until it returns. */
 typedef void session_arrived(void *about, const void *reply);
 
 /*
- * Asks and waits for the answer. ERR_INVALID_PARAM for a timeout below 0, ERR_TIMEOUT, for 0 at once; ERR_BAD_HANDLE
- * when the session was finalized meanwhile, ERR_LIBRARY when the service is gone. `arrived` (may be missing) is
- * called when it was done in time. What another thread has done meanwhile, the caller has to look at: that its object
- * is still open, first.
+ * Sends a request and waits for the reply. Returns ERR_INVALID_PARAM for a negative timeout, ERR_TIMEOUT (at once for 0),
+ * ERR_BAD_HANDLE if the session was finalized meanwhile, and ERR_LIBRARY if the service is gone. The optional `arrived` is called on
+ * success. Other threads run meanwhile, so the caller must recheck its state, above all that its object is still open.
  */
 SaAisErrorT session_call(struct session *session, const struct operation *operation, const void *request,
                          SaTimeT timeout, session_arrived *arrived, void *about);
 
 /*
- * Has something done that nobody waits for but others count on, as taking back what timed out: again while the
- * service is busy. It does not wait, and copies the request.
+ * Makes a background call that must not be lost, such as cancelling a request that timed out. It copies the request, does not block,
+ * and retries while the service is busy.
  */
-void session_insist(struct session *session, const struct operation *operation, const void *request);
+void session_call_background(struct session *session, const struct operation *operation, const void *request);
 
-/* Says what the service never answers. False: it cannot be sent now. */
-bool session_tell(struct session *session, const struct operation *operation, const void *request);
+/* Sends a message that has no reply. Returns false if it cannot be sent now. */
+bool session_send(struct session *session, const struct operation *operation, const void *request);
 
 /*
- * Waits until `is`, which is asked with the lock: at first, after each event, and after session_wake. ERR_TIMEOUT at
- * the deadline on WIRE_STEADY, ERR_BAD_HANDLE when the session was finalized, ERR_LIBRARY when the service is gone.
+ * Waits until `is` returns true. It is called with the lock: first, after each event, and after session_wake. Returns ERR_TIMEOUT at
+ * the deadline on WIRE_MONOTONIC, ERR_BAD_HANDLE if the session was finalized, and ERR_LIBRARY if the service is gone.
  */
 SaAisErrorT session_wait(struct session *session, bool (*is)(void *about), void *about, int64_t deadline);
 
-/* What others wait for may have come. */
+/* Re-evaluates the conditions of all waiting threads. */
 void session_wake(struct session *session);
 
-/* Takes the events that have come; finds out when the service is gone. The lock is free meanwhile. */
-void session_look(struct session *session);
+/* Processes pending events, and detects a lost service. Releases the lock meanwhile. */
+void session_poll(struct session *session);
 
-/* ---- Callbacks: what waits for Dispatch ---- */
+/* ---- Callbacks: queued for Dispatch ---- */
 
-/* How a request ends. The runtime's. */
+/* A pending request. Private to the runtime. */
 struct call {
     struct call *next;
     uint32_t number;
     const struct operation *operation;
     void (*ended)(struct session *session, struct call *call, SaAisErrorT error, const void *reply);
-    /* The session is finalized; missing for one that somebody waits for. */
+    /* Called when the session is finalized; NULL for a synchronous call. */
     void (*dropped)(struct session *session, struct call *call);
 };
 
-/* The service's structure begins with it, is made by callback_create, and freed when it has run, or never will. */
+/* The start of a service's callback structure. It is created by callback_create, and freed after it has run or been dropped. */
 struct callback {
     struct call call;
     struct callback *next;
     struct session *session;
-    /* The thread that starts it waits for the answer next. */
+    /* The thread that starts the call waits for its reply next. */
     bool is_awaited;
-    /* Lower runs first, and those of one priority in order. */
+    /* Lower values run first; equal ones run in order. */
     int priority;
-    /* With the lock, for session_start: the answer. `reply` is missing with an error. Not called after Finalize. */
+    /* With the lock: receives the reply for session_start. `reply` is NULL after an error. Not called after Finalize. */
     void (*answered)(struct callback *callback, SaAisErrorT error, const void *reply);
-    /* With the lock, when its turn comes, and before: whether it still has to run. May be missing. */
+    /* Optional; with the lock. Whether the callback still has to run; checked up to the moment of dispatch. */
     bool (*valid)(struct callback *callback);
-    /* With the lock: its turn has come. May be missing. */
+    /* Optional; with the lock. Called just before `run`. */
     void (*taken)(struct callback *callback);
-    /* Without the lock: calls the program. Missing: nothing waits for Dispatch. */
+    /* Without the lock: calls the program. If NULL, nothing is queued for Dispatch. */
     void (*run)(struct callback *callback);
-    /* With the lock, before it is freed: frees what it holds. May be missing. */
+    /* Optional; with the lock. Frees the callback's contents. */
     void (*freed)(struct callback *callback);
 };
 
-/* With `size` bytes, 0 behind the struct callback. NULL: no memory. */
+/* Allocates `size` zeroed bytes that begin with a struct callback. Returns NULL if memory runs out. */
 void *callback_create(struct session *session, size_t size, void (*run)(struct callback *callback));
 
-/* With the lock: it runs in Dispatch. */
+/* With the lock: queues a callback for Dispatch. */
 void session_queue(void *callback);
 
-/* With the lock: it never runs. */
+/* With the lock: frees a callback without running it. */
 void callback_drop(void *callback);
 
 /*
- * With the lock: asks, and queues the callback when the answer has come. The callback is the session's from now on,
- * also with an error: ERR_LIBRARY, ERR_TRY_AGAIN when there is no room, ERR_NO_MEMORY also for a callback that is
- * NULL.
+ * With the lock: sends a request, and queues the callback when the reply arrives. The session takes ownership of the callback even on
+ * error: ERR_LIBRARY, ERR_TRY_AGAIN if there is no room, or ERR_NO_MEMORY, which a NULL callback also gives.
  */
 SaAisErrorT session_start(struct session *session, const struct operation *operation, const void *request,
                           void *callback);
@@ -217,12 +209,12 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
 /* ---- Time ---- */
 
 /*
- * With the lock: the library's `alarmed` is called at this time, or when the program dispatches after it; the
- * selection object is readable then. WIRE_NEVER: not at all.
+ * With the lock: calls the library's `alarmed` at this time, or at the first Dispatch after it. The selection object becomes readable
+ * then. WIRE_NEVER cancels the alarm.
  */
 void session_alarm(struct session *session, enum wire_clock clock, int64_t at);
 
-/* ---- The structure: `object`, `library` and `wire` are for everybody, the rest is the runtime's ---- */
+/* ---- The session: `object`, `library` and `wire` are public, the rest is private to the runtime ---- */
 
 enum { SEATS = 64 };
 
@@ -238,32 +230,29 @@ struct session {
     struct object **slots;
     size_t slot_count;
     size_t object_count;
-    /*
-     * Requests under way, the oldest first; how many of them are a thread's that waits, and how many nobody waits
-     * for.
-     */
+    /* Pending requests, oldest first, and the counts of synchronous and of background calls. */
     uint32_t last_call;
     struct call *calls;
     struct call **calls_end;
     size_t call_count;
-    size_t asking;
-    size_t insisted;
-    struct insisted *unsent;
+    size_t sync_calls;
+    size_t background;
+    struct background *unsent;
     int64_t retry_at;
     struct callback *callbacks;
     struct callback *last_callback;
-    /* Threads that wait; one of them receives. */
+    /* The waiting threads; one of them receives. */
     struct waiter *waiters;
     struct waiter *receiver;
     int64_t receiving_until;
     pthread_cond_t received;
-    /* How many were told to look, and have not yet; what is kept until they have. */
-    size_t called_count;
+    /* The number of threads that were signalled and have not run yet, and the requests that are batched until they have. */
+    size_t signalled_count;
     struct kept *kept;
-    /* Where the others sleep: a bit a seat for which are taken, and for who has to be woken once the lock is free. */
+    /* The semaphores that the other threads sleep on, with bit masks of those in use and those to post once the lock is free. */
     sem_t seats[SEATS];
     uint64_t taken;
-    uint64_t called;
+    uint64_t signalled;
     void *event;
     int64_t alarms[2];
     struct selection *selection;

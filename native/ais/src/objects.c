@@ -3,8 +3,8 @@
 #include "runtime.h"
 
 /*
- * Handles of 64 bits: a place in the table below, above it a check that changes with each object, so that a number
- * that was never given, or whose object is closed, is recognized. Numbers of the first kind are rarely small.
+ * A handle has 64 bits: a table index in the low half, and in the high half a check value that changes with each object. So handles
+ * that were never issued, or whose object is closed, are recognized. Check values are rarely small.
  */
 struct place {
     struct object *object;
@@ -39,7 +39,7 @@ bool object_register(struct object *object) {
     if (done) {
         uint32_t at = first_free;
         first_free = places[at].next_free;
-        /* An odd factor: it comes to each number once before one comes twice. */
+        /* An odd increment visits every value before repeating one. */
         do last_check += 0x9e3779b1u;
         while (last_check == 0);
         places[at] = (struct place){object, last_check, NONE};
@@ -173,7 +173,7 @@ void *object_find(struct session *session, const struct kind *kind, SaUint64T ha
     struct object *object = place == NULL ? NULL : place->object;
     if (object != NULL && (object->session != session || object->kind != kind)) object = NULL;
     pthread_mutex_unlock(&table_lock);
-    /* What belongs to this session is not closed without its lock. */
+    /* The pointer stays valid, because closing the object needs this session's lock. */
     return object;
 }
 
@@ -189,9 +189,9 @@ void *object_numbered(struct session *session, const struct kind *kind, uint32_t
     return object != NULL && object->kind == kind ? object : NULL;
 }
 
-void objects_hold(void) { pthread_mutex_lock(&table_lock); }
+void objects_lock(void) { pthread_mutex_lock(&table_lock); }
 
-void objects_let_go(void) { pthread_mutex_unlock(&table_lock); }
+void objects_unlock(void) { pthread_mutex_unlock(&table_lock); }
 
 void object_sessions(void (*each)(struct session *session)) {
     for (uint32_t i = 0; i < place_count; i++) {

@@ -8,7 +8,7 @@ bool opening_create(struct opening *opening) {
     return true;
 }
 
-static void tell_done(struct session *session, const struct kind *kind, SaUint64T handle,
+static void notify_done(struct session *session, const struct kind *kind, SaUint64T handle,
                       void (*done)(void *object, const void *reply), const void *reply) {
     void *object = done == NULL ? NULL : object_find(session, kind, handle);
     if (object != NULL) done(object, reply);
@@ -16,7 +16,7 @@ static void tell_done(struct session *session, const struct kind *kind, SaUint64
 
 static void call_arrived(void *about, const void *reply) {
     const struct opening *opening = about;
-    tell_done(opening->session, opening->kind, opening->handle, opening->done, reply);
+    notify_done(opening->session, opening->kind, opening->handle, opening->done, reply);
 }
 
 SaAisErrorT opening_call(struct opening *opening, SaTimeT timeout, SaUint64T *handle) {
@@ -25,7 +25,7 @@ SaAisErrorT opening_call(struct opening *opening, SaTimeT timeout, SaUint64T *ha
     SaAisErrorT error = session_call(session, opening->open, opening->request, timeout, call_arrived, opening);
     if (error == SA_AIS_OK) *handle = opening->handle;
     else object_close_handle(session, opening->kind, opening->handle);
-    if (error == SA_AIS_ERR_TIMEOUT && timeout > 0) session_insist(session, opening->close, &opening->number);
+    if (error == SA_AIS_ERR_TIMEOUT && timeout > 0) session_call_background(session, opening->close, &opening->number);
     return error;
 }
 
@@ -43,7 +43,7 @@ static void answered(struct callback *callback, SaAisErrorT error, const void *r
     struct opened_callback *open = (struct opened_callback *)callback;
     open->error = error;
     if (error == SA_AIS_OK) {
-        tell_done(callback->session, open->kind, open->handle, open->done, reply);
+        notify_done(callback->session, open->kind, open->handle, open->done, reply);
     } else {
         object_close_handle(callback->session, open->kind, open->handle);
         open->handle = 0;

@@ -1,4 +1,4 @@
-/* Opening what a library handle has handles for: a checkpoint, a channel, a queue, a lock resource. */
+/* Opens the objects of a library handle: checkpoints, channels, queues and lock resources. */
 #ifndef AIS_OPENING_H
 #define AIS_OPENING_H
 
@@ -11,17 +11,17 @@ struct opening {
     const void *request;
     /* Takes a message whose first field is the number. */
     const struct operation *close;
-    /* With the lock, when it was opened in time: may keep what the reply says. May be missing. */
+    /* Optional; with the lock. Called after a successful open, to store data from the reply. */
     void (*done)(void *object, const void *reply);
-    /* Of the object that opening_create makes: the service knows it by the number, which the request has to have. */
+    /* Set by opening_create. The request must carry the number, which identifies the object to the service. */
     SaUint64T handle;
     uint32_t number;
 };
 
-/* All with the lock. False: no memory, which the next call answers. */
+/* All of these need the lock. Returns false if memory runs out, which the next call then reports. */
 bool opening_create(struct opening *opening);
 
-/* Opens, and writes the handle. What times out is closed if it was done all the same. */
+/* Opens the object and writes its handle. After a timeout it is closed, in case the open still succeeds. */
 SaAisErrorT opening_call(struct opening *opening, SaTimeT timeout, SaUint64T *handle);
 
 /* The same with a callback. */

@@ -1,7 +1,4 @@
-/*
- * Messages of the .proto files, in C. `chorale proto --c` makes the structures and their tables; this reads and
- * writes them.
- */
+/* Encodes and decodes the messages of the .proto files, using the structures and tables that `chorale proto --c` generates. */
 #ifndef AIS_PROTO_H
 #define AIS_PROTO_H
 
@@ -10,7 +7,7 @@
 #include <stdint.h>
 #include <sys/uio.h>
 
-/* Of a message that was read they stay where they came. Optional ones that are missing have no data. */
+/* In a decoded message `data` points into the input. It is NULL for an absent optional field. */
 struct proto_bytes {
     const void *data;
     size_t length;
@@ -38,9 +35,9 @@ enum proto_kind {
 };
 
 enum {
-    /* It is there when it is not its default. */
+    /* The field is present if it differs from its default. */
     PROTO_ALWAYS = 0xffff,
-    /* It is there when its pointer is not null. */
+    /* The field is present if its pointer is not null. */
     PROTO_POINTER = 0xfffe
 };
 
@@ -50,7 +47,7 @@ struct proto_field {
     uint32_t number;
     uint8_t kind;
     bool repeated;
-    /* Where the structure has it, and the bool that says whether it is there, or one of the above. */
+    /* The offset of the field, and that of its presence flag or one of the constants above. */
     uint16_t offset;
     uint16_t presence;
     const struct proto_type *type;
@@ -62,35 +59,35 @@ struct proto_type {
     size_t count;
 };
 
-/* What a message that was read has beside its structure. Starts as {0}. */
+/* An arena for the allocations of a decoded message. Initialize it with {0}. */
 struct proto_memory {
     struct proto_block *blocks;
 };
 
-/* Bytes that are 0, until all is freed. NULL without memory. */
-void *proto_take(struct proto_memory *memory, size_t size);
+/* Allocates zeroed bytes, valid until proto_free. Returns NULL if memory runs out. */
+void *proto_alloc(struct proto_memory *memory, size_t size);
 void proto_free(struct proto_memory *memory);
 
-/* Reads a message. False for bytes that are none, and without memory. */
+/* Decodes a message. Returns false for malformed input, or if memory runs out. */
 bool proto_read(const struct proto_type *type, const void *bytes, size_t length, struct proto_memory *memory,
                 void *message);
 
-/* A message that was written: short fields in memory of its own, long bytes where they are. */
+/* An encoded message. Short fields are copied; long byte fields are referenced. */
 struct proto_parts {
     struct iovec *parts;
     size_t count;
-    /* Of all parts. */
+    /* The total length. */
     size_t length;
     void *memory;
     struct iovec few[8];
     uint8_t little[1024];
 };
 
-/* Writes a message behind `room` bytes, which the caller fills, at parts[0].iov_base. False without memory. */
+/* Encodes a message after `room` header bytes at parts[0].iov_base, which the caller fills. Returns false if memory runs out. */
 bool proto_write(const struct proto_type *type, const void *message, size_t room, struct proto_parts *out);
 void proto_parts_free(struct proto_parts *out);
 
-/* What proto_write and proto_read share. */
+/* The size of a field's value in the C structure; shared by proto_write and proto_read. */
 size_t proto_width(const struct proto_field *field);
 
 #endif

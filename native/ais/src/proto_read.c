@@ -5,8 +5,8 @@
 
 enum {
     BLOCK = 2048,
-    /* Of messages in messages. */
-    DEEPEST = 64
+    /* Maximum nesting of messages. */
+    MAX_DEPTH = 64
 };
 
 struct proto_block {
@@ -23,7 +23,7 @@ struct reader {
     unsigned depth;
 };
 
-void *proto_take(struct proto_memory *memory, size_t size) {
+void *proto_alloc(struct proto_memory *memory, size_t size) {
     size = (size + sizeof(max_align_t) - 1) / sizeof(max_align_t) * sizeof(max_align_t);
     struct proto_block *block = memory->blocks;
     if (block == NULL || block->size - block->used < size) {
@@ -63,7 +63,7 @@ static bool get_fixed(struct reader *reader, size_t length, uint64_t *value) {
     return true;
 }
 
-/* What a length and the bytes behind it say. */
+/* Reads a length-delimited block. */
 static bool get_block(struct reader *reader, struct reader *block) {
     uint64_t length;
     if (!get_varint(reader, &length) || length > (uint64_t)(reader->end - reader->at)) return false;
@@ -103,11 +103,11 @@ static bool get_scalar(struct reader *reader, const struct proto_field *field, v
     return true;
 }
 
-/* Room for another item at the end. */
+/* Appends an item, growing the list if necessary. */
 static void *add(struct proto_memory *memory, struct proto_list *list, size_t width) {
     size_t count = list->count;
     if ((count & (count - 1)) == 0) {
-        void *items = proto_take(memory, (count == 0 ? 1 : 2 * count) * width);
+        void *items = proto_alloc(memory, (count == 0 ? 1 : 2 * count) * width);
         if (items == NULL) return NULL;
         if (count > 0) memcpy(items, list->items, count * width);
         list->items = items;
@@ -148,7 +148,7 @@ static bool get_field(struct reader *reader, const struct proto_field *field, un
     if (field->repeated) return get_repeated(reader, field, wire, value);
     if (field->presence < PROTO_POINTER) *(bool *)((char *)message + field->presence) = true;
     if (field->kind == PROTO_MESSAGE) {
-        void *nested = proto_take(reader->memory, field->type->size);
+        void *nested = proto_alloc(reader->memory, field->type->size);
         if (nested == NULL) return false;
         *(void **)value = nested;
         value = nested;
@@ -156,10 +156,10 @@ static bool get_field(struct reader *reader, const struct proto_field *field, un
     return get_value(reader, field, value);
 }
 
-/* Its bytes are 0 before. */
+/* `message` must be zeroed. */
 static bool get_message(struct reader *reader, const struct proto_type *type, void *message) {
-    if (reader->depth > DEEPEST) return false;
-    /* Fields come in the order of their numbers, as a rule. */
+    if (reader->depth > MAX_DEPTH) return false;
+    /* Fields usually arrive in number order. */
     size_t next = 0;
     while (reader->at < reader->end) {
         uint64_t tag;

@@ -4,8 +4,8 @@
 #include "proto.h"
 
 /*
- * Bytes from this length on stay where they are, which saves copying them. Shorter ones are copied, so that they may
- * be what another thread frees while there is no room to send.
+ * Byte fields of at least this length are referenced instead of copied. Shorter ones are copied, so another thread may free them while
+ * the request waits for room.
  */
 enum { LONG = 8192 };
 
@@ -39,8 +39,8 @@ size_t proto_width(const struct proto_field *field) {
     }
 }
 
-/* A scalar as it travels. */
-static uint64_t travelling(const struct proto_field *field, const void *value) {
+/* The wire value of a scalar. */
+static uint64_t wire_value(const struct proto_field *field, const void *value) {
     if (field->kind == PROTO_BOOL) return *(const bool *)value;
     if (proto_width(field) == 4) {
         uint32_t bits;
@@ -83,14 +83,14 @@ static uint64_t tag_of(const struct proto_field *field) {
     return (uint64_t)field->number << 3 | wire;
 }
 
-static bool is_there(const struct proto_field *field, const void *message, const void *value) {
+static bool is_present(const struct proto_field *field, const void *message, const void *value) {
     if (field->presence < PROTO_POINTER) return *(const bool *)((const char *)message + field->presence);
-    if (field->kind != PROTO_BYTES) return travelling(field, value) != 0;
+    if (field->kind != PROTO_BYTES) return wire_value(field, value) != 0;
     const struct proto_bytes *bytes = value;
     return field->presence == PROTO_POINTER ? bytes->data != NULL : bytes->length > 0;
 }
 
-/* Goes over all that is written, or only measures it: `writer` is missing then. Gives the length. */
+/* Returns the encoded length, and counts the referenced parts in `measure` unless it is NULL. */
 static size_t message_length(const struct proto_type *type, const void *message, struct measure *measure);
 
 static size_t block_length(const struct proto_field *field, const void *value, struct measure *measure) {
@@ -107,7 +107,7 @@ static size_t packed_length(const struct proto_field *field, const struct proto_
     size_t length = 0;
     size_t width = proto_width(field);
     for (size_t i = 0; i < list->count; i++) {
-        length += scalar_length(field, travelling(field, (const char *)list->items + i * width));
+        length += scalar_length(field, wire_value(field, (const char *)list->items + i * width));
     }
     return length;
 }
@@ -133,9 +133,9 @@ static size_t field_length(const struct proto_field *field, const void *message,
         value = *(const void *const *)value;
         return value == NULL ? 0 : tag + with_length(block_length(field, value, measure));
     }
-    if (!is_there(field, message, value)) return 0;
+    if (!is_present(field, message, value)) return 0;
     if (is_block) return tag + with_length(block_length(field, value, measure));
-    return tag + scalar_length(field, travelling(field, value));
+    return tag + scalar_length(field, wire_value(field, value));
 }
 
 static size_t message_length(const struct proto_type *type, const void *message, struct measure *measure) {
@@ -178,7 +178,7 @@ static void put_list(struct writer *writer, const struct proto_field *field, con
     for (size_t i = 0; i < list->count; i++) {
         const void *item = (const char *)list->items + i * width;
         if (is_block) put_block(writer, field, item);
-        else writer->at = put_scalar(writer->at, field, travelling(field, item));
+        else writer->at = put_scalar(writer->at, field, wire_value(field, item));
     }
 }
 
@@ -191,12 +191,12 @@ static void put_message(struct writer *writer, const struct proto_type *type, co
         } else if (field->kind == PROTO_MESSAGE) {
             const void *nested = *(const void *const *)value;
             if (nested != NULL) put_block(writer, field, nested);
-        } else if (is_there(field, message, value)) {
+        } else if (is_present(field, message, value)) {
             if (field->kind == PROTO_BYTES) {
                 put_block(writer, field, value);
             } else {
                 writer->at = put_varint(writer->at, tag_of(field));
-                writer->at = put_scalar(writer->at, field, travelling(field, value));
+                writer->at = put_scalar(writer->at, field, wire_value(field, value));
             }
         }
     }
@@ -205,13 +205,13 @@ static void put_message(struct writer *writer, const struct proto_type *type, co
 bool proto_write(const struct proto_type *type, const void *message, size_t room, struct proto_parts *out) {
     struct measure measure = {0, 0};
     out->length = room + (type == NULL ? 0 : message_length(type, message, &measure));
-    size_t most = 2 * measure.parts + 1;
+    size_t max_parts = 2 * measure.parts + 1;
     size_t bytes = out->length - measure.bytes;
-    bool fits = most <= sizeof out->few / sizeof out->few[0] && bytes <= sizeof out->little;
-    out->memory = fits ? NULL : malloc(most * sizeof(struct iovec) + bytes);
+    bool fits = max_parts <= sizeof out->few / sizeof out->few[0] && bytes <= sizeof out->little;
+    out->memory = fits ? NULL : malloc(max_parts * sizeof(struct iovec) + bytes);
     if (!fits && out->memory == NULL) return false;
     out->parts = fits ? out->few : out->memory;
-    uint8_t *start = fits ? out->little : (uint8_t *)(out->parts + most);
+    uint8_t *start = fits ? out->little : (uint8_t *)(out->parts + max_parts);
     struct writer writer = {start + room, start, out->parts, 0};
     if (type != NULL) put_message(&writer, type, message);
     end_part(&writer);

@@ -4,14 +4,14 @@
 #include "runtime.h"
 
 /*
- * Threads whose answers came together ask again together. What the first ones ask is kept until the last one is awake:
- * the daemon is woken once then, and has all of it in one batch.
+ * Threads whose replies arrived together send their next requests together. The first requests are held until the last thread is
+ * awake, so that the daemon wakes once and gets them as one batch.
  */
 enum {
-    /* The thread that receives sends it then, whatever the others do. */
-    PATIENCE = 1000000,
-    /* Of one request: copying more takes longer than it saves. */
-    BYTES_MOST = 4096
+    /* After this time the receiving thread sends the batch in any case. */
+    MAX_BATCH_DELAY = 1000000,
+    /* Per request: copying more takes longer than it saves. */
+    MAX_BYTES = 4096
 };
 
 struct kept {
@@ -21,16 +21,16 @@ struct kept {
     max_align_t bytes[];
 };
 
-int64_t requests_until(void) { return wire_now(WIRE_STEADY) + PATIENCE; }
+int64_t requests_until(void) { return wire_now(WIRE_MONOTONIC) + MAX_BATCH_DELAY; }
 
-/* False: it has to be sent at once. */
+/* Returns false if the request must be sent at once. */
 static bool keep(struct session *session, const struct iovec *parts, size_t count, uint32_t call) {
-    if (session->called_count == 0) return false;
+    if (session->signalled_count == 0) return false;
     int64_t until = requests_until();
     if (session->receiver != NULL && session->receiving_until > until) return false;
     size_t length = 0;
     for (size_t i = 0; i < count; i++) length += parts[i].iov_len;
-    struct kept *kept = length > BYTES_MOST ? NULL : malloc(sizeof *kept + length);
+    struct kept *kept = length > MAX_BYTES ? NULL : malloc(sizeof *kept + length);
     if (kept == NULL) return false;
     calls_retry_before(session, until);
     *kept = (struct kept){.call = call};

@@ -1,4 +1,4 @@
-/* What the files of the runtime say to each other. All with the session's lock unless it says otherwise. */
+/* Internal declarations of the runtime. All functions need the session's lock unless noted otherwise. */
 #ifndef AIS_RUNTIME_H
 #define AIS_RUNTIME_H
 
@@ -6,95 +6,92 @@
 
 /* ---- objects.c ---- */
 
-/* Gives a session its handle. False: no memory. Without the lock. */
+/* Without the lock: assigns a handle. Returns false if memory runs out. */
 bool object_register(struct object *object);
 void object_close_all(struct session *session);
-/* Drops one use. Without the lock: the last one frees it. */
+/* Without the lock: drops a reference, and frees the object with the last one. */
 void object_drop(struct object *object);
 /* Calls `each` for all sessions of this library, while nothing is opened or closed. Without any lock. */
 void object_sessions(void (*each)(struct session *session));
-void objects_hold(void);
-void objects_let_go(void);
+void objects_lock(void);
+void objects_unlock(void);
 extern const struct kind SESSION;
 
 /* ---- call.c ---- */
 
 void calls_take(struct session *session, uint32_t number, SaAisErrorT error, const void *body, size_t length);
-/* The service is gone: all end with ERR_LIBRARY. */
+/* Fails all calls with ERR_LIBRARY, because the service is gone. */
 void calls_end(struct session *session);
-/* The session is finalized. */
+/* Drops all calls when the session is finalized. */
 void calls_drop(struct session *session);
-/* Those who waited for an answer are gone, and their stacks with them. */
+/* Unlinks the synchronous calls in a forked child, where their threads and stacks are gone. */
 void calls_leave_waiting(struct session *session);
-/* Sends again what was refused, and what was kept, if it is time. */
+/* Resends refused requests and sends batched ones, if they are due. */
 void calls_retry(struct session *session);
 bool calls_are_unsent(const struct session *session);
-/* Something more is to be sent, at this time at the latest. */
+/* Schedules calls_retry for this time at the latest. */
 void calls_retry_before(struct session *session, int64_t at);
 
 /* ---- requests.c ---- */
 
-/*
- * Sends a request, or keeps it to be sent with those of other threads: one that somebody waits for or insists on.
- * ERR_TRY_AGAIN: there is no room.
- */
+/* Sends a request, or batches a synchronous or background one with those of other threads. Returns ERR_TRY_AGAIN if there is no room. */
 SaAisErrorT request_send(struct session *session, const struct iovec *parts, size_t count, uint32_t call,
                          bool may_be_kept);
-/* Until when something may be kept that is kept now. */
+/* The deadline of a request that is batched now. */
 int64_t requests_until(void);
-/* Sends what was kept. False: there is no room. */
+/* Sends the batched requests. Returns false if there is no room. */
 bool requests_send(struct session *session);
-/* Nobody waits for its answer any more. */
+/* Removes a batched request whose caller has stopped waiting. */
 void requests_take_back(struct session *session, uint32_t call);
 void requests_forget(struct session *session);
 
 /* ---- seats.c ---- */
 
 struct seat {
-    /* SEATS: none was left. */
+    /* SEATS if none was free. */
     size_t number;
     bool is_asleep;
-    sem_t standing;
+    sem_t fallback;
 };
 
 /* Without the lock; again in a forked child. */
 void seats_prepare(struct session *session);
 void seat_take(struct session *session, struct seat *seat);
 void seat_leave(struct session *session, struct seat *seat);
-/* Sleeps until it is called, without the lock; it may be cancelled meanwhile if it is free. */
-void seat_sleep(struct session *session, struct seat *seat, bool is_free);
-/* Who sleeps there wakes when the lock is free. */
-void seat_call(struct session *session, struct seat *seat);
-/* Frees the lock. */
+/* Releases the lock and sleeps until signalled. The thread can be cancelled meanwhile if `is_cancellable`. */
+void seat_sleep(struct session *session, struct seat *seat, bool is_cancellable);
+/* Wakes the seat's thread once the lock is released. */
+void seat_signal(struct session *session, struct seat *seat);
+/* Releases the lock, and wakes the signalled threads. */
 void session_unlock(struct session *session);
 
 /* ---- wait.c ---- */
 
-/* Somebody has to look at the time then. */
-void session_look_before(struct session *session, int64_t at);
-/* As session_wait, without a deadline, for a thread that may be cancelled meanwhile: then it has left the session. */
-SaAisErrorT session_wait_freely(struct session *session, bool (*is)(void *about), void *about);
+/* Makes the receiving thread wake up by this time. */
+void session_wake_by(struct session *session, int64_t at);
+/* Like session_wait without a deadline, but the thread can be cancelled, and then leaves the session. */
+SaAisErrorT session_wait_cancellable(struct session *session, bool (*is)(void *about), void *about);
 
 /* ---- dispatch.c ---- */
 
-/* The callback whose turn it is, or NULL. */
+/* The next callback to run, or NULL. */
 struct callback *callbacks_first(struct session *session);
 void callbacks_drop(struct session *session);
 
 /* ---- selection.c: the selection object, if the program has asked for it ---- */
 
-/* Has it readable exactly while there is something to dispatch. */
+/* Makes the selection object readable exactly while there is something to dispatch. */
 void selection_update(struct session *session);
 void selection_close(struct session *session);
-/* -1 without descriptors or memory. */
+/* Returns -1 if descriptors or memory run out. */
 int selection_descriptor(struct session *session);
 
 /* ---- cancel.c ---- */
 
-/* Around all that has a lock or a use of something. */
+/* Enclose all code that holds a lock or a reference. */
 void cancel_forbid(void);
 void cancel_allow(void);
-/* Around the places inside where the thread may end: cancel_end gets what cancel_begin gave. */
+/* Enclose the cancellation points inside such code. Pass the result of cancel_begin to cancel_end. */
 unsigned cancel_begin(void);
 void cancel_end(unsigned before);
 

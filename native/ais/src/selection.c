@@ -6,16 +6,16 @@
 #include "runtime.h"
 
 /*
- * The selection object: an epoll descriptor. It holds an eventfd that is raised while callbacks wait in here, the
- * alarms, and the connection's descriptor; the latter only while no thread receives, so that an answer that a call
- * waits for is not taken for a callback.
+ * The selection object is an epoll descriptor. It contains an eventfd that is signalled while callbacks are queued, the alarms, and
+ * the connection's descriptor. The connection is watched only while no thread receives, so that the reply to a synchronous call is not
+ * mistaken for a callback.
  */
 struct selection {
     int epoll;
     int pending;
     bool is_pending;
     bool is_watched;
-    /* Last set. */
+    /* The values that the timers were last set to. */
     int64_t alarms[2];
     /* A forked child has the same eventfd. */
     pid_t owner;
@@ -43,11 +43,11 @@ static void set_watched(const struct session *session, bool is_watched) {
 }
 
 static void set_alarms(const struct session *session) {
-    /* Who waits looks at the time for what is to be sent. */
+    /* If a thread is waiting, it handles the retry deadline itself. */
     bool is_unsent = session->waiters == NULL && calls_are_unsent(session);
-    for (int clock = WIRE_STEADY; clock <= WIRE_CALENDAR; clock++) {
+    for (int clock = WIRE_MONOTONIC; clock <= WIRE_REALTIME; clock++) {
         int64_t at = session->alarms[clock];
-        if (clock == WIRE_STEADY && is_unsent && session->retry_at < at) at = session->retry_at;
+        if (clock == WIRE_MONOTONIC && is_unsent && session->retry_at < at) at = session->retry_at;
         if (at == session->selection->alarms[clock]) continue;
         session->selection->alarms[clock] = at;
         wire_alarm_set(session->wire, clock, at);
@@ -57,7 +57,7 @@ static void set_alarms(const struct session *session) {
 void selection_update(struct session *session) {
     if (session->selection == NULL) return;
     set_pending(session->selection, callbacks_first(session) != NULL || session->state == SESSION_LOST);
-    set_watched(session, session->asking == 0 && session->waiters == NULL);
+    set_watched(session, session->sync_calls == 0 && session->waiters == NULL);
     set_alarms(session);
 }
 
@@ -70,7 +70,7 @@ int selection_descriptor(struct session *session) {
     session->selection = selection;
     struct wire *wire = session->wire;
     if (add(selection, selection->pending) && add(selection, wire_descriptor(wire)) &&
-        add(selection, wire_alarm(wire, WIRE_STEADY)) && add(selection, wire_alarm(wire, WIRE_CALENDAR))) {
+        add(selection, wire_alarm(wire, WIRE_MONOTONIC)) && add(selection, wire_alarm(wire, WIRE_REALTIME))) {
         selection_update(session);
         return selection->epoll;
     }
@@ -82,7 +82,7 @@ void selection_close(struct session *session) {
     struct selection *selection = session->selection;
     if (selection == NULL) return;
     session->selection = NULL;
-    /* Whoever polls it looks again, and finds that it is closed. */
+    /* Wakes any thread that polls the descriptor, which then finds it closed. */
     if (selection->pending >= 0 && selection->owner == getpid()) set_pending(selection, true);
     if (selection->epoll >= 0) close(selection->epoll);
     if (selection->pending >= 0) close(selection->pending);

@@ -14,7 +14,7 @@ static void free_session(struct object *object) {
 
 const struct kind SESSION = {.freed = free_session};
 
-/* Whether the library serves this version; what it serves is written there. */
+/* Whether the library supports this version. Writes the library's version back. */
 static bool negotiate(const struct library *library, SaVersionT *version) {
     SaVersionT asked = *version;
     *version = library->version;
@@ -24,10 +24,10 @@ static bool negotiate(const struct library *library, SaVersionT *version) {
 
 static SaAisErrorT create_session(const struct library *library, SaUint64T *handle, const void *callbacks) {
     struct session *session = calloc(1, library->size);
-    void *event = malloc(library->message_most);
+    void *event = malloc(library->max_message);
     struct wire *wire = NULL;
     SaAisErrorT error = session == NULL || event == NULL ? SA_AIS_ERR_NO_MEMORY : SA_AIS_OK;
-    if (error == SA_AIS_OK) error = wire_connect(library->service, library->message_most, &wire);
+    if (error == SA_AIS_OK) error = wire_connect(library->service, library->max_message, &wire);
     if (error != SA_AIS_OK) {
         free(event);
         free(session);
@@ -40,7 +40,7 @@ static SaAisErrorT create_session(const struct library *library, SaUint64T *hand
     session->wire = wire;
     session->event = event;
     session->calls_end = &session->calls;
-    session->alarms[WIRE_STEADY] = session->alarms[WIRE_CALENDAR] = WIRE_NEVER;
+    session->alarms[WIRE_MONOTONIC] = session->alarms[WIRE_REALTIME] = WIRE_NEVER;
     pthread_mutex_init(&session->lock, NULL);
     pthread_cond_init(&session->received, NULL);
     seats_prepare(session);
@@ -91,8 +91,8 @@ SaAisErrorT session_selection_object_get(const struct library *library, SaUint64
 
 void session_alarm(struct session *session, enum wire_clock clock, int64_t at) {
     session->alarms[clock] = at;
-    /* A time on the calendar is reckoned anew by who looks now. */
-    session_look_before(session, clock == WIRE_STEADY ? at : at == WIRE_NEVER ? WIRE_NEVER : 0);
+    /* A wall clock alarm wakes the receiving thread at once, to recompute its deadline. */
+    session_wake_by(session, clock == WIRE_MONOTONIC ? at : at == WIRE_NEVER ? WIRE_NEVER : 0);
 }
 
 SaAisErrorT session_finalize(const struct library *library, SaUint64T handle) {

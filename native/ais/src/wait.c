@@ -2,28 +2,28 @@
 
 #include "runtime.h"
 
-/* How soon a step of the calendar is noticed. */
-#define CALENDAR_LOOK INT64_C(1000000000)
-/* Events that are taken before those who wait for them are woken. */
-enum { TOGETHER_MOST = 64 };
+/* Maximum time until a step of the wall clock is noticed. */
+#define WALL_CLOCK_CHECK INT64_C(1000000000)
+/* Maximum events processed before their waiters are woken. */
+enum { MAX_EVENT_BATCH = 64 };
 
-/* A thread that waits. One of them receives, for all; the others sleep until it finds that their turn has come. */
+/* A waiting thread. One of them receives for all; the others sleep until it signals them. */
 struct waiter {
     struct waiter *next;
     struct waiter **link;
     bool (*is)(void *about);
     void *about;
     int64_t deadline;
-    /* It was told to look, and has not yet: nobody looks at the time for it. */
-    bool is_called;
-    /* It may be cancelled while it sleeps; without the lock, if it receives. */
-    bool is_free;
+    /* The thread was signalled and has not run yet, so its deadline is not watched. */
+    bool is_signalled;
+    /* The thread can be cancelled while it sleeps or receives without the lock. */
+    bool is_cancellable;
     bool is_receiving;
     struct session *session;
     struct seat seat;
 };
 
-/* What an event begins with: a completion goes on with the number of its call. */
+/* The event header. In a completion the call number follows. */
 struct event_head {
     uint32_t id __attribute__((aligned(8)));
     int32_t length __attribute__((aligned(8)));
@@ -41,32 +41,32 @@ SaAisErrorT session_state(const struct session *session) {
     return session->state == SESSION_LOST ? SA_AIS_ERR_LIBRARY : SA_AIS_ERR_BAD_HANDLE;
 }
 
-static void call_waiter(struct session *session, struct waiter *waiter) {
+static void signal_waiter(struct session *session, struct waiter *waiter) {
     if (waiter == session->receiver) wire_wake(session->wire);
-    else seat_call(session, &waiter->seat);
-    if (waiter->is_called) return;
-    waiter->is_called = true;
-    session->called_count++;
+    else seat_signal(session, &waiter->seat);
+    if (waiter->is_signalled) return;
+    waiter->is_signalled = true;
+    session->signalled_count++;
 }
 
-/* It looks now. The last one to do so sends what was kept until then. */
-static void answer_call(struct waiter *self) {
+/* A signalled thread runs. The last one to do so sends the batched requests. */
+static void clear_signal(struct waiter *self) {
     struct session *session = self->session;
-    if (self->is_called) session->called_count--;
-    self->is_called = false;
-    if (session->called_count == 0 && session->kept != NULL && session->state == SESSION_OPEN) requests_send(session);
+    if (self->is_signalled) session->signalled_count--;
+    self->is_signalled = false;
+    if (session->signalled_count == 0 && session->kept != NULL && session->state == SESSION_OPEN) requests_send(session);
 }
 
-static bool is_due(int64_t deadline) { return deadline != WIRE_NEVER && wire_now(WIRE_STEADY) >= deadline; }
+static bool is_due(int64_t deadline) { return deadline != WIRE_NEVER && wire_now(WIRE_MONOTONIC) >= deadline; }
 
 void session_wake(struct session *session) {
     for (struct waiter *waiter = session->waiters; waiter != NULL; waiter = waiter->next) {
         bool is_over = session->state != SESSION_OPEN || waiter->is(waiter->about) || is_due(waiter->deadline);
-        if (is_over) call_waiter(session, waiter);
+        if (is_over) signal_waiter(session, waiter);
     }
 }
 
-void session_look_before(struct session *session, int64_t at) {
+void session_wake_by(struct session *session, int64_t at) {
     if (session->receiver != NULL && at < session->receiving_until) wire_wake(session->wire);
 }
 
@@ -75,7 +75,7 @@ static void lose(struct session *session) {
     calls_end(session);
 }
 
-/* False for what is none: the service and this library do not match. */
+/* Returns false for a malformed event, which means that the service and this library do not match. */
 static bool take_event(struct session *session, size_t length) {
     const struct event_head *head = session->event;
     if (length < sizeof *head) return false;
@@ -92,25 +92,25 @@ static bool take_event(struct session *session, size_t length) {
 
 static int64_t sooner(int64_t a, int64_t b) { return a < b ? a : b; }
 
-/* When somebody has to look, event or not. */
+/* The time at which the receiving thread must wake up even without an event. */
 static int64_t first_deadline(const struct session *session) {
-    int64_t first = session->alarms[WIRE_STEADY];
+    int64_t first = session->alarms[WIRE_MONOTONIC];
     if (calls_are_unsent(session)) first = sooner(first, session->retry_at);
     for (const struct waiter *waiter = session->waiters; waiter != NULL; waiter = waiter->next) {
-        if (!waiter->is_called) first = sooner(first, waiter->deadline);
+        if (!waiter->is_signalled) first = sooner(first, waiter->deadline);
     }
-    if (session->called_count > 1) first = sooner(first, requests_until());
-    if (session->alarms[WIRE_CALENDAR] != WIRE_NEVER) {
-        int64_t left = session->alarms[WIRE_CALENDAR] - wire_now(WIRE_CALENDAR);
-        first = sooner(first, wire_now(WIRE_STEADY) + sooner(left, CALENDAR_LOOK));
+    if (session->signalled_count > 1) first = sooner(first, requests_until());
+    if (session->alarms[WIRE_REALTIME] != WIRE_NEVER) {
+        int64_t left = session->alarms[WIRE_REALTIME] - wire_now(WIRE_REALTIME);
+        first = sooner(first, wire_now(WIRE_MONOTONIC) + sooner(left, WALL_CLOCK_CHECK));
     }
     return first;
 }
 
-static void look_at_time(struct session *session) {
+static void check_deadlines(struct session *session) {
     if (session->state != SESSION_OPEN) return;
     calls_retry(session);
-    for (int clock = WIRE_STEADY; clock <= WIRE_CALENDAR; clock++) {
+    for (int clock = WIRE_MONOTONIC; clock <= WIRE_REALTIME; clock++) {
         int64_t *alarm = &session->alarms[clock];
         if (*alarm == WIRE_NEVER || wire_now(clock) < *alarm) continue;
         *alarm = WIRE_NEVER;
@@ -118,26 +118,26 @@ static void look_at_time(struct session *session) {
     }
 }
 
-/* Takes an event that has come, and all that are there already, before anybody is woken. */
+/* Processes a received event and all pending ones before any thread is woken. */
 static void take_events(struct session *session, ssize_t length) {
-    int left = TOGETHER_MOST;
+    int left = MAX_EVENT_BATCH;
     while (length > 0 && take_event(session, (size_t)length)) {
         if (session->calls == NULL || --left == 0) return;
-        length = wire_receive(session->wire, session->event, session->library->message_most, 0);
+        length = wire_receive(session->wire, session->event, session->library->max_message, 0);
     }
     if (length != 0) lose(session);
 }
 
-/* Receives events, for all. False: none has come until the deadline. The lock is free meanwhile. */
+/* Receives events for all threads, with the lock released. Returns false if none arrived by the deadline. */
 static bool receive(struct session *session, struct waiter *self, int64_t deadline) {
     session->receiver = self;
     session->receiving_until = deadline;
     selection_update(session);
     self->is_receiving = true;
     session_unlock(session);
-    unsigned before = self->is_free ? cancel_begin() : 0;
-    ssize_t length = wire_receive(session->wire, session->event, session->library->message_most, deadline);
-    if (self->is_free) cancel_end(before);
+    unsigned before = self->is_cancellable ? cancel_begin() : 0;
+    ssize_t length = wire_receive(session->wire, session->event, session->library->max_message, deadline);
+    if (self->is_cancellable) cancel_end(before);
     pthread_mutex_lock(&session->lock);
     self->is_receiving = false;
     session->receiver = NULL;
@@ -146,22 +146,22 @@ static bool receive(struct session *session, struct waiter *self, int64_t deadli
         return false;
     }
     take_events(session, length);
-    look_at_time(session);
+    check_deadlines(session);
     session_wake(session);
     selection_update(session);
     return length > 0;
 }
 
-/* This thread receives no longer: another one that waits has to. */
+/* Passes the receiver role to another waiting thread. */
 static void hand_over(struct session *session) {
-    /* Who was called already receives next, or calls another one when it leaves. */
-    if (session->receiver != NULL || session->called_count > 0 || session->waiters == NULL) return;
-    call_waiter(session, session->waiters);
+    /* A thread that is already signalled receives next, or passes the role on when it leaves. */
+    if (session->receiver != NULL || session->signalled_count > 0 || session->waiters == NULL) return;
+    signal_waiter(session, session->waiters);
 }
 
-void session_look(struct session *session) {
+void session_poll(struct session *session) {
     struct waiter self = {.deadline = WIRE_NEVER};
-    look_at_time(session);
+    check_deadlines(session);
     while (session->receiver == NULL && session->state == SESSION_OPEN && receive(session, &self, 0)) continue;
     hand_over(session);
 }
@@ -180,27 +180,27 @@ static void end_waiting(struct waiter *self) {
     *self->link = self->next;
     if (self->next != NULL) self->next->link = self->link;
     seat_leave(session, &self->seat);
-    answer_call(self);
+    clear_signal(self);
     hand_over(session);
 }
 
-/* Until its turn comes: another thread receives. */
-static void sleep_until_called(struct waiter *self) {
+/* Sleeps while another thread receives. */
+static void sleep_until_signalled(struct waiter *self) {
     struct session *session = self->session;
-    session_look_before(session, self->deadline);
-    seat_sleep(session, &self->seat, self->is_free);
+    session_wake_by(session, self->deadline);
+    seat_sleep(session, &self->seat, self->is_cancellable);
 }
 
 static SaAisErrorT wait_for(struct waiter *self) {
     struct session *session = self->session;
     for (;;) {
-        answer_call(self);
+        clear_signal(self);
         if (self->is(self->about)) return SA_AIS_OK;
         SaAisErrorT error = session_state(session);
         if (error == SA_AIS_OK && is_due(self->deadline)) error = SA_AIS_ERR_TIMEOUT;
         if (error != SA_AIS_OK) return error;
         if (session->receiver == NULL) receive(session, self, first_deadline(session));
-        else sleep_until_called(self);
+        else sleep_until_signalled(self);
     }
 }
 
@@ -226,8 +226,8 @@ static void wait_cancelled(void *cancelled) {
     session_leave(session, SA_AIS_OK);
 }
 
-SaAisErrorT session_wait_freely(struct session *session, bool (*is)(void *about), void *about) {
-    struct waiter self = {.session = session, .is = is, .about = about, .deadline = WIRE_NEVER, .is_free = true};
+SaAisErrorT session_wait_cancellable(struct session *session, bool (*is)(void *about), void *about) {
+    struct waiter self = {.session = session, .is = is, .about = about, .deadline = WIRE_NEVER, .is_cancellable = true};
     SaAisErrorT error;
     begin_waiting(&self);
     pthread_cleanup_push(wait_cancelled, &self);

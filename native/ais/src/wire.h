@@ -1,7 +1,7 @@
 /*
- * How a library reaches its service, and the time. There are two implementations, chosen when a program is linked:
- * wire_libqb.c for the daemon of this host, and the one of the tests for simulated clusters on virtual time. Nothing
- * else in a library asks for the time, or sleeps but in pthread_cond_wait and pthread_mutex_lock.
+ * The connection to a service, and the clocks. The implementation is chosen at link time: wire_libqb.c for the local daemon, or that
+ * of the tests for simulated clusters on virtual time. No other library code reads the time, or sleeps except in pthread_cond_wait and
+ * pthread_mutex_lock.
  */
 #ifndef AIS_WIRE_H
 #define AIS_WIRE_H
@@ -13,13 +13,13 @@
 
 #include "saAis.h"
 
-/* A connection to a service. Any thread may send, wake and ask for the time; one at a time receives. */
+/* A connection to a service. Any thread may send, wake and read the time; only one at a time may receive. */
 struct wire;
 
 /* Nanoseconds. */
 enum wire_clock {
-    WIRE_STEADY,  /* since some moment; what deadlines are on */
-    WIRE_CALENDAR /* since 1970; somebody may set it */
+    WIRE_MONOTONIC, /* monotonic; used for deadlines */
+    WIRE_REALTIME   /* the wall clock, since 1970; it may be stepped */
 };
 
 #define WIRE_NEVER INT64_MAX
@@ -27,12 +27,12 @@ enum wire_clock {
 int64_t wire_now(enum wire_clock clock);
 
 /*
- * Connects, for messages of up to `message_most` bytes. ERR_TRY_AGAIN: nobody listens, or the node is not on a ring
- * yet. ERR_LIBRARY: this user may not connect. ERR_NO_MEMORY, ERR_NO_RESOURCES, ERR_NOT_SUPPORTED.
+ * Connects, for messages of up to `max_message` bytes. ERR_TRY_AGAIN: the daemon is not listening, or the node is not in a ring yet.
+ * ERR_LIBRARY: this user may not connect. May also return ERR_NO_MEMORY, ERR_NO_RESOURCES or ERR_NOT_SUPPORTED.
  */
-SaAisErrorT wire_connect(const char *service, size_t message_most, struct wire **wire);
+SaAisErrorT wire_connect(const char *service, size_t max_message, struct wire **wire);
 
-/* Tells this process from others of the cluster: 16 hexadecimal digits, the same for all its connections. */
+/* Identifies this process in the cluster: 16 hexadecimal digits, the same for all its connections. */
 const char *wire_process(struct wire *wire);
 
 /*
@@ -42,28 +42,25 @@ const char *wire_process(struct wire *wire);
 SaAisErrorT wire_send(struct wire *wire, const struct iovec *parts, size_t count);
 
 /*
- * Waits for the next event, and gives its length. 0: none has come until the deadline on WIRE_STEADY, or somebody
- * called wire_wake. -1: the service is gone. With a deadline of 0 it only looks whether there is one, and is not
- * woken. A thread that can be cancelled is cancelled only while it waits, and no event is lost with it.
+ * Waits for the next event, and returns its length. 0: the deadline on WIRE_MONOTONIC has passed, or wire_wake was called. -1: the
+ * service is gone. A deadline of 0 only polls, and ignores wire_wake. A cancellable thread is cancelled only while it waits, so no
+ * event is lost.
  */
 ssize_t wire_receive(struct wire *wire, void *event, size_t size, int64_t deadline);
 
-/* Has the wire_receive that waits, or else the next one, return 0. */
+/* Makes the current or next wire_receive return 0. */
 void wire_wake(struct wire *wire);
 
 /* Readable while an event waits, and once the service is gone. */
 int wire_descriptor(struct wire *wire);
 
-/*
- * A descriptor that is readable from the time on that wire_alarm_set gives it; one for each clock. -1: none can be
- * had.
- */
+/* A descriptor per clock that becomes readable at the time given to wire_alarm_set; -1 if it cannot be created. */
 int wire_alarm(struct wire *wire, enum wire_clock clock);
 void wire_alarm_set(struct wire *wire, enum wire_clock clock, int64_t at);
 
 /*
- * Nobody uses it any more. In a forked child the connection is its parent's: the child only lets go of the
- * descriptors, so that the parent can go on, and its end counts.
+ * Closes an unused connection. A forked child only closes its descriptors, so that the parent's connection survives and the daemon
+ * notices the parent's exit.
  */
 void wire_close(struct wire *wire);
 

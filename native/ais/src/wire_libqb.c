@@ -1,4 +1,4 @@
-/* The wire to the daemon of this host, over libqb's client: shared memory, or sockets where the daemon wants them. */
+/* The connection to the local daemon through libqb's client: shared memory, or sockets if the daemon chooses them. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <poll.h>
@@ -21,15 +21,12 @@
 #include "wire.h"
 
 enum {
-    /* What the daemon may take to let a client in. */
+    /* The timeout for the daemon to accept a client. */
     CONNECT_MS = 5000,
     PROCESS_DIGITS = 16,
-    /*
-     * Requests between two looks at how many bells wait to be heard, and the bytes of them that the system may hold
-     * then.
-     */
-    BELLS = 64,
-    BELL_BYTES_MOST = 100000
+    /* Requests between two checks of the socket's queue of wake-up bytes, and the maximum size of that queue. */
+    WAKEUPS_PER_CHECK = 64,
+    MAX_WAKEUP_BYTES = 100000
 };
 
 struct wire {
@@ -37,13 +34,13 @@ struct wire {
     int descriptor;
     int woken;
     int alarms[2];
-    unsigned bells;
+    unsigned wakeups;
     /* Forked children have the same connection. */
     pid_t owner;
     char process[PROCESS_DIGITS + 1];
 };
 
-static const clockid_t CLOCKS[] = {[WIRE_STEADY] = CLOCK_MONOTONIC, [WIRE_CALENDAR] = CLOCK_REALTIME};
+static const clockid_t CLOCKS[] = {[WIRE_MONOTONIC] = CLOCK_MONOTONIC, [WIRE_REALTIME] = CLOCK_REALTIME};
 
 int64_t wire_now(enum wire_clock clock) {
     struct timespec now;
@@ -61,7 +58,7 @@ static void name_process(char name[PROCESS_DIGITS + 1]) {
     if (owner != getpid()) {
         owner = getpid();
         if (getrandom(&number, sizeof number, 0) != sizeof number) {
-            number = (uint64_t)wire_now(WIRE_CALENDAR) ^ (uint64_t)owner << 40;
+            number = (uint64_t)wire_now(WIRE_REALTIME) ^ (uint64_t)owner << 40;
         }
     }
     snprintf(name, PROCESS_DIGITS + 1, "%016llx", (unsigned long long)number);
@@ -87,34 +84,34 @@ static SaAisErrorT refusal(int error) {
     }
 }
 
-/* Waits for the daemon's answer, so that one that hangs does not hold the program. Gives an errno. */
-static int connect_service(const char *service, size_t message_most, qb_ipcc_connection_t **connection) {
-    char name[DAEMON_NAME_MOST];
+/* Connects with a timeout, so that a hung daemon does not block the program. Returns an errno. */
+static int connect_service(const char *service, size_t max_message, qb_ipcc_connection_t **connection) {
+    char name[MAX_DAEMON_NAME];
     if (!daemon_service_name(service, name)) return ENAMETOOLONG;
     int descriptor = -1;
-    *connection = qb_ipcc_connect_async(name, message_most, &descriptor);
+    *connection = qb_ipcc_connect_async(name, max_message, &descriptor);
     if (*connection == NULL) return errno;
-    int64_t deadline = wire_now(WIRE_STEADY) + CONNECT_MS * INT64_C(1000000);
+    int64_t deadline = wire_now(WIRE_MONOTONIC) + CONNECT_MS * INT64_C(1000000);
     struct pollfd answer = {.fd = descriptor, .events = POLLIN};
     int ready;
     do {
-        int64_t left = (deadline - wire_now(WIRE_STEADY)) / 1000000;
+        int64_t left = (deadline - wire_now(WIRE_MONOTONIC)) / 1000000;
         ready = poll(&answer, 1, left < 0 ? 0 : (int)left);
     } while (ready < 0 && errno == EINTR);
-    /* libqb has no other way to give the connection up. */
+    /* libqb has no other way to abort the connection. */
     if (ready <= 0) shutdown(descriptor, SHUT_RDWR);
     int error = -qb_ipcc_connect_continue(*connection);
     return ready <= 0 ? EAGAIN : error;
 }
 
-SaAisErrorT wire_connect(const char *service, size_t message_most, struct wire **made) {
+SaAisErrorT wire_connect(const char *service, size_t max_message, struct wire **made) {
     struct wire *wire = malloc(sizeof *wire);
     if (wire == NULL) return SA_AIS_ERR_NO_MEMORY;
     qb_ipcc_connection_t *connection;
-    int error = connect_service(service, message_most, &connection);
-    if (refusal(error) == SA_AIS_ERR_TRY_AGAIN && error != EAGAIN && daemon_is_there()) {
+    int error = connect_service(service, max_message, &connection);
+    if (refusal(error) == SA_AIS_ERR_TRY_AGAIN && error != EAGAIN && daemon_is_listening()) {
         /* The daemon may have started between the two. */
-        error = connect_service(service, message_most, &connection);
+        error = connect_service(service, max_message, &connection);
         if (error == ECONNREFUSED || error == ENOENT) error = ENOSYS;
     }
     if (error != 0) {
@@ -138,11 +135,11 @@ void wire_close(struct wire *wire) {
     if (wire->owner == getpid()) {
         qb_ipcc_disconnect(wire->connection);
     } else {
-        /* libqb would end the parent's connection, in the memory that both share: what it has here is left alone. */
+        /* qb_ipcc_disconnect would end the parent's connection through the shared memory, so libqb's state is left alone. */
         close(wire->descriptor);
     }
     if (wire->woken >= 0) close(wire->woken);
-    for (int clock = WIRE_STEADY; clock <= WIRE_CALENDAR; clock++) {
+    for (int clock = WIRE_MONOTONIC; clock <= WIRE_REALTIME; clock++) {
         if (wire->alarms[clock] >= 0) close(wire->alarms[clock]);
     }
     free(wire);
@@ -150,39 +147,33 @@ void wire_close(struct wire *wire) {
 
 /* ---- Messages ---- */
 
-/*
- * With each request libqb sends a byte, and spins while there is no room for it: a daemon that stands still would
- * hold the program.
- */
-static bool is_heard(struct wire *wire) {
+/* libqb sends a byte with each request, and spins while there is no room for it, so a stalled daemon would block the program. */
+static bool has_wakeup_room(struct wire *wire) {
     int bytes = 0;
-    if (++wire->bells < BELLS) return true;
-    if (ioctl(wire->descriptor, SIOCOUTQ, &bytes) == 0 && bytes > BELL_BYTES_MOST) return false;
-    wire->bells = 0;
+    if (++wire->wakeups < WAKEUPS_PER_CHECK) return true;
+    if (ioctl(wire->descriptor, SIOCOUTQ, &bytes) == 0 && bytes > MAX_WAKEUP_BYTES) return false;
+    wire->wakeups = 0;
     return true;
 }
 
 SaAisErrorT wire_send(struct wire *wire, const struct iovec *parts, size_t count) {
-    if (!is_heard(wire)) return SA_AIS_ERR_TRY_AGAIN;
+    if (!has_wakeup_room(wire)) return SA_AIS_ERR_TRY_AGAIN;
     ssize_t sent = qb_ipcc_sendv(wire->connection, parts, count);
     if (sent >= 0) return SA_AIS_OK;
     if (sent == -EAGAIN || sent == -EINTR || sent == -ETIMEDOUT) return SA_AIS_ERR_TRY_AGAIN;
     return sent == -EMSGSIZE ? SA_AIS_ERR_TOO_BIG : SA_AIS_ERR_LIBRARY;
 }
 
-/*
- * Waits until the deadline at most, and gives what poll does. Only here the thread may be cancelled: libqb would lose
- * a message.
- */
+/* Polls until the deadline. This is the only cancellation point, because cancellation inside libqb would lose a message. */
 static int wait_ready(struct pollfd *ready, nfds_t count, int64_t deadline) {
     if (deadline == WIRE_NEVER) return poll(ready, count, -1);
-    int64_t left = deadline - wire_now(WIRE_STEADY);
+    int64_t left = deadline - wire_now(WIRE_MONOTONIC);
     if (left <= 0) return poll(ready, count, 0);
     struct timespec limit = {left / 1000000000, left % 1000000000};
     return ppoll(ready, count, &limit, NULL);
 }
 
-/* The next event if it is there, or 0. */
+/* Returns the length of a pending event, 0 if there is none, or -1 if the connection is lost. */
 static ssize_t take_event(struct wire *wire, void *event, size_t size) {
     ssize_t length = qb_ipcc_event_recv(wire->connection, event, size, 0);
     if (length > 0) return length;
@@ -230,7 +221,7 @@ int wire_alarm(struct wire *wire, enum wire_clock clock) {
 
 void wire_alarm_set(struct wire *wire, enum wire_clock clock, int64_t at) {
     struct itimerspec time = {0};
-    /* A time of 0 would stop it. */
+    /* A time of 0 would disarm the timer. */
     if (at <= 0) at = 1;
     if (at != WIRE_NEVER) time.it_value = (struct timespec){at / 1000000000, at % 1000000000};
     timerfd_settime(wire->alarms[clock], TFD_TIMER_ABSTIME, &time, NULL);

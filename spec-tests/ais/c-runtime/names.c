@@ -4,7 +4,7 @@
 #include "daemon.h"
 
 int main(void) {
-    char name[DAEMON_NAME_MOST];
+    char name[MAX_DAEMON_NAME];
     puts(daemon_service_name("lck", name) ? name : "none");
     return 0;
 }

@@ -66,8 +66,8 @@ static void show_events(struct wire *wire) { show(&wire->sign, wire->events != N
 void wires_process(uint32_t number) { process = number; }
 
 void wires_time(int64_t steady, int64_t calendar) {
-    now[WIRE_STEADY] = steady;
-    now[WIRE_CALENDAR] = calendar;
+    now[WIRE_MONOTONIC] = steady;
+    now[WIRE_REALTIME] = calendar;
     for (struct wire *wire = wires; wire != NULL; wire = wire->next) {
         for (int clock = 0; clock < 2; clock++) show(&wire->alarms[clock].sign, wire->alarms[clock].at <= now[clock]);
     }
@@ -79,7 +79,7 @@ int64_t wires_alarm(void) {
         for (int clock = 0; clock < 2; clock++) {
             int64_t at = wire->alarms[clock].at;
             if (at == WIRE_NEVER || at <= now[clock]) continue;
-            int64_t due = now[WIRE_STEADY] + (at - now[clock]);
+            int64_t due = now[WIRE_MONOTONIC] + (at - now[clock]);
             if (due < earliest) earliest = due;
         }
     }
@@ -168,7 +168,7 @@ static SaAisErrorT send_request(struct wire *wire, const struct iovec *parts, si
 
 static ssize_t receive(struct wire *wire, void *bytes, size_t size, int64_t deadline) {
     /* Who only looks may look again and again, for something that another thread does. */
-    if (wire->events == NULL && deadline <= now[WIRE_STEADY]) turns_yield();
+    if (wire->events == NULL && deadline <= now[WIRE_MONOTONIC]) turns_yield();
     while (wire->events == NULL) {
         if (wire->state == ENDED) return -1;
         if (wire->woken || !turns_wait(wire, deadline)) {
@@ -210,8 +210,8 @@ void wire_alarm_set(struct wire *wire, enum wire_clock clock, int64_t at) {
 
 /* ---- What a library sees of them ---- */
 
-SaAisErrorT wire_connect(const char *service, size_t message_most, struct wire **wire) {
-    (void)message_most;
+SaAisErrorT wire_connect(const char *service, size_t max_message, struct wire **wire) {
+    (void)max_message;
     turns_watched(false);
     SaAisErrorT error = connect_wire(service, wire);
     turns_watched(true);

@@ -1,4 +1,4 @@
-/* What the files of libSaAmf share. */
+/* Internal declarations of libSaAmf. */
 #ifndef AIS_AMF_H
 #define AIS_AMF_H
 
@@ -9,15 +9,15 @@
 struct amf {
     struct session session;
     SaAmfCallbacksT callbacks;
-    /* What AMF has started this process as; empty: it has not. */
+    /* The component that AMF started this process as; empty if AMF did not start it. */
     SaNameT component;
 };
 
 extern const struct library AMF;
 extern const struct kind GROUP;
 
-/* Notices of the service: a component is asked for something; somebody else has a piece of work. */
-void amf_asked(struct session *session, const void *body, size_t length);
+/* Handle the service's notices: a callback for a component, and a change of a protection group. */
+void amf_callback_notice(struct session *session, const void *body, size_t length);
 void amf_group_changed(struct session *session, const void *body, size_t length);
 
 #endif

@@ -22,7 +22,7 @@ struct asked {
     SaAmfHealthcheckKeyT key;
     SaAmfHAStateT ha;
     SaAmfCSIDescriptorT work;
-    /* Texts of the work's attributes. */
+    /* Holds the strings of the CSI's attributes. */
     struct proto_memory memory;
 };
 
@@ -69,8 +69,8 @@ static void run(struct callback *callback) {
 }
 
 /*
- * A program of openais may lack a callback. A CSI is removed only after CSISet has ended the work on it, so nothing is
- * left to do. All else fails at once, and AMF cleans the component up.
+ * An openais program may lack a callback. A CSI is removed only after CSISet has ended the work on it, so removal succeeds. Any other
+ * request fails at once, and AMF cleans the component up.
  */
 static void answer_for_program(struct callback *callback) {
     struct asked *asked = (struct asked *)callback;
@@ -105,16 +105,16 @@ static bool is_given(const SaAmfCallbacksT *callbacks, uint32_t kind) {
     }
 }
 
-/* As C has it: with a zero byte behind. */
+/* Returns a NUL-terminated copy. */
 static SaUint8T *text_of(struct proto_memory *memory, struct proto_bytes bytes) {
-    SaUint8T *text = proto_take(memory, bytes.length + 1);
+    SaUint8T *text = proto_alloc(memory, bytes.length + 1);
     if (text != NULL && bytes.length > 0) memcpy(text, bytes.data, bytes.length);
     return text;
 }
 
 static bool set_attributes(struct asked *asked, const struct amf_callback *notice) {
     size_t count = notice->attributes.count;
-    SaAmfCSIAttributeT *attributes = proto_take(&asked->memory, (count + 1) * sizeof *attributes);
+    SaAmfCSIAttributeT *attributes = proto_alloc(&asked->memory, (count + 1) * sizeof *attributes);
     if (attributes == NULL) return false;
     for (size_t i = 0; i < count; i++) {
         const struct amf_attribute *attribute = &notice->attributes.items[i];
@@ -158,8 +158,8 @@ static void queue_asked(struct session *session, const struct amf_callback *noti
     else callback_drop(asked);
 }
 
-/* What cannot be asked for want of memory is not answered: AMF takes it for an error of the component. */
-void amf_asked(struct session *session, const void *body, size_t length) {
+/* If memory runs out the callback is never answered, which AMF treats as a component failure. */
+void amf_callback_notice(struct session *session, const void *body, size_t length) {
     struct amf_callback notice;
     struct proto_memory memory = {0};
     bool is_read = proto_read(&amf_callback_type, body, length, &memory, &notice);

@@ -2,8 +2,8 @@
 #include "arguments.h"
 #include "messages/amf_operations.h"
 
-/* Asks what has no answer but that it is done. */
-static SaAisErrorT ask(SaAmfHandleT handle, const struct operation *operation, const void *request) {
+/* Makes a call whose reply is only an error code. */
+static SaAisErrorT call_service(SaAmfHandleT handle, const struct operation *operation, const void *request) {
     struct session *session;
     SaAisErrorT error = session_enter(&AMF, handle, &session);
     if (error != SA_AIS_OK) return error;
@@ -22,7 +22,7 @@ SaAisErrorT saAmfComponentNameGet(SaAmfHandleT amfHandle, SaNameT *compName) {
     return session_leave(amf, SA_AIS_OK);
 }
 
-/* openais asks for none; see answer_for_program for what happens to a missing one. */
+/* openais requires no callbacks; answer_for_program handles a missing one. */
 static bool has_callbacks(const SaAmfCallbacksT *callbacks, bool is_proxy) {
 #if AIS_OPENAIS
     (void)callbacks;
@@ -38,15 +38,15 @@ static bool has_callbacks(const SaAmfCallbacksT *callbacks, bool is_proxy) {
 }
 
 static SaAisErrorT registration(SaAmfHandleT handle, const SaNameT *name, const SaNameT *proxy, bool is_wanted) {
-    /* openais's programs use the name of the CSI in every callback, and know no TARGET_ALL. */
+    /* openais programs use the CSI's name in every callback, and do not know TARGET_ALL. */
     struct amf_registration request = {.named_work = AIS_OPENAIS};
     struct amf *amf;
     SaAisErrorT error = name_bytes(name, &request.component);
     if (error == SA_AIS_OK && proxy != NULL) error = name_bytes(proxy, &request.proxy);
     if (error == SA_AIS_OK) error = session_enter(&AMF, handle, &amf);
     if (error != SA_AIS_OK) return error;
-    bool can_be = !is_wanted || has_callbacks(&amf->callbacks, request.proxy.length > 0);
-    if (!can_be) return session_leave(amf, SA_AIS_ERR_INIT);
+    bool is_valid = !is_wanted || has_callbacks(&amf->callbacks, request.proxy.length > 0);
+    if (!is_valid) return session_leave(amf, SA_AIS_ERR_INIT);
     request.process = (struct proto_bytes){amf->component.value, amf->component.length};
     const struct operation *operation = is_wanted ? &AMF_REGISTER : &AMF_UNREGISTER;
     return session_leave(amf, session_call(&amf->session, operation, &request, SA_TIME_END, NULL, NULL));
@@ -62,7 +62,7 @@ SaAisErrorT saAmfComponentUnregister(SaAmfHandleT amfHandle, const SaNameT *comp
 
 /* ---- Monitoring ---- */
 
-/* SA_AMF_APPLICATION_RESTART is of later versions. */
+/* SA_AMF_APPLICATION_RESTART belongs to later versions. */
 static bool is_recovery(SaAmfRecommendedRecoveryT recovery) {
     return recovery >= SA_AMF_NO_RECOMMENDATION && recovery <= SA_AMF_CLUSTER_RESET;
 }
@@ -72,21 +72,21 @@ static bool are_errors(SaAmfPmErrorsT errors) { return errors > 0 && errors <= S
 SaAisErrorT saAmfPmStart(SaAmfHandleT amfHandle, const SaNameT *compName, SaUint64T processId,
                          SaInt32T descendentsTreeDepth, SaAmfPmErrorsT pmErrors,
                          SaAmfRecommendedRecoveryT recommendedRecovery) {
-    bool can_be = processId > 0 && processId <= INT32_MAX && descendentsTreeDepth >= -1;
-    if (!can_be || !are_errors(pmErrors) || !is_recovery(recommendedRecovery)) return SA_AIS_ERR_INVALID_PARAM;
+    bool is_valid = processId > 0 && processId <= INT32_MAX && descendentsTreeDepth >= -1;
+    if (!is_valid || !are_errors(pmErrors) || !is_recovery(recommendedRecovery)) return SA_AIS_ERR_INVALID_PARAM;
     struct amf_monitor request = {.pid = (int64_t)processId, .depth = descendentsTreeDepth, .errors = pmErrors,
                                   .recovery = recommendedRecovery};
     SaAisErrorT error = name_bytes(compName, &request.component);
-    return error == SA_AIS_OK ? ask(amfHandle, &AMF_PM_START, &request) : error;
+    return error == SA_AIS_OK ? call_service(amfHandle, &AMF_PM_START, &request) : error;
 }
 
 SaAisErrorT saAmfPmStop(SaAmfHandleT amfHandle, const SaNameT *compName, SaAmfPmStopQualifierT stopQualifier,
                         SaInt64T processId, SaAmfPmErrorsT pmErrors) {
-    bool can_be = stopQualifier >= SA_AMF_PM_PROC && stopQualifier <= SA_AMF_PM_ALL_PROCESSES;
-    if (!can_be || !are_errors(pmErrors)) return SA_AIS_ERR_INVALID_PARAM;
+    bool is_valid = stopQualifier >= SA_AMF_PM_PROC && stopQualifier <= SA_AMF_PM_ALL_PROCESSES;
+    if (!is_valid || !are_errors(pmErrors)) return SA_AIS_ERR_INVALID_PARAM;
     struct amf_monitor request = {.pid = processId, .errors = pmErrors, .qualifier = stopQualifier};
     SaAisErrorT error = name_bytes(compName, &request.component);
-    return error == SA_AIS_OK ? ask(amfHandle, &AMF_PM_STOP, &request) : error;
+    return error == SA_AIS_OK ? call_service(amfHandle, &AMF_PM_STOP, &request) : error;
 }
 
 static SaAisErrorT health_check(const SaNameT *name, const SaAmfHealthcheckKeyT *key,
@@ -113,7 +113,7 @@ SaAisErrorT saAmfHealthcheckStart(SaAmfHandleT amfHandle, const SaNameT *compNam
     return session_leave(amf, error);
 }
 
-/* Whether this is how a component answers. */
+/* Whether a component may respond with this code. */
 static bool is_result(SaAisErrorT result) { return result == SA_AIS_OK || result == SA_AIS_ERR_FAILED_OPERATION; }
 
 SaAisErrorT saAmfHealthcheckConfirm(SaAmfHandleT amfHandle, const SaNameT *compName,
@@ -121,14 +121,14 @@ SaAisErrorT saAmfHealthcheckConfirm(SaAmfHandleT amfHandle, const SaNameT *compN
     struct amf_health_check request = {.ok = healthcheckResult == SA_AIS_OK};
     SaAisErrorT error = is_result(healthcheckResult) ? health_check(compName, healthcheckKey, &request)
                                                      : SA_AIS_ERR_INVALID_PARAM;
-    return error == SA_AIS_OK ? ask(amfHandle, &AMF_HEALTHCHECK_CONFIRM, &request) : error;
+    return error == SA_AIS_OK ? call_service(amfHandle, &AMF_HEALTHCHECK_CONFIRM, &request) : error;
 }
 
 SaAisErrorT saAmfHealthcheckStop(SaAmfHandleT amfHandle, const SaNameT *compName,
                                  const SaAmfHealthcheckKeyT *healthcheckKey) {
     struct amf_health_check request = {0};
     SaAisErrorT error = health_check(compName, healthcheckKey, &request);
-    return error == SA_AIS_OK ? ask(amfHandle, &AMF_HEALTHCHECK_STOP, &request) : error;
+    return error == SA_AIS_OK ? call_service(amfHandle, &AMF_HEALTHCHECK_STOP, &request) : error;
 }
 
 /* ---- Errors ---- */
@@ -136,36 +136,36 @@ SaAisErrorT saAmfHealthcheckStop(SaAmfHandleT amfHandle, const SaNameT *compName
 SaAisErrorT saAmfComponentErrorReport(SaAmfHandleT amfHandle, const SaNameT *erroneousComponent,
                                       SaTimeT errorDetectionTime, SaAmfRecommendedRecoveryT recommendedRecovery,
                                       SaNtfIdentifierT ntfIdentifier) {
-    /* Both are for people; AMF acts at once. */
+    /* Both are only informational; AMF acts at once. */
     (void)errorDetectionTime;
     (void)ntfIdentifier;
     struct amf_error_report request = {.recovery = recommendedRecovery};
     if (!is_recovery(recommendedRecovery)) return SA_AIS_ERR_INVALID_PARAM;
     SaAisErrorT error = name_bytes(erroneousComponent, &request.component);
-    return error == SA_AIS_OK ? ask(amfHandle, &AMF_ERROR_REPORT, &request) : error;
+    return error == SA_AIS_OK ? call_service(amfHandle, &AMF_ERROR_REPORT, &request) : error;
 }
 
 SaAisErrorT saAmfComponentErrorClear(SaAmfHandleT amfHandle, const SaNameT *compName, SaNtfIdentifierT ntfIdentifier) {
     (void)ntfIdentifier;
     struct amf_component_name request;
     SaAisErrorT error = name_bytes(compName, &request.component);
-    return error == SA_AIS_OK ? ask(amfHandle, &AMF_ERROR_CLEAR, &request) : error;
+    return error == SA_AIS_OK ? call_service(amfHandle, &AMF_ERROR_CLEAR, &request) : error;
 }
 
 /* ---- Answers ---- */
 
 SaAisErrorT saAmfResponse(SaAmfHandleT amfHandle, SaInvocationT invocation, SaAisErrorT error) {
-    /* From here on they are of health checks: the node has made them, and takes their answers. */
+    /* Invocations from this value on are health checks, which the local node creates and handles. */
     const SaInvocationT first_of_node = UINT64_C(1) << 48;
     struct amf_answer request = {invocation, error == SA_AIS_OK};
     if (invocation == 0 || !is_result(error)) return SA_AIS_ERR_INVALID_PARAM;
-    return ask(amfHandle, invocation < first_of_node ? &AMF_RESPOND : &AMF_HEALTHCHECK_ANSWER, &request);
+    return call_service(amfHandle, invocation < first_of_node ? &AMF_RESPOND : &AMF_HEALTHCHECK_ANSWER, &request);
 }
 
 SaAisErrorT saAmfCSIQuiescingComplete(SaAmfHandleT amfHandle, SaInvocationT invocation, SaAisErrorT error) {
     struct amf_answer request = {invocation, error == SA_AIS_OK};
     if (invocation == 0 || !is_result(error)) return SA_AIS_ERR_INVALID_PARAM;
-    return ask(amfHandle, &AMF_QUIESCING_COMPLETE, &request);
+    return call_service(amfHandle, &AMF_QUIESCING_COMPLETE, &request);
 }
 
 static void state_arrived(void *about, const void *reply) {

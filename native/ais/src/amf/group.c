@@ -4,13 +4,13 @@
 #include "arguments.h"
 #include "messages/amf_operations.h"
 
-/* A protection group that is followed. Its handle is not the program's, which knows it by its work. */
+/* A tracked protection group. The program never sees its handle, and identifies it by the CSI. */
 struct group {
     struct object object;
     SaNameT work;
     /* SA_TRACK_CHANGES or SA_TRACK_CHANGES_ONLY. */
     SaUint8T changes;
-    /* The members that the program knows of. */
+    /* The members as last reported to the program. */
     SaAmfProtectionGroupMemberT *members;
     size_t count;
     struct proto_memory memory;
@@ -37,10 +37,10 @@ static void set_member(SaAmfProtectionGroupMemberT *member, const struct amf_mem
     member->rank = from->rank;
 }
 
-/* Without memory it keeps those that it has. */
+/* Keeps the old members if memory runs out. */
 static void set_members(struct group *group, const struct amf_protection_group *now) {
     struct proto_memory memory = {0};
-    SaAmfProtectionGroupMemberT *members = proto_take(&memory, (now->members.count + 1) * sizeof *members);
+    SaAmfProtectionGroupMemberT *members = proto_alloc(&memory, (now->members.count + 1) * sizeof *members);
     if (members == NULL) return;
     for (size_t i = 0; i < now->members.count; i++) set_member(&members[i], &now->members.items[i]);
     proto_free(&group->memory);
@@ -58,7 +58,7 @@ static void fill(SaAmfProtectionGroupNotificationT *entries, const struct amf_pr
 
 /* ---- Callbacks ---- */
 
-struct shown {
+struct report {
     struct callback callback;
     SaNameT work;
     SaAmfProtectionGroupNotificationBufferT buffer;
@@ -67,19 +67,19 @@ struct shown {
 };
 
 static void run(struct callback *callback) {
-    struct shown *shown = (struct shown *)callback;
+    struct report *report = (struct report *)callback;
     const struct amf *amf = (struct amf *)callback->session;
-    amf->callbacks.saAmfProtectionGroupTrackCallback(&shown->work, &shown->buffer, shown->members, SA_AIS_OK);
+    amf->callbacks.saAmfProtectionGroupTrackCallback(&report->work, &report->buffer, report->members, SA_AIS_OK);
 }
 
-/* For up to so many entries; NULL without memory: the program misses this state then. */
-static struct shown *create_shown(struct session *session, const SaNameT *work, size_t members, size_t entries) {
-    struct shown *shown = callback_create(session, sizeof *shown + entries * sizeof shown->entries[0], run);
-    if (shown == NULL) return NULL;
-    shown->work = *work;
-    shown->members = (SaUint32T)members;
-    shown->buffer.notification = shown->entries;
-    return shown;
+/* Allocates room for `entries` entries. Returns NULL if memory runs out, and the program then misses this notification. */
+static struct report *create_report(struct session *session, const SaNameT *work, size_t members, size_t entries) {
+    struct report *report = callback_create(session, sizeof *report + entries * sizeof report->entries[0], run);
+    if (report == NULL) return NULL;
+    report->work = *work;
+    report->members = (SaUint32T)members;
+    report->buffer.notification = report->entries;
+    return report;
 }
 
 /* ---- Tracking ---- */
@@ -88,7 +88,7 @@ struct tracking {
     struct session *session;
     const SaNameT *work;
     struct track track;
-    /* Missing: the members come by the callback, if they were asked for. */
+    /* If NULL, the current members are reported by callback, provided that they were requested. */
     SaAmfProtectionGroupNotificationBufferT *buffer;
     SaAisErrorT error;
 };
@@ -120,11 +120,11 @@ static void arrived(void *about, const void *reply) {
     if (tracking->error == SA_AIS_OK && tracking->track.changes != 0) tracking->error = follow(tracking, now);
     if (tracking->error != SA_AIS_OK || tracking->buffer != NULL || !tracking->track.current) return;
     size_t count = now->members.count;
-    struct shown *shown = create_shown(tracking->session, tracking->work, count, count);
-    if (shown == NULL) return;
-    fill(shown->entries, now);
-    shown->buffer.numberOfItems = (SaUint32T)count;
-    session_queue(shown);
+    struct report *report = create_report(tracking->session, tracking->work, count, count);
+    if (report == NULL) return;
+    fill(report->entries, now);
+    report->buffer.numberOfItems = (SaUint32T)count;
+    session_queue(report);
 }
 
 SaAisErrorT saAmfProtectionGroupTrack(SaAmfHandleT amfHandle, const SaNameT *csiName, SaUint8T trackFlags,
@@ -172,22 +172,22 @@ static const SaAmfProtectionGroupMemberT *find_member(const SaAmfProtectionGroup
     return NULL;
 }
 
-static void add_entry(struct shown *shown, SaUint8T changes, const SaAmfProtectionGroupMemberT *member,
+static void add_entry(struct report *report, SaUint8T changes, const SaAmfProtectionGroupMemberT *member,
                       SaAmfProtectionGroupChangesT change) {
     if (change == SA_AMF_PROTECTION_GROUP_NO_CHANGE && changes == SA_TRACK_CHANGES_ONLY) return;
-    shown->entries[shown->buffer.numberOfItems++] = (SaAmfProtectionGroupNotificationT){*member, change};
+    report->entries[report->buffer.numberOfItems++] = (SaAmfProtectionGroupNotificationT){*member, change};
 }
 
 static void show_changes(struct group *group, const struct amf_protection_group *now) {
     size_t count = now->members.count;
-    struct shown *shown = create_shown(group->object.session, &group->work, count, count + group->count);
-    if (shown == NULL) return;
+    struct report *report = create_report(group->object.session, &group->work, count, count + group->count);
+    if (report == NULL) return;
     for (size_t i = 0; i < count; i++) {
         SaAmfProtectionGroupMemberT member;
         set_member(&member, &now->members.items[i]);
         const SaAmfProtectionGroupMemberT *known = find_member(group->members, group->count, &member.compName);
         bool is_unchanged = known != NULL && known->haState == member.haState && known->rank == member.rank;
-        add_entry(shown, group->changes, &member,
+        add_entry(report, group->changes, &member,
                   known == NULL  ? SA_AMF_PROTECTION_GROUP_ADDED
                   : is_unchanged ? SA_AMF_PROTECTION_GROUP_NO_CHANGE
                                  : SA_AMF_PROTECTION_GROUP_STATE_CHANGE);
@@ -199,9 +199,9 @@ static void show_changes(struct group *group, const struct amf_protection_group 
             name_copy(&name, now->members.items[j].component);
             is_gone = !is_same(&name, &group->members[i].compName);
         }
-        if (is_gone) add_entry(shown, group->changes, &group->members[i], SA_AMF_PROTECTION_GROUP_REMOVED);
+        if (is_gone) add_entry(report, group->changes, &group->members[i], SA_AMF_PROTECTION_GROUP_REMOVED);
     }
-    session_queue(shown);
+    session_queue(report);
 }
 
 void amf_group_changed(struct session *session, const void *body, size_t length) {

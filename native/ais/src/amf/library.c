@@ -8,13 +8,13 @@
 #define NAME_VARIABLE "SA_AMF_COMPONENT_NAME"
 
 static void noticed(struct session *session, uint32_t notice, const void *body, size_t length) {
-    if (notice == AMF_CALLBACK) amf_asked(session, body, length);
+    if (notice == AMF_CALLBACK) amf_callback_notice(session, body, length);
     else if (notice == AMF_PROTECTION_GROUP) amf_group_changed(session, body, length);
 }
 
 const struct library AMF = {
     .service = "amf",
-    .message_most = 262144,
+    .max_message = 262144,
     .version = {'B', 1, 1},
     .lowest_major = AIS_OPENAIS ? 0 : 1,
     .highest_major = 1,

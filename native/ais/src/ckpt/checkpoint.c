@@ -5,7 +5,7 @@ const struct kind CHECKPOINT = {.size = sizeof(struct checkpoint), .closed = che
 
 const struct library CKPT = {
     .service = "ckpt",
-    .message_most = 1024 * 1024,
+    .max_message = 1024 * 1024,
 #ifdef SA_AIS_OPENSAF
     .version = {'B', 2, 2},
     .lowest_major = 1,
@@ -43,7 +43,7 @@ SaAisErrorT checkpoint_enter(SaCkptCheckpointHandleT handle, SaCkptCheckpointOpe
     return object_leave(*checkpoint, SA_AIS_ERR_ACCESS);
 }
 
-SaAisErrorT checkpoint_tell(struct checkpoint *checkpoint, const struct operation *operation, const void *request) {
+SaAisErrorT checkpoint_call(struct checkpoint *checkpoint, const struct operation *operation, const void *request) {
     struct session *session = checkpoint->object.session;
     return object_leave(checkpoint, session_call(session, operation, request, SA_TIME_END, NULL, NULL));
 }
@@ -63,7 +63,7 @@ SaAisErrorT saCkptCheckpointClose(SaCkptCheckpointHandleT checkpointHandle) {
     if (error != SA_AIS_OK) return error;
     object_close(checkpoint);
     struct ckpt_handle_request request = {checkpoint->object.number};
-    return checkpoint_tell(checkpoint, &CKPT_CLOSE, &request);
+    return checkpoint_call(checkpoint, &CKPT_CLOSE, &request);
 }
 
 SaAisErrorT saCkptCheckpointUnlink(SaCkptHandleT ckptHandle, const SaNameT *checkpointName) {
@@ -81,7 +81,7 @@ SaAisErrorT saCkptCheckpointRetentionDurationSet(SaCkptCheckpointHandleT checkpo
     SaAisErrorT error = checkpoint_enter(checkpointHandle, 0, &checkpoint);
     if (error != SA_AIS_OK) return error;
     struct ckpt_retention_request request = {checkpoint->object.number, retentionDuration};
-    return checkpoint_tell(checkpoint, &CKPT_RETENTION_SET, &request);
+    return checkpoint_call(checkpoint, &CKPT_RETENTION_SET, &request);
 }
 
 SaAisErrorT saCkptActiveReplicaSet(SaCkptCheckpointHandleT checkpointHandle) {
@@ -89,7 +89,7 @@ SaAisErrorT saCkptActiveReplicaSet(SaCkptCheckpointHandleT checkpointHandle) {
     SaAisErrorT error = checkpoint_enter(checkpointHandle, SA_CKPT_CHECKPOINT_WRITE, &checkpoint);
     if (error != SA_AIS_OK) return error;
     struct ckpt_handle_request request = {checkpoint->object.number};
-    return checkpoint_tell(checkpoint, &CKPT_ACTIVE_SET, &request);
+    return checkpoint_call(checkpoint, &CKPT_ACTIVE_SET, &request);
 }
 
 static void status_arrived(void *about, const void *reply) {

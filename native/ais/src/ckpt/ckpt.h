@@ -1,4 +1,4 @@
-/* The Checkpoint library, as its files know each other. The rules are docs/programming/ckpt.md's. */
+/* Internal declarations of libSaCkpt. docs/programming/ckpt.md describes the behaviour. */
 #ifndef AIS_CKPT_H
 #define AIS_CKPT_H
 
@@ -19,30 +19,30 @@ struct checkpoint {
     struct object object;
     SaCkptCheckpointOpenFlagsT open_flags;
     SaCkptCheckpointCreationFlagsT creation_flags;
-    /* Those that go on: they end with it. */
+    /* Open iterations, which are closed with the checkpoint. */
     struct iteration *iterations;
 };
 
-/* Enters a checkpoint that was opened with `needed`: ERR_BAD_HANDLE, ERR_ACCESS. */
+/* Enters a checkpoint that was opened with the `needed` flags. May return ERR_BAD_HANDLE or ERR_ACCESS. */
 SaAisErrorT checkpoint_enter(SaCkptCheckpointHandleT handle, SaCkptCheckpointOpenFlagsT needed,
                              struct checkpoint **checkpoint);
 
-/* Has something done to it, and leaves it. */
-SaAisErrorT checkpoint_tell(struct checkpoint *checkpoint, const struct operation *operation, const void *request);
+/* Makes a call on an entered checkpoint, and leaves it. */
+SaAisErrorT checkpoint_call(struct checkpoint *checkpoint, const struct operation *operation, const void *request);
 
-/* ERR_INVALID_PARAM, also for an empty one. */
+/* Returns ERR_INVALID_PARAM for an invalid or empty name. */
 SaAisErrorT checkpoint_name(const SaNameT *name, struct proto_bytes *bytes);
 
-/* A write of it returns when all replicas have it. */
+/* Whether a write returns only when all replicas have it. */
 bool checkpoint_writes_all(const struct checkpoint *checkpoint);
 
 /* Closes iterations. */
 void checkpoint_closed(struct object *object);
 
-/* ERR_INVALID_PARAM for none, and for a length without bytes. */
+/* Returns ERR_INVALID_PARAM for a NULL id, or for a length without bytes. */
 SaAisErrorT section_id(const SaCkptSectionIdT *id, struct proto_bytes *bytes);
 
-/* As session_call, for a request of about `length` bytes: one that is too long for a message goes in parts. */
+/* Like session_call, for a request of about `length` bytes. A request too long for one message is sent in parts. */
 SaAisErrorT long_call(struct session *session, const struct operation *operation, const void *request, size_t length,
                       session_arrived *arrived, void *about);
 
@@ -50,10 +50,10 @@ SaAisErrorT long_call(struct session *session, const struct operation *operation
 bool is_long(size_t length);
 
 /* The largest size that the service knows, and the longest section id. */
-#define SIZE_MOST ((UINT64_C(1) << 53) - 1)
-#define ID_MOST 0xffff
+#define MAX_SERVICE_SIZE ((UINT64_C(1) << 53) - 1)
+#define MAX_ID 0xffff
 
-/* The most bytes of data: what has an address, too. */
-#define DATA_MOST (SIZE_MAX < SIZE_MOST ? SIZE_MAX : SIZE_MOST)
+/* The maximum data size, which must also fit the address space. */
+#define MAX_DATA (SIZE_MAX < MAX_SERVICE_SIZE ? SIZE_MAX : MAX_SERVICE_SIZE)
 
 #endif

@@ -4,7 +4,7 @@
 
 #include "ckpt.h"
 
-/* An id that was shown. openais's programs do not free it: it stays as long as the iteration. */
+/* An id returned to the program. openais programs do not free it, so it lives as long as the iteration. */
 struct shown {
     struct shown *next;
     SaUint8T id[];
@@ -12,7 +12,7 @@ struct shown {
 
 struct iteration {
     struct object object;
-    /* Among those of the checkpoint. */
+    /* Links in the checkpoint's list of iterations. */
     struct iteration *next;
     struct iteration **link;
     struct shown *shown;
@@ -68,7 +68,7 @@ SaAisErrorT saCkptSectionIterationInitialize(SaCkptCheckpointHandleT checkpointH
     struct session *session = checkpoint->object.session;
     const struct iteration *iteration = create_iteration(checkpoint);
     if (iteration == NULL) return object_leave(checkpoint, SA_AIS_ERR_NO_MEMORY);
-    /* It ends with the checkpoint, which another thread may close meanwhile. */
+    /* The iteration is closed with the checkpoint, which another thread may close meanwhile. */
     SaCkptSectionIterationHandleT handle = iteration->object.handle;
     struct ckpt_iterate_request request = {
         .handle = checkpoint->object.number,
@@ -83,13 +83,13 @@ SaAisErrorT saCkptSectionIterationInitialize(SaCkptCheckpointHandleT checkpointH
     return object_leave(checkpoint, error);
 }
 
-struct looking {
+struct next_call {
     struct iteration *iteration;
     SaCkptSectionDescriptorT *descriptor;
     SaAisErrorT error;
 };
 
-/* The program frees what OpenSAF's library gives, and does not free what openais's does. */
+/* OpenSAF programs free the returned id; openais programs do not. */
 static SaUint8T *id_for_program(struct iteration *iteration, struct proto_bytes id) {
     if (!AIS_OPENAIS) return bytes_copy(id);
     struct shown *shown = malloc(sizeof *shown + id.length);
@@ -101,13 +101,13 @@ static SaUint8T *id_for_program(struct iteration *iteration, struct proto_bytes 
 }
 
 static void next_arrived(void *about, const void *message) {
-    struct looking *looking = about;
+    struct next_call *next_call = about;
     const struct ckpt_descriptor *section = ((const struct ckpt_next_reply *)message)->descriptor;
-    looking->error = SA_AIS_ERR_NO_SECTIONS;
+    next_call->error = SA_AIS_ERR_NO_SECTIONS;
     if (section == NULL) return;
-    SaUint8T *id = id_for_program(looking->iteration, section->id);
-    looking->error = id == NULL ? SA_AIS_ERR_NO_MEMORY : SA_AIS_OK;
-    *looking->descriptor = (SaCkptSectionDescriptorT){
+    SaUint8T *id = id_for_program(next_call->iteration, section->id);
+    next_call->error = id == NULL ? SA_AIS_ERR_NO_MEMORY : SA_AIS_OK;
+    *next_call->descriptor = (SaCkptSectionDescriptorT){
         .sectionId = {.idLen = section->id.length, .id = id},
         .expirationTime = section->expiration,
         .sectionSize = section->size,
@@ -118,14 +118,14 @@ static void next_arrived(void *about, const void *message) {
 
 SaAisErrorT saCkptSectionIterationNext(SaCkptSectionIterationHandleT sectionIterationHandle,
                                        SaCkptSectionDescriptorT *sectionDescriptor) {
-    struct looking looking = {.descriptor = sectionDescriptor};
+    struct next_call next_call = {.descriptor = sectionDescriptor};
     if (sectionDescriptor == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = object_enter(&ITERATION, sectionIterationHandle, &looking.iteration);
+    SaAisErrorT error = object_enter(&ITERATION, sectionIterationHandle, &next_call.iteration);
     if (error != SA_AIS_OK) return error;
-    struct iteration *iteration = looking.iteration;
+    struct iteration *iteration = next_call.iteration;
     struct ckpt_iteration_request request = {iteration->object.number};
-    error = session_call(iteration->object.session, &CKPT_ITERATE_NEXT, &request, SA_TIME_END, next_arrived, &looking);
-    return object_leave(iteration, error == SA_AIS_OK ? looking.error : error);
+    error = session_call(iteration->object.session, &CKPT_ITERATE_NEXT, &request, SA_TIME_END, next_arrived, &next_call);
+    return object_leave(iteration, error == SA_AIS_OK ? next_call.error : error);
 }
 
 SaAisErrorT saCkptSectionIterationFinalize(SaCkptSectionIterationHandleT sectionIterationHandle) {

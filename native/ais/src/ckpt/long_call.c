@@ -31,7 +31,7 @@ static void whole_arrived(void *about, const void *message) {
     free(inner);
 }
 
-/* A message in one piece; NULL without memory. */
+/* Encodes a message into one buffer. Returns NULL if memory runs out. */
 static uint8_t *written(const struct proto_type *type, const void *message, size_t *length) {
     struct proto_parts parts;
     if (!proto_write(type, message, 0, &parts)) return NULL;

@@ -1,4 +1,4 @@
-/* How a checkpoint is opened. */
+/* Opening checkpoints. */
 #include "../opening.h"
 #include "ckpt.h"
 
@@ -16,9 +16,9 @@ static SaAisErrorT read_attributes(const SaCkptCheckpointCreationAttributesT *gi
     if (AIS_OPENAIS && update == 0) update = collocated ? SA_CKPT_WR_ACTIVE_REPLICA : SA_CKPT_WR_ALL_REPLICAS;
     bool is_one = update == SA_CKPT_WR_ALL_REPLICAS || update == SA_CKPT_WR_ACTIVE_REPLICA ||
                   update == SA_CKPT_WR_ACTIVE_REPLICA_WEAK;
-    if (!is_one || given->retentionDuration < 0 || given->maxSections == 0 || given->maxSectionSize > SIZE_MOST ||
-        given->maxSectionIdSize > ID_MOST || (given->maxSections > 1 && given->maxSectionIdSize == 0) ||
-        given->checkpointSize > SIZE_MOST || given->checkpointSize / given->maxSections > given->maxSectionSize ||
+    if (!is_one || given->retentionDuration < 0 || given->maxSections == 0 || given->maxSectionSize > MAX_SERVICE_SIZE ||
+        given->maxSectionIdSize > MAX_ID || (given->maxSections > 1 && given->maxSectionIdSize == 0) ||
+        given->checkpointSize > MAX_SERVICE_SIZE || given->checkpointSize / given->maxSections > given->maxSectionSize ||
         (given->checkpointSize / given->maxSections == given->maxSectionSize &&
          given->checkpointSize % given->maxSections != 0)) {
         return SA_AIS_ERR_INVALID_PARAM;
@@ -30,7 +30,7 @@ static SaAisErrorT read_attributes(const SaCkptCheckpointCreationAttributesT *gi
         .maxSections = given->maxSections,
         .maxSectionSize = given->maxSectionSize,
         .maxSectionIdSize = given->maxSectionIdSize,
-        /* openais does not look at checkpointSize, and its programs write more. */
+        /* openais ignores checkpointSize, and its programs exceed it. */
         .anyTotal = AIS_OPENAIS,
     };
     return SA_AIS_OK;
@@ -40,7 +40,7 @@ static void opened(void *object, const void *reply) {
     ((struct checkpoint *)object)->creation_flags = ((const struct ckpt_open_reply *)reply)->creationFlags;
 }
 
-/* Checks everything, enters the library handle, and makes a checkpoint with its request. */
+/* Validates the arguments, enters the library handle, and creates the checkpoint object and its request. */
 static SaAisErrorT begin(struct checkpoint_opening *opening, SaCkptHandleT handle, const SaNameT *name,
                          const SaCkptCheckpointCreationAttributesT *attributes, SaCkptCheckpointOpenFlagsT flags,
                          bool calls_back) {

@@ -1,4 +1,4 @@
-/* Sections: made, deleted, looked through. */
+/* Creating, deleting and expiring sections. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@ SaAisErrorT section_id(const SaCkptSectionIdT *id, struct proto_bytes *bytes) {
     return SA_AIS_OK;
 }
 
-/* The service has chosen an id: it is the program's to free. */
+/* Returns a generated id, which the program must free. */
 static void create_arrived(void *about, const void *message) {
     const struct ckpt_section_id *reply = message;
     SaCkptSectionIdT *id = about;
@@ -30,7 +30,7 @@ SaAisErrorT saCkptSectionCreate(SaCkptCheckpointHandleT checkpointHandle,
     struct checkpoint *checkpoint;
     struct ckpt_section_create_request request = {.data = {initialData, initialDataSize}};
     const SaSizeT size = initialDataSize;
-    if (sectionCreationAttributes == NULL || (initialData == NULL && size > 0) || size > DATA_MOST)
+    if (sectionCreationAttributes == NULL || (initialData == NULL && size > 0) || size > MAX_DATA)
         return SA_AIS_ERR_INVALID_PARAM;
     request.expiration = sectionCreationAttributes->expirationTime;
     SaAisErrorT error = section_id(sectionCreationAttributes->sectionId, &request.id);
@@ -52,7 +52,7 @@ SaAisErrorT saCkptSectionDelete(SaCkptCheckpointHandleT checkpointHandle, const 
     if (error == SA_AIS_OK) error = checkpoint_enter(checkpointHandle, SA_CKPT_CHECKPOINT_WRITE, &checkpoint);
     if (error != SA_AIS_OK) return error;
     request.handle = checkpoint->object.number;
-    return checkpoint_tell(checkpoint, &CKPT_SECTION_DELETE, &request);
+    return checkpoint_call(checkpoint, &CKPT_SECTION_DELETE, &request);
 }
 
 SaAisErrorT saCkptSectionExpirationTimeSet(SaCkptCheckpointHandleT checkpointHandle, const SaCkptSectionIdT *sectionId,
@@ -64,7 +64,7 @@ SaAisErrorT saCkptSectionExpirationTimeSet(SaCkptCheckpointHandleT checkpointHan
     if (error == SA_AIS_OK) error = checkpoint_enter(checkpointHandle, SA_CKPT_CHECKPOINT_WRITE, &checkpoint);
     if (error != SA_AIS_OK) return error;
     request.handle = checkpoint->object.number;
-    return checkpoint_tell(checkpoint, &CKPT_EXPIRATION_SET, &request);
+    return checkpoint_call(checkpoint, &CKPT_EXPIRATION_SET, &request);
 }
 
 #ifdef SA_AIS_OPENSAF

@@ -1,4 +1,4 @@
-/* What the files of libSaClm share. */
+/* Internal declarations of libSaClm. */
 #ifndef AIS_CLM_H
 #define AIS_CLM_H
 
@@ -9,16 +9,16 @@
 struct clm {
     struct session session;
     SaClmCallbacksT callbacks;
-    /* SA_TRACK_CHANGES or SA_TRACK_CHANGES_ONLY: how changes are followed; 0: they are not. */
+    /* The tracking mode: SA_TRACK_CHANGES, SA_TRACK_CHANGES_ONLY, or 0 for none. */
     SaUint8T changes;
 };
 
 extern const struct library CLM;
 
-/* What the service says of a member, as the program gets it. */
+/* Converts the service's description of a member to the API's. */
 void clm_node(SaClmClusterNodeT *node, const struct clm_member *member, bool is_member);
 
-/* Notice of the service. */
+/* Handles the service's notice of a membership change. */
 void clm_transition(struct session *session, const void *body, size_t length);
 
 #endif

@@ -8,7 +8,7 @@ static void noticed(struct session *session, uint32_t notice, const void *body, 
 
 const struct library CLM = {
     .service = "clm",
-    .message_most = 65536,
+    .max_message = 65536,
     .version = {'B', 1, 1},
     .lowest_major = AIS_OPENAIS ? 0 : 1,
     .highest_major = 1,

@@ -11,7 +11,7 @@ static void set_address(SaClmNodeAddressT *address, uint32_t family, struct prot
     size_t expected = family == SA_CLM_AF_INET ? sizeof(struct in_addr) : sizeof(struct in6_addr);
     if (family == 0 || bytes.length != expected) return;
 #if AIS_OPENAIS
-    /* openais has the text here, and its programs print it. */
+    /* openais stores the address as text, and its programs print it. */
     char *text = (char *)address->value;
     inet_ntop(family == SA_CLM_AF_INET ? AF_INET : AF_INET6, bytes.data, text, sizeof address->value);
     address->length = (SaUint16T)strlen(text);
@@ -42,7 +42,7 @@ SaAisErrorT saClmClusterNodeGet(SaClmHandleT clmHandle, SaClmNodeIdT nodeId, SaT
     SaAisErrorT error = session_enter(&CLM, clmHandle, &session);
     if (error != SA_AIS_OK) return error;
     struct clm_node_request request = {nodeId};
-    /* OpenSAF takes 0 for its default timeout, and has another error for a node that is no member. */
+    /* OpenSAF treats 0 as its default timeout, and returns a different error for a node that is not a member. */
     if (!AIS_OPENAIS && timeout == 0) timeout = 10 * SA_TIME_ONE_SECOND;
     error = session_call(session, &CLM_NODE_GET, &request, timeout, arrived, clusterNode);
     if (!AIS_OPENAIS && error == SA_AIS_ERR_INVALID_PARAM && timeout > 0) error = SA_AIS_ERR_NOT_EXIST;

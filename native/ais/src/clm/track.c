@@ -3,7 +3,7 @@
 #include "messages/clm_operations.h"
 
 /* A view for the callback. */
-struct shown {
+struct report {
     struct callback callback;
     SaClmClusterNotificationBufferT buffer;
     SaUint32T members;
@@ -11,17 +11,17 @@ struct shown {
 };
 
 static void run(struct callback *callback) {
-    const struct shown *shown = (struct shown *)callback;
+    const struct report *report = (struct report *)callback;
     const struct clm *clm = (struct clm *)callback->session;
-    clm->callbacks.saClmClusterTrackCallback(&shown->buffer, shown->members, SA_AIS_OK);
+    clm->callbacks.saClmClusterTrackCallback(&report->buffer, report->members, SA_AIS_OK);
 }
 
-/* NULL without a callback, and without memory: the program misses the view then. */
-static struct shown *create_shown(struct clm *clm, uint64_t number, size_t entries) {
+/* Returns NULL if there is no callback or memory runs out; the program then misses the view. */
+static struct report *create_report(struct clm *clm, uint64_t number, size_t entries) {
     if (clm->callbacks.saClmClusterTrackCallback == NULL) return NULL;
-    struct shown *shown = callback_create(&clm->session, sizeof *shown + entries * sizeof shown->entries[0], run);
-    if (shown != NULL) shown->buffer = (SaClmClusterNotificationBufferT){number, 0, shown->entries};
-    return shown;
+    struct report *report = callback_create(&clm->session, sizeof *report + entries * sizeof report->entries[0], run);
+    if (report != NULL) report->buffer = (SaClmClusterNotificationBufferT){number, 0, report->entries};
+    return report;
 }
 
 static void fill(SaClmClusterNotificationT *entries, const struct clm_view *view) {
@@ -34,7 +34,7 @@ static void fill(SaClmClusterNotificationT *entries, const struct clm_view *view
 struct tracking {
     struct clm *clm;
     struct track track;
-    /* Missing: the view comes by the callback, if it was asked for. */
+    /* If NULL, the current view is reported by callback, provided that it was requested. */
     SaClmClusterNotificationBufferT *buffer;
     SaAisErrorT error;
 };
@@ -49,7 +49,7 @@ static SaAisErrorT fill_buffer(SaClmClusterNotificationBufferT *buffer, const st
     return SA_AIS_OK;
 }
 
-/* The next transition is reported if the call succeeds: it may be right behind this answer. */
+/* Tracking starts here, because the next transition may immediately follow this reply. */
 static void arrived(void *about, const void *reply) {
     struct tracking *tracking = about;
     const struct clm_view *view = reply;
@@ -57,11 +57,11 @@ static void arrived(void *about, const void *reply) {
     if (tracking->error != SA_AIS_OK) return;
     if (tracking->track.changes != 0) tracking->clm->changes = tracking->track.changes;
     if (tracking->buffer != NULL || !tracking->track.current) return;
-    struct shown *shown = create_shown(tracking->clm, view->number, view->members.count);
-    if (shown == NULL) return;
-    fill(shown->entries, view);
-    shown->members = shown->buffer.numberOfItems = (SaUint32T)view->members.count;
-    session_queue(shown);
+    struct report *report = create_report(tracking->clm, view->number, view->members.count);
+    if (report == NULL) return;
+    fill(report->entries, view);
+    report->members = report->buffer.numberOfItems = (SaUint32T)view->members.count;
+    session_queue(report);
 }
 
 SaAisErrorT saClmClusterTrack(SaClmHandleT clmHandle, SaUint8T trackFlags,
@@ -97,17 +97,17 @@ void clm_transition(struct session *session, const void *body, size_t length) {
     struct clm_transition transition;
     struct proto_memory memory = {0};
     bool is_read = clm->changes != 0 && proto_read(&clm_transition_type, body, length, &memory, &transition);
-    struct shown *shown = is_read ? create_shown(clm, transition.number, transition.changes.count) : NULL;
-    for (size_t i = 0; shown != NULL && i < transition.changes.count; i++) {
+    struct report *report = is_read ? create_report(clm, transition.number, transition.changes.count) : NULL;
+    for (size_t i = 0; report != NULL && i < transition.changes.count; i++) {
         const struct clm_change *change = &transition.changes.items[i];
         bool is_member = change->change != SA_CLM_NODE_LEFT;
-        if (is_member) shown->members++;
+        if (is_member) report->members++;
         if (change->member == NULL) continue;
         if (clm->changes == SA_TRACK_CHANGES_ONLY && change->change == SA_CLM_NODE_NO_CHANGE) continue;
-        SaClmClusterNotificationT *entry = &shown->entries[shown->buffer.numberOfItems++];
+        SaClmClusterNotificationT *entry = &report->entries[report->buffer.numberOfItems++];
         clm_node(&entry->clusterNode, change->member, is_member);
         entry->clusterChange = (SaClmClusterChangesT)change->change;
     }
-    if (shown != NULL) session_queue(shown);
+    if (report != NULL) session_queue(report);
     proto_free(&memory);
 }

@@ -5,16 +5,16 @@
 #include "messages/evt_operations.h"
 
 enum {
-    /* A quarter of what the service sends ahead of one priority: the program never waits for the service to go on. */
-    TOLD_EVENTS = 32,
-    TOLD_BYTES = 128 * 1024,
+    /* A quarter of the service's window per priority, so that the program never waits for the window to reopen. */
+    ACK_EVENTS = 32,
+    ACK_BYTES = 128 * 1024,
     /* A loss notice comes before every event. */
     LOSS_PRIORITY = SA_EVT_HIGHEST_PRIORITY - 1
 };
 
-/* ---- What the service is told of events that are taken: in bundles, so that it costs little ---- */
+/* ---- Acknowledging consumed events, in batches to keep the cost low ---- */
 
-static void tell(struct evt *evt, struct evt_taken *taken) {
+static void acknowledge(struct evt *evt, struct evt_taken *taken) {
     struct evt_taken_priority priorities[SA_EVT_LOWEST_PRIORITY + 1];
     size_t count = 0;
     for (uint32_t i = 0; i <= SA_EVT_LOWEST_PRIORITY; i++) {
@@ -25,7 +25,7 @@ static void tell(struct evt *evt, struct evt_taken *taken) {
     }
     taken->priorities.items = priorities;
     taken->priorities.count = count;
-    session_insist(&evt->session, &EVT_TAKEN, taken);
+    session_call_background(&evt->session, &EVT_TAKEN, taken);
 }
 
 static void count_taken(struct evt *evt, uint32_t priority, size_t bytes) {
@@ -33,7 +33,7 @@ static void count_taken(struct evt *evt, uint32_t priority, size_t bytes) {
     struct evt_taken_priority *taken = &evt->taken[priority];
     taken->events++;
     taken->bytes += (uint32_t)bytes;
-    if (taken->events >= TOLD_EVENTS || taken->bytes >= TOLD_BYTES) tell(evt, &(struct evt_taken){0});
+    if (taken->events >= ACK_EVENTS || taken->bytes >= ACK_BYTES) acknowledge(evt, &(struct evt_taken){0});
 }
 
 /* ---- Callbacks ---- */
@@ -44,9 +44,9 @@ struct delivery {
     SaEvtSubscriptionIdT id;
     SaEvtEventHandleT event;
     SaSizeT size;
-    /* Of the encoded event; 0 for a loss notice. */
+    /* The size of the encoded event; 0 for a loss notice. */
     size_t bytes;
-    /* The channel, and the event in it, if that is retained. */
+    /* The channel and the event id, if the event is retained. */
     struct evt_undelivered retained;
     bool is_taken;
 };
@@ -55,14 +55,14 @@ static bool is_valid(struct callback *callback) {
     return object_numbered(callback->session, &SUBSCRIPTION, ((struct delivery *)callback)->subscription) != NULL;
 }
 
-static void tell_loss(struct evt *evt, uint32_t subscription) {
-    tell(evt, &(struct evt_taken){.losses = {&subscription, 1}});
+static void acknowledge_loss(struct evt *evt, uint32_t subscription) {
+    acknowledge(evt, &(struct evt_taken){.losses = {&subscription, 1}});
 }
 
 static void take_loss(struct evt *evt, uint32_t number) {
     struct subscription *subscription = object_numbered(&evt->session, &SUBSCRIPTION, number);
-    if (subscription != NULL) subscription->loss_read_at = wire_now(WIRE_STEADY);
-    tell_loss(evt, number);
+    if (subscription != NULL) subscription->loss_read_at = wire_now(WIRE_MONOTONIC);
+    acknowledge_loss(evt, number);
 }
 
 static void taken(struct callback *callback) {
@@ -79,28 +79,26 @@ static void run(struct callback *callback) {
     evt->callbacks.saEvtEventDeliverCallback(delivery->id, delivery->event, delivery->size);
 }
 
-/*
- * Of a retained event that the program did not get the service is told at once: another subscription may wait for it.
- */
+/* An undelivered retained event is reported to the service at once, because another subscription may be waiting for it. */
 static void freed(struct callback *callback) {
     const struct delivery *delivery = (struct delivery *)callback;
     if (delivery->is_taken) return;
     object_close_handle(callback->session, &EVENT, delivery->event);
     taken(callback);
     if (delivery->retained.event == 0) return;
-    tell((struct evt *)callback->session, &(struct evt_taken){.undelivered = {&delivery->retained, 1}});
+    acknowledge((struct evt *)callback->session, &(struct evt_taken){.undelivered = {&delivery->retained, 1}});
 }
 
 /* ---- Notices ---- */
 
-/* An event for the program, without its content. */
+/* Creates an event to deliver, still without content. */
 static struct event *create_event(struct session *session) {
     struct event *event = object_create(session, &EVENT);
     if (event != NULL) event->is_delivered = true;
     return event;
 }
 
-/* Queues an event for a subscription; one that is none any more has taken it. Without memory it is lost. */
+/* Queues an event for a subscription. It counts as consumed if the subscription has ended, and is lost if memory runs out. */
 static void deliver(struct event *event, uint32_t number, int priority, size_t bytes) {
     struct session *session = event->object.session;
     const struct subscription *subscription = object_numbered(session, &SUBSCRIPTION, number);
@@ -131,8 +129,8 @@ void evt_delivery(struct session *session, const void *body, size_t length) {
     struct evt_delivery notice;
     struct event *event = create_event(session);
     if (event == NULL) return;
-    /* The event keeps the bytes that it is read from. */
-    void *copy = proto_take(&event->memory, length + 1);
+    /* The decoded event points into these bytes, so it keeps a copy. */
+    void *copy = proto_alloc(&event->memory, length + 1);
     if (copy != NULL) memcpy(copy, body, length);
     bool is_read = copy != NULL && proto_read(&evt_delivery_type, copy, length, &event->memory, &notice) &&
                    proto_read(&evt_published_event_type, notice.event.data, notice.event.length, &event->memory,
@@ -146,8 +144,8 @@ void evt_lost(struct session *session, const void *body, size_t length) {
     struct evt_lost notice;
     if (!proto_read(&evt_lost_type, body, length, &(struct proto_memory){0}, &notice)) return;
     const struct subscription *subscription = object_numbered(session, &SUBSCRIPTION, notice.subscription);
-    if (subscription != NULL && wire_now(WIRE_STEADY) - notice.age < subscription->loss_read_at) {
-        tell_loss((struct evt *)session, notice.subscription);
+    if (subscription != NULL && wire_now(WIRE_MONOTONIC) - notice.age < subscription->loss_read_at) {
+        acknowledge_loss((struct evt *)session, notice.subscription);
         return;
     }
     struct event *event = create_event(session);

@@ -33,23 +33,23 @@ SaAisErrorT saEvtEventFree(SaEvtEventHandleT eventHandle) {
 
 /* ---- Attributes ---- */
 
-static bool can_be(const SaEvtEventPatternArrayT *array) {
-    if (array->patternsNumber > PATTERNS_MOST || (array->patternsNumber > 0 && array->patterns == NULL)) return false;
+static bool is_valid(const SaEvtEventPatternArrayT *array) {
+    if (array->patternsNumber > MAX_PATTERNS || (array->patternsNumber > 0 && array->patterns == NULL)) return false;
     for (SaSizeT i = 0; i < array->patternsNumber; i++) {
         const SaEvtEventPatternT *one = &array->patterns[i];
-        if (one->patternSize > PATTERN_BYTES_MOST || (one->patternSize > 0 && one->pattern == NULL)) return false;
+        if (one->patternSize > MAX_PATTERN_BYTES || (one->patternSize > 0 && one->pattern == NULL)) return false;
     }
     return true;
 }
 
-/* Copies of the patterns take the place of those that the event has. False: no memory. */
+/* Replaces the event's patterns with copies. Returns false if memory runs out. */
 static bool set_patterns(struct event *event, const SaEvtEventPatternArrayT *array) {
     struct proto_memory memory = {0};
     size_t count = (size_t)array->patternsNumber;
-    struct proto_bytes *patterns = proto_take(&memory, (count + 1) * sizeof *patterns);
+    struct proto_bytes *patterns = proto_alloc(&memory, (count + 1) * sizeof *patterns);
     for (size_t i = 0; patterns != NULL && i < count; i++) {
         size_t length = (size_t)array->patterns[i].patternSize;
-        void *copy = proto_take(&memory, length + 1);
+        void *copy = proto_alloc(&memory, length + 1);
         if (copy != NULL && length > 0) memcpy(copy, array->patterns[i].pattern, length);
         patterns[i] = (struct proto_bytes){copy, length};
         if (copy == NULL) patterns = NULL;
@@ -70,7 +70,7 @@ SaAisErrorT saEvtEventAttributesSet(SaEvtEventHandleT eventHandle, const SaEvtEv
     struct event *event;
     struct proto_bytes publisher;
     if (priority > SA_EVT_LOWEST_PRIORITY || retentionTime < 0) return SA_AIS_ERR_INVALID_PARAM;
-    if (patternArray != NULL && !can_be(patternArray)) return SA_AIS_ERR_INVALID_PARAM;
+    if (patternArray != NULL && !is_valid(patternArray)) return SA_AIS_ERR_INVALID_PARAM;
     if (publisherName != NULL && name_bytes(publisherName, &publisher) != SA_AIS_OK) return SA_AIS_ERR_INVALID_PARAM;
     SaAisErrorT error = object_enter(&EVENT, eventHandle, &event);
     if (error != SA_AIS_OK) return error;
@@ -85,7 +85,7 @@ SaAisErrorT saEvtEventAttributesSet(SaEvtEventHandleT eventHandle, const SaEvtEv
     return object_leave(event, SA_AIS_OK);
 }
 
-/* Patterns in memory that the program frees, each by itself. */
+/* Returns the patterns in separate allocations, which the program frees. */
 static SaAisErrorT give_patterns(const struct event *event, SaEvtEventPatternArrayT *array) {
     size_t count = event->content.patterns.count;
     SaEvtEventPatternT *patterns = calloc(count + 1, sizeof *patterns);
@@ -102,7 +102,7 @@ static SaAisErrorT give_patterns(const struct event *event, SaEvtEventPatternArr
     return SA_AIS_OK;
 }
 
-/* What fits is copied, and the sizes say what is needed. */
+/* Copies as much as fits, and sets the sizes that are needed. */
 static SaAisErrorT fill_patterns(const struct event *event, SaEvtEventPatternArrayT *array) {
     size_t count = event->content.patterns.count;
     SaAisErrorT error = array->allocatedNumber < count ? SA_AIS_ERR_NO_SPACE : SA_AIS_OK;
@@ -154,7 +154,7 @@ SaAisErrorT saEvtEventDataGet(SaEvtEventHandleT eventHandle, void *eventData, Sa
     if (eventDataSize == NULL) return SA_AIS_ERR_INVALID_PARAM;
     SaAisErrorT error = object_enter(&EVENT, eventHandle, &event);
     if (error != SA_AIS_OK) return error;
-    /* openais's programs ask so for the size, also of an event that was not delivered. */
+    /* openais programs query the size this way, even for an event that was not delivered. */
     bool has_data = event->is_delivered || (AIS_OPENAIS && eventData == NULL);
     if (!has_data) return object_leave(event, SA_AIS_ERR_BAD_HANDLE);
     struct proto_bytes data = event->content.data;

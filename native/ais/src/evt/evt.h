@@ -1,4 +1,4 @@
-/* What the files of libSaEvt share. */
+/* Internal declarations of libSaEvt. */
 #ifndef AIS_EVT_H
 #define AIS_EVT_H
 
@@ -6,13 +6,13 @@
 #include "messages/evt.h"
 #include "saEvt.h"
 
-/* What one event and subscription may have, see plugins/evt/operations.ts. */
-enum { PATTERNS_MOST = 64, PATTERN_BYTES_MOST = 4096, RESERVED_IDS = 1000 };
+/* Limits of events and subscriptions; see plugins/evt/operations.ts. */
+enum { MAX_PATTERNS = 64, MAX_PATTERN_BYTES = 4096, RESERVED_IDS = 1000 };
 
 struct evt {
     struct session session;
     SaEvtCallbacksT callbacks;
-    /* By priority: what the program has taken and the service does not know of yet. */
+    /* By priority: consumed events that have not been acknowledged to the service yet. */
     struct evt_taken_priority taken[SA_EVT_LOWEST_PRIORITY + 1];
 };
 
@@ -21,23 +21,23 @@ struct channel {
     SaEvtChannelOpenFlagsT flags;
 };
 
-/* Its handle is not the program's, which knows it by its own id. */
+/* The program never sees a subscription's handle, and identifies it by its own id. */
 struct subscription {
     struct object object;
     /* Number of its channel. */
     uint32_t channel;
     SaEvtSubscriptionIdT id;
-    /* When the program read its last loss notice: it knows of what was lost before. */
+    /* The time when the program read its last loss notice, which covers all earlier losses. */
     int64_t loss_read_at;
 };
 
-/* One that the program has allocated and may publish, or one that was delivered to it. */
+/* An event that the program has allocated for publishing, or one that was delivered to it. */
 struct event {
     struct object object;
     uint32_t channel;
     bool is_delivered;
     struct evt_published_event content;
-    /* What the content points to. */
+    /* Holds the data that `content` points to. */
     struct proto_memory memory;
     SaNameT publisher;
 };
@@ -47,7 +47,7 @@ extern const struct kind CHANNEL;
 extern const struct kind SUBSCRIPTION;
 extern const struct kind EVENT;
 
-/* Notices of the service: an event; some were dropped. */
+/* Handle the service's notices: a delivered event, and lost events. */
 void evt_delivery(struct session *session, const void *body, size_t length);
 void evt_lost(struct session *session, const void *body, size_t length);
 

@@ -10,7 +10,7 @@ static void noticed(struct session *session, uint32_t notice, const void *body, 
 
 const struct library EVT = {
     .service = "evt",
-    .message_most = 1048576,
+    .max_message = 1048576,
     .version = {'B', AIS_OPENAIS ? 1 : 3, 1},
     .lowest_major = AIS_OPENAIS ? 0 : 1,
     .highest_major = AIS_OPENAIS ? 1 : 3,
@@ -36,7 +36,7 @@ SaAisErrorT saEvtFinalize(SaEvtHandleT evtHandle) { return session_finalize(&EVT
 
 /* ---- Channels ---- */
 
-/* Its subscriptions end, and its events are none any more. */
+/* Closes the channel's subscriptions and events. */
 static void channel_closed(struct object *object) {
     for (struct object *next, *one = object->session->objects; one != NULL; one = next) {
         next = one->next;
@@ -48,7 +48,7 @@ static void channel_closed(struct object *object) {
 
 const struct kind CHANNEL = {.size = sizeof(struct channel), .closed = channel_closed};
 
-/* Enters the library handle, and makes a channel with its request. */
+/* Validates the arguments, enters the library handle, and prepares the open request. */
 static SaAisErrorT begin_open(SaEvtHandleT handle, const SaNameT *name, SaEvtChannelOpenFlagsT flags,
                               struct evt_open_request *request, struct opening *opening, struct evt **evt) {
     const unsigned known = SA_EVT_CHANNEL_PUBLISHER | SA_EVT_CHANNEL_SUBSCRIBER | SA_EVT_CHANNEL_CREATE;

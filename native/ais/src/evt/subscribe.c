@@ -14,7 +14,7 @@ static struct subscription *find_subscription(const struct object *channel, SaEv
 }
 
 static SaAisErrorT read_filters(const SaEvtEventFilterArrayT *filters, struct evt_filter *read) {
-    if (filters == NULL || filters->filtersNumber > PATTERNS_MOST) return SA_AIS_ERR_INVALID_PARAM;
+    if (filters == NULL || filters->filtersNumber > MAX_PATTERNS) return SA_AIS_ERR_INVALID_PARAM;
     if (filters->filtersNumber > 0 && filters->filters == NULL) return SA_AIS_ERR_INVALID_PARAM;
     for (SaSizeT i = 0; i < filters->filtersNumber; i++) {
         const SaEvtEventFilterT *one = &filters->filters[i];
@@ -24,7 +24,7 @@ static SaAisErrorT read_filters(const SaEvtEventFilterArrayT *filters, struct ev
         read[i] = (struct evt_filter){.type = one->filterType};
         if (one->filterType == SA_EVT_PASS_ALL_FILTER) continue;
         SaSizeT size = one->filter.patternSize;
-        if (size > PATTERN_BYTES_MOST || (size > 0 && one->filter.pattern == NULL)) return SA_AIS_ERR_INVALID_PARAM;
+        if (size > MAX_PATTERN_BYTES || (size > 0 && one->filter.pattern == NULL)) return SA_AIS_ERR_INVALID_PARAM;
         read[i].pattern = (struct proto_bytes){one->filter.pattern, (size_t)size};
     }
     return SA_AIS_OK;
@@ -32,7 +32,7 @@ static SaAisErrorT read_filters(const SaEvtEventFilterArrayT *filters, struct ev
 
 SaAisErrorT saEvtEventSubscribe(SaEvtChannelHandleT channelHandle, const SaEvtEventFilterArrayT *filters,
                                 SaEvtSubscriptionIdT subscriptionId) {
-    struct evt_filter read[PATTERNS_MOST];
+    struct evt_filter read[MAX_PATTERNS];
     struct channel *channel;
     SaAisErrorT error = read_filters(filters, read);
     if (error == SA_AIS_OK) error = object_enter(&CHANNEL, channelHandle, &channel);
@@ -43,7 +43,7 @@ SaAisErrorT saEvtEventSubscribe(SaEvtChannelHandleT channelHandle, const SaEvtEv
     else if ((channel->flags & SA_EVT_CHANNEL_SUBSCRIBER) == 0) error = SA_AIS_ERR_ACCESS;
     else if (find_subscription(object, subscriptionId) != NULL) error = SA_AIS_ERR_EXIST;
     if (error != SA_AIS_OK) return object_leave(channel, error);
-    /* It counts at once: events may come before the answer. */
+    /* Registered before the call, because events may arrive before the reply. */
     struct subscription *subscription = object_create(session, &SUBSCRIPTION);
     if (subscription == NULL) return object_leave(channel, SA_AIS_ERR_NO_MEMORY);
     SaUint64T handle = subscription->object.handle;

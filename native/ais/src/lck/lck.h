@@ -1,11 +1,11 @@
-/* What the files of libSaLck share. */
+/* Internal declarations of libSaLck. */
 #ifndef AIS_LCK_H
 #define AIS_LCK_H
 
 #include "library.h"
 #include "saLck.h"
 
-/* openais's programs unlock requests that were refused: the ids of so many stay valid for them. */
+/* openais programs unlock refused requests, so this many of their ids stay valid. */
 enum { REFUSED_KEPT = 64 };
 
 struct lck {
@@ -22,7 +22,7 @@ struct lock {
     struct object object;
     /* Number of its resource. */
     uint32_t resource;
-    /* The service has forgotten it. */
+    /* The request was refused, and the service no longer knows it. */
     bool is_refused;
 };
 
@@ -30,7 +30,7 @@ extern const struct library LCK;
 extern const struct kind RESOURCE;
 extern const struct kind LOCK;
 
-/* Notices of the service: somebody waits for a lock; it was taken away when partitions met. */
+/* Handle the service's notices: a request is waiting for a lock, and a lock was revoked in a partition merge. */
 void lck_waiter(struct session *session, const void *body, size_t length);
 void lck_stripped(struct session *session, const void *body, size_t length);
 

@@ -6,8 +6,8 @@
 #include "messages/lck_operations.h"
 #include "opening.h"
 
-/* Of one resource, see plugins/lck/lock-space.ts. */
-enum { LOCKS_MOST = 4096 };
+/* Per resource; see plugins/lck/lock-space.ts. */
+enum { MAX_LOCKS = 4096 };
 
 static void noticed(struct session *session, uint32_t notice, const void *body, size_t length) {
     if (notice == LCK_WAITER) lck_waiter(session, body, length);
@@ -16,7 +16,7 @@ static void noticed(struct session *session, uint32_t notice, const void *body, 
 
 const struct library LCK = {
     .service = "lck",
-    .message_most = 65536,
+    .max_message = 65536,
     .version = {'B', 3, 1},
     .lowest_major = AIS_OPENAIS ? 0 : 1,
     .highest_major = 3,
@@ -54,7 +54,7 @@ SaAisErrorT saLckLimitGet(SaLckHandleT lckHandle, SaLckLimitIdT limitId, SaLimit
     if (limitValue == NULL || limitId != SA_LCK_MAX_NUM_LOCKS_ID) return SA_AIS_ERR_INVALID_PARAM;
     SaAisErrorT error = session_enter(&LCK, lckHandle, &lck);
     if (error != SA_AIS_OK) return error;
-    limitValue->uint64Value = LOCKS_MOST;
+    limitValue->uint64Value = MAX_LOCKS;
     return session_leave(lck, SA_AIS_OK);
 }
 
@@ -69,7 +69,7 @@ static void resource_closed(struct object *object) {
 
 const struct kind RESOURCE = {.size = sizeof(struct object), .closed = resource_closed};
 
-/* Enters the library handle, and makes a resource with its request. */
+/* Validates the arguments, enters the library handle, and prepares the open request. */
 static SaAisErrorT begin_open(SaLckHandleT handle, const SaNameT *name, SaLckResourceOpenFlagsT flags,
                               struct lck_open_request *request, struct opening *opening, struct lck **lck) {
     SaAisErrorT error = name_bytes(name, &request->name);
@@ -112,8 +112,8 @@ SaAisErrorT saLckResourceOpenAsync(SaLckHandleT lckHandle, SaInvocationT invocat
     return session_leave(lck, opening_start(&opening, invocation, lck->callbacks.saLckResourceOpenCallback));
 }
 
-/* Asks for something about a resource. */
-static SaAisErrorT ask(struct object *resource, const struct operation *operation) {
+/* Makes a call on an entered resource, and leaves it. */
+static SaAisErrorT call_service(struct object *resource, const struct operation *operation) {
     struct lck_resource_request request = {resource->number};
     return object_leave(resource, session_call(resource->session, operation, &request, SA_TIME_END, NULL, NULL));
 }
@@ -123,11 +123,11 @@ SaAisErrorT saLckResourceClose(SaLckResourceHandleT lockResourceHandle) {
     SaAisErrorT error = object_enter(&RESOURCE, lockResourceHandle, &resource);
     if (error != SA_AIS_OK) return error;
     object_close(resource);
-    return ask(resource, &LCK_CLOSE);
+    return call_service(resource, &LCK_CLOSE);
 }
 
 SaAisErrorT saLckLockPurge(SaLckResourceHandleT lockResourceHandle) {
     struct object *resource;
     SaAisErrorT error = object_enter(&RESOURCE, lockResourceHandle, &resource);
-    return error == SA_AIS_OK ? ask(resource, &LCK_PURGE) : error;
+    return error == SA_AIS_OK ? call_service(resource, &LCK_PURGE) : error;
 }

@@ -10,16 +10,13 @@ static SaAisErrorT check_request(SaLckLockModeT mode, SaLckLockFlagsT flags) {
     return (flags & ~known) == 0 ? SA_AIS_OK : SA_AIS_ERR_BAD_FLAGS;
 }
 
-/*
- * A lock that is asked for, and its request. Its id is written at once: another thread may take the request back with
- * it.
- */
+/* Creates a lock and fills in its request. The id is written at once, so that another thread can cancel the request with it. */
 static struct lock *create_lock(struct object *resource, struct lck_lock_request *request, SaLckLockIdT *id) {
     struct lock *lock = object_create(resource->session, &LOCK);
     if (lock == NULL) return NULL;
     lock->resource = request->resource = resource->number;
     request->lock = lock->object.number;
-    /* openais finds no deadlocks, and its programs give way in the waiter callback. */
+    /* openais has no deadlock detection; its programs release locks in the waiter callback. */
     request->patient = AIS_OPENAIS;
     *id = lock->object.handle;
     return lock;
@@ -72,9 +69,9 @@ SaAisErrorT saLckResourceLock(SaLckResourceHandleT lockResourceHandle, SaLckLock
     if (error == SA_AIS_OK && would_wait) error = SA_AIS_ERR_TIMEOUT;
     if (error == SA_AIS_OK) *lockStatus = asked.status;
     else object_close_handle(session, &LOCK, asked.id);
-    /* Nothing stays in the line, and a grant that is on its way is given back. */
+    /* Withdraws the request, and releases the lock if a grant is already in flight. */
     if (error == SA_AIS_ERR_TIMEOUT && timeout > 0) {
-        session_insist(session, &LCK_UNLOCK, &(struct lck_unlock_request){request.lock});
+        session_call_background(session, &LCK_UNLOCK, &(struct lck_unlock_request){request.lock});
     }
     return object_leave(resource, error);
 }
@@ -134,7 +131,7 @@ SaAisErrorT saLckResourceLockAsync(SaLckResourceHandleT lockResourceHandle, SaIn
 
 /* ---- Unlocking ---- */
 
-/* An id that is none any more is not known of which handle it was. */
+/* An invalid lock id cannot be traced to a library handle, so the error is ERR_NOT_EXIST. */
 static SaAisErrorT enter_lock(SaLckLockIdT id, struct lock **lock) {
     return object_enter(&LOCK, id, lock) == SA_AIS_OK ? SA_AIS_OK : SA_AIS_ERR_NOT_EXIST;
 }

@@ -1,22 +1,22 @@
 /*
- * saMsgMessageGet. Each call asks for a message, which all nodes take off the queue when there is one. What was taken goes
- * through the queue's one line (kept.c), so that a message whose call has timed out meanwhile is for the next call, in its order;
- * and no more are asked for than calls wait.
+ * saMsgMessageGet. Each call requests a message, which all nodes remove from the queue when there is one. Removed messages pass
+ * through one local list per queue (kept.c), so a message whose call has timed out goes to the next call, in order. No more messages
+ * are requested than calls are waiting.
  */
 #include "msg.h"
 
-/* A call that is under way, in its thread's memory. */
+/* A call in progress, on its thread's stack. */
 struct getter {
     struct queue *queue;
     struct getter *next;
     bool is_cancelled;
-    /* What it asked last, while that is not answered; then what came of it. */
+    /* The outstanding request, if any, and the result of the last one. */
     struct asked *asked;
     SaAisErrorT error;
     bool is_ready;
-    /* The service leaves it to the call to take the message. */
+    /* The service has left it to this call to take the message. */
     bool has_to_take;
-    /* Its message is in the line. */
+    /* This call's message is in the local list. */
     bool is_coming;
     bool is_short;
     uint32_t needed;
@@ -25,13 +25,13 @@ struct getter {
 struct asked {
     struct callback callback;
     SaMsgQueueHandleT queue;
-    /* Of MSG_WAIT: its number. */
+    /* For MSG_WAIT: the number of the wait. */
     uint32_t wait;
-    /* Missing: the call has ended. */
+    /* NULL once the call has ended. */
     struct getter *getter;
 };
 
-/* ---- What a call asks ---- */
+/* ---- Requests ---- */
 
 static bool is_closed(const struct queue *queue) { return queue->closing || queue->object.handle == 0; }
 
@@ -47,7 +47,7 @@ static void asked_freed(struct callback *callback) {
     if (getter != NULL) getter->asked = NULL;
 }
 
-/* What was taken comes into the line. Gives the queue, or NULL if it is closed. */
+/* Adds a taken message to the local list. Returns the queue, or NULL if it is closed. */
 static struct queue *taken(struct asked *asked, const struct msg_take_reply *reply, bool delivered) {
     struct session *session = asked->callback.session;
     struct getter *getter = asked->getter;
@@ -77,9 +77,9 @@ static void wait_answered(struct callback *callback, SaAisErrorT error, const vo
         getter->is_ready = is_ready;
         getter->has_to_take = has_to_take;
     } else if (queue != NULL && has_to_take) {
-        /* It was told to take a message before the service heard that it does not wait. */
+        /* The service offered a message before it learned that the call had stopped waiting. */
         const struct msg_wait_request request = {.queue = queue->object.number, .wait = asked->wait};
-        session_insist(callback->session, &MSG_UNWAIT, &request);
+        session_call_background(callback->session, &MSG_UNWAIT, &request);
     }
 }
 
@@ -106,17 +106,17 @@ static SaAisErrorT ask_now(struct getter *getter, const struct operation *operat
     return session_start(getter->queue->object.session, operation, request, asked);
 }
 
-/* Asks for a message, when there is room to do so. */
+/* Requests a message, retrying while there is no room to send. */
 static SaAisErrorT ask(struct getter *getter, const struct operation *operation, const void *request, uint32_t wait,
                        int64_t deadline,
                        void (*answered)(struct callback *callback, SaAisErrorT error, const void *reply)) {
     struct queue *queue = getter->queue;
-    /* Who closes the queue waits for what is asked for, also while this waits to be sent. */
+    /* Closing the queue waits for outstanding requests, including those not yet sent. */
     queue->takes++;
     SaAisErrorT error;
     do {
         error = ask_now(getter, operation, request, wait, answered);
-        int64_t now = wire_now(WIRE_STEADY);
+        int64_t now = wire_now(WIRE_MONOTONIC);
         if (error != SA_AIS_ERR_TRY_AGAIN || now >= deadline || is_over(getter)) break;
         error = session_wait(queue->object.session, never, NULL, now + SA_TIME_ONE_MILLISECOND);
     } while (error == SA_AIS_ERR_TIMEOUT);
@@ -126,7 +126,7 @@ static SaAisErrorT ask(struct getter *getter, const struct operation *operation,
     return error;
 }
 
-/* What the call asked is of no interest to it any more. */
+/* Detaches the call from its outstanding request. Returns false if there is none. */
 static bool abandon(struct getter *getter) {
     if (getter->asked == NULL) return false;
     getter->asked->getter = NULL;
@@ -136,7 +136,7 @@ static bool abandon(struct getter *getter) {
 
 /* ---- The call ---- */
 
-/* Whether a message has come that no call is about to get. */
+/* Whether the local list has a message that no call has claimed. */
 static bool has_spare(const struct queue *queue) { return queue->kept_count > queue->coming; }
 
 static bool has_news(void *about) {
@@ -149,7 +149,7 @@ static bool may_ask(void *about) {
     return getter->queue->takes < getter->queue->getters_count || has_spare(getter->queue) || is_over(getter);
 }
 
-/* Waits for what it has asked. */
+/* Waits for the reply to the outstanding request. */
 static SaAisErrorT await_answer(struct getter *getter, int64_t deadline) {
     SaAisErrorT error = session_wait(getter->queue->object.session, has_news, getter, deadline);
     if (getter->is_coming) getter->queue->coming--;
@@ -162,7 +162,7 @@ static SaAisErrorT no_space(const struct getter *getter, SaMsgMessageT *message)
     return SA_AIS_ERR_NO_SPACE;
 }
 
-/* Waits until a message has come into the line, or has to be taken. OK: look again. */
+/* Waits until a message is in the local list, or has to be taken. After SA_AIS_OK the caller checks again. */
 static SaAisErrorT await_message(struct getter *getter, SaMsgMessageT *message, bool is_poll, int64_t deadline) {
     struct session *session = getter->queue->object.session;
     struct msg_wait_request request = {
@@ -176,7 +176,7 @@ static SaAisErrorT await_message(struct getter *getter, SaMsgMessageT *message, 
     if (error != SA_AIS_OK) return error;
     error = await_answer(getter, deadline);
     if (abandon(getter)) {
-        if (error == SA_AIS_OK || error == SA_AIS_ERR_TIMEOUT) session_insist(session, &MSG_UNWAIT, &request);
+        if (error == SA_AIS_OK || error == SA_AIS_ERR_TIMEOUT) session_call_background(session, &MSG_UNWAIT, &request);
         return error;
     }
     if (error != SA_AIS_OK) return error;
@@ -184,7 +184,7 @@ static SaAisErrorT await_message(struct getter *getter, SaMsgMessageT *message, 
     return getter->error == SA_AIS_OK && is_poll && !getter->is_ready ? SA_AIS_ERR_TIMEOUT : getter->error;
 }
 
-/* Has a message taken, which comes into the line. */
+/* Takes a message from the queue into the local list. */
 static SaAisErrorT take(struct getter *getter, SaMsgMessageT *message, int64_t deadline) {
     struct msg_take_request request = {.queue = getter->queue->object.number, .confirms = true};
     request.has_capacity = message_capacity(message, &request.capacity);
@@ -200,14 +200,14 @@ static SaAisErrorT get(struct getter *getter, SaMsgMessageT *message, SaTimeT *s
     struct queue *queue = getter->queue;
     struct session *session = queue->object.session;
     bool is_poll = timeout == 0;
-    int64_t now = wire_now(WIRE_STEADY);
+    int64_t now = wire_now(WIRE_MONOTONIC);
     int64_t deadline = is_poll || timeout >= WIRE_NEVER - now ? WIRE_NEVER : now + timeout;
     for (SaAisErrorT error = SA_AIS_OK;;) {
         if (is_closed(queue)) return SA_AIS_ERR_BAD_HANDLE;
         if (queue->kept != NULL) return queue_give(queue, message, sendTime, senderId);
         if (error != SA_AIS_OK) return error;
         if (getter->is_cancelled) return SA_AIS_ERR_INTERRUPT;
-        /* A message is under way for a call that has timed out: it is for this one. */
+        /* A message may be in flight for a call that has timed out; this call gets it. */
         if (!is_poll && !may_ask(getter)) error = session_wait(session, may_ask, getter, deadline);
         else error = await_message(getter, message, is_poll, deadline);
         if (error == SA_AIS_OK && getter->has_to_take && !is_closed(queue)) {

@@ -1,12 +1,12 @@
-/* Groups of queues, and who follows them. */
+/* Queue groups and their tracking. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "msg.h"
 
-/* ---- Their members ---- */
+/* ---- Membership ---- */
 
-static SaAisErrorT tell(SaMsgHandleT handle, const struct operation *operation, const void *request) {
+static SaAisErrorT call_service(SaMsgHandleT handle, const struct operation *operation, const void *request) {
     struct msg *msg;
     SaAisErrorT error = session_enter(&MSG, handle, &msg);
     if (error != SA_AIS_OK) return error;
@@ -21,59 +21,59 @@ SaAisErrorT saMsgQueueGroupCreate(SaMsgHandleT msgHandle, const SaNameT *queueGr
         request.policy = SA_MSG_QUEUE_GROUP_ROUND_ROBIN;
     }
     SaAisErrorT error = name_bytes(queueGroupName, &request.name);
-    return error == SA_AIS_OK ? tell(msgHandle, &MSG_GROUP_CREATE, &request) : error;
+    return error == SA_AIS_OK ? call_service(msgHandle, &MSG_GROUP_CREATE, &request) : error;
 }
 
-static SaAisErrorT tell_member(SaMsgHandleT handle, const struct operation *operation, const SaNameT *group,
+static SaAisErrorT call_member(SaMsgHandleT handle, const struct operation *operation, const SaNameT *group,
                                const SaNameT *queue) {
     struct msg_member_request request;
     SaAisErrorT error = name_bytes(group, &request.name);
     if (error == SA_AIS_OK) error = name_bytes(queue, &request.queue);
-    return error == SA_AIS_OK ? tell(handle, operation, &request) : error;
+    return error == SA_AIS_OK ? call_service(handle, operation, &request) : error;
 }
 
 SaAisErrorT saMsgQueueGroupInsert(SaMsgHandleT msgHandle, const SaNameT *queueGroupName, const SaNameT *queueName) {
-    return tell_member(msgHandle, &MSG_GROUP_INSERT, queueGroupName, queueName);
+    return call_member(msgHandle, &MSG_GROUP_INSERT, queueGroupName, queueName);
 }
 
 SaAisErrorT saMsgQueueGroupRemove(SaMsgHandleT msgHandle, const SaNameT *queueGroupName, const SaNameT *queueName) {
-    return tell_member(msgHandle, &MSG_GROUP_REMOVE, queueGroupName, queueName);
+    return call_member(msgHandle, &MSG_GROUP_REMOVE, queueGroupName, queueName);
 }
 
 SaAisErrorT saMsgQueueGroupDelete(SaMsgHandleT msgHandle, const SaNameT *queueGroupName) {
     struct msg_name_request request;
     SaAisErrorT error = name_bytes(queueGroupName, &request.name);
-    return error == SA_AIS_OK ? tell(msgHandle, &MSG_GROUP_DELETE, &request) : error;
+    return error == SA_AIS_OK ? call_service(msgHandle, &MSG_GROUP_DELETE, &request) : error;
 }
 
-/* ---- Who follows them ---- */
+/* ---- Tracking ---- */
 
-struct followed {
-    struct followed *next;
+struct tracked {
+    struct tracked *next;
     /* SA_TRACK_CHANGES, or SA_TRACK_CHANGES_ONLY. */
     SaUint8T changes;
     SaNameT name;
 };
 
-static struct followed **find(struct msg *msg, struct proto_bytes name) {
-    struct followed **link = &msg->followed;
+static struct tracked **find(struct msg *msg, struct proto_bytes name) {
+    struct tracked **link = &msg->tracked;
     for (; *link != NULL; link = &(*link)->next)
         if ((*link)->name.length == name.length && memcmp((*link)->name.value, name.data, name.length) == 0) break;
     return link;
 }
 
-static void forget(struct followed **link) {
-    struct followed *followed = *link;
-    *link = followed->next;
-    free(followed);
+static void forget(struct tracked **link) {
+    struct tracked *tracked = *link;
+    *link = tracked->next;
+    free(tracked);
 }
 
 void group_forget_all(struct msg *msg) {
-    while (msg->followed != NULL) forget(&msg->followed);
+    while (msg->tracked != NULL) forget(&msg->tracked);
 }
 
-static bool follow(struct msg *msg, struct proto_bytes name, SaUint8T changes) {
-    struct followed **link = find(msg, name);
+static bool track_group(struct msg *msg, struct proto_bytes name, SaUint8T changes) {
+    struct tracked **link = find(msg, name);
     if (*link == NULL) {
         *link = calloc(1, sizeof **link);
         if (*link == NULL) return false;
@@ -113,7 +113,7 @@ static struct track_callback *create_track(struct msg *msg, struct proto_bytes n
 }
 
 void group_changed(struct msg *msg, const struct msg_group_changed *change) {
-    struct followed **link = find(msg, change->name);
+    struct tracked **link = find(msg, change->name);
     if (*link == NULL) return;
     bool shows_all = (*link)->changes == SA_TRACK_CHANGES;
     if (change->deleted) forget(link);
@@ -131,7 +131,7 @@ struct tracking {
     struct msg *msg;
     struct msg_track_request request;
     struct track track;
-    /* Missing: the members come by the callback, if they are asked for. */
+    /* If NULL, the current members are reported by callback, provided that they were requested. */
     SaMsgQueueGroupNotificationBufferT *buffer;
     SaAisErrorT error;
 };
@@ -164,7 +164,7 @@ static void track_arrived(void *about, const void *reply) {
     if (tracking->buffer != NULL) tracking->error = fill(tracking->buffer, reply);
     else if (tracking->track.current) tracking->error = show(tracking, reply);
     if (tracking->error != SA_AIS_OK || tracking->track.changes == 0) return;
-    if (!follow(tracking->msg, tracking->request.name, tracking->track.changes)) tracking->error = SA_AIS_ERR_NO_MEMORY;
+    if (!track_group(tracking->msg, tracking->request.name, tracking->track.changes)) tracking->error = SA_AIS_ERR_NO_MEMORY;
 }
 
 SaAisErrorT saMsgQueueGroupTrack(SaMsgHandleT msgHandle, const SaNameT *queueGroupName, SaUint8T trackFlags,
@@ -195,7 +195,7 @@ SaAisErrorT saMsgQueueGroupTrackStop(SaMsgHandleT msgHandle, const SaNameT *queu
     SaAisErrorT error = name_bytes(queueGroupName, &request.name);
     if (error == SA_AIS_OK) error = session_enter(&MSG, msgHandle, &msg);
     if (error != SA_AIS_OK) return error;
-    struct followed **link = find(msg, request.name);
+    struct tracked **link = find(msg, request.name);
     if (*link == NULL) return session_leave(msg, SA_AIS_ERR_NOT_EXIST);
     forget(link);
     return session_leave(msg, session_call(&msg->session, &MSG_TRACK_STOP, &request, SA_TIME_END, NULL, NULL));

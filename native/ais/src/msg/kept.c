@@ -1,4 +1,4 @@
-/* The line of messages that were taken off a queue and that nobody has got yet. */
+/* The local list of messages that were taken from a queue but not yet returned to the program. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -6,16 +6,16 @@
 
 struct kept {
     struct kept *next;
-    /* It is the queue's until it is confirmed. */
+    /* The service keeps the message until its receipt is confirmed. */
     bool confirms;
     /* It came from a service that knows MSG_GOT. */
     bool delivered;
-    /* The service knows that nobody has got it. */
+    /* The service has been notified that the program has not received it. */
     bool held;
     struct msg_message_record record;
     struct msg_content content;
     void *data;
-    /* The sender's name, and the message's owner behind it. */
+    /* The sender's name, followed by the message's owner. */
     uint8_t names[];
 };
 
@@ -58,7 +58,7 @@ static void hold(struct queue *queue, struct kept *kept) {
     if (kept->confirms && !kept->held) {
         const struct msg_message_id id = {kept->record.owner, kept->record.call};
         const struct msg_give_back_request request = {.queue = queue->object.number, .held = &id};
-        session_insist(queue->object.session, &MSG_GIVE_BACK, &request);
+        session_call_background(queue->object.session, &MSG_GIVE_BACK, &request);
     }
     kept->held = true;
 }
@@ -66,9 +66,9 @@ static void hold(struct queue *queue, struct kept *kept) {
 bool queue_keep(struct queue *queue, const struct msg_message_record *record, bool confirms, bool delivered) {
     struct kept *kept = copy_record(record, confirms);
     if (kept == NULL) {
-        /* No memory: the message goes back to where it was. */
+        /* Out of memory: return the message to the queue. */
         const struct msg_give_back_request request = {.queue = queue->object.number, .message = record};
-        session_insist(queue->object.session, &MSG_GIVE_BACK, &request);
+        session_call_background(queue->object.session, &MSG_GIVE_BACK, &request);
         return false;
     }
     kept->delivered = delivered;
@@ -80,15 +80,15 @@ bool queue_keep(struct queue *queue, const struct msg_message_record *record, bo
     return true;
 }
 
-/* The program has got it. */
+/* Confirms that the program has received the message. */
 static void confirm(struct queue *queue, const struct kept *kept) {
     struct session *session = queue->object.session;
     const struct msg_message_id id = {kept->record.owner, kept->record.call};
     const struct msg_got_request got = {.queue = queue->object.number, .read = &id};
-    /* What the service was told before has to be taken back before the queue is closed. */
-    if (kept->delivered && !kept->held && session_tell(session, &MSG_GOT, &got)) return;
+    /* A message reported as held needs an acknowledged call, so that the report is revoked before the queue is closed. */
+    if (kept->delivered && !kept->held && session_send(session, &MSG_GOT, &got)) return;
     const struct msg_give_back_request request = {.queue = queue->object.number, .read = &id};
-    session_insist(session, &MSG_GIVE_BACK, &request);
+    session_call_background(session, &MSG_GIVE_BACK, &request);
 }
 
 SaAisErrorT queue_give(struct queue *queue, SaMsgMessageT *message, SaTimeT *sendTime, SaMsgSenderIdT *senderId) {
@@ -112,7 +112,7 @@ static bool takes_nothing(void *about) {
     return queue->takes == 0 || queue->object.handle == 0;
 }
 
-static bool has_told_all(void *about) { return ((struct session *)about)->insisted == 0; }
+static bool is_acknowledged(void *about) { return ((struct session *)about)->background == 0; }
 
 SaAisErrorT queue_settle(struct queue *queue) {
     return session_wait(queue->object.session, takes_nothing, queue, WIRE_NEVER);
@@ -126,10 +126,10 @@ SaAisErrorT queue_give_back(struct queue *queue) {
         queue->kept = kept->next;
         queue->kept_count--;
         const struct msg_give_back_request request = {.queue = queue->object.number, .message = &kept->record};
-        session_insist(session, &MSG_GIVE_BACK, &request);
+        session_call_background(session, &MSG_GIVE_BACK, &request);
         free(kept->data);
         free(kept);
     }
-    /* What the service hears after the close is too late: what was got would come again, and what was not would be lost. */
-    return error == SA_AIS_OK ? session_wait(session, has_told_all, session, WIRE_NEVER) : error;
+    /* Reports after the close would be too late: received messages would be redelivered, and unreceived ones lost. */
+    return error == SA_AIS_OK ? session_wait(session, is_acknowledged, session, WIRE_NEVER) : error;
 }

@@ -1,4 +1,4 @@
-/* Library handles, and what the service tells them. */
+/* Library handles, and the service's notices. */
 #include "msg.h"
 
 static void queue_received(struct msg *msg, uint32_t number);
@@ -10,13 +10,13 @@ static void noticed(struct session *session, uint32_t notice, const void *body, 
         struct msg_received received;
         struct msg_group_changed changed;
         struct msg_lost lost;
-    } told = {0};
-    if (notice == MSG_RECEIVED && proto_read(&msg_received_type, body, length, &memory, &told)) {
-        queue_received(msg, told.received.queue);
-    } else if (notice == MSG_GROUP_CHANGED && proto_read(&msg_group_changed_type, body, length, &memory, &told)) {
-        group_changed(msg, &told.changed);
-    } else if (notice == MSG_LOST && proto_read(&msg_lost_type, body, length, &memory, &told)) {
-        struct queue *queue = object_numbered(session, &QUEUE, told.lost.queue);
+    } decoded = {0};
+    if (notice == MSG_RECEIVED && proto_read(&msg_received_type, body, length, &memory, &decoded)) {
+        queue_received(msg, decoded.received.queue);
+    } else if (notice == MSG_GROUP_CHANGED && proto_read(&msg_group_changed_type, body, length, &memory, &decoded)) {
+        group_changed(msg, &decoded.changed);
+    } else if (notice == MSG_LOST && proto_read(&msg_lost_type, body, length, &memory, &decoded)) {
+        struct queue *queue = object_numbered(session, &QUEUE, decoded.lost.queue);
         if (queue != NULL) object_close(queue);
         session_wake(session);
     }
@@ -29,7 +29,7 @@ static void freed(struct session *session) {
 
 const struct library MSG = {
     .service = "msg",
-    .message_most = 1024 * 1024,
+    .max_message = 1024 * 1024,
     .version = {'B', 3, 1},
     .lowest_major = AIS_OPENAIS ? 0 : 1,
     .highest_major = 3,
@@ -52,7 +52,7 @@ SaAisErrorT saMsgDispatch(SaMsgHandleT msgHandle, SaDispatchFlagsT dispatchFlags
     return session_dispatch(&MSG, msgHandle, dispatchFlags);
 }
 
-/* A queue that has messages which nobody got, or may have just now. */
+/* Finds a queue with messages that were taken, or are being taken, and that the program has not received. */
 static struct queue *queue_holding(struct msg *msg) {
     for (struct object *object = msg->session.objects; object != NULL; object = object->next)
         if (queue_holds((struct queue *)object)) return (struct queue *)object;
@@ -72,7 +72,7 @@ SaAisErrorT saMsgFinalize(SaMsgHandleT msgHandle) {
     }
 }
 
-/* ---- Messages that came ---- */
+/* ---- Receive callbacks ---- */
 
 struct received_callback {
     struct callback callback;

@@ -1,4 +1,4 @@
-/* What B.03.01 has beyond B.01.01: limits, and capacities that nobody is told of here. */
+/* Additions of B.03.01 over B.01.01: limits, and capacity thresholds, which are not supported. */
 #include "msg.h"
 
 SaAisErrorT saMsgLimitGet(SaMsgHandleT msgHandle, SaMsgLimitIdT limitId, SaLimitValueT *limitValue) {
@@ -9,8 +9,8 @@ SaAisErrorT saMsgLimitGet(SaMsgHandleT msgHandle, SaMsgLimitIdT limitId, SaLimit
         [SA_MSG_MAX_NUM_QUEUES_ID] = 4096,
         [SA_MSG_MAX_NUM_QUEUE_GROUPS_ID] = 1024,
         [SA_MSG_MAX_NUM_QUEUES_PER_GROUP_ID] = 1024,
-        [SA_MSG_MAX_MESSAGE_SIZE_ID] = MESSAGE_MOST,
-        [SA_MSG_MAX_REPLY_SIZE_ID] = MESSAGE_MOST,
+        [SA_MSG_MAX_MESSAGE_SIZE_ID] = MAX_MESSAGE,
+        [SA_MSG_MAX_REPLY_SIZE_ID] = MAX_MESSAGE,
     };
     struct msg *msg;
     if (limitValue == NULL || limitId < SA_MSG_MAX_PRIORITY_AREA_SIZE_ID || limitId > SA_MSG_MAX_REPLY_SIZE_ID)
@@ -21,7 +21,7 @@ SaAisErrorT saMsgLimitGet(SaMsgHandleT msgHandle, SaMsgLimitIdT limitId, SaLimit
     return session_leave(msg, SA_AIS_OK);
 }
 
-/* Messages count with the bytes of their data. */
+/* Only a message's data counts towards the queue size. */
 SaAisErrorT saMsgMetadataSizeGet(SaMsgHandleT msgHandle, SaUint32T *metadataSize) {
     struct msg *msg;
     if (metadataSize == NULL) return SA_AIS_ERR_INVALID_PARAM;

@@ -1,4 +1,4 @@
-/* Messages as the program has them, and as the service has them. */
+/* Converts messages between the API's and the service's representation. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@ SaAisErrorT message_content(const SaMsgMessageT *message, struct msg_content *co
         (message->data == NULL && message->size > 0)) {
         return SA_AIS_ERR_INVALID_PARAM;
     }
-    if (message->size > MESSAGE_MOST) return SA_AIS_ERR_TOO_BIG;
+    if (message->size > MAX_MESSAGE) return SA_AIS_ERR_TOO_BIG;
     content->type = message->type;
     content->version = message->version;
     content->priority = message->priority;
@@ -25,7 +25,7 @@ bool message_fits(SaMsgMessageT *message, size_t length) {
 }
 
 bool message_capacity(const SaMsgMessageT *message, uint32_t *capacity) {
-    *capacity = message->size > MESSAGE_MOST ? MESSAGE_MOST : message->size;
+    *capacity = message->size > MAX_MESSAGE ? MAX_MESSAGE : message->size;
     return message->data != NULL;
 }
 

@@ -1,4 +1,4 @@
-/* The Message library, as its files know each other. The rules are docs/programming/msg.md's. */
+/* Internal declarations of libSaMsg. docs/programming/msg.md describes the behaviour. */
 #ifndef AIS_MSG_H
 #define AIS_MSG_H
 
@@ -13,65 +13,65 @@ extern const struct kind QUEUE;
 struct msg {
     struct session session;
     SaMsgCallbacksT callbacks;
-    /* Groups whose changes the program wants to see. */
-    struct followed *followed;
+    /* The tracked groups. */
+    struct tracked *tracked;
 };
 
 struct queue {
     struct object object;
-    /* Somebody closes it: all other calls are over. */
+    /* A thread is closing the queue, so all other calls fail. */
     bool closing;
-    /* Calls of saMsgMessageGet that are under way. */
+    /* The saMsgMessageGet calls in progress. */
     struct getter *getters;
     size_t getters_count;
-    /* How many messages are asked for, and those that came and that nobody has got yet, the first one first. */
+    /* The number of outstanding requests for messages, and the local list of messages not yet returned, oldest first. */
     size_t takes;
     struct kept *kept;
     size_t kept_count;
-    /* For how many of them a call is about to come. */
+    /* The number of listed messages that a call has claimed. */
     size_t coming;
 };
 
-/* ERR_BAD_HANDLE, also while it is being closed. */
+/* Returns ERR_BAD_HANDLE for an invalid handle, or while the queue is being closed. */
 SaAisErrorT queue_enter(SaMsgQueueHandleT handle, struct queue **queue);
 
-/* Closes a queue that was entered, after messages that nobody got have gone back to it, and leaves it. */
+/* Gives unreceived messages back to an entered queue, closes it, and leaves it. */
 SaAisErrorT queue_close(struct queue *queue);
 
-/* The same without the service, which learns it from the end of the session, if there are no such messages. */
+/* Like queue_close, but makes no call if there are no such messages: the service notices the end of the session. */
 SaAisErrorT queue_release(struct queue *queue);
 
-/* Whether a message was taken off it that nobody has got, or may be just now. */
+/* Whether a message was taken, or is being taken, that the program has not received. */
 bool queue_holds(const struct queue *queue);
 
 /*
- * A message was taken off it: `confirms` says that the service keeps it until it knows who has it, `delivered` that it came
- * with the answer to a call that waits. False: no memory, and it goes back.
+ * Adds a taken message to the local list. `confirms`: the service keeps it until its receipt is confirmed. `delivered`: it came with
+ * the reply to a waiting call. If memory runs out, gives the message back and returns false.
  */
 bool queue_keep(struct queue *queue, const struct msg_message_record *record, bool confirms, bool delivered);
 
-/* The first one in line is the caller's from now on, if it fits into his buffer: ERR_NO_SPACE. */
+/* Hands the first listed message to the caller, or returns ERR_NO_SPACE if the buffer is too small. */
 SaAisErrorT queue_give(struct queue *queue, SaMsgMessageT *message, SaTimeT *sendTime, SaMsgSenderIdT *senderId);
 
-/* Waits until nothing is being taken off it any more. */
+/* Waits until no request for a message is outstanding. */
 SaAisErrorT queue_settle(struct queue *queue);
 
-/* Gives back what nobody has got, and waits until the service knows everything. */
+/* Gives back all unreceived messages, and waits until the service has acknowledged everything. */
 SaAisErrorT queue_give_back(struct queue *queue);
 
-/* Frees what was kept. */
+/* Frees the local list. */
 void queue_freed(struct object *object);
 
-/* A message as the service has it. ERR_INVALID_PARAM, ERR_TOO_BIG. */
+/* Converts a message for the service. May return ERR_INVALID_PARAM or ERR_TOO_BIG. */
 SaAisErrorT message_content(const SaMsgMessageT *message, struct msg_content *content);
 
-/* Whether the program's buffer takes data of this length; if not, it learns how much is needed: ERR_NO_SPACE. */
+/* Whether the program's buffer holds this much data. If not, sets the message's size to the required length. */
 bool message_fits(SaMsgMessageT *message, size_t length);
 
-/* What a request says of the program's buffer: none takes whatever comes. */
+/* Gets the capacity of the program's buffer. Returns false if there is no buffer, so that any size is accepted. */
 bool message_capacity(const SaMsgMessageT *message, uint32_t *capacity);
 
-/* Gives the program a message that fits. `data` is its own from then on if it has no buffer, and is freed otherwise. */
+/* Fills in the program's message. If it has no buffer the program takes ownership of `data`; otherwise `data` is freed. */
 void message_give(SaMsgMessageT *message, const struct msg_content *content, void *data);
 
 void group_changed(struct msg *msg, const struct msg_group_changed *change);
@@ -79,9 +79,9 @@ void group_forget_all(struct msg *msg);
 
 enum { PRIORITIES = SA_MSG_MESSAGE_LOWEST_PRIORITY + 1 };
 
-#define MESSAGE_MOST (512 * 1024)
+#define MAX_MESSAGE (512 * 1024)
 
 /* The largest size that the service knows. */
-#define SIZE_MOST ((UINT64_C(1) << 53) - 1)
+#define MAX_SERVICE_SIZE ((UINT64_C(1) << 53) - 1)
 
 #endif

@@ -1,4 +1,4 @@
-/* Queues: opened, closed, unlinked, looked at. */
+/* Opening, closing, unlinking and querying queues. */
 #include "../opening.h"
 #include "msg.h"
 
@@ -21,7 +21,7 @@ struct queue_opening {
 
 static SaAisErrorT read_attributes(struct queue_opening *opening, const SaMsgQueueCreationAttributesT *given) {
     for (int priority = 0; priority < PRIORITIES; priority++) {
-        if (given->size[priority] > SIZE_MOST) return SA_AIS_ERR_INVALID_PARAM;
+        if (given->size[priority] > MAX_SERVICE_SIZE) return SA_AIS_ERR_INVALID_PARAM;
         opening->sizes[priority] = given->size[priority];
     }
     if (given->retentionTime < 0) return SA_AIS_ERR_INVALID_PARAM;
@@ -35,7 +35,7 @@ static SaAisErrorT read_attributes(struct queue_opening *opening, const SaMsgQue
     return SA_AIS_OK;
 }
 
-/* Checks everything, enters the library handle, and makes a queue with its request. */
+/* Validates the arguments, enters the library handle, and creates the queue object and its request. */
 static SaAisErrorT begin(struct queue_opening *opening, SaMsgHandleT handle, const SaNameT *name,
                          const SaMsgQueueCreationAttributesT *attributes, SaMsgQueueOpenFlagsT flags, bool calls_back) {
     const SaMsgQueueOpenFlagsT known = SA_MSG_QUEUE_CREATE | SA_MSG_QUEUE_RECEIVE_CALLBACK | SA_MSG_QUEUE_EMPTY;

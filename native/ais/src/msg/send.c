@@ -26,7 +26,7 @@ SaAisErrorT saMsgMessageSend(SaMsgHandleT msgHandle, const SaNameT *destination,
                          session_call(&sending.msg->session, &MSG_SEND, &sending.request, timeout, NULL, NULL));
 }
 
-/* ---- Without waiting ---- */
+/* ---- Asynchronous sends ---- */
 
 struct delivered_callback {
     struct callback callback;
@@ -45,13 +45,13 @@ static void delivered_run(struct callback *callback) {
     msg->callbacks.saMsgMessageDeliveredCallback(delivered->invocation, delivered->error);
 }
 
-/* Asks, has the program told of the end if it wants to be, and leaves the library handle. */
+/* Starts the call, with a delivery callback if requested, and leaves the library handle. */
 static SaAisErrorT start(struct msg *msg, const struct operation *operation, const void *request,
                          SaInvocationT invocation, SaMsgAckFlagsT ackFlags) {
-    bool is_told = (ackFlags & SA_MSG_MESSAGE_DELIVERED_ACK) != 0;
-    if (is_told && msg->callbacks.saMsgMessageDeliveredCallback == NULL) return session_leave(msg, SA_AIS_ERR_INIT);
+    bool wants_ack = (ackFlags & SA_MSG_MESSAGE_DELIVERED_ACK) != 0;
+    if (wants_ack && msg->callbacks.saMsgMessageDeliveredCallback == NULL) return session_leave(msg, SA_AIS_ERR_INIT);
     struct delivered_callback *delivered =
-        callback_create(&msg->session, sizeof *delivered, is_told ? delivered_run : NULL);
+        callback_create(&msg->session, sizeof *delivered, wants_ack ? delivered_run : NULL);
     if (delivered != NULL) {
         delivered->callback.answered = delivered_answered;
         delivered->invocation = invocation;
@@ -75,7 +75,7 @@ SaAisErrorT saMsgMessageSendAsync(SaMsgHandleT msgHandle, SaInvocationT invocati
 
 /* ---- Requests and replies ---- */
 
-/* Where a reply goes. */
+/* The destination of a reply. */
 struct answer {
     SaMsgMessageT *message;
     SaTimeT *time;
@@ -124,8 +124,8 @@ SaAisErrorT saMsgMessageSendReceive(SaMsgHandleT msgHandle, const SaNameT *desti
     struct answer answer = {receiveMessage, replySendTime, SA_AIS_OK};
     error = session_call(session, &MSG_SEND_RECEIVE, &request, timeout, reply_arrived, &answer);
     if (error == SA_AIS_ERR_TIMEOUT && timeout > 0) {
-        /* Who replies now hears that nobody waits. */
-        session_insist(session, &MSG_GIVE_UP, &(struct msg_give_up_request){request.request});
+        /* A late replier then learns that nobody is waiting. */
+        session_call_background(session, &MSG_GIVE_UP, &(struct msg_give_up_request){request.request});
     }
     return session_leave(sending.msg, error == SA_AIS_OK ? answer.error : error);
 }

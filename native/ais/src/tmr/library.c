@@ -4,21 +4,21 @@
 
 static void freed(struct session *session) {
     struct tmr *tmr = (struct tmr *)session;
-    free(tmr->deadlines[WIRE_STEADY].heap);
-    free(tmr->deadlines[WIRE_CALENDAR].heap);
+    free(tmr->deadlines[WIRE_MONOTONIC].heap);
+    free(tmr->deadlines[WIRE_REALTIME].heap);
 }
 
-/* The timers are in the program's process; the service says only whether the node has it. */
+/* Timers run in the program's process; the connection only shows whether the node provides the service. */
 const struct library TMR = {
     .service = "tmr",
-    .message_most = 4096,
+    .max_message = 4096,
     .version = {'A', 1, 1},
     .lowest_major = AIS_OPENAIS ? 0 : 1,
     .highest_major = 1,
     .size = sizeof(struct tmr),
     .callbacks = offsetof(struct tmr, callbacks),
     .callbacks_size = sizeof(SaTmrCallbacksT),
-    .alarmed = timers_look,
+    .alarmed = timers_expire_due,
     .freed = freed,
 };
 
@@ -40,17 +40,17 @@ SaAisErrorT saTmrDispatch(SaTmrHandleT tmrHandle, SaDispatchFlagsT dispatchFlags
 
 SaAisErrorT saTmrFinalize(SaTmrHandleT tmrHandle) { return session_finalize(&TMR, tmrHandle); }
 
-/* Enters the handle of a service that is there: ERR_LIBRARY when it is gone, and all timers with it. */
+/* Enters a handle. Returns ERR_LIBRARY if the service is gone, which ends all timers. */
 static SaAisErrorT enter(SaTmrHandleT handle, struct session **session) {
     SaAisErrorT error = session_enter(&TMR, handle, session);
     if (error != SA_AIS_OK) return error;
-    /* Nothing is asked of the service that would tell. */
-    session_look(*session);
+    /* Timer calls send no request that would reveal a lost connection. */
+    session_poll(*session);
     error = session_state(*session);
     return error == SA_AIS_OK ? error : session_leave(*session, error);
 }
 
-/* The same with a timer of it, which may have expired. ERR_NOT_EXIST. */
+/* Also looks up a timer, which may have expired. May return ERR_NOT_EXIST. */
 static SaAisErrorT enter_any_timer(SaTmrHandleT handle, SaTmrTimerIdT id, struct session **session,
                                    struct timer **timer) {
     SaAisErrorT error = enter(handle, session);
@@ -65,7 +65,7 @@ static SaAisErrorT enter_timer(SaTmrHandleT handle, SaTmrTimerIdT id, struct ses
     return session_leave(*session, SA_AIS_ERR_NOT_EXIST);
 }
 
-static bool can_be(const SaTmrTimerAttributesT *attributes, SaTimeT now) {
+static bool is_valid(const SaTmrTimerAttributesT *attributes, SaTimeT now) {
     SaTimeT first = attributes->initialExpirationTime;
     if (first < 0 || attributes->timerPeriodDuration < 0) return false;
     if (attributes->type == SA_TIME_ABSOLUTE) return first > now;
@@ -75,17 +75,17 @@ static bool can_be(const SaTmrTimerAttributesT *attributes, SaTimeT now) {
 SaAisErrorT saTmrTimerStart(SaTmrHandleT tmrHandle, const SaTmrTimerAttributesT *timerAttributes, const void *timerData,
                             SaTmrTimerIdT *timerId, SaTimeT *callTime) {
     struct session *session;
-    SaTimeT now = wire_now(WIRE_CALENDAR);
+    SaTimeT now = wire_now(WIRE_REALTIME);
     if (timerAttributes == NULL || timerId == NULL || callTime == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    if (!can_be(timerAttributes, now)) return SA_AIS_ERR_INVALID_PARAM;
+    if (!is_valid(timerAttributes, now)) return SA_AIS_ERR_INVALID_PARAM;
     SaAisErrorT error = enter(tmrHandle, &session);
     if (error != SA_AIS_OK) return error;
     struct tmr *tmr = (struct tmr *)session;
     if (tmr->callbacks.saTmrTimerExpiredCallback == NULL) return session_leave(session, SA_AIS_ERR_INIT);
     /* A timer may change from one clock to the other. */
     size_t count = session->object_count + 1;
-    bool has_room = deadlines_reserve(&tmr->deadlines[WIRE_STEADY], count) &&
-                    deadlines_reserve(&tmr->deadlines[WIRE_CALENDAR], count);
+    bool has_room = deadlines_reserve(&tmr->deadlines[WIRE_MONOTONIC], count) &&
+                    deadlines_reserve(&tmr->deadlines[WIRE_REALTIME], count);
     struct timer *timer = has_room ? object_create(session, &TIMER) : NULL;
     if (timer == NULL) return session_leave(session, SA_AIS_ERR_NO_MEMORY);
     timer->data = timerData;
@@ -100,12 +100,12 @@ SaAisErrorT saTmrTimerReschedule(SaTmrHandleT tmrHandle, SaTmrTimerIdT timerId,
                                  const SaTmrTimerAttributesT *timerAttributes, SaTimeT *callTime) {
     struct session *session;
     struct timer *timer;
-    SaTimeT now = wire_now(WIRE_CALENDAR);
+    SaTimeT now = wire_now(WIRE_REALTIME);
     if (timerAttributes == NULL || callTime == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    if (!can_be(timerAttributes, now)) return SA_AIS_ERR_INVALID_PARAM;
+    if (!is_valid(timerAttributes, now)) return SA_AIS_ERR_INVALID_PARAM;
     SaAisErrorT error = enter_timer(tmrHandle, timerId, &session, &timer);
     if (error != SA_AIS_OK) return error;
-    timers_look(session);
+    timers_expire_due(session);
     bool is_periodic = timer->attributes.timerPeriodDuration > 0;
     if (!is_periodic && timer->pending != NULL) return session_leave(session, SA_AIS_ERR_NOT_EXIST);
     bool stays_so = is_periodic == (timerAttributes->timerPeriodDuration > 0);
@@ -133,7 +133,7 @@ SaAisErrorT saTmrPeriodicTimerSkip(SaTmrHandleT tmrHandle, SaTmrTimerIdT timerId
     SaAisErrorT error = enter_timer(tmrHandle, timerId, &session, &timer);
     if (error != SA_AIS_OK) return error;
     if (timer->attributes.timerPeriodDuration == 0) return session_leave(session, SA_AIS_ERR_NOT_EXIST);
-    timers_look(session);
+    timers_expire_due(session);
     timer_skip(timer);
     return session_leave(session, SA_AIS_OK);
 }
@@ -159,20 +159,20 @@ SaAisErrorT saTmrTimerAttributesGet(SaTmrHandleT tmrHandle, SaTmrTimerIdT timerI
     return session_leave(session, SA_AIS_OK);
 }
 
-/* Writes a time for a handle that is good. */
-static SaAisErrorT tell(SaTmrHandleT handle, SaTimeT time, SaTimeT *told) {
+/* Returns a time, if the handle is valid. */
+static SaAisErrorT return_time(SaTmrHandleT handle, SaTimeT time, SaTimeT *result) {
     struct session *session;
-    if (told == NULL) return SA_AIS_ERR_INVALID_PARAM;
+    if (result == NULL) return SA_AIS_ERR_INVALID_PARAM;
     SaAisErrorT error = enter(handle, &session);
     if (error != SA_AIS_OK) return error;
-    *told = time;
+    *result = time;
     return session_leave(session, SA_AIS_OK);
 }
 
 SaAisErrorT saTmrTimeGet(SaTmrHandleT tmrHandle, SaTimeT *currentTime) {
-    return tell(tmrHandle, wire_now(WIRE_CALENDAR), currentTime);
+    return return_time(tmrHandle, wire_now(WIRE_REALTIME), currentTime);
 }
 
 SaAisErrorT saTmrClockTickGet(SaTmrHandleT tmrHandle, SaTimeT *clockTick) {
-    return tell(tmrHandle, SA_TIME_ONE_MILLISECOND, clockTick);
+    return return_time(tmrHandle, SA_TIME_ONE_MILLISECOND, clockTick);
 }

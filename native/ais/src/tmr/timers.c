@@ -1,12 +1,12 @@
 #include "tmr.h"
 
 /*
- * At most one expiry of a timer waits for Dispatch; what a periodic one does meanwhile is reckoned when it is asked
- * for, on the grid of first expiry and period.
+ * At most one expiry per timer is queued for Dispatch. Further expiries of a periodic timer are computed on demand, from its first
+ * expiry and its period.
  */
 
 static enum wire_clock clock_of(const struct timer *timer) {
-    return timer->attributes.type == SA_TIME_ABSOLUTE ? WIRE_CALENDAR : WIRE_STEADY;
+    return timer->attributes.type == SA_TIME_ABSOLUTE ? WIRE_REALTIME : WIRE_MONOTONIC;
 }
 
 static struct deadlines *deadlines_of(const struct timer *timer) {
@@ -16,7 +16,7 @@ static struct deadlines *deadlines_of(const struct timer *timer) {
 static SaTimeT later(SaTimeT time, SaTimeT by) { return by > SA_TIME_END - time ? SA_TIME_END : time + by; }
 
 static void arm(struct tmr *tmr) {
-    for (int clock = WIRE_STEADY; clock <= WIRE_CALENDAR; clock++) {
+    for (int clock = WIRE_MONOTONIC; clock <= WIRE_REALTIME; clock++) {
         const struct timer *first = deadlines_first(&tmr->deadlines[clock]);
         session_alarm(&tmr->session, clock, first == NULL ? WIRE_NEVER : first->due);
     }
@@ -31,7 +31,7 @@ static void await(struct timer *timer) {
 
 void timer_set(struct timer *timer, const SaTmrTimerAttributesT *attributes) {
     timer->attributes = *attributes;
-    SaTimeT from = attributes->type == SA_TIME_DURATION ? wire_now(WIRE_STEADY) : 0;
+    SaTimeT from = attributes->type == SA_TIME_DURATION ? wire_now(WIRE_MONOTONIC) : 0;
     timer->due = later(from, attributes->initialExpirationTime);
     await(timer);
 }
@@ -78,7 +78,7 @@ static bool is_valid(struct callback *callback) {
     return session_state(callback->session) == SA_AIS_OK && timer_of(callback) != NULL;
 }
 
-/* Its only expiry was taken. */
+/* Ends a one-shot timer whose expiry is being dispatched. */
 static void end(struct timer *timer) {
     struct tmr *tmr = (struct tmr *)timer->object.session;
     if (!AIS_OPENAIS) {
@@ -107,7 +107,7 @@ static void run(struct callback *callback) {
     tmr->callbacks.saTmrTimerExpiredCallback(expiry->id, expiry->data, expiry->count);
 }
 
-/* Without memory it expires when it is looked at again. */
+/* If memory runs out, the timer expires at the next check. */
 static bool expire(struct timer *timer) {
     struct expiry *expiry = callback_create(timer->object.session, sizeof *expiry, run);
     if (expiry == NULL) return false;
@@ -122,26 +122,23 @@ static bool expire(struct timer *timer) {
     return true;
 }
 
-/*
- * The timer that has been due for longest, on whichever clock. One reading of each for all: their order would be
- * another one else.
- */
+/* The most overdue timer on either clock. Each clock is read once for all timers, which keeps their order stable. */
 static struct timer *longest_due(const struct tmr *tmr, const SaTimeT now[2]) {
     struct timer *longest = NULL;
-    SaTimeT most = 0;
-    for (int clock = WIRE_STEADY; clock <= WIRE_CALENDAR; clock++) {
+    SaTimeT max_late = 0;
+    for (int clock = WIRE_MONOTONIC; clock <= WIRE_REALTIME; clock++) {
         struct timer *first = deadlines_first(&tmr->deadlines[clock]);
         SaTimeT late = first == NULL ? -1 : now[clock] - first->due;
-        if (late < 0 || late < most || (late == most && longest != NULL && longest->order < first->order)) continue;
+        if (late < 0 || late < max_late || (late == max_late && longest != NULL && longest->order < first->order)) continue;
         longest = first;
-        most = late;
+        max_late = late;
     }
     return longest;
 }
 
-void timers_look(struct session *session) {
+void timers_expire_due(struct session *session) {
     struct tmr *tmr = (struct tmr *)session;
-    const SaTimeT now[2] = {wire_now(WIRE_STEADY), wire_now(WIRE_CALENDAR)};
+    const SaTimeT now[2] = {wire_now(WIRE_MONOTONIC), wire_now(WIRE_REALTIME)};
     struct timer *due;
     do due = longest_due(tmr, now);
     while (due != NULL && expire(due));

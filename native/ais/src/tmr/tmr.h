@@ -1,18 +1,18 @@
-/* What the files of libSaTmr share. */
+/* Internal declarations of libSaTmr. */
 #ifndef AIS_TMR_H
 #define AIS_TMR_H
 
 #include "library.h"
 #include "saTmr.h"
 
-/* Timers on one clock, the first one first: a binary heap whose entries know their places. */
+/* The timers of one clock: a binary min-heap whose entries store their positions. */
 struct deadlines {
     struct timer **heap;
     size_t count;
     size_t room;
 };
 
-/* openais's programs cancel timers that have expired, and get their data: so many are remembered for them. */
+/* openais programs cancel expired timers to get their data, so this many are kept. */
 enum { EXPIRED_KEPT = 64 };
 
 struct tmr {
@@ -20,26 +20,26 @@ struct tmr {
     SaTmrCallbacksT callbacks;
     SaTmrTimerIdT expired[EXPIRED_KEPT];
     size_t expired_count;
-    /* Durations on the steady clock, which nobody sets. */
+    /* One heap per clock. Durations use the monotonic clock. */
     struct deadlines deadlines[2];
     uint64_t started;
 };
 
-/* From its start until it is cancelled or, of one expiry, that is taken. Its handle is the program's timer id. */
+/* A timer exists until it is cancelled or, if one-shot, its expiry is dispatched. Its handle is the program's timer id. */
 struct timer {
     struct object object;
     SaTmrTimerAttributesT attributes;
     const void *data;
     SaTimeT due;
-    /* Of equal times the timer that was started first comes first. */
+    /* The start order, which breaks ties between equal deadlines. */
     uint64_t order;
-    /* In the heap, from 1; 0: it is in none. */
+    /* The position in the heap, from 1; 0 if it is not in one. */
     size_t place;
     /* All expiries so far. */
     SaUint64T count;
     /* The expiry that waits for Dispatch. */
     struct callback *pending;
-    /* Its only expiry was taken. */
+    /* The timer is one-shot, and its expiry was dispatched. */
     bool is_over;
 };
 
@@ -48,24 +48,24 @@ extern const struct kind TIMER;
 
 /* ---- deadlines.c ---- */
 
-/* Has room for one more. False: no memory. */
+/* Ensures room for `count` timers, at most one more than before. Returns false if memory runs out. */
 bool deadlines_reserve(struct deadlines *deadlines, size_t count);
 void deadlines_add(struct deadlines *deadlines, struct timer *timer);
-/* Taking out what is not in is harmless. */
+/* Does nothing if the timer is not in the heap. */
 void deadlines_remove(struct deadlines *deadlines, struct timer *timer);
 struct timer *deadlines_first(const struct deadlines *deadlines);
 
 /* ---- timers.c: all with the lock ---- */
 
-/* Gives the timer these times, counted from now. */
+/* Schedules the timer with these attributes, counted from now. */
 void timer_set(struct timer *timer, const SaTmrTimerAttributesT *attributes);
-/* Nothing of it waits or is awaited; what happened so far is counted. */
+/* Unschedules the timer and cancels its queued expiry. Past expiries are counted. */
 void timer_withdraw(struct timer *timer);
-/* Its next expiry that has not come yet shall not be. */
+/* Skips the next future expiry. */
 void timer_skip(struct timer *timer);
-/* To the next expiry; 0 while one waits for Dispatch. */
+/* The time until the next expiry; 0 while one is queued for Dispatch. */
 SaTimeT timer_remaining(const struct timer *timer);
-/* Has expire what is due. */
-void timers_look(struct session *session);
+/* Expires all due timers. */
+void timers_expire_due(struct session *session);
 
 #endif
