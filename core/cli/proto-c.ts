@@ -40,7 +40,7 @@ export interface CFiles {
  */
 export function generateC(proto: string, fileName: string, prefix: string): CFiles {
   const { types, enums } = parseProto(proto, fileName, { keepCase: true });
-  const made = `/* Made from ${fileName} by "chorale proto --c". Change that file and run it again, not this one. */`;
+  const made = `/* Generated from ${fileName} by "chorale proto --c". Do not edit. */`;
   const guard = `${prefix.toUpperCase()}_MESSAGES_H`;
   const structures = types.map((type) => structure(type, prefix, fileName));
   return {

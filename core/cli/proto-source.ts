@@ -28,7 +28,7 @@ export function parseProto(proto: string, fileName: string, { keepCase = false }
   const types: protobuf.Type[] = [];
   const enums: protobuf.Enum[] = [];
   collect(root, types, enums, fileName);
-  if (types.length === 0) throw new ProtoError(`${fileName}: it declares no message`);
+  if (types.length === 0) throw new ProtoError(`${fileName}: the file declares no message`);
   return { types, enums };
 }
 

@@ -45,7 +45,7 @@ const SCALARS: Readonly<Record<string, Scalar>> = {
 export function generateCodec(proto: string, fileName: string): string {
   const { types, enums } = parseProto(proto, fileName);
   const code = [
-    `// Made from ${fileName} by "chorale proto". Change that file and run it again, not this one.`,
+    `// Generated from ${fileName} by "chorale proto". Do not edit.`,
     "import protobuf from 'protobufjs/minimal.js';",
     '',
     ...enums.flatMap(enumeration),
@@ -67,7 +67,7 @@ function enumeration(declared: protobuf.Enum): string[] {
       `  ${name}: ${value},`,
     ]),
     '} as const;',
-    '/** One of the values above, or one that a newer program knows. */',
+    '/** One of the values above, or a value from a newer version. */',
     `export type ${declared.name} = number;`,
     '',
   ];
@@ -178,7 +178,7 @@ function emptyMessage({ name, comment: text }: protobuf.Type): string[] {
     '};',
     '',
     `function write${name}(): void {`,
-    '  // It has no fields.',
+    '  // The message has no fields.',
     '}',
     '',
     `function read${name}(reader: protobuf.Reader, length: number): ${name} {`,

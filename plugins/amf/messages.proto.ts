@@ -1,4 +1,4 @@
-// Made from messages.proto by "chorale proto". Change that file and run it again, not this one.
+// Generated from messages.proto by "chorale proto". Do not edit.
 import protobuf from 'protobufjs/minimal.js';
 
 /** Registers or unregisters a component. */
@@ -969,7 +969,7 @@ function whole(value: number | { low: number; high: number; unsigned: boolean })
     typeof value === 'number'
       ? value
       : (value.unsigned ? value.high >>> 0 : value.high) * 4294967296 + (value.low >>> 0);
-  if (!Number.isSafeInteger(number)) throw new RangeError(`${number} is no whole number below 2^53`);
+  if (!Number.isSafeInteger(number)) throw new RangeError(`${number} is not an integer below 2^53`);
   return number;
 }
 
@@ -996,9 +996,9 @@ const noBytes = new Uint8Array(0);
 
 interface Codec<T> {
   encode(message: T): Uint8Array;
-  /** Its bytes are the caller's to keep. */
+  /** Copies bytes fields, so the caller may keep them. */
   decode(bytes: Uint8Array): T;
-  /** Its bytes stay where they are. */
+  /** Returns bytes fields as views of the input. */
   view(bytes: Uint8Array): T;
 }
 
@@ -1014,7 +1014,7 @@ function codec<T>(
       write(writer, message);
       return writer.finish();
     },
-    // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
+    // Copy the input once: many small allocations cost the garbage collector more than one large one.
     decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
@@ -1022,13 +1022,13 @@ function codec<T>(
 
 function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
   const bytes = toBytes(given, name);
-  // Views of a Buffer would be Buffers, whose `slice` is no copy.
+  // Views of a Buffer would be Buffers, whose `slice` does not copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   try {
     return read(protobuf.Reader.create(plain), plain.length);
   } catch (error) {
-    const malformed = new Error(`no ${name}: ${error instanceof Error ? error.message : String(error)}`);
+    const malformed = new Error(`malformed ${name}: ${error instanceof Error ? error.message : String(error)}`);
     malformed.name = 'MalformedMessage';
     throw malformed;
   }

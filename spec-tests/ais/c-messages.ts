@@ -5,7 +5,7 @@ import { generateC, snakeCase } from '../../core/cli/proto-c.js';
 import { Nothing } from 'chorale/sdk/library';
 
 /*
- * What the C libraries of native/ais know of each service's messages and operations, made from what the plugin itself uses.
+ * Generates each service's message and operation tables for the C libraries of native/ais, from the plugin's own definitions.
  *
  *     npx tsx spec-tests/ais/c-messages.ts
  *
@@ -49,7 +49,7 @@ function operationsOf(service: string, declared: object, messages: object): stri
     .sort(([, a], [, b]) => a.id - b.id);
   const guard = `${service.toUpperCase()}_OPERATIONS_H`;
   return [
-    `/* Made from plugins/${service}/operations.ts by spec-tests/ais/c-messages.ts. Change that file and run it, not this one. */`,
+    `/* Generated from plugins/${service}/operations.ts by spec-tests/ais/c-messages.ts. Do not edit. */`,
     `#ifndef ${guard}`,
     `#define ${guard}`,
     '',

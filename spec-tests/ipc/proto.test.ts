@@ -150,7 +150,7 @@ describe('codecs from .proto files', () => {
           attempt(whole.subarray(0, cut % (whole.length + 1)));
         }),
       );
-      expect(() => Everything.decode(Uint8Array.of(0x72, 5, 0x41))).to.throw(/^no Everything: /);
+      expect(() => Everything.decode(Uint8Array.of(0x72, 5, 0x41))).to.throw(/^malformed Everything: /);
     });
 
     it('is not led astray by messages nested without end', () => {
@@ -171,7 +171,7 @@ describe('codecs from .proto files', () => {
       const message = Everything.decode(new Uint8Array(0));
       expect(() => Everything.encode({ ...message, anInt64: 2 ** 53 })).to.throw(RangeError);
       const tooLarge = protobuf.Writer.create().uint32(72).uint64('9007199254740993').finish();
-      expect(() => Everything.decode(tooLarge)).to.throw(/no whole number below 2\^53/);
+      expect(() => Everything.decode(tooLarge)).to.throw(/not an integer below 2\^53/);
     });
   });
 

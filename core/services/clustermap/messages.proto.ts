@@ -1,4 +1,4 @@
-// Made from messages.proto by "chorale proto". Change that file and run it again, not this one.
+// Generated from messages.proto by "chorale proto". Do not edit.
 import protobuf from 'protobufjs/minimal.js';
 
 export const Change = {
@@ -8,7 +8,7 @@ export const Change = {
   /** Changes no key. It confirms a change whose outcome a membership change left uncertain. */
   CONFIRM: 3,
 } as const;
-/** One of the values above, or one that a newer program knows. */
+/** One of the values above, or a value from a newer version. */
 export type Change = number;
 
 /** A version of the map. Within one history, a later version contains all changes acknowledged earlier. */
@@ -342,7 +342,7 @@ function whole(value: number | { low: number; high: number; unsigned: boolean })
     typeof value === 'number'
       ? value
       : (value.unsigned ? value.high >>> 0 : value.high) * 4294967296 + (value.low >>> 0);
-  if (!Number.isSafeInteger(number)) throw new RangeError(`${number} is no whole number below 2^53`);
+  if (!Number.isSafeInteger(number)) throw new RangeError(`${number} is not an integer below 2^53`);
   return number;
 }
 
@@ -369,9 +369,9 @@ const noBytes = new Uint8Array(0);
 
 interface Codec<T> {
   encode(message: T): Uint8Array;
-  /** Its bytes are the caller's to keep. */
+  /** Copies bytes fields, so the caller may keep them. */
   decode(bytes: Uint8Array): T;
-  /** Its bytes stay where they are. */
+  /** Returns bytes fields as views of the input. */
   view(bytes: Uint8Array): T;
 }
 
@@ -387,7 +387,7 @@ function codec<T>(
       write(writer, message);
       return writer.finish();
     },
-    // One copy of all: many small pieces of memory cost the garbage collector more than their bytes.
+    // Copy the input once: many small allocations cost the garbage collector more than one large one.
     decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),
   };
@@ -395,13 +395,13 @@ function codec<T>(
 
 function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
   const bytes = toBytes(given, name);
-  // Views of a Buffer would be Buffers, whose `slice` is no copy.
+  // Views of a Buffer would be Buffers, whose `slice` does not copy.
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   try {
     return read(protobuf.Reader.create(plain), plain.length);
   } catch (error) {
-    const malformed = new Error(`no ${name}: ${error instanceof Error ? error.message : String(error)}`);
+    const malformed = new Error(`malformed ${name}: ${error instanceof Error ? error.message : String(error)}`);
     malformed.name = 'MalformedMessage';
     throw malformed;
   }

@@ -1,4 +1,4 @@
-/* Made from plugins/amf/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/amf/messages.proto by "chorale proto --c". Do not edit. */
 #include "amf.h"
 
 static const struct proto_field amf_registration_fields[] = {

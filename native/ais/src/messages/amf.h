@@ -1,22 +1,22 @@
-/* Made from plugins/amf/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/amf/messages.proto by "chorale proto --c". Do not edit. */
 #ifndef AMF_MESSAGES_H
 #define AMF_MESSAGES_H
 
 #include "proto.h"
 
-/* A component registers, or does not want to be registered any more. */
+/* Registers or unregisters a component. */
 struct amf_registration {
     struct proto_bytes component;
-    /* Of a proxied component: who speaks for it. */
+    /* For a proxied component: its proxy. */
     struct proto_bytes proxy;
     /* The component that the process was started as; empty: AMF did not start it. */
     struct proto_bytes process;
-    /* As in openais: each piece of work has a callback of its own, which names it. */
+    /* As in openais: each CSI gets its own callback, which names it. */
     bool named_work;
 };
 extern const struct proto_type amf_registration_type;
 
-/* A component has answered a callback, or finished what it accepted. */
+/* A component has responded to a callback, or has finished quiescing. */
 struct amf_answer {
     uint64_t invocation;
     bool ok;
@@ -28,7 +28,7 @@ struct amf_error_report {
     /* SaAmfRecommendedRecoveryT. */
     uint32_t recovery;
     struct proto_bytes cause;
-    /* The life of the component that it happened in; missing: the present one. */
+    /* The incarnation of the component that failed; missing: the current one. */
     bool has_life;
     uint64_t life;
 };
@@ -53,7 +53,7 @@ extern const struct proto_type amf_progress_type;
 
 /* A configuration in any of its formats. */
 struct amf_configuration_text {
-    /* For errors. */
+    /* For error messages. */
     struct proto_bytes file;
     struct proto_bytes text;
 };
@@ -64,38 +64,38 @@ struct amf_checked {
     uint64_t id;
     /* Empty: it can be used. */
     struct proto_bytes problem;
-    /* The problem is the node's, and not the file's. */
+    /* The cause is on the node, not in the file. */
     bool is_temporary;
 };
 extern const struct proto_type amf_checked_type;
 
-/* What will happen, a line each. */
+/* The planned changes, one per line. */
 struct amf_plan {
     struct { const struct proto_bytes *items; size_t count; } lines;
 };
 extern const struct proto_type amf_plan_type;
 
-/* A node may run components, or may not any more. */
+/* A node starts or stops being eligible to run components. */
 struct amf_serving {
     bool on;
-    /* Each time that it begins with nothing has its own. */
+    /* Changes each time the node starts over with nothing running. */
     uint32_t life;
 };
 extern const struct proto_type amf_serving_type;
 
-/* What a node has done since it told the last time. */
+/* A node's results since its previous report. */
 struct amf_reports {
     struct { const struct amf_report *items; size_t count; } reports;
 };
 extern const struct proto_type amf_reports_type;
 
-/* A node has carried out an order, or has not. */
+/* The result of an order. */
 struct amf_report {
     struct proto_bytes component;
     uint64_t order;
     bool ok;
     struct proto_bytes cause;
-    /* Of a start that was backing off: it never began, and is no longer wanted. */
+    /* A start that was backing off never began, and is no longer wanted. */
     bool cancelled;
 };
 extern const struct proto_type amf_report_type;
@@ -107,7 +107,7 @@ struct amf_health_check {
     uint32_t invocation;
     /* SaAmfRecommendedRecoveryT. */
     uint32_t recovery;
-    /* Of a confirmation: all is well. */
+    /* In a confirmation: the component is healthy. */
     bool ok;
 };
 extern const struct proto_type amf_health_check_type;
@@ -139,7 +139,7 @@ extern const struct proto_type amf_state_reply_type;
 
 struct amf_track_request {
     struct proto_bytes work;
-    /* Changes are wanted from now on. */
+    /* Subscribes to changes. */
     bool changes;
 };
 extern const struct proto_type amf_track_request_type;
@@ -151,7 +151,7 @@ struct amf_member {
 };
 extern const struct proto_type amf_member_type;
 
-/* Notice 2, and the answer to "track": who has a piece of work. */
+/* Notice 2, and the reply to "track": the components that a CSI is assigned to. */
 struct amf_protection_group {
     struct proto_bytes work;
     struct { const struct amf_member *items; size_t count; } members;
@@ -170,30 +170,30 @@ struct amf_attribute {
 };
 extern const struct proto_type amf_attribute_type;
 
-/* Notice 1: a component is asked for something. */
+/* Notice 1: a callback to a component. */
 struct amf_callback {
     /* See CallbackKind. */
     uint32_t kind;
     uint64_t invocation;
     struct proto_bytes component;
-    /* Of a health check. */
+    /* The health check key. */
     struct proto_bytes key;
     /* SaAmfHAStateT. */
     uint32_t ha;
     /* SaAmfCSIFlagsT. */
     uint32_t flags;
-    /* Empty: all. */
+    /* The CSI; empty: all CSIs. */
     struct proto_bytes work;
     struct { const struct amf_attribute *items; size_t count; } attributes;
     /* SaAmfCSITransitionDescriptorT. */
     uint32_t transition;
-    /* Who is, or was, active. */
+    /* The current or previous active component. */
     struct proto_bytes active;
     uint32_t rank;
 };
 extern const struct proto_type amf_callback_type;
 
-/* Notice 3, to those who follow: a line of the log. */
+/* Notice 3, to subscribers: a log line. */
 struct amf_change {
     struct proto_bytes severity;
     struct proto_bytes text;

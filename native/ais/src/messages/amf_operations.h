@@ -1,4 +1,4 @@
-/* Made from plugins/amf/operations.ts by spec-tests/ais/c-messages.ts. Change that file and run it, not this one. */
+/* Generated from plugins/amf/operations.ts by spec-tests/ais/c-messages.ts. Do not edit. */
 #ifndef AMF_OPERATIONS_H
 #define AMF_OPERATIONS_H
 

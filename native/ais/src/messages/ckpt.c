@@ -1,4 +1,4 @@
-/* Made from plugins/ckpt/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/ckpt/messages.proto by "chorale proto --c". Do not edit. */
 #include "ckpt.h"
 
 static const struct proto_field ckpt_attributes_fields[] = {

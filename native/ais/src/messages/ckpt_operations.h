@@ -1,4 +1,4 @@
-/* Made from plugins/ckpt/operations.ts by spec-tests/ais/c-messages.ts. Change that file and run it, not this one. */
+/* Generated from plugins/ckpt/operations.ts by spec-tests/ais/c-messages.ts. Do not edit. */
 #ifndef CKPT_OPERATIONS_H
 #define CKPT_OPERATIONS_H
 

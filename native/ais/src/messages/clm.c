@@ -1,4 +1,4 @@
-/* Made from plugins/clm/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/clm/messages.proto by "chorale proto --c". Do not edit. */
 #include "clm.h"
 
 static const struct proto_field clm_announcement_fields[] = {

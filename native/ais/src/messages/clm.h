@@ -1,4 +1,4 @@
-/* Made from plugins/clm/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/clm/messages.proto by "chorale proto --c". Do not edit. */
 #ifndef CLM_MESSAGES_H
 #define CLM_MESSAGES_H
 

@@ -1,4 +1,4 @@
-/* Made from plugins/clm/operations.ts by spec-tests/ais/c-messages.ts. Change that file and run it, not this one. */
+/* Generated from plugins/clm/operations.ts by spec-tests/ais/c-messages.ts. Do not edit. */
 #ifndef CLM_OPERATIONS_H
 #define CLM_OPERATIONS_H
 

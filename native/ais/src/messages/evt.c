@@ -1,4 +1,4 @@
-/* Made from plugins/evt/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/evt/messages.proto by "chorale proto --c". Do not edit. */
 #include "evt.h"
 
 static const struct proto_field evt_open_request_fields[] = {

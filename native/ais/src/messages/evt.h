@@ -1,4 +1,4 @@
-/* Made from plugins/evt/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/evt/messages.proto by "chorale proto --c". Do not edit. */
 #ifndef EVT_MESSAGES_H
 #define EVT_MESSAGES_H
 

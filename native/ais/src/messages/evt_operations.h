@@ -1,4 +1,4 @@
-/* Made from plugins/evt/operations.ts by spec-tests/ais/c-messages.ts. Change that file and run it, not this one. */
+/* Generated from plugins/evt/operations.ts by spec-tests/ais/c-messages.ts. Do not edit. */
 #ifndef EVT_OPERATIONS_H
 #define EVT_OPERATIONS_H
 

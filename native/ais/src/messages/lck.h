@@ -1,4 +1,4 @@
-/* Made from plugins/lck/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/lck/messages.proto by "chorale proto --c". Do not edit. */
 #ifndef LCK_MESSAGES_H
 #define LCK_MESSAGES_H
 

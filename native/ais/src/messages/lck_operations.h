@@ -1,4 +1,4 @@
-/* Made from plugins/lck/operations.ts by spec-tests/ais/c-messages.ts. Change that file and run it, not this one. */
+/* Generated from plugins/lck/operations.ts by spec-tests/ais/c-messages.ts. Do not edit. */
 #ifndef LCK_OPERATIONS_H
 #define LCK_OPERATIONS_H
 

@@ -1,4 +1,4 @@
-/* Made from plugins/msg/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/msg/messages.proto by "chorale proto --c". Do not edit. */
 #include "msg.h"
 
 static const struct proto_field msg_content_fields[] = {

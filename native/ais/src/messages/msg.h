@@ -1,4 +1,4 @@
-/* Made from plugins/msg/messages.proto by "chorale proto --c". Change that file and run it again, not this one. */
+/* Generated from plugins/msg/messages.proto by "chorale proto --c". Do not edit. */
 #ifndef MSG_MESSAGES_H
 #define MSG_MESSAGES_H
 

@@ -1,4 +1,4 @@
-/* Made from plugins/msg/operations.ts by spec-tests/ais/c-messages.ts. Change that file and run it, not this one. */
+/* Generated from plugins/msg/operations.ts by spec-tests/ais/c-messages.ts. Do not edit. */
 #ifndef MSG_OPERATIONS_H
 #define MSG_OPERATIONS_H
 
