@@ -41,7 +41,7 @@ export async function openNodeTransport(
         // Corosync's delay before the first frame only serves links that need time to come up.
         firstCheck: 0,
         ...withDefaults,
-        sealer: keys.sealer,
+        cryptor: keys.cryptor,
         log: loggerOf('TOTEM'),
       };
       return { transport: await openTransport(options), keys };

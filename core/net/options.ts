@@ -1,7 +1,7 @@
 import { isIPv4 } from 'node:net';
 import { LARGE_FRAME_BYTES } from './frame-memory.js';
 import type { Logger } from '../base/logger.js';
-import type { NativeSealer, SuspectSender } from '../platform/native.js';
+import type { NativeCryptor, SuspectSender } from '../platform/native.js';
 import type { Peer } from './transport.js';
 
 /** SO_PRIORITY of the sockets that carry tokens or leases. */
@@ -51,7 +51,7 @@ export interface TransportOptions {
    */
   readonly beforeFrames?: () => void;
   /** Encrypts and decrypts the frames. */
-  readonly sealer?: NativeSealer;
+  readonly cryptor?: NativeCryptor;
   /** Called at each interface check, with the senders of suspect packets since the previous one. */
   readonly onSuspects?: (suspects: readonly SuspectSender[]) => void;
   /** `iba` only: receives device events and reports of unreachable nodes. */

@@ -51,7 +51,7 @@ export class UdpCarrier implements Carrier {
     this.counterNames = this.native.counterNames;
     this.multicastTo = addressing.multicastTo;
     this.endpoints = new this.native.UdpEndpoints(arena, arrived);
-    if (options.sealer !== undefined) this.endpoints.setSealer(options.sealer);
+    if (options.cryptor !== undefined) this.endpoints.setCryptor(options.cryptor);
   }
 
   async bind(): Promise<SendingSockets> {
@@ -93,7 +93,7 @@ export class UdpCarrier implements Carrier {
       typeOfService: dscp << 2,
       scopeOf: localAddress,
       coalesce: options.role === 'data' && segmentation !== false,
-      segmentMost: segmentation === false ? 0 : netmtu - headerBytes(localAddress),
+      maxSegment: segmentation === false ? 0 : netmtu - headerBytes(localAddress),
     };
     const { socket, receiveBuffer } = await bindWithRetry(this.endpoints, wanted, bindAttempts);
     if (options.role === 'data') this.receiveBuffer = receiveBuffer;

@@ -1,4 +1,10 @@
-import type { FrameBuffers, NativeAddon, NativeSealer, NativeUdpEndpoints, SuspectSender } from '../platform/native.js';
+import type {
+  FrameBuffers,
+  NativeAddon,
+  NativeCryptor,
+  NativeUdpEndpoints,
+  SuspectSender,
+} from '../platform/native.js';
 import { ALL_DESTINATIONS, HEAD_BYTES, TRANSMIT_FIELDS, loadNative } from '../platform/native.js';
 import { bindWithRetry } from './bind.js';
 import type { LinkAddress, LinkHost, LinkSocket, PacketBatch } from './link-socket.js';
@@ -12,7 +18,7 @@ const MTU_CACHE_MS = 1000;
 
 export interface LinkSocketOptions extends LinkAddress {
   readonly arena: FrameBuffers;
-  readonly sealer: NativeSealer;
+  readonly cryptor: NativeCryptor;
   readonly bindAttempts?: number;
   readonly segmentation?: boolean;
   readonly busyPoll?: number;
@@ -46,7 +52,7 @@ export class UdpLinkSocket implements LinkSocket {
     this.transmit = transmit;
     this.maxTransmit = transmit.length / TRANSMIT_FIELDS;
     this.heads = new DataView(heads);
-    this.endpoints.setSealer(options.sealer);
+    this.endpoints.setCryptor(options.cryptor);
   }
 
   /** Rejects with an Error that includes the remedy if the port is still in use after all attempts. */
@@ -66,7 +72,7 @@ export class UdpLinkSocket implements LinkSocket {
           sendBuffer: BUFFER,
           scopeOf: localAddress,
           coalesce: segmentation !== false,
-          segmentMost: segmentation === false ? 0 : MAX_SEGMENT_BYTES,
+          maxSegment: segmentation === false ? 0 : MAX_SEGMENT_BYTES,
           onePort: true,
           freeBind: true,
           probesMtu: true,

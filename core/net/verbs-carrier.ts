@@ -52,15 +52,15 @@ export class VerbsCarrier implements Carrier {
       if (count === QUEUES_FAILED) this.queuesFailed();
       else arrived(count);
     });
-    if (options.sealer !== undefined) this.endpoints.setSealer(options.sealer);
+    if (options.cryptor !== undefined) this.endpoints.setCryptor(options.cryptor);
     this.receiveBuffer = Math.min(arena.slots >> 2, MAX_RECEIVES) * arena.slotBytes;
   }
 
   async bind(): Promise<SendingSockets> {
-    const { localAddress, port, nodeId, bindAttempts, sealer = new this.native.Sealer() } = this.options;
+    const { localAddress, port, nodeId, bindAttempts, cryptor = new this.native.Cryptor() } = this.options;
     const { arena, frames, log } = this;
     const attempts = bindAttempts === undefined ? {} : { bindAttempts };
-    const socket = await UdpLinkSocket.bind({ link: 0, localAddress, port, arena, sealer, ...attempts });
+    const socket = await UdpLinkSocket.bind({ link: 0, localAddress, port, arena, cryptor, ...attempts });
     this.socket = socket;
     const reach: NativeVerbsEndpoints['reach'] = (...given) => this.endpoints.reach(...given);
     this.neighbours = new VerbsNeighbours({ nodeId, socket, frames, clock: nodeClock, log, reach });

@@ -38,8 +38,8 @@ export interface SharedMemoryOptions {
 
 /** Fields of one entry of `NativeIpcPoller.ready`, in order: socket, IPC_READY bits. */
 export const READY_FIELDS = 2;
-/** Fields of one entry of `NativeIpcPoller.bells`, in order: socket, posts of `quiet`, posts of `loud` with a byte each. */
-export const BELL_FIELDS = 3;
+/** Fields of one entry of `NativeIpcPoller.wakeups`, in order: socket, posts of `quiet`, posts of `loud` with a byte each. */
+export const WAKEUP_FIELDS = 3;
 
 /** The readiness flags of a socket. */
 export const IPC_READY = {
@@ -78,8 +78,8 @@ export interface SocketSemaphores {
 export interface NativeIpcPoller {
   /** The entries of an `onReady(count)` call, READY_FIELDS numbers each. */
   readonly ready: Int32Array;
-  /** The entries of a `ring(count)` call, BELL_FIELDS numbers each. */
-  readonly bells: Int32Array;
+  /** The entries of a `ring(count)` call, WAKEUP_FIELDS numbers each. */
+  readonly wakeups: Int32Array;
   /** The credentials of the peer, or of the sender of the last `receive`: 1 if known, pid, uid, gid (as signed numbers). */
   readonly credentials: Int32Array;
   start(): void;
@@ -108,7 +108,7 @@ export interface NativeIpcPoller {
   /** Waits in a thread to decrement `awaited`, then reports WAITED. Only one wait may be pending. */
   awaitSemaphore(socket: number): void;
   closeSocket(socket: number): void;
-  /** Posts and sends for the first `count` entries of `bells`. Bytes that do not fit the socket are sent later automatically. */
+  /** Posts and sends for the first `count` entries of `wakeups`. Bytes that do not fit the socket are sent later automatically. */
   ring(count: number): void;
 }
 

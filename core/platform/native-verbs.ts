@@ -1,4 +1,4 @@
-import type { FrameBuffers, NativeSealer } from './native.js';
+import type { FrameBuffers, NativeCryptor } from './native.js';
 
 /** Device events: its port or addresses changed, one of its resources failed, or it was removed. */
 export const DEVICE_EVENT = { portChanged: 0, failed: 1, gone: 2 } as const;
@@ -55,7 +55,7 @@ export interface NativeVerbsEndpoints {
   readonly expecting: Int32Array;
   /** By the names of `verbsCounterNames`. */
   readonly counters: Float64Array;
-  setSealer(sealer: NativeSealer): void;
+  setCryptor(cryptor: NativeCryptor): void;
   /** Creates the queues, registers the frame memory if necessary, and returns the queue pair number. Throws like `VerbsDevice`. */
   attach(device: NativeVerbsDevice, qkey: number): number;
   /** Nothing is sent or received until the next `attach`. */

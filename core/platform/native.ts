@@ -39,7 +39,7 @@ export interface NativeSocketOptions {
   /** A link-local `address` without a scope id gets the one of the interface that has this address. */
   readonly scopeOf?: string;
   /** The longest datagram that may be sent with GSO; 0 disables GSO. */
-  readonly segmentMost?: number;
+  readonly maxSegment?: number;
   /** Enables GRO; the addon splits coalesced bursts. Only for the role `data`. */
   readonly coalesce?: boolean;
   /** A sender's data and tokens come from one port, so they are handled in arrival order. */
@@ -114,7 +114,7 @@ export interface NativeUdpEndpoints {
   /** Drops datagrams from exactly this address and port: this node's own, coming back. */
   dropOwn(address: string, port: number): void;
   /** Encrypts and decrypts all further packets with its keys. The endpoints of several networks may share one. */
-  setSealer(sealer: NativeSealer): void;
+  setCryptor(cryptor: NativeCryptor): void;
   /** The senders of suspect packets since the last call. */
   takeSuspects(): SuspectSender[];
   /** While `expecting`, busy-polls for the next datagram for this many microseconds; 0 always sleeps. */
@@ -137,7 +137,7 @@ export interface SuspectSender {
 }
 
 /** The values of totem.crypto_cipher and totem.crypto_hash, and the key. Chorale's own ciphers have no hash. */
-export interface SealingOptions {
+export interface CipherOptions {
   readonly cipher: string;
   readonly hash: string;
   readonly key: Uint8Array;
@@ -145,17 +145,17 @@ export interface SealingOptions {
   readonly legacyKey?: Uint8Array;
 }
 
-/** The number of key slots in a NativeSealer. */
+/** The number of key slots in a NativeCryptor. */
 export const KEY_SLOTS = 8;
 
 /** The keys of a node: during a key rotation packets are encrypted with one and decrypted with any. */
-export interface NativeSealer {
+export interface NativeCryptor {
   /** Throws an Error that includes the remedy if the options are unusable. */
-  set(place: number, options: SealingOptions): void;
+  set(slot: number, options: CipherOptions): void;
   /** Wipes a key. */
-  forget(place: number): void;
+  forget(slot: number): void;
   /** Selects the key that encrypts outgoing packets; null sends them in cleartext. */
-  sendWith(place: number | null): void;
+  sendWith(slot: number | null): void;
   /** Whether a packet that no key decrypts is accepted as cleartext; initially true. */
   acceptClear(accept: boolean): void;
   /** A bit for each slot whose key has decrypted a packet since the last call while it was not the sending key. */
@@ -165,8 +165,8 @@ export interface NativeSealer {
   /** The number of such sessions started since the last call, including those after a peer reported a rollback. */
   takeRenewals(): number;
   /** Encrypts or decrypts one packet as the endpoints do, for tools and tests. Null: nothing to deliver. `reply` answers the sender. */
-  seal(packet: Uint8Array): Uint8Array;
-  open(sealed: Uint8Array, reply?: (sealed: Uint8Array) => void): Uint8Array | null;
+  encrypt(packet: Uint8Array): Uint8Array;
+  decrypt(ciphertext: Uint8Array, reply?: (ciphertext: Uint8Array) => void): Uint8Array | null;
 }
 
 /** An interface of this machine. */
@@ -193,7 +193,7 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   readonly Alarm: new (onRing: () => void) => NativeAlarm;
   readonly Arena: new (slotBytes: number, slots: number, largeSlots: number) => FrameBuffers;
   readonly UdpEndpoints: new (arena: FrameBuffers, onReceive: (count: number) => void) => NativeUdpEndpoints;
-  readonly Sealer: new () => NativeSealer;
+  readonly Cryptor: new () => NativeCryptor;
   /** The descriptor of a second socket on the port of one of the ring's, which receives the lease packets and nothing else. */
   openLeaseSocket(options: NativeSocketOptions): number;
   /** The descriptor of a TCP socket that is neither bound nor connected. */

@@ -39,7 +39,7 @@ void Check(cs_error_t result, const char* what) {
   if (result == CS_OK) return;
   const char* advice = result == CS_ERR_LIBRARY ? "start the cluster daemon on this host"
                        : result == CS_ERR_ACCESS ? "this user needs a uidgid section in the cluster's configuration"
-                       : result == CS_ERR_TRY_AGAIN ? "the node is on no ring yet: try again"
+                       : result == CS_ERR_TRY_AGAIN ? "the node has not joined a ring yet: try again"
                                                     : "see the daemon's log";
   throw Failure{std::string(what) + ": " + cs_strerror(result) + ": " + advice};
 }
@@ -132,7 +132,7 @@ struct chorale_direct {
     while ((result = cpg_join(cpg, &name)) == CS_ERR_TRY_AGAIN && Now() < until) poll(nullptr, 0, 10);
     Check(result, "the group");
     DispatchWhile([this] { return !isIn; }, until);
-    if (!isIn) throw Failure{"the group: no answer of the cluster within 10 s: see the daemon's log"};
+    if (!isIn) throw Failure{"the group: no answer from the cluster within 10 s: see the daemon's log"};
     // A process that has just ended, or been killed, may still be in the group.
     DispatchWhile([this] { return second != 0; }, Now() + kMaxLeave);
     // Not earlier, or other nodes would take a duplicate for this node's program.

@@ -17,7 +17,7 @@ napi_value CallWithCount(napi_env env, napi_callback_info info) {
   uint32_t count = 0;
   if (napi_get_cb_info(env, info, &arguments, &argument, &self, nullptr) != napi_ok || arguments != 1 ||
       napi_unwrap(env, self, &object) != napi_ok || napi_get_value_uint32(env, argument, &count) != napi_ok) {
-    napi_throw_type_error(env, nullptr, "This method takes one number: how many entries.");
+    napi_throw_type_error(env, nullptr, "This method takes one number.");
     return nullptr;
   }
   (static_cast<Object*>(object)->*Method)(count);

@@ -21,7 +21,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   chorale::Alarm::Define(env, exports);
   chorale::ArenaObject::Define(env, exports);
   chorale::UdpEndpoints::Define(env, exports);
-  chorale::KeysObject::Define(env, exports);
+  chorale::CryptorObject::Define(env, exports);
   chorale::SharedMemory::Define(env, exports);
   chorale::IpcPoller::Define(env, exports);
   exports.Set("interfaceOf", Napi::Function::New(env, chorale::InterfaceOf, "interfaceOf"));

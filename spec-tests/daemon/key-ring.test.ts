@@ -17,11 +17,11 @@ function nodeWith(encryption: Encryption): KeyRing {
   return keys;
 }
 
-type Sender = Pick<KeyRing, 'sealer'>;
+type Sender = Pick<KeyRing, 'cryptor'>;
 
 function reaches(from: Sender, to: Sender): boolean {
   let isAuthentic = false;
-  return to.sealer.open(from.sealer.seal(Uint8Array.of(1)), () => (isAuthentic = true)) !== null || isAuthentic;
+  return to.cryptor.decrypt(from.cryptor.encrypt(Uint8Array.of(1)), () => (isAuthentic = true)) !== null || isAuthentic;
 }
 
 describe('the keys of a node', () => {
@@ -42,7 +42,7 @@ describe('the keys of a node', () => {
 
   it('accept cleartext only while no encryption is among them', () => {
     const node = nodeWith(inline('a'));
-    const acceptsClear = (): boolean => node.sealer.open(Uint8Array.of(1)) !== null;
+    const acceptsClear = (): boolean => node.cryptor.decrypt(Uint8Array.of(1)) !== null;
     expect(acceptsClear()).to.equal(false);
     node.load(CLEAR);
     const none = node.wanted;
@@ -80,11 +80,11 @@ describe('the keys of a node', () => {
 
   describe('with an inline key', () => {
     function endingIn(byte: number, cipher: string, hash: string): Sender {
-      const sealer = new (loadNative().Sealer)();
-      sealer.set(0, { cipher, hash, key: Buffer.concat([Buffer.from('a'.repeat(128)), Uint8Array.of(byte)]) });
-      sealer.sendWith(0);
-      sealer.acceptClear(false);
-      return { sealer };
+      const cryptor = new (loadNative().Cryptor)();
+      cryptor.set(0, { cipher, hash, key: Buffer.concat([Buffer.from('a'.repeat(128)), Uint8Array.of(byte)]) });
+      cryptor.sendWith(0);
+      cryptor.acceptClear(false);
+      return { cryptor };
     }
 
     it('send as Corosync does, and also accept the form of earlier versions', () => {

@@ -49,7 +49,7 @@ describe('suspect packets', () => {
     now += 500;
   }
 
-  const packetOf = (encryption: Encryption): Uint8Array => nodeWith(encryption).sealer.seal(new Uint8Array(40));
+  const packetOf = (encryption: Encryption): Uint8Array => nodeWith(encryption).cryptor.encrypt(new Uint8Array(40));
 
   for (const isOwn of [false, true]) {
     it(`load the file's ${keyOf('b', isOwn).cryptoCipher} key only if it decrypts them`, async () => {

@@ -5,7 +5,7 @@ import { loadNative, TRANSMIT_FIELDS } from '../../core/platform/native.js';
 import type { NativeUdpEndpoints } from '../../core/platform/native.js';
 import { closeNodes, multicastTexts, startNodes, unicastText } from './probe.js';
 
-const SEGMENT_MOST = 1472;
+const MAX_SEGMENT = 1472;
 
 const open: NativeUdpEndpoints[] = [];
 
@@ -38,7 +38,7 @@ function senderTo(port: number) {
   const frames = new FrameMemory(new Arena(2048, 1024, 16));
   const endpoints = new UdpEndpoints(frames.lent as never, () => undefined);
   open.push(endpoints);
-  const { socket } = endpoints.bind({ address: '127.0.0.1', port: 0, role: 'send', segmentMost: SEGMENT_MOST });
+  const { socket } = endpoints.bind({ address: '127.0.0.1', port: 0, role: 'send', maxSegment: MAX_SEGMENT });
   endpoints.setDestinations([{ address: '127.0.0.1', port, inAll: true }]);
   return {
     send: (texts: readonly string[]) => {

@@ -145,7 +145,7 @@ describe('net: native endpoints trust nothing they are told', () => {
     expect(() => endpoints.joinGroup(0, 'ff15::1', '127.0.0.1')).to.throw(TypeError);
     expect(() => endpoints.setMulticast(0, '127.0.0.1', 256, false)).to.throw(RangeError);
     endpoints.start();
-    expect(() => endpoints.start()).to.throw('once');
+    expect(() => endpoints.start()).to.throw('already started');
     expect(() => endpoints.bind({ address: '127.0.0.1', port: 0, role: 'data' })).to.throw('before start');
     endpoints.close();
     endpoints.close();
@@ -186,7 +186,7 @@ describe('net: native endpoints trust nothing they are told', () => {
 describe('net: native endpoints put a head before a part of a frame, and seal both', () => {
   for (const isSealed of [false, true]) {
     it(isSealed ? 'sealed with the key in use' : 'as they are', () => {
-      const { Arena, UdpEndpoints, Sealer } = loadNative();
+      const { Arena, UdpEndpoints, Cryptor } = loadNative();
       const arena = new Arena(2048, 64, LARGE);
       const got: string[] = [];
       const bytes = Buffer.from(arena.arena);
@@ -202,16 +202,16 @@ describe('net: native endpoints put a head before a part of a frame, and seal bo
         address: '127.0.0.1',
         port: 0,
         role: 'data',
-        segmentMost: 2048,
+        maxSegment: 2048,
         coalesce: true,
       });
       endpoints.setDestinations([{ address: '127.0.0.1', port, inAll: true }]);
       if (isSealed) {
-        const sealer = new Sealer();
-        sealer.set(0, { cipher: 'aes256', hash: 'sha256', key: new Uint8Array(128) });
-        sealer.sendWith(0);
-        sealer.acceptClear(false);
-        endpoints.setSealer(sealer);
+        const cryptor = new Cryptor();
+        cryptor.set(0, { cipher: 'aes256', hash: 'sha256', key: new Uint8Array(128) });
+        cryptor.sendWith(0);
+        cryptor.acceptClear(false);
+        endpoints.setCryptor(cryptor);
       }
       bytes.write('0123456789', 0);
       const heads = Buffer.from(endpoints.heads);

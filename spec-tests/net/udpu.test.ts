@@ -189,7 +189,7 @@ describe('net: transport udpu', () => {
       blocker.close();
     }
     await expectRejection(openTransport({ ...plain(port), localAddress: '192.0.2.200' }), /ring0_addr/);
-    await expectRejection(openTransport({ ...plain(port), localAddress: 'localhost' }), /no numeric/);
+    await expectRejection(openTransport({ ...plain(port), localAddress: 'localhost' }), /not a numeric/);
   });
 });
 

@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { TransportOptions } from '../../core/net/options.js';
 import { loadNative } from '../../core/platform/native.js';
-import type { NativeSealer } from '../../core/platform/native.js';
+import type { NativeCryptor } from '../../core/platform/native.js';
 import { ADDRESSES, fabric, missing } from '../lab/verbs/fabric.js';
 import type { Card } from '../lab/verbs/card.js';
 import {
@@ -123,15 +123,15 @@ describe('net: transport iba', () => {
   });
 
   it('takes nothing from who has another key, and everything from who has the same', async () => {
-    const sealerOf = (byte: number): NativeSealer => {
-      const sealer = new (loadNative().Sealer)();
-      sealer.set(0, { cipher: 'aes256', hash: 'sha256', key: new Uint8Array(128).fill(byte) });
-      sealer.sendWith(0);
-      sealer.acceptClear(false);
-      return sealer;
+    const cryptorOf = (byte: number): NativeCryptor => {
+      const cryptor = new (loadNative().Cryptor)();
+      cryptor.set(0, { cipher: 'aes256', hash: 'sha256', key: new Uint8Array(128).fill(byte) });
+      cryptor.sendWith(0);
+      cryptor.acceptClear(false);
+      return cryptor;
     };
     const port = freshPort();
-    const nodes = await start(2, { port, sealer: sealerOf(1) });
+    const nodes = await start(2, { port, cryptor: cryptorOf(1) });
     const sizes = [1, 900, 1024, 1500, 2048, 65000 - 200];
     multicastTexts(nodes[0]!.transport, sizes.map(patterned));
     await nodes[1]!.probe.untilFrames(sizes.length);
@@ -141,7 +141,7 @@ describe('net: transport iba', () => {
     nodes[1]!.transport.close();
     const peers = ADDRESSES.slice(0, 2).map((address, i) => ({ nodeId: i + 1, address }));
     const options = { ...plain(port), transport: 'iba', nodeId: 2, localAddress: ADDRESSES[1]!, peers } as const;
-    const stranger = await startNode({ ...options, sealer: sealerOf(2) });
+    const stranger = await startNode({ ...options, cryptor: cryptorOf(2) });
     for (let i = 0; i < 20; i++) {
       multicastTexts(stranger.transport, ['let me in']);
       multicastTexts(nodes[0]!.transport, ['secret']);

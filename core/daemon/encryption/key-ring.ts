@@ -27,7 +27,7 @@ export class KeyRing implements KeyStore {
   wanted = NO_KEY;
   sending = NO_KEY;
   /** The keys in the addon, for the transport driver. */
-  readonly sealer = new (loadNative().Sealer)();
+  readonly cryptor = new (loadNative().Cryptor)();
   /** Called when `leaseKeys` has changed. */
   keysChanged: () => void = () => undefined;
   /** Called when `overhead` has changed. */
@@ -84,7 +84,7 @@ export class KeyRing implements KeyStore {
 
   /** The keys, other than the one for sending, that have decrypted a packet since the last call. */
   takeSeen(): KeyId[] {
-    const slots = this.sealer.takeSeen();
+    const slots = this.cryptor.takeSeen();
     if (slots === 0) return [];
     return [...this.keys].filter(([, { slot }]) => slot !== null && (slots >> slot) & 1).map(([id]) => id);
   }
@@ -99,7 +99,7 @@ export class KeyRing implements KeyStore {
     withSecret(keySource, cipher, (secret) => {
       this.want(keyIdOf(cipher, hash, secret.key), () => {
         const slot = this.freeSlot();
-        this.sealer.set(slot, { cipher, hash, ...secret });
+        this.cryptor.set(slot, { cipher, hash, ...secret });
         const name = hash === 'none' ? cipher : `${cipher}/${hash}`;
         return { slot, name, overhead: overheadOf(encryption), leaseKey: leaseKeyOf(secret.key) };
       });
@@ -120,7 +120,7 @@ export class KeyRing implements KeyStore {
   }
 
   private select(id: KeyId): void {
-    this.sealer.sendWith(this.keys.get(id)!.slot);
+    this.cryptor.sendWith(this.keys.get(id)!.slot);
     this.sending = id;
     this.overheadChanged();
     this.keysChanged();
@@ -128,13 +128,13 @@ export class KeyRing implements KeyStore {
 
   private remove(id: KeyId): void {
     const { slot } = this.keys.get(id)!;
-    if (slot !== null) this.sealer.forget(slot);
+    if (slot !== null) this.cryptor.forget(slot);
     this.keys.delete(id);
     this.acceptedChanged();
   }
 
   private acceptedChanged(): void {
-    this.sealer.acceptClear(this.keys.has(NO_KEY));
+    this.cryptor.acceptClear(this.keys.has(NO_KEY));
     this.keysChanged();
   }
 }
@@ -144,15 +144,15 @@ export function decryptsAny(encryption: Encryption, packets: readonly Uint8Array
   const { cryptoCipher: cipher, cryptoHash: hash, keySource } = encryption;
   // Without a key anything would pass.
   if (keySource === undefined) return false;
-  const sealer = new (loadNative().Sealer)();
-  withSecret(keySource, cipher, (secret) => sealer.set(0, { cipher, hash, ...secret }));
-  sealer.acceptClear(false);
+  const cryptor = new (loadNative().Cryptor)();
+  withSecret(keySource, cipher, (secret) => cryptor.set(0, { cipher, hash, ...secret }));
+  cryptor.acceptClear(false);
   let isAuthentic = false;
   for (const packet of packets) {
     // Chorale's own ciphers answer the first packet of a session with a challenge.
-    if (sealer.open(packet, () => (isAuthentic = true)) !== null) isAuthentic = true;
+    if (cryptor.decrypt(packet, () => (isAuthentic = true)) !== null) isAuthentic = true;
   }
-  sealer.forget(0);
+  cryptor.forget(0);
   return isAuthentic;
 }
 

@@ -43,8 +43,8 @@ export class PacketWatch {
     void this.missedKey.check();
     const seen = keys.takeSeen();
     if (seen.length > 0) keysSeen(seen);
-    keys.sealer.setMaxGap(Math.max(MIN_GAP_MS, 2 * tokenMs));
-    if (keys.sealer.takeRenewals() > 0) {
+    keys.cryptor.setMaxGap(Math.max(MIN_GAP_MS, 2 * tokenMs));
+    if (keys.cryptor.takeRenewals() > 0) {
       log.log(
         'notice',
         'Started a new encryption session to avoid reusing nonces: this node was paused or restored from a snapshot, or its clock was set',

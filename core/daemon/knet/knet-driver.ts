@@ -7,7 +7,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import { FIRST_FRAMES_MS, KnetTransport } from '../../knet/transport.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { loadNative } from '../../platform/native.js';
-import type { FrameBuffers, NativeSealer, SuspectSender } from '../../platform/native.js';
+import type { FrameBuffers, NativeCryptor, SuspectSender } from '../../platform/native.js';
 import type { KeyRing } from '../encryption/key-ring.js';
 import { compressionName, knetOptionsOf } from './knet-options.js';
 
@@ -79,14 +79,14 @@ export class KnetDriver {
     const maxMtu = Math.max(...config.totem.links!.map(({ bindAddress }) => native.interfaceOf(bindAddress)?.mtu ?? 0));
     const isJumbo = maxMtu > MAX_SLOT_MTU && maxMtu < LARGE_FRAME_BYTES / 2;
     const arena = new native.Arena(isJumbo ? JUMBO_SLOT_BYTES : SLOT_BYTES, extras.slots, extras.largeSlots);
-    const sockets = await openSockets(config, new Set(), arena, keys.sealer, extras);
+    const sockets = await openSockets(config, new Set(), arena, keys.cryptor, extras);
     return new KnetDriver(config, arena, keys, extras, log, sockets);
   }
 
   /** Opens sockets for the links that `next` adds. Rejects like `open`, with nothing changed. */
   prepare(next: ClusterConfig): Promise<NewSockets> {
     const known = new Set(this.config.totem.links!.map(({ link }) => link));
-    return openSockets(next, known, this.arena, this.keys.sealer, this.extras);
+    return openSockets(next, known, this.arena, this.keys.cryptor, this.extras);
   }
 
   reconfigure(next: ClusterConfig, sockets: ReadonlyMap<number, LinkSocket> = new Map()): void {
@@ -99,7 +99,7 @@ async function openSockets(
   { totem, system }: ClusterConfig,
   known: ReadonlySet<number>,
   arena: FrameBuffers,
-  sealer: NativeSealer,
+  cryptor: NativeCryptor,
   { bindAttempts, segmentation }: KnetExtras,
 ): Promise<Map<number, UdpLinkSocket>> {
   const sockets = new Map<number, UdpLinkSocket>();
@@ -112,7 +112,7 @@ async function openSockets(
         ...(bindAttempts !== undefined && { bindAttempts }),
         ...(segmentation === false && { segmentation }),
       };
-      sockets.set(link, await UdpLinkSocket.bind({ ...address, ...given, arena, sealer, busyPoll: system.busyPoll }));
+      sockets.set(link, await UdpLinkSocket.bind({ ...address, ...given, arena, cryptor, busyPoll: system.busyPoll }));
     }
     return sockets;
   } catch (error) {

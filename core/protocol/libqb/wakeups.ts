@@ -1,4 +1,4 @@
-import { BELL_FIELDS } from '../../platform/native-ipc.js';
+import { WAKEUP_FIELDS } from '../../platform/native-ipc.js';
 import type { NativeIpcPoller } from '../../platform/native-ipc.js';
 
 const SETTLED = Promise.resolve();
@@ -54,15 +54,15 @@ export class Wakeups {
   /** Performs all pending wake-ups now. */
   readonly flush = (): void => {
     this.armed = false;
-    const { bells } = this.poller;
-    const maxRows = bells.length / BELL_FIELDS;
+    const { wakeups } = this.poller;
+    const maxRows = wakeups.length / WAKEUP_FIELDS;
     let rows = 0;
     for (let i = 0; i < this.count; i++) {
       const peer = this.listed[i]!;
-      const at = rows * BELL_FIELDS;
-      bells[at] = peer.socket;
-      bells[at + 1] = peer.semaphorePosts;
-      bells[at + 2] = peer.socketBytes;
+      const at = rows * WAKEUP_FIELDS;
+      wakeups[at] = peer.socket;
+      wakeups[at + 1] = peer.semaphorePosts;
+      wakeups[at + 2] = peer.socketBytes;
       peer.semaphorePosts = peer.socketBytes = 0;
       peer.listed = false;
       if (++rows === maxRows) {

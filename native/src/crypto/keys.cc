@@ -16,7 +16,7 @@ constexpr size_t kMaxPacket = 65536;
 
 size_t SlotArgument(Napi::Value value) {
   const uint32_t slot = value.IsNumber() ? value.As<Napi::Number>().Uint32Value() : UINT32_MAX;
-  if (slot >= Keys::kSlots) throw Napi::RangeError::New(value.Env(), "A key's place is 0 to 7.");
+  if (slot >= Keys::kSlots) throw Napi::RangeError::New(value.Env(), "A key slot must be 0 to 7.");
   return slot;
 }
 
@@ -95,58 +95,58 @@ uint32_t Keys::TakeRenewals() {
   return renewals;
 }
 
-void KeysObject::Define(Napi::Env env, Napi::Object exports) {
-  exports.Set("Sealer", DefineClass(env, "Sealer",
+void CryptorObject::Define(Napi::Env env, Napi::Object exports) {
+  exports.Set("Cryptor", DefineClass(env, "Cryptor",
                                     {
-                                        InstanceMethod<&KeysObject::Set>("set"),
-                                        InstanceMethod<&KeysObject::Forget>("forget"),
-                                        InstanceMethod<&KeysObject::SendWith>("sendWith"),
-                                        InstanceMethod<&KeysObject::AcceptClear>("acceptClear"),
-                                        InstanceMethod<&KeysObject::TakeSeen>("takeSeen"),
-                                        InstanceMethod<&KeysObject::SetMaxGap>("setMaxGap"),
-                                        InstanceMethod<&KeysObject::TakeRenewals>("takeRenewals"),
-                                        InstanceMethod<&KeysObject::Encrypt>("seal"),
-                                        InstanceMethod<&KeysObject::Decrypt>("open"),
+                                        InstanceMethod<&CryptorObject::Set>("set"),
+                                        InstanceMethod<&CryptorObject::Forget>("forget"),
+                                        InstanceMethod<&CryptorObject::SendWith>("sendWith"),
+                                        InstanceMethod<&CryptorObject::AcceptClear>("acceptClear"),
+                                        InstanceMethod<&CryptorObject::TakeSeen>("takeSeen"),
+                                        InstanceMethod<&CryptorObject::SetMaxGap>("setMaxGap"),
+                                        InstanceMethod<&CryptorObject::TakeRenewals>("takeRenewals"),
+                                        InstanceMethod<&CryptorObject::Encrypt>("encrypt"),
+                                        InstanceMethod<&CryptorObject::Decrypt>("decrypt"),
                                     }));
 }
 
-KeysObject::KeysObject(const Napi::CallbackInfo& info) : Napi::ObjectWrap<KeysObject>(info) {
+CryptorObject::CryptorObject(const Napi::CallbackInfo& info) : Napi::ObjectWrap<CryptorObject>(info) {
   napi_type_tag_object(info.Env(), info.This(), &kKeysTag);
 }
 
-std::shared_ptr<Keys> KeysObject::From(Napi::Value value) {
+std::shared_ptr<Keys> CryptorObject::From(Napi::Value value) {
   bool isKeys = false;
   if (value.IsObject()) napi_check_object_type_tag(value.Env(), value, &kKeysTag, &isKeys);
-  if (!isKeys) throw Napi::TypeError::New(value.Env(), "A Sealer is required.");
+  if (!isKeys) throw Napi::TypeError::New(value.Env(), "A Cryptor is required.");
   return Unwrap(value.As<Napi::Object>())->keys_;
 }
 
-void KeysObject::Set(const Napi::CallbackInfo& info) {
+void CryptorObject::Set(const Napi::CallbackInfo& info) {
   const size_t slot = SlotArgument(info[0]);
-  if (!info[1].IsObject()) throw Napi::TypeError::New(info.Env(), "set(place, { cipher, hash, key }) takes an object.");
+  if (!info[1].IsObject()) throw Napi::TypeError::New(info.Env(), "set(slot, { cipher, hash, key }) takes an object.");
   const auto options = info[1].As<Napi::Object>();
   const Napi::Value legacyKey = options.Get("legacyKey");
   auto standard = MakeCipher(options, options.Get("key"), *keys_);
   keys_->Set(slot, std::move(standard), legacyKey.IsUndefined() ? nullptr : MakeCipher(options, legacyKey, *keys_));
 }
 
-void KeysObject::Forget(const Napi::CallbackInfo& info) { keys_->Set(SlotArgument(info[0]), nullptr, nullptr); }
+void CryptorObject::Forget(const Napi::CallbackInfo& info) { keys_->Set(SlotArgument(info[0]), nullptr, nullptr); }
 
-void KeysObject::SendWith(const Napi::CallbackInfo& info) {
+void CryptorObject::SendWith(const Napi::CallbackInfo& info) {
   keys_->SendWith(info[0].IsNull() ? Keys::kSlots : SlotArgument(info[0]));
 }
 
-void KeysObject::AcceptClear(const Napi::CallbackInfo& info) { keys_->AcceptClear(info[0].ToBoolean()); }
+void CryptorObject::AcceptClear(const Napi::CallbackInfo& info) { keys_->AcceptClear(info[0].ToBoolean()); }
 
-Napi::Value KeysObject::TakeSeen(const Napi::CallbackInfo& info) { return Napi::Number::New(info.Env(), keys_->TakeSeen()); }
+Napi::Value CryptorObject::TakeSeen(const Napi::CallbackInfo& info) { return Napi::Number::New(info.Env(), keys_->TakeSeen()); }
 
-void KeysObject::SetMaxGap(const Napi::CallbackInfo& info) { keys_->SetMaxGap(info[0].ToNumber().Int64Value()); }
+void CryptorObject::SetMaxGap(const Napi::CallbackInfo& info) { keys_->SetMaxGap(info[0].ToNumber().Int64Value()); }
 
-Napi::Value KeysObject::TakeRenewals(const Napi::CallbackInfo& info) {
+Napi::Value CryptorObject::TakeRenewals(const Napi::CallbackInfo& info) {
   return Napi::Number::New(info.Env(), keys_->TakeRenewals());
 }
 
-Napi::Value KeysObject::Encrypt(const Napi::CallbackInfo& info) {
+Napi::Value CryptorObject::Encrypt(const Napi::CallbackInfo& info) {
   const Napi::Uint8Array packet = BytesArgument(info[0]);
   if (keys_->Overhead() == 0) throw Napi::Error::New(info.Env(), "No key is in use.");
   std::vector<uint8_t> ciphertext(packet.ByteLength() + keys_->Overhead());
@@ -155,7 +155,7 @@ Napi::Value KeysObject::Encrypt(const Napi::CallbackInfo& info) {
   return Napi::Buffer<uint8_t>::Copy(info.Env(), ciphertext.data(), bytes);
 }
 
-Napi::Value KeysObject::Decrypt(const Napi::CallbackInfo& info) {
+Napi::Value CryptorObject::Decrypt(const Napi::CallbackInfo& info) {
   const Napi::Uint8Array ciphertext = BytesArgument(info[0]);
   if (ciphertext.ByteLength() > kMaxPacket) return info.Env().Null();
   std::vector<uint8_t> packet(ciphertext.ByteLength() + 1);

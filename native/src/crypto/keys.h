@@ -59,11 +59,11 @@ class Keys {
   const std::shared_ptr<SaltSupport> saltSupport_ = std::make_shared<SaltSupport>(SaltSupport::kUnknown);
 };
 
-/** The JavaScript side of keys: NativeSealer in core/platform/native.ts. */
-class KeysObject : public Napi::ObjectWrap<KeysObject> {
+/** The JavaScript side of keys: NativeCryptor in core/platform/native.ts. */
+class CryptorObject : public Napi::ObjectWrap<CryptorObject> {
  public:
   static void Define(Napi::Env env, Napi::Object exports);
-  explicit KeysObject(const Napi::CallbackInfo& info);
+  explicit CryptorObject(const Napi::CallbackInfo& info);
   /** The keys behind a JavaScript value; throws a TypeError if there are none. */
   static std::shared_ptr<Keys> From(Napi::Value value);
 

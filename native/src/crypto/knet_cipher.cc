@@ -170,7 +170,7 @@ std::unique_ptr<PacketCipher> MakeKnetCipher(const CipherOptions& options, std::
   } else {
     auto packetCipher = std::make_unique<KnetCipher>(*ssl, *cipher, *hash, options);
     if (packetCipher->usable()) return packetCipher;
-    *error = "OpenSSL has no " + options.cipher + " with " + options.hash + " here; it may be in a mode that forbids them.";
+    *error = "OpenSSL has no " + options.cipher + " with " + options.hash + " here; FIPS mode may forbid them.";
   }
   return nullptr;
 }

@@ -30,7 +30,7 @@ struct Reply {
 enum class KeyForm { kSingle, kStandard, kLegacy };
 
 constexpr char kNoOpenSsl[] =
-    "There is no OpenSSL 3 to encrypt with: use Node.js as nodejs.org has it, or install libcrypto.so.3.";
+    "Encryption needs OpenSSL 3: use the Node.js build from nodejs.org, or install libcrypto.so.3.";
 
 /** Encrypts and decrypts packets with one key. */
 class PacketCipher {

@@ -380,7 +380,7 @@ std::unique_ptr<PacketCipher> MakeSessionCipher(const CipherOptions& options, st
   }
   auto packetCipher = std::make_unique<SessionCipher>(*ssl, cipher, options);
   if (packetCipher->usable()) return packetCipher;
-  *error = "OpenSSL has no " + options.cipher + " here; it may be in a mode that forbids it.";
+  *error = "OpenSSL has no " + options.cipher + " here; FIPS mode may forbid it.";
   return nullptr;
 }
 

@@ -63,7 +63,7 @@ DirectChannel::DirectChannel(const Napi::CallbackInfo& info) : Napi::ObjectWrap<
   for (uint32_t i = 0; i < addresses.Length() && i < kMaxAddresses; i++) {
     Address address;
     const std::string text = addresses.Get(i).ToString();
-    if (!ParseAddress(text, 0, &address)) throw Napi::TypeError::New(env, "'" + text + "' is no numeric address.");
+    if (!ParseAddress(text, 0, &address)) throw Napi::TypeError::New(env, "'" + text + "' is not a numeric address.");
     options.addresses.push_back(address);
   }
   std::string error;

@@ -73,7 +73,7 @@ IpcPoller::IpcPoller(const Napi::CallbackInfo& info) : Napi::ObjectWrap<IpcPolle
     return reinterpret_cast<int32_t*>(shared_->data() + offset);
   };
   ready_ = ints("ready", 0, kMaxReady * kReadyFields);
-  wakeups_ = ints("bells", readyBytes, kMaxWakeups * kWakeupFields);
+  wakeups_ = ints("wakeups", readyBytes, kMaxWakeups * kWakeupFields);
   credentials_ = ints("credentials", readyBytes + wakeupBytes, 4);
 }
 
@@ -160,7 +160,7 @@ void IpcPoller::Attach(const Napi::CallbackInfo& info) {
     const Napi::Object place = value.As<Napi::Object>();
     return SemaphoreAt(SharedMemory::From(place.Get("memory")), place.Get("offset"));
   };
-  if (socket.waiter != nullptr) throw Napi::Error::New(info.Env(), "A socket is attached once.");
+  if (socket.waiter != nullptr) throw Napi::Error::New(info.Env(), "The socket is already attached.");
   socket.loud = semaphore("loud");
   socket.quiet = semaphore("quiet");
   socket.watched = semaphore("watched");
@@ -187,7 +187,7 @@ void IpcPoller::Watch(const IpcSocket& socket, bool writable) {
 
 void IpcPoller::Start(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  if (handle_ != nullptr || ended_) throw Napi::Error::New(env, "A poller is started once.");
+  if (handle_ != nullptr || ended_) throw Napi::Error::New(env, "The poller is already started or closed.");
   uv_loop_t* loop = nullptr;
   if (napi_get_uv_event_loop(env, &loop) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
   auto* handle = new PollHandle{{}, this, nullptr};

@@ -72,7 +72,7 @@ Semaphore SemaphoreAt(const std::shared_ptr<SharedMapping>& mapping, Napi::Value
   if (!mapping) throw Napi::Error::New(offset.Env(), "The SharedMemory is closed.");
   const int64_t at = offset.IsNumber() ? offset.As<Napi::Number>().Int64Value() : -1;
   if (at < 0 || at % static_cast<int64_t>(alignof(sem_t)) != 0 || static_cast<size_t>(at) + sizeof(sem_t) > mapping->mapped())
-    throw Napi::RangeError::New(offset.Env(), "No semaphore can be there.");
+    throw Napi::RangeError::New(offset.Env(), "The semaphore offset is misaligned or out of range.");
   return {mapping, reinterpret_cast<uint64_t*>(mapping->data() + at)};
 }
 

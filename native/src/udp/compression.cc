@@ -161,7 +161,7 @@ Span SpanArgument(const std::shared_ptr<Arena>& arena, Napi::Value offset, Napi:
   const double from = offset.ToNumber().DoubleValue();
   const double length = bytes.ToNumber().DoubleValue();
   if (!(from >= 0 && length >= 0 && from + length <= static_cast<double>(arena->FrameBytes())))
-    throw Napi::RangeError::New(offset.Env(), "That is no part of the frame memory.");
+    throw Napi::RangeError::New(offset.Env(), "The range is outside the frame memory.");
   return {arena->mapping->data() + static_cast<size_t>(from), static_cast<size_t>(length)};
 }
 

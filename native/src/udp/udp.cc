@@ -20,7 +20,7 @@ Address AddressArgument(Napi::Value text, int port) {
   Address address;
   if (port < 0 || port > 65535) throw Napi::RangeError::New(text.Env(), "A port is 0 to 65535.");
   if (!text.IsString() || !ParseAddress(text.As<Napi::String>(), static_cast<uint16_t>(port), &address))
-    throw Napi::TypeError::New(text.Env(), "'" + text.ToString().Utf8Value() + "' is no numeric IPv4 or IPv6 address.");
+    throw Napi::TypeError::New(text.Env(), "'" + text.ToString().Utf8Value() + "' is not a numeric IPv4 or IPv6 address.");
   return address;
 }
 
@@ -48,7 +48,7 @@ void UdpEndpoints::Define(Napi::Env env, Napi::Object exports) {
                                               InstanceMethod<&UdpEndpoints::SetDestinations>("setDestinations"),
                                               InstanceMethod<&UdpEndpoints::SetSources>("setSources"),
                                               InstanceMethod<&UdpEndpoints::DropOwn>("dropOwn"),
-                                              InstanceMethod<&UdpEndpoints::SetKeys>("setSealer"),
+                                              InstanceMethod<&UdpEndpoints::SetCryptor>("setCryptor"),
                                               InstanceMethod<&UdpEndpoints::TakeSuspects>("takeSuspects"),
                                               InstanceMethod<&UdpEndpoints::Start>("start"),
                                               InstanceMethod<&UdpEndpoints::CloseFromScript>("close"),
@@ -107,7 +107,7 @@ void UdpEndpoints::ShareMemory(Napi::Object self) {
 
 Napi::Value UdpEndpoints::Bind(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  if (started_ || closed_) throw Napi::Error::New(env, "Sockets are bound before start.");
+  if (started_ || closed_) throw Napi::Error::New(env, "Sockets must be bound before start.");
   if (!info[0].IsObject()) throw Napi::TypeError::New(env, "bind(options) takes an object.");
   auto socket = std::make_unique<UdpSocket>();
   socket->owner = this;
@@ -170,7 +170,7 @@ void UdpEndpoints::DropOwn(const Napi::CallbackInfo& info) {
   own_ = AddressArgument(info[0], info[1].ToNumber().Int32Value());
 }
 
-void UdpEndpoints::SetKeys(const Napi::CallbackInfo& info) { keys_ = KeysObject::From(info[0]); }
+void UdpEndpoints::SetCryptor(const Napi::CallbackInfo& info) { keys_ = CryptorObject::From(info[0]); }
 
 Napi::Value UdpEndpoints::TakeSuspects(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
@@ -190,7 +190,7 @@ Napi::Value UdpEndpoints::TakeSuspects(const Napi::CallbackInfo& info) {
 void UdpEndpoints::Start(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
   const uint32_t pollMicroseconds = info[0].IsNumber() ? info[0].As<Napi::Number>().Uint32Value() : 0;
-  if (started_ || closed_) throw Napi::Error::New(env, "The sockets are started once.");
+  if (started_ || closed_) throw Napi::Error::New(env, "The sockets are already started or closed.");
   uv_loop_t* loop = nullptr;
   if (napi_get_uv_event_loop(env, &loop) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
   loop_ = loop;

@@ -63,7 +63,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   void SetDestinations(const Napi::CallbackInfo& info);
   void SetSources(const Napi::CallbackInfo& info);
   void DropOwn(const Napi::CallbackInfo& info);
-  void SetKeys(const Napi::CallbackInfo& info);
+  void SetCryptor(const Napi::CallbackInfo& info);
   Napi::Value TakeSuspects(const Napi::CallbackInfo& info);
   void Start(const Napi::CallbackInfo& info);
   void CloseFromScript(const Napi::CallbackInfo& info);

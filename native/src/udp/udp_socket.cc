@@ -128,9 +128,9 @@ void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases) {
   const Role role = RoleOption(options);
   if (port < 0 || port > 65535) throw Napi::RangeError::New(env, "A port is 0 to 65535.");
   if (!ParseAddress(address, static_cast<uint16_t>(port), &socket->local))
-    throw Napi::TypeError::New(env, "'" + address + "' is no numeric IPv4 or IPv6 address.");
+    throw Napi::TypeError::New(env, "'" + address + "' is not a numeric IPv4 or IPv6 address.");
   socket->role = role;
-  socket->maxSegment = static_cast<uint32_t>(std::max(0, IntOption(options, "segmentMost")));
+  socket->maxSegment = static_cast<uint32_t>(std::max(0, IntOption(options, "maxSegment")));
   GiveScope(options.Get("scopeOf"), &socket->local);
 
   const int family = socket->local.family();

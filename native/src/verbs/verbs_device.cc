@@ -66,7 +66,7 @@ std::string NoDevice() {
   const std::string names = KernelDevices();
   if (!names.empty())
     return "The kernel has the RDMA device " + names + ", but libibverbs cannot use it: install the library of the card " +
-           "(Debian, Ubuntu: ibverbs-providers), and see that this user may open /dev/infiniband.";
+           "(Debian, Ubuntu: ibverbs-providers), and check that this user may open /dev/infiniband.";
   return "There is no RDMA device on this machine: load the driver of its card (\"rdma link\" lists devices), or set totem.transport to "
          "udpu or knet.";
 }
@@ -100,7 +100,7 @@ std::shared_ptr<VerbsDevice> VerbsDevice::Open(const Address& local, VerbsError*
   error->code = names.empty() ? "ERR_VERBS_DEVICE" : "ERR_VERBS_ADDRESS";
   error->text = names.empty() ? NoDevice()
                               : "No RDMA device has the address " + local.Text() + " (there is " + names +
-                                    "): give ring0_addr an address of the card's own interface, and see that it is up (\"rdma link\").";
+                                    "): give ring0_addr an address of the card's own interface, and check that it is up (\"rdma link\").";
   return nullptr;
 }
 
@@ -156,7 +156,7 @@ uint32_t VerbsDevice::KeyOf(const std::shared_ptr<Mapping>& memory, VerbsError* 
     const bool isLimit = errno == ENOMEM || errno == EAGAIN || errno == EPERM;
     error->code = "ERR_VERBS_MEMORY";
     error->text = "The RDMA device " + name_ + " needs " + std::to_string(memory->bytes() >> 10) +
-                  " KiB of memory that stays in its place, and the system refuses it (" + std::strerror(errno) + "; " + MemoryLimit() + ")" +
+                  " KiB of locked memory, and the system refuses it (" + std::strerror(errno) + "; " + MemoryLimit() + ")" +
                   (isLimit ? ": set LimitMEMLOCK=infinity in the systemd unit, or memlock in /etc/security/limits.conf." : ".");
     return 0;
   }

@@ -23,7 +23,7 @@ void VerbsEndpoints::Define(Napi::Env env, Napi::Object exports) {
   exports.Set("VerbsEndpoints",
               DefineClass(env, "VerbsEndpoints",
                           {
-                              InstanceMethod<&VerbsEndpoints::SetKeys>("setSealer"),
+                              InstanceMethod<&VerbsEndpoints::SetCryptor>("setCryptor"),
                               InstanceMethod<&VerbsEndpoints::Attach>("attach"),
                               InstanceMethod<&VerbsEndpoints::DetachFromScript>("detach"),
                               InstanceMethod<&VerbsEndpoints::SetPeers>("setPeers"),
@@ -77,12 +77,12 @@ void VerbsEndpoints::ShareMemory(Napi::Object self) {
   self.Set("counters", Napi::Float64Array::New(env, kVerbsCounters, Share(env, shared_, offset, counterBytes), 0));
 }
 
-void VerbsEndpoints::SetKeys(const Napi::CallbackInfo& info) { keys_ = KeysObject::From(info[0]); }
+void VerbsEndpoints::SetCryptor(const Napi::CallbackInfo& info) { keys_ = CryptorObject::From(info[0]); }
 
 /** Creates queues on a device and posts receive frames. Returns the queue pair's number. */
 Napi::Value VerbsEndpoints::Attach(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  if (isClosed_ || queues_) throw Napi::Error::New(env, "Queues are attached one after the other, and before the end.");
+  if (isClosed_ || queues_) throw Napi::Error::New(env, "Queues are already attached, or the endpoints are closed.");
   std::shared_ptr<VerbsDevice> device = VerbsDeviceObject::From(info[0]);
   VerbsError error;
   key_ = device->KeyOf(arena_->mapping, &error);
@@ -130,7 +130,7 @@ void VerbsEndpoints::Detach() {
 
 void VerbsEndpoints::Start(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  if (isStarted_ || isClosed_) throw Napi::Error::New(env, "The endpoints are started once.");
+  if (isStarted_ || isClosed_) throw Napi::Error::New(env, "The endpoints are already started or closed.");
   const uint32_t pollMicroseconds = info[0].IsNumber() ? info[0].As<Napi::Number>().Uint32Value() : 0;
   busyPoll_ = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
   isStarted_ = true;

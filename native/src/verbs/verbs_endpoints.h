@@ -42,7 +42,7 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private PollSour
 
  private:
   // Methods called from JavaScript (verbs_endpoints.cc).
-  void SetKeys(const Napi::CallbackInfo& info);
+  void SetCryptor(const Napi::CallbackInfo& info);
   Napi::Value Attach(const Napi::CallbackInfo& info);
   void DetachFromScript(const Napi::CallbackInfo& info);
   void SetPeers(const Napi::CallbackInfo& info);

@@ -19,7 +19,7 @@ constexpr uint64_t kHandleLifetimeAfterFailure = 30'000;
 
 uint32_t NumberArgument(Napi::Value value) {
   const uint32_t number = value.IsNumber() ? value.As<Napi::Number>().Uint32Value() : UINT32_MAX;
-  if (number >= kMaxPeers) throw Napi::RangeError::New(value.Env(), "A node's number here is 0 to 4095.");
+  if (number >= kMaxPeers) throw Napi::RangeError::New(value.Env(), "A peer number must be 0 to 4095.");
   return number;
 }
 
@@ -36,7 +36,7 @@ VerbsAddress PlaceArgument(Napi::Value value) {
   place.qkey = number("qkey");
   place.packet = number("packet");
   place.number = number("number");
-  if (place.packet == 0 || place.number >= kMaxPeers) throw Napi::RangeError::New(value.Env(), "A node cannot be reached so.");
+  if (place.packet == 0 || place.number >= kMaxPeers) throw Napi::RangeError::New(value.Env(), "The node's packet size or number is invalid.");
   return place;
 }
 

@@ -31,7 +31,7 @@ std::unique_ptr<VerbsQueues> VerbsQueues::Make(std::shared_ptr<VerbsDevice> devi
   if (queues->MakePair(Within(receives, limit), Within(sends, limit)) && queues->Start(qkey)) return queues;
   const int reason = errno;
   error->code = "ERR_VERBS_DEVICE";
-  error->text = "The RDMA device " + on.name() + " gives no queue pair: " + std::strerror(reason) +
+  error->text = "The RDMA device " + on.name() + " cannot create a queue pair: " + std::strerror(reason) +
                 ". Too little lockable memory is the usual cause (LimitMEMLOCK=infinity in the systemd unit); else see the kernel's log.";
   return nullptr;
 }

@@ -96,13 +96,13 @@ describe('native primitives for clients on this machine', () => {
     expect(() => server.poller.listen('x'.repeat(108))).to.throw(RangeError);
   });
 
-  it('ring many bells in one call: a semaphore unit and a byte for each, and bytes without a message wake nobody', async () => {
+  it('ring many wakeups in one call: a semaphore unit and a byte for each, and bytes without a message wake nobody', async () => {
     const [out, accepted] = await connected();
     const memory = header();
     const place = { memory, offset: 8208 };
     server.poller.attach(accepted, { loud: place });
     client.poller.attach(out, { watched: place });
-    server.poller.bells.set([accepted, 0, 3]);
+    server.poller.wakeups.set([accepted, 0, 3]);
     server.poller.ring(1);
     expect(memory.semaphoreValue(8208)).to.equal(3);
     await client.until(out, IPC_READY.READABLE);
@@ -119,19 +119,19 @@ describe('native primitives for clients on this machine', () => {
     const [out, accepted] = await connected();
     const memory = header();
     server.poller.attach(accepted, { loud: { memory, offset: 8208 } });
-    const bells = 3000;
-    for (let i = 0; i < bells; i++) {
-      server.poller.bells.set([accepted, 0, 1]);
+    const wakeups = 3000;
+    for (let i = 0; i < wakeups; i++) {
+      server.poller.wakeups.set([accepted, 0, 1]);
       server.poller.ring(1);
     }
     const bytes = new Uint8Array(64);
     let got = 0;
-    while (got < bells) {
+    while (got < wakeups) {
       await client.until(out, IPC_READY.READABLE);
       for (let n; (n = client.poller.receive(out, bytes)) > 0;) got += n;
     }
-    expect(got).to.equal(bells);
-    expect(memory.semaphoreValue(8208)).to.equal(bells);
+    expect(got).to.equal(wakeups);
+    expect(memory.semaphoreValue(8208)).to.equal(wakeups);
     memory.close();
   });
 

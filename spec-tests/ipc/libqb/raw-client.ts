@@ -106,7 +106,7 @@ export class RawClient {
   }
 
   ring(times = 1): void {
-    this.poller.bells.set([this.socket, 0, times]);
+    this.poller.wakeups.set([this.socket, 0, times]);
     this.poller.ring(1);
   }
 

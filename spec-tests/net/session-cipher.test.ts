@@ -3,31 +3,31 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { loadNative } from '../../core/platform/native.js';
-import type { NativeSealer } from '../../core/platform/native.js';
+import type { NativeCryptor } from '../../core/platform/native.js';
 
 const CIPHERS = ['aes256-gcm', 'chacha20-poly1305'] as const;
 const KEY = new Uint8Array(128).fill(5);
 const HEADER_BYTES = 16;
 const TAG_BYTES = 16;
 
-/** A node's life: its sealer, and what it has been handed. */
+/** A node's life: its cryptor, and what it has been handed. */
 class Life {
-  readonly sealer: NativeSealer = new (loadNative().Sealer)();
+  readonly cryptor: NativeCryptor = new (loadNative().Cryptor)();
   readonly got: string[] = [];
 
   constructor(cipher: string, key = KEY) {
-    this.sealer.set(0, { cipher, hash: 'none', key });
-    this.sealer.sendWith(0);
-    this.sealer.acceptClear(false);
+    this.cryptor.set(0, { cipher, hash: 'none', key });
+    this.cryptor.sendWith(0);
+    this.cryptor.acceptClear(false);
   }
 
   say(text: string): Uint8Array {
-    return this.sealer.seal(Buffer.from(text));
+    return this.cryptor.encrypt(Buffer.from(text));
   }
 
   /** Takes a packet of `from`, with what the two ask and answer. */
   hear(packet: Uint8Array, from: Life): void {
-    const opened = this.sealer.open(packet, (reply) => from.hear(reply, this));
+    const opened = this.cryptor.decrypt(packet, (reply) => from.hear(reply, this));
     if (opened !== null) this.got.push(Buffer.from(opened).toString());
   }
 }
@@ -110,7 +110,7 @@ for (const cipher of CIPHERS) {
       restarted.hear(a.say('proof'), a);
       for (const packet of recorded) restarted.hear(packet, a);
       restarted.hear(a.say('new'), a);
-      expect([restarted.got, a.sealer.takeRenewals()]).to.deep.equal([['new'], 0]);
+      expect([restarted.got, a.cryptor.takeRenewals()]).to.deep.equal([['new'], 0]);
     });
 
     it('of a sender that was rolled back come in a new session after the first repeated counter', () => {
@@ -121,7 +121,7 @@ for (const cipher of CIPHERS) {
       for (let counter = 3; counter < 50; counter++) b.hear(laterPacket(cipher, first, counter), a);
       b.got.length = 0;
       for (const text of ['repeated', 'proof', 'back']) b.hear(a.say(text), a);
-      expect([b.got, a.sealer.takeRenewals()]).to.deep.equal([['back'], 1]);
+      expect([b.got, a.cryptor.takeRenewals()]).to.deep.equal([['back'], 1]);
       expect(sessionOf(a.say('x'))).to.not.deep.equal(sessionOf(first));
     });
 
@@ -142,7 +142,7 @@ for (const cipher of CIPHERS) {
       const old = Buffer.from('4eb924b!');
       const replyTo = (packet: Uint8Array): Uint8Array | undefined => {
         let reply: Uint8Array | undefined;
-        a.sealer.open(packet, (bytes) => (reply = bytes));
+        a.cryptor.decrypt(packet, (bytes) => (reply = bytes));
         return reply;
       };
       const question = replyTo(encrypt(cipher, old, 0, 1, Buffer.from('hello')))!;
@@ -150,14 +150,14 @@ for (const cipher of CIPHERS) {
       const challenge = decrypt(cipher, question).subarray(8);
       const own = sessionOf(question);
       replyTo(encrypt(cipher, old, 2, 2, Buffer.concat([own, challenge])));
-      expect(a.sealer.open(encrypt(cipher, old, 0, 3, Buffer.from('data')))).to.deep.equal(Buffer.from('data'));
+      expect(a.cryptor.decrypt(encrypt(cipher, old, 0, 3, Buffer.from('data')))).to.deep.equal(Buffer.from('data'));
       const answer = replyTo(encrypt(cipher, old, 1, 4, Buffer.concat([own, Buffer.from('12345678')])))!;
       expect([answer[8], decrypt(cipher, answer).toString()]).to.deep.equal([2, '4eb924b!12345678']);
       expect(prefixOf(a.say('x'))).to.equal(0);
 
-      for (const { sealer } of [a, b]) {
-        sealer.set(1, { cipher, hash: 'none', key: new Uint8Array(128).fill(6) });
-        sealer.sendWith(1);
+      for (const { cryptor } of [a, b]) {
+        cryptor.set(1, { cipher, hash: 'none', key: new Uint8Array(128).fill(6) });
+        cryptor.sendWith(1);
       }
       a.hear(b.say('proof'), b);
       expect(prefixOf(a.say('x'))).to.equal(0);
@@ -165,11 +165,11 @@ for (const cipher of CIPHERS) {
 
     it('come in a new session after a gap in the wall clock', async () => {
       const a = new Life(cipher);
-      a.sealer.setMaxGap(60_000);
+      a.cryptor.setMaxGap(60_000);
       const session = sessionOf(a.say('first'));
       await sleep(30);
       expect(sessionOf(a.say('second'))).to.deep.equal(session);
-      a.sealer.setMaxGap(10);
+      a.cryptor.setMaxGap(10);
       await sleep(30);
       expect(sessionOf(a.say('third'))).to.not.deep.equal(session);
     });
@@ -199,7 +199,7 @@ for (const cipher of CIPHERS) {
     it('of endlessly many senders cost a bounded amount of memory', () => {
       const b = new Life(cipher);
       const before = process.memoryUsage().rss;
-      for (let i = 0; i < 6000; i++) b.sealer.open(new Life(cipher).say('x'));
+      for (let i = 0; i < 6000; i++) b.cryptor.decrypt(new Life(cipher).say('x'));
       expect((process.memoryUsage().rss - before) / 2 ** 20).to.be.below(60);
       expect(b.got).to.deep.equal([]);
     });
