@@ -2,7 +2,7 @@ const SERVING = ['UNLOCK', 'LOCK', 'SHUTDOWN'];
 const INSTANTIATION = ['LOCK_INSTANTIATION', 'UNLOCK_INSTANTIATION'];
 /** The available operations, by the prefix of an entity's name. */
 const OPERATIONS = {
-  safNode: [...SERVING, ...INSTANTIATION, 'REPAIRED'],
+  safAmfNode: [...SERVING, ...INSTANTIATION, 'REPAIRED'],
   safApp: [...SERVING, ...INSTANTIATION],
   safSg: [...SERVING, ...INSTANTIATION, 'SG_ADJUST'],
   safSu: [...SERVING, ...INSTANTIATION, 'RESTART', 'REPAIRED'],

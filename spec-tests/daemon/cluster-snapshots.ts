@@ -89,7 +89,7 @@ function amfTree(): unknown {
   const group = 'safSg=web,safApp=shop';
   const unit = (name: string, node: string, ha: string): object => ({
     name: `safSu=${name},${group}`,
-    node: `safNode=${node}`,
+    node: `safAmfNode=${node}`,
     admin: 'UNLOCKED',
     operational: 'ENABLED',
     presence: 'INSTANTIATED',
@@ -98,7 +98,7 @@ function amfTree(): unknown {
     components: [{ name: `safComp=server,safSu=${name},${group}`, presence: 'INSTANTIATED' }],
   });
   const nodes = ['berlin-1', 'berlin-2'].map((host) => ({
-    name: `safNode=${host}`,
+    name: `safAmfNode=${host}`,
     host,
     admin: 'UNLOCKED',
     operational: 'ENABLED',

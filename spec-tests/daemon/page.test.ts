@@ -169,5 +169,6 @@ describe('daemon: the page (needs chromium)', () => {
     expect(asked).to.deep.equal([
       ['operate', { service: 'amf', request: { operation: 'LOCK', name }, from: '127.0.0.1' }],
     ]);
+    expect(await page.locator('[data-operation=LOCK][data-name^="safAmfNode="]').count(), 'nodes').to.be.above(0);
   });
 });
