@@ -1,3 +1,4 @@
+import { rethrowViolation } from '../../base/invariant.js';
 import { CsErrorCode, messageOf } from '../../base/errors.js';
 import { loadConfig } from '../../config/load.js';
 import type { ClusterConfig } from '../../config/model.js';
@@ -82,6 +83,7 @@ class Reloader implements Part {
       daemon.log.log('notice', this.outcome);
       finish(CsErrorCode.OK);
     } catch (error) {
+      rethrowViolation(error);
       this.outcome = `reload failed, the configuration is unchanged: ${messageOf(error)}`;
       daemon.log.log('error', this.outcome);
       finish(CsErrorCode.ERR_INVALID_PARAM, this.outcome);
