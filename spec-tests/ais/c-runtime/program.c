@@ -180,7 +180,9 @@ static void crowded(void) {
         if (error != SA_AIS_OK) worst = error;
     }
     say("asked", worst);
-    say("readable", is_readable(object, 0));
+    /* The selection object may be readable without a callback, for requests that back-pressure has delayed. */
+    saLckDispatch(lck, SA_DISPATCH_ALL);
+    say("granted", granted);
     say("unlock", saLckResourceUnlock(id, PATIENCE));
     while (granted < CROWD && is_readable(object, 10000) == 1) saLckDispatch(lck, SA_DISPATCH_ALL);
     say("granted", granted);

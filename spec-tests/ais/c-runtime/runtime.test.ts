@@ -93,7 +93,7 @@ describe('programs with the C libraries', function () {
   it('may ask for hundreds of things before they let the first one happen', async () => {
     const program = begin('crowded');
     await program.does(['lck', OK], ['open', OK], ['selection object', OK], ['lock', OK]);
-    await program.does(['asked', OK], ['readable', 0], ['unlock', OK], ['granted', 150], ['finalize', OK]);
+    await program.does(['asked', OK], ['granted', 0], ['unlock', OK], ['granted', 150], ['finalize', OK]);
     await program.ended();
   });
 
