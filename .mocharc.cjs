@@ -4,6 +4,17 @@ const { availableParallelism } = require('node:os');
 /** Files and folders on the command line: they are tested, and nothing else. */
 const named = process.argv.slice(2).filter((argument) => existsSync(argument));
 
+/** These take a third of the CPU time, mostly for compilers and child processes. CI runs them; elsewhere, name them to run them. */
+const SLOW = [
+  'spec-tests/ais/{native,c-abi,c-runtime}/**',
+  'spec-tests/ais/amf/growth.test.ts',
+  'spec-tests/sim/{command,mutations,seeds}.test.ts',
+  'spec-tests/direct/peers.test.ts',
+  'spec-tests/net/{native-loader,verbs,verbs-ring}.test.ts',
+  'spec-tests/recorder/daemon.test.ts',
+];
+const isCi = process.env['CI'] === 'true';
+
 module.exports = {
   import: ['./spec-tests/support/sources.mjs'],
   require: ['./spec-tests/support/worker-process.ts', './spec-tests/support/reporter.ts'],
@@ -15,7 +26,8 @@ module.exports = {
   // The laboratory's tests wait more than they compute.
   jobs: availableParallelism() + (process.getuid() === 0 ? 2 : 1),
   ...(named.length === 0 && {
-    // What takes longest begins first.
+    ignore: isCi ? [] : SLOW,
+    // The slowest suites start first.
     spec: [
       'spec-tests/interop/*.test.ts',
       'spec-tests/sim/*.test.ts',
@@ -23,9 +35,9 @@ module.exports = {
       'examples/**/*.test.ts',
     ],
   }),
-  // Ends what hangs; how long something takes is no test's business, a busy machine takes its time.
+  // This only ends a test that hangs: it has to hold on a busy machine.
   timeout: 180000,
   'forbid-only': true,
   // Where everything is installed (.ci/run), nothing may be skipped.
-  'forbid-pending': process.env['CI'] === 'true',
+  'forbid-pending': isCi,
 };

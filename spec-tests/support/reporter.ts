@@ -44,7 +44,9 @@ class Reporter extends Mocha.reporters.Base {
       // Last, so that the end of a log has the failures.
       this.epilogue();
       if (this.stats.pending > 0)
-        console.log('Pending tests need root or other programs, or are slow: .ci/run runs them all.');
+        console.log(
+          'Tests that need root or other programs, and the slowest suites, were left out: .ci/run runs them all.',
+        );
     });
   }
 }
