@@ -80,7 +80,7 @@ describe("cli: a third-party plugin's commands, status, metrics and HTTP operati
     expect(status, "the operation's connection").to.not.match(/^counter +\d/m);
     expect((await textOf('/metrics')).split('\n')).to.include.members([
       'chorale_counter_value{counter="hits"} 41',
-      'chorale_counter_value{counter="a\\"} 1\\n\u001b[2J"} 1',
+      'chorale_counter_value{counter="a\\"} 1\\n\\\\x1b[2J"} 1',
     ]);
     expect(await (await ask('/cluster.json')).json()).to.deep.include({
       sections: ['counter'],
