@@ -86,8 +86,8 @@ export interface ProxyRecord {
   /** All messages up to this number are in the total order. The number wraps around. */
   taken: number;
   /** The ring node that is its proxy, and the incarnation of that node's engine; 0 if there is none. */
-  speaker: number;
-  speakerLife: number;
+  proxyNode: number;
+  proxyRun: number;
   /** The satellite's connection to that proxy. */
   link: number;
 }
@@ -98,8 +98,8 @@ function writeProxyRecord(writer: protobuf.Writer, message: ProxyRecord): void {
   if (message.nodeId !== 0) writer.uint32(8).uint32(message.nodeId);
   if (message.run !== 0) writer.uint32(16).uint32(message.run);
   if (message.taken !== 0) writer.uint32(24).uint32(message.taken);
-  if (message.speaker !== 0) writer.uint32(32).uint32(message.speaker);
-  if (message.speakerLife !== 0) writer.uint32(40).uint32(message.speakerLife);
+  if (message.proxyNode !== 0) writer.uint32(32).uint32(message.proxyNode);
+  if (message.proxyRun !== 0) writer.uint32(40).uint32(message.proxyRun);
   if (message.link !== 0) writer.uint32(48).uint32(message.link);
 }
 
@@ -109,8 +109,8 @@ function readProxyRecord(reader: protobuf.Reader, length: number): ProxyRecord {
     nodeId: 0,
     run: 0,
     taken: 0,
-    speaker: 0,
-    speakerLife: 0,
+    proxyNode: 0,
+    proxyRun: 0,
     link: 0,
   };
   while (reader.pos < end) {
@@ -126,10 +126,10 @@ function readProxyRecord(reader: protobuf.Reader, length: number): ProxyRecord {
         message.taken = reader.uint32();
         break;
       case 32:
-        message.speaker = reader.uint32();
+        message.proxyNode = reader.uint32();
         break;
       case 40:
-        message.speakerLife = reader.uint32();
+        message.proxyRun = reader.uint32();
         break;
       case 48:
         message.link = reader.uint32();
@@ -147,7 +147,7 @@ export interface SatelliteRecords {
   /** The stamp of the last expiry timer that was started. */
   stamp: number;
   satellites: SatelliteRecord[];
-  speeches: ProxyRecord[];
+  proxies: ProxyRecord[];
 }
 
 export const SatelliteRecords = codec('SatelliteRecords', writeSatelliteRecords, readSatelliteRecords, false);
@@ -155,7 +155,7 @@ export const SatelliteRecords = codec('SatelliteRecords', writeSatelliteRecords,
 function writeSatelliteRecords(writer: protobuf.Writer, message: SatelliteRecords): void {
   if (message.stamp !== 0) writer.uint32(8).uint32(message.stamp);
   for (const one of message.satellites) nested(writer.uint32(18), one, writeSatelliteRecord);
-  for (const one of message.speeches) nested(writer.uint32(26), one, writeProxyRecord);
+  for (const one of message.proxies) nested(writer.uint32(26), one, writeProxyRecord);
 }
 
 function readSatelliteRecords(reader: protobuf.Reader, length: number): SatelliteRecords {
@@ -163,7 +163,7 @@ function readSatelliteRecords(reader: protobuf.Reader, length: number): Satellit
   const message: SatelliteRecords = {
     stamp: 0,
     satellites: [],
-    speeches: [],
+    proxies: [],
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -175,7 +175,7 @@ function readSatelliteRecords(reader: protobuf.Reader, length: number): Satellit
         message.satellites.push(readSatelliteRecord(reader, reader.uint32()));
         break;
       case 26:
-        message.speeches.push(readProxyRecord(reader, reader.uint32()));
+        message.proxies.push(readProxyRecord(reader, reader.uint32()));
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -285,7 +285,7 @@ export interface DetachOrder {
   /** Milliseconds since the satellite's last message. */
   silentMs: number;
   /** It leaves the cluster gracefully, so its lease need not expire first. */
-  polite: boolean;
+  graceful: boolean;
 }
 
 export const DetachOrder = codec('DetachOrder', writeDetachOrder, readDetachOrder, false);
@@ -295,7 +295,7 @@ function writeDetachOrder(writer: protobuf.Writer, message: DetachOrder): void {
   if (message.run !== 0) writer.uint32(16).uint32(message.run);
   if (message.link !== 0) writer.uint32(24).uint32(message.link);
   if (message.silentMs !== 0) writer.uint32(32).uint32(message.silentMs);
-  if (message.polite !== false) writer.uint32(40).bool(message.polite);
+  if (message.graceful !== false) writer.uint32(40).bool(message.graceful);
 }
 
 function readDetachOrder(reader: protobuf.Reader, length: number): DetachOrder {
@@ -305,7 +305,7 @@ function readDetachOrder(reader: protobuf.Reader, length: number): DetachOrder {
     run: 0,
     link: 0,
     silentMs: 0,
-    polite: false,
+    graceful: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -323,7 +323,7 @@ function readDetachOrder(reader: protobuf.Reader, length: number): DetachOrder {
         message.silentMs = reader.uint32();
         break;
       case 40:
-        message.polite = reader.bool();
+        message.graceful = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -335,31 +335,31 @@ function readDetachOrder(reader: protobuf.Reader, length: number): DetachOrder {
 
 /** A proxy has left the ring, and its unfinished messages are aborted. */
 export interface ProxyLostOrder {
-  speaker: number;
-  speakerLife: number;
+  proxyNode: number;
+  proxyRun: number;
 }
 
 export const ProxyLostOrder = codec('ProxyLostOrder', writeProxyLostOrder, readProxyLostOrder, false);
 
 function writeProxyLostOrder(writer: protobuf.Writer, message: ProxyLostOrder): void {
-  if (message.speaker !== 0) writer.uint32(8).uint32(message.speaker);
-  if (message.speakerLife !== 0) writer.uint32(16).uint32(message.speakerLife);
+  if (message.proxyNode !== 0) writer.uint32(8).uint32(message.proxyNode);
+  if (message.proxyRun !== 0) writer.uint32(16).uint32(message.proxyRun);
 }
 
 function readProxyLostOrder(reader: protobuf.Reader, length: number): ProxyLostOrder {
   const end = reader.pos + length;
   const message: ProxyLostOrder = {
-    speaker: 0,
-    speakerLife: 0,
+    proxyNode: 0,
+    proxyRun: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
     switch (tag) {
       case 8:
-        message.speaker = reader.uint32();
+        message.proxyNode = reader.uint32();
         break;
       case 16:
-        message.speakerLife = reader.uint32();
+        message.proxyRun = reader.uint32();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -211,10 +211,10 @@ export class EpisodeGenerator {
   /** An asymmetric partition. */
   private oneWayCut(): NetworkFault {
     const { random, nodes } = this;
-    const deaf = Array.from({ length: nodes }, () => random.chance(0.3));
-    const mute = Array.from({ length: nodes }, () => random.chance(0.3));
+    const cannotReceive = Array.from({ length: nodes }, () => random.chance(0.3));
+    const cannotSend = Array.from({ length: nodes }, () => random.chance(0.3));
     return random.chance(0.5)
-      ? this.cut((from, to) => deaf[to] === true && mute[from] === true)
+      ? this.cut((from, to) => cannotReceive[to] === true && cannotSend[from] === true)
       : this.cut(() => random.chance(0.2));
   }
 

@@ -47,11 +47,12 @@ export class VirtualStreams {
     };
   }
 
-  /** Blocks one direction between two hosts, until `mend`. */
+  /** Blocks one direction between two hosts. */
   cut(from: string, to: string): void {
     this.cuts.add(`${from} ${to}`);
   }
 
+  /** Unblocks that direction. This is a released name. */
   mend(from: string, to: string): void {
     this.cuts.delete(`${from} ${to}`);
   }

@@ -12,7 +12,7 @@ const NEW: LinkName = { ...OLD, link: 2 };
 function tableWith(link: LinkName, parent: number): SatelliteTable {
   const table = new SatelliteTable();
   table.attach({ ...link, parent, name: 'satellite', address: '', sinceMs: 0 });
-  table.proxies.take(OLD, { speaker: 3, speakerLife: 30 });
+  table.proxies.take(OLD, { proxyNode: 3, proxyRun: 30 });
   return table;
 }
 

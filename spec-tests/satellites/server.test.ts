@@ -325,6 +325,6 @@ describe('a satellite', () => {
     world.run(600);
     expect(gone).to.equal(true);
     expect(reports.filter(({ kind }) => kind === 'detach')).to.have.length(1);
-    expect(reports.find(({ kind }) => kind === 'detach')).to.include({ polite: true });
+    expect(reports.find(({ kind }) => kind === 'detach')).to.include({ graceful: true });
   });
 });

@@ -155,7 +155,7 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
     path: 'quorum.device.sync_timeout',
     type: 'u32',
     default: '30000',
-    meaning: 'The device timeout during a membership change.',
+    meaning: 'The device timeout during a membership change, in milliseconds.',
     ...supported,
   },
   {

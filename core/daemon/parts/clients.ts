@@ -49,8 +49,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
     overview: () => overview,
     attach: (node) => {
       const own = { node, machine: new LocalMachine(), config: () => daemon.config, now: () => nodeClock.now() };
-      const witness = { hasLifeline: () => false };
-      overview = new NodeOverview({ ...own, witness, ...daemon.merged('status') } as OverviewDependencies);
+      overview = new NodeOverview({ ...own, ...daemon.merged('status') } as OverviewDependencies);
     },
     start: () => {
       const { node } = daemon;

@@ -100,5 +100,5 @@ export const failureDetectorPart = definePart('failure detector', (daemon) => {
   const witness = new TcpFailureDetector(failureDetectorOptionsOf(daemon.config), daemon.log);
   const configure = (config = daemon.config): void => witness.configure(failureDetectorOptionsOf(config, unlisted));
   onUnlisted(configure);
-  return { bindings: { witness }, status: { witness }, commitReload: configure };
+  return { bindings: { witness }, status: { failureDetector: witness }, commitReload: configure };
 });

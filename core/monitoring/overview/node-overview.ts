@@ -43,7 +43,8 @@ export interface OverviewDependencies {
   links(): readonly LinkStatus[] | undefined;
   /** Never called without knet. */
   onLinkChange(listener: (change: LinkChange) => void): void;
-  readonly witness: Pick<TcpFailureDetector, 'hasLivenessConnection'>;
+  /** Missing on a satellite. */
+  readonly failureDetector?: Pick<TcpFailureDetector, 'hasLivenessConnection'>;
   /** The clock of the ring's statistics. */
   now(): number;
 }
@@ -120,7 +121,7 @@ export class NodeOverview {
   }
 
   private failover({ totem }: ClusterConfig): FailoverView {
-    const { node, witness } = this.dependencies;
+    const { node, failureDetector } = this.dependencies;
     const { leaseMs = 0, obstacle, roundTripsMs } = node.leaseStatus ?? {};
     const refusal = obstacle ?? 'a member is Corosync, an older Chorale, or has no host_timeout';
     return {
@@ -128,7 +129,7 @@ export class NodeOverview {
       ...(totem.hostTimeoutMs > 0 && leaseMs === 0 && { refusal }),
       members: node.failover.watches.map((watch) => ({
         ...watch,
-        process: witness.hasLivenessConnection(watch.nodeId),
+        process: failureDetector?.hasLivenessConnection(watch.nodeId) ?? false,
         ...(watch.host && { roundTripMs: roundTripsMs?.get(watch.nodeId) ?? 0 }),
       })),
       leaseMs,

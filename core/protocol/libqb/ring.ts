@@ -19,7 +19,7 @@ export const JOIN_ALIGNMENT = 8;
 /** The offset of a message's length field, in words. */
 const MESSAGE_SIZE_WORD = 2;
 
-/** What `RingReader.peek` returns instead of a length. */
+/** The results of `RingReader.peek` that are not a length. */
 export const BAD_CHUNK = -1;
 
 /** Views of a ring's memory, and the code common to reader and writer. The peer can write any of the memory at any time. */

@@ -100,8 +100,8 @@ export type ServerReport =
   /** Satellites know of this ring, or are about to. If it is inquorate, those that could move have moved. */
   | { readonly kind: 'settled'; readonly ringId: RingId }
   | ({ readonly kind: 'send' } & SentMessage)
-  /** `silentMs`: time since the satellite's last frame. `polite`: the satellite left the cluster gracefully. */
-  | { readonly kind: 'detach'; readonly link: LinkName; readonly silentMs: number; readonly polite: boolean }
+  /** `silentMs`: time since the satellite's last frame. `graceful`: the satellite left the cluster gracefully. */
+  | { readonly kind: 'detach'; readonly link: LinkName; readonly silentMs: number; readonly graceful: boolean }
   | {
       readonly kind: 'ask';
       readonly link: LinkName;

@@ -482,12 +482,12 @@ export class SatelliteServer {
   }
 
   /** Closes a link and reports that to the cluster. */
-  private end(session: Session, why: string, polite = false): void {
+  private end(session: Session, why: string, graceful = false): void {
     const { link, receivedAt, name } = session;
     if (this.sessions.get(link.nodeId) !== session) return;
     this.forget(session);
     const silentMs = Math.max(0, this.options.clock.now() - receivedAt);
-    this.options.report({ kind: 'detach', link, silentMs, polite });
+    this.options.report({ kind: 'detach', link, silentMs, graceful });
     this.log('info', `satellite ${link.nodeId} (${name}) disconnected from this node: ${why}`);
     if (this.leaving && this.sessions.size === 0) this.close();
   }

@@ -130,18 +130,18 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       this.publish(nodeId);
       return {};
     });
-    this.serve(Orders.detach, ({ silentMs, polite, ...link }, { node, time }) => {
+    this.serve(Orders.detach, ({ silentMs, graceful, ...link }, { node, time }) => {
       const isLost = this.state.detach(link, Number(time / NS_IN_MS));
       this.handover.finished(link, node);
       if (!isLost) return {};
-      if (polite) this.giveUp(link.nodeId, node);
+      if (graceful) this.giveUp(link.nodeId, node);
       else this.awaitReturn(link.nodeId, silentMs);
       this.publish(link.nodeId);
       return {};
     });
-    this.serve(Orders.proxyLost, (speaker) => {
+    this.serve(Orders.proxyLost, (proxy) => {
       // The sender of this operation may have been in another partition.
-      if (this.participants.get(speaker.speaker)?.run !== speaker.speakerLife) this.handover.proxyLost(speaker);
+      if (this.participants.get(proxy.proxyNode)?.run !== proxy.proxyRun) this.handover.proxyLost(proxy);
       return {};
     });
     this.serve(Orders.move, (order) => {
@@ -184,7 +184,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       table: () => this.state,
       participants: () => this.participants,
       finish: (link) => this.detach(link),
-      reportLost: (speaker) => this.command(Orders.proxyLost, speaker),
+      reportLost: (proxy) => this.command(Orders.proxyLost, proxy),
       tell: (order) => this.order(order),
     });
     this.parentsTimer = this.clock.timer(() => this.sendParents());
@@ -264,15 +264,15 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     // At least one record, because the stamp is needed even without satellites.
     for (let at = 0; at === 0 || at < Math.max(all.length, heard.length); at += RECORD) {
       const to = at + RECORD;
-      yield SatelliteRecords.encode({ stamp, satellites: all.slice(at, to), speeches: heard.slice(at, to) });
+      yield SatelliteRecords.encode({ stamp, satellites: all.slice(at, to), proxies: heard.slice(at, to) });
     }
   }
 
   protected override load(stage: SatelliteTable, record: Uint8Array): void {
-    const { stamp, satellites, speeches } = SatelliteRecords.decode(record);
+    const { stamp, satellites, proxies } = SatelliteRecords.decode(record);
     stage.stamp = stamp;
     for (const one of satellites) stage.satellites.set(one.nodeId, one);
-    for (const one of speeches) stage.proxies.all.set(one.nodeId, one);
+    for (const one of proxies) stage.proxies.all.set(one.nodeId, one);
   }
 
   protected override merge(branches: readonly Branch<SatelliteTable>[]): SatelliteTable {
@@ -379,12 +379,12 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       case 'tunnel':
         return this.tunnels.came(report.link, report.entry);
       case 'detach': {
-        const { link, silentMs, polite } = report;
+        const { link, silentMs, graceful } = report;
         if (this.own.get(link.nodeId)?.link.link === link.link) {
           this.own.delete(link.nodeId);
           this.tunnels.linkLost(link.nodeId);
         }
-        this.detach(link, Math.floor(silentMs), polite);
+        this.detach(link, Math.floor(silentMs), graceful);
         return;
       }
       case 'ask':
@@ -399,9 +399,9 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   }
 
   /** Announces the loss of a link, after all messages that this node has multicast for it. */
-  private detach(link: LinkName, silentMs = 0, polite = false): void {
+  private detach(link: LinkName, silentMs = 0, graceful = false): void {
     this.groups.finish(link);
-    this.command(Orders.detach, { ...link, silentMs, polite });
+    this.command(Orders.detach, { ...link, silentMs, graceful });
   }
 
   private asked({ link, call, question, body }: ServerReport & { readonly kind: 'ask' }): void {

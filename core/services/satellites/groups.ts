@@ -158,7 +158,7 @@ export class SatelliteGroups implements OutsideNodes {
     const { nodeId } = this.outside.ring;
     const proxies = this.options.proxies();
     this.leaving = this.leaving.filter(
-      (process) => isThere(process) && proxies.get(process.nodeId)?.speaker === nodeId,
+      (process) => isThere(process) && proxies.get(process.nodeId)?.proxyNode === nodeId,
     );
     for (const process of this.leaving) this.sendLeave(process);
   }
@@ -208,7 +208,7 @@ export class SatelliteGroups implements OutsideNodes {
     const finished = this.finished.get(nodeId);
     if (finished !== undefined && !isNewer({ run, link }, finished)) return false;
     const proxy = this.options.proxies().get(nodeId);
-    return proxy?.speaker === this.outside.ring.nodeId && proxy.run === run && proxy.link === link;
+    return proxy?.proxyNode === this.outside.ring.nodeId && proxy.run === run && proxy.link === link;
   }
 
   // OutsideNodes

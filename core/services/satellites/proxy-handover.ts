@@ -14,7 +14,7 @@ export interface ProxyHandoverOptions {
   /** Multicasts that this node has released a link. */
   readonly finish: (link: LinkName) => void;
   /** Multicasts that a proxy is gone. */
-  readonly reportLost: (speaker: ProxyId) => void;
+  readonly reportLost: (proxy: ProxyId) => void;
   readonly tell: (order: ServerOrder) => void;
 }
 
@@ -35,7 +35,7 @@ export class ProxyHandover {
     const { nodeId, finish } = this.options;
     if (this.take(link, node)) return this.opened(link.nodeId);
     const present = this.proxies.get(link.nodeId);
-    if (present?.speaker === nodeId) finish({ nodeId: link.nodeId, run: present.run, link: present.link });
+    if (present?.proxyNode === nodeId) finish({ nodeId: link.nodeId, run: present.run, link: present.link });
   }
 
   /** A node has multicast its last message for a link. */
@@ -44,13 +44,13 @@ export class ProxyHandover {
   }
 
   /** A proxy is gone, and its partial messages have been withdrawn. */
-  proxyLost(speaker: ProxyId): void {
-    for (const nodeId of this.proxies.releaseAll(speaker)) this.pass(nodeId);
+  proxyLost(proxy: ProxyId): void {
+    for (const nodeId of this.proxies.releaseAll(proxy)) this.pass(nodeId);
   }
 
   /** A node's engine has stopped after multicasting its last messages. */
   stopped(node: number): void {
-    const proxy = this.proxies.of(({ speaker }) => speaker === node)[0];
+    const proxy = this.proxies.of(({ proxyNode }) => proxyNode === node)[0];
     if (proxy !== undefined) this.proxyLost(proxy);
   }
 
@@ -63,10 +63,10 @@ export class ProxyHandover {
     // satellite. Corosync nodes would deliver the former twice and lose the latter.
     if (haveJoined || !isQuorate) groups.close();
     const lost = this.proxies.of(
-      ({ speaker, speakerLife }) => speaker !== 0 && participants().get(speaker)?.run !== speakerLife,
+      ({ proxyNode, proxyRun }) => proxyNode !== 0 && participants().get(proxyNode)?.run !== proxyRun,
     );
-    const handover = new Map(lost.map((proxy) => [`${proxy.speaker} ${proxy.speakerLife}`, proxy]));
-    if ([...participants().keys()][0] === nodeId) for (const speaker of handover.values()) reportLost(speaker);
+    const handover = new Map(lost.map((proxy) => [`${proxy.proxyNode} ${proxy.proxyRun}`, proxy]));
+    if ([...participants().keys()][0] === nodeId) for (const proxy of handover.values()) reportLost(proxy);
     this.releaseOldLinks();
     for (const satellite of table().satellites.keys()) this.pass(satellite);
     for (const satellite of [...this.unheard]) this.opened(satellite);
@@ -86,14 +86,14 @@ export class ProxyHandover {
    */
   private releaseOldLinks(): void {
     const { table, finish } = this.options;
-    for (const { nodeId, run, link } of this.proxies.of(({ speaker }) => speaker === this.options.nodeId)) {
+    for (const { nodeId, run, link } of this.proxies.of(({ proxyNode }) => proxyNode === this.options.nodeId)) {
       const current = table().satellites.get(nodeId);
       if (current !== undefined && (current.run !== run || current.link !== link)) finish({ nodeId, run, link });
     }
   }
 
   private openAll(): void {
-    for (const { nodeId } of this.proxies.of(({ speaker }) => speaker === this.options.nodeId)) this.opened(nodeId);
+    for (const { nodeId } of this.proxies.of(({ proxyNode }) => proxyNode === this.options.nodeId)) this.opened(nodeId);
   }
 
   private get proxies(): SatelliteTable['proxies'] {
@@ -109,7 +109,7 @@ export class ProxyHandover {
   private take(link: LinkName, node: number): boolean {
     const { participants, groups, nodeId } = this.options;
     const life = participants().get(node)?.run;
-    if (life === undefined || !this.proxies.take(link, { speaker: node, speakerLife: life })) return false;
+    if (life === undefined || !this.proxies.take(link, { proxyNode: node, proxyRun: life })) return false;
     // No message of this run is ordered yet, so the satellite's listed processes belong to an earlier run. Some nodes may learn that
     // only now.
     if (node === nodeId && this.proxies.get(link.nodeId)!.taken === 0) groups.removeProcesses(link.nodeId);
@@ -121,7 +121,7 @@ export class ProxyHandover {
     const { nodeId, tell, log } = this.options;
     const proxy = this.proxies.get(satellite);
     this.unheard.delete(satellite);
-    if (proxy?.speaker !== nodeId || this.isHeld) return;
+    if (proxy?.proxyNode !== nodeId || this.isHeld) return;
     const unsupported = this.options.groups.unsupportedMembers;
     if (unsupported.length === 0) {
       const { run, link, taken } = proxy;

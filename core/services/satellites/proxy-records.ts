@@ -4,8 +4,8 @@ import { isAfter } from '../../relay/place.js';
 
 /** A ring node that multicasts for satellites: its node id and the run of its engine. The field names are those on the wire. */
 export interface ProxyId {
-  readonly speaker: number;
-  readonly speakerLife: number;
+  readonly proxyNode: number;
+  readonly proxyRun: number;
 }
 
 /**
@@ -20,27 +20,27 @@ export class ProxyRecords {
   }
 
   /** Makes a node the satellite's proxy for this link. Returns false if the satellite already has a proxy. */
-  take({ nodeId, run, link }: LinkName, { speaker, speakerLife }: ProxyId): boolean {
+  take({ nodeId, run, link }: LinkName, { proxyNode, proxyRun }: ProxyId): boolean {
     const known = this.all.get(nodeId);
-    if (known !== undefined && known.speaker !== 0) return false;
+    if (known !== undefined && known.proxyNode !== 0) return false;
     // Each run numbers its messages from the start.
     const taken = known?.run === run ? known.taken : 0;
-    this.all.set(nodeId, { nodeId, run, taken, speaker, speakerLife, link });
+    this.all.set(nodeId, { nodeId, run, taken, proxyNode, proxyRun, link });
     return true;
   }
 
   /** A node has multicast its last message for this link. Returns false if it was not the proxy. */
-  release({ nodeId, run, link }: LinkName, speaker: number): boolean {
+  release({ nodeId, run, link }: LinkName, proxyNode: number): boolean {
     const known = this.all.get(nodeId);
-    if (known?.speaker !== speaker || known.run !== run || known.link !== link) return false;
-    known.speaker = known.speakerLife = 0;
+    if (known?.proxyNode !== proxyNode || known.run !== run || known.link !== link) return false;
+    known.proxyNode = known.proxyRun = 0;
     return true;
   }
 
   /** Releases all satellites of a proxy and returns their node ids. */
-  releaseAll({ speaker, speakerLife }: ProxyId): number[] {
-    const left = this.of((proxy) => proxy.speaker === speaker && proxy.speakerLife === speakerLife);
-    for (const proxy of left) proxy.speaker = proxy.speakerLife = 0;
+  releaseAll({ proxyNode, proxyRun }: ProxyId): number[] {
+    const left = this.of((proxy) => proxy.proxyNode === proxyNode && proxy.proxyRun === proxyRun);
+    for (const proxy of left) proxy.proxyNode = proxy.proxyRun = 0;
     return left.map(({ nodeId }) => nodeId);
   }
 
@@ -50,7 +50,7 @@ export class ProxyRecords {
    */
   end(nodeId: number): void {
     const known = this.all.get(nodeId);
-    if (known !== undefined) known.speaker = known.speakerLife = 0;
+    if (known !== undefined) known.proxyNode = known.proxyRun = 0;
   }
 
   of(wanted: (proxy: ProxyRecord) => boolean): ProxyRecord[] {
@@ -60,7 +60,7 @@ export class ProxyRecords {
   /** Returns whether a satellite's message is new, and records its number if so. */
   accept(nodeId: number, run: number, number: number): boolean {
     const known = this.all.get(nodeId);
-    if (known?.run !== run || known.speaker === 0 || !isAfter(number, known.taken)) return false;
+    if (known?.run !== run || known.proxyNode === 0 || !isAfter(number, known.taken)) return false;
     known.taken = number;
     return true;
   }

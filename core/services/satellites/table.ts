@@ -90,7 +90,7 @@ export class SatelliteTable {
     const isMore = known === undefined || run > known.run || (run === known.run && isAfter(taken, known.taken));
     const isLost = isGivenUp && record?.run === run && !record.attached;
     if (!(isMore || isLost) || (record !== undefined && record.run !== run && record.run !== NO_RUN)) return;
-    this.proxies.all.set(nodeId, { ...(isMore ? heard : known), speaker: 0, speakerLife: 0 });
+    this.proxies.all.set(nodeId, { ...(isMore ? heard : known), proxyNode: 0, proxyRun: 0 });
     if (record !== undefined) this.satellites.set(nodeId, { ...record, run: NO_RUN, link: 0, attached: false });
   }
 }

@@ -51,11 +51,11 @@ export interface RingPortListener {
   /** The regular configuration event comes next: from now on, until synchronized, assemble in the second set. */
   assemblyChanging(): void;
   /**
-   * This node has left the ring and the next one is being formed. `companions` are the surviving members, this node included: those
+   * This node has left the ring and the next one is being formed. `survivors` are the surviving members, this node included: those
    * that may still be on the next ring. Called again when they change. The call is not ordered with messages: the old ring's
    * undelivered messages come later.
    */
-  ringLeft?(companions: readonly number[]): void;
+  ringLeft?(survivors: readonly number[]): void;
   /** @deprecated See ServiceEngine.membersHeard. */
   membersHeard?(heard: readonly number[]): void;
 }

@@ -129,7 +129,7 @@ export class TokenVisit {
     this.pass(passOn);
     this.noteWorkload();
     if (ring.phase === 'operational') deliverInOrder(ring, ring.order);
-    // A message may have ended this node or have had the ring formed anew.
+    // A delivered message may have stopped this node or started a new ring.
     if (ring.stopped || ring.discardTokens) return;
     this.listener.tokenAccepted();
     if (ring.isRepresentative && ring.tokenHeld) this.holdTimer.start(ring.holdMs);

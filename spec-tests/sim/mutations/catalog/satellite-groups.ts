@@ -87,7 +87,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
     id: 'two-speak-for-a-satellite',
     breaks: 'the next parent speaks for a satellite when the one before has said all that it will say',
     file: 'core/services/satellites/proxy-records.ts',
-    find: 'if (known !== undefined && known.speaker !== 0) return false;',
+    find: 'if (known !== undefined && known.proxyNode !== 0) return false;',
     replace: '',
     properties: ['T2'],
     runs: 'groups',
