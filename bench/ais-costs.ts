@@ -1,6 +1,6 @@
 /**
- * What one usual call of each SA Forum service costs in requests, messages of the ring, processor time and wake-ups, while so many are
- * under way, on three daemons on loopback addresses. Prints a JSON line a call and run. See README.md here.
+ * Measures the cost of one typical call of each SA Forum service in requests, ring messages, CPU time and wake-ups, with concurrent
+ * calls on three loopback daemons. Prints one JSON line per call and run. See README.md.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import type { LibraryBindings } from 'chorale/sdk';
@@ -17,7 +17,7 @@ import { rateOfLines } from './ais/measure.js';
 
 const data = new Uint8Array(100);
 
-/** What is done over and over, for each of so many lines. */
+/** The repeated operation of each concurrent loop, by call. */
 type Calls = Partial<Record<Call, readonly (() => Promise<unknown>)[]>>;
 type On = (node: number) => LibraryBindings;
 
@@ -98,7 +98,7 @@ interface Options {
   readonly encrypted: boolean;
 }
 
-/** Bindings that tell of each request. */
+/** Bindings that report each request. */
 function counting(bindings: LibraryBindings, sent: () => void): LibraryBindings {
   const connect: LibraryBindings['connect'] = async (service) => {
     const connection = await bindings.connect(service);
@@ -112,7 +112,7 @@ function counting(bindings: LibraryBindings, sent: () => void): LibraryBindings 
   return { ...bindings, connect };
 }
 
-/** On a fresh ring, after as long a time that does not count. */
+/** Measures on a fresh ring, after a warm-up of the same length. */
 async function measure(call: Call, lines: number, { seconds, encrypted }: Options): Promise<object> {
   const ring = await LoopbackRing.of(`chorale/${SERVICE_OF[call]}`, encrypted);
   try {
@@ -133,9 +133,9 @@ async function measure(call: Call, lines: number, { seconds, encrypted }: Option
   }
 }
 
-const command = benchCommand('ais-costs', 'Measure what calls of the SA Forum services cost.')
-  .addOption(new Option('--call <name>', 'only this one').choices(CALLS))
-  .option('--lines <n,...>', 'calls under way at once', numbers, [32])
+const command = benchCommand('ais-costs', 'Measure the cost of calls to the SA Forum services.')
+  .addOption(new Option('--call <name>', 'measure only this call').choices(CALLS))
+  .option('--lines <n,...>', 'concurrent calls', numbers, [32])
   .option('--encrypted', 'on knet with aes256 and sha256, not on udpu', false)
   .action(async (options: Options) => {
     for (const call of options.call === undefined ? CALLS : [options.call]) {

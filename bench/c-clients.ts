@@ -1,6 +1,6 @@
 /**
- * What a program gets from the C libraries of native/ais, in turns with the TypeScript ones: writes of checkpoints, and messages
- * that it sends to a queue and gets from it, on three daemons on loopback addresses. Prints a JSON line a run. See README.md here.
+ * Compares the C libraries of native/ais with the TypeScript ones in alternating runs on three loopback daemons: checkpoint writes,
+ * and messages sent to and read from a queue. Prints one JSON line per run. See README.md.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -13,19 +13,19 @@ import { MsgLibrary, OpenFlags as QueueFlags } from 'chorale/msg';
 import { benchCommand, numbers, ratio } from './ais/command.js';
 import { LoopbackRing } from './ais/loopback.js';
 
-/** From dist/bench. */
+/** Relative to dist/bench. */
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 
 type Work = 'write' | 'message';
 
-/** A turn of a client, in microseconds: what one takes when nothing else is in its way, and the client's own processor time for it. */
+/** One round of a client: the undisturbed latency of an operation and the client's CPU time for it, in microseconds. */
 interface Turn {
   readonly perSecond: number;
   readonly microseconds: number;
   readonly cpuMicroseconds: number;
 }
 
-/** So often both clients take turns in a run. */
+/** Rounds of each client per run. */
 const TURNS = 5;
 
 /** The C program, compiled with libraries of this checkout. */
@@ -58,7 +58,7 @@ class CClient {
   }
 }
 
-/** The same work by the TypeScript library: what is done over and over, and how to end. */
+/** The same workload with the TypeScript library: the repeated operation and its cleanup. */
 async function typescript(ring: LoopbackRing, work: Work, size: number, lines: number) {
   const bindings = daemonBindings({ path: ring.path(1) });
   const data = new Uint8Array(size);
@@ -81,7 +81,7 @@ async function typescript(ring: LoopbackRing, work: Work, size: number, lines: n
   return { once, end: () => msg.finalize() };
 }
 
-/** What c-client does, in TypeScript. */
+/** The TypeScript equivalent of c-client. */
 async function turnOf(once: () => Promise<unknown>, seconds: number, lines: number): Promise<Turn> {
   const times: number[] = [];
   let count = 0;
@@ -130,8 +130,8 @@ async function measure(ring: LoopbackRing, c: CClient, work: Work, size: number,
   };
 }
 
-const command = benchCommand('c-clients', 'Measure the C libraries of AIS, and the TypeScript ones beside them.', [100])
-  .option('--lines <n,...>', 'calls under way at once, for the rates', numbers, [16])
+const command = benchCommand('c-clients', 'Measure the C libraries of AIS, against the TypeScript ones.', [100])
+  .option('--lines <n,...>', 'concurrent calls, for the rates', numbers, [16])
   .action(async (options: { size: number[]; lines: number[]; seconds: number; runs: number }) => {
     const c = new CClient();
     try {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-/** Where a file of the checkout is that the compiler does not copy to `dist`; this may run from there. */
+/** Locates a file of the checkout that the build does not copy to `dist`, from where this module may run. */
 export function inCheckout(path: string): string {
   const places = ['../', '../../'].map((up) => fileURLToPath(new URL(`${up}${path}`, import.meta.url)));
   const found = places.find((place) => existsSync(place));

@@ -1,6 +1,6 @@
 /**
- * Writes a second and latencies of the Checkpoint Service by size, and what the CPG layer under it does in their place, on
- * three daemons on loopback addresses. Prints a JSON line a run. See README.md here.
+ * Measures the write rate and latency of the Checkpoint Service by size, against plain CPG, on three loopback daemons. Prints one JSON
+ * line per run. See README.md.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import { CkptLibrary, CreationFlags, OpenFlags, SA_CKPT_DEFAULT_SECTION_ID } from 'chorale/ckpt';
@@ -11,7 +11,7 @@ import type { LoopbackRing } from './ais/loopback.js';
 import { latencyOf, rateOfLines } from './ais/measure.js';
 
 const NODES = 3;
-/** Requests, or messages, under way at once while the rate is measured. */
+/** Requests or messages in flight while the rate is measured. */
 const AHEAD = 64;
 const SECTION = { sectionId: SA_CKPT_DEFAULT_SECTION_ID };
 

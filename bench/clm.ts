@@ -1,6 +1,6 @@
 /**
- * Questions a second to the Cluster Membership Service, and to the CPG layer beside it, on three daemons on loopback addresses.
- * Prints a JSON line a run. See README.md here.
+ * Measures the query rate of the Cluster Membership Service, against plain CPG, on three loopback daemons. Prints one JSON line per
+ * run. See README.md.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import { ClmLibrary, SA_CLM_LOCAL_NODE_ID, TrackFlags, notificationBuffer } from 'chorale/clm';
@@ -12,7 +12,7 @@ const NODES = 3;
 
 const command = benchCommand('clm', 'Measure the Cluster Membership Service, and CPG beside it.').option(
   '--lines <n,...>',
-  'questions under way at once',
+  'concurrent queries',
   numbers,
   [1, 64],
 );
@@ -22,7 +22,7 @@ bench(command, 'clm', async function* (ring, { lines, seconds }) {
   const cpg = await cpgGroup(ring, NODES, new Uint8Array(40));
   const nodeGet = async (): Promise<void> => {
     const { member } = await clm.clusterNodeGet(SA_CLM_LOCAL_NODE_ID, SA_TIME_END);
-    if (!member) throw new Error('the own node is no member');
+    if (!member) throw new Error('the local node is not a member');
   };
   const track = async (): Promise<void> => {
     const buffer = notificationBuffer();

@@ -1,6 +1,6 @@
 /**
- * Chorale beside Corosync: a matrix of works on rings of both, in turns, with ratios, goals and costs, as a table, as JSON
- * and as a picture. See README.md here.
+ * Compares Chorale with Corosync on a matrix of workloads, in alternating runs. Reports ratios, goals and costs as a table, JSON and a
+ * chart. See README.md.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
@@ -36,20 +36,20 @@ interface Options {
   readonly into?: string;
 }
 
-/** The exit code of a program that SIGINT ended, by a shell's custom. */
+/** The shell's conventional exit code after SIGINT. */
 const INTERRUPTED = 130;
 const TIDYING_MS = 3000;
 
 const command = new Command('bench')
   .description('Compare Chorale with Corosync on netlab hosts (needs root). Nothing else should run meanwhile.')
   .addOption(new Option('--only <section,...>', `some of ${SECTIONS.join(', ')} (default: all)`).argParser(sectionsOf))
-  .option('--quick', 'one short run of everything: to see that it works, not to compare', false)
+  .option('--quick', 'one short run of everything, as a smoke test', false)
   .option('--runs <n>', `runs on three nodes and udpu (default: ${USUAL.mainRuns})`, wholeNumber(1, 100))
   .option('--other-runs <n>', `runs on other rings (default: ${USUAL.otherRuns})`, wholeNumber(1, 100))
-  .option('--seconds <s>', `how long a flood lasts, less of it on other rings (default: ${USUAL.seconds})`, seconds)
-  .option('--at-most <minutes>', 'begin nothing more after this time', wholeNumber(1, 1000), 30)
+  .option('--seconds <s>', `flood duration; shorter on other rings (default: ${USUAL.seconds})`, seconds)
+  .option('--at-most <minutes>', 'start no further step after this time', wholeNumber(1, 1000), 30)
   .option('--plan', 'only print what would be measured, and how long that takes', false)
-  .addOption(new Option('--resume <file>', 'go on with the comparison that --json wrote').conflicts(['only', 'quick']))
+  .addOption(new Option('--resume <file>', 'resume the comparison that --json wrote').conflicts(['only', 'quick']))
   .option('--show <file>', 'measure nothing: show the comparison that --json wrote')
   .option('--json <file>', 'where to write all figures', 'bench-result.json')
   .option('--picture <file>', 'where to draw throughput and latency by size', 'bench-result.svg')
@@ -82,7 +82,7 @@ function settingsOf(options: Options): Settings {
   };
 }
 
-/** What this is started with, daemons and clients inherit. */
+/** Daemons and clients inherit the scheduling policy of this process. */
 function refuseRealTime(): void {
   const own = readScheduling('self');
   if (own.policy === 'SCHED_OTHER') return;
@@ -120,7 +120,7 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
   const { signal } = interruption;
   const interrupted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
   const interrupt = (): void => {
-    console.error('Interrupted: what was measured until now follows.');
+    console.error('Interrupted. The results so far follow.');
     interruption.abort();
     laboratory?.close();
   };
@@ -137,7 +137,7 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
         console.error(`  ${measurement.work}: ${valuesText(measurement)}`);
       });
       await Promise.race([work, interrupted]);
-      // Its daemons are gone: what waited for them fails, and tidies up.
+      // The step's daemons are gone, so its pending operations fail and clean up.
       if (signal.aborted) await Promise.race([work, delay(TIDYING_MS)]);
       progress.done(step, (performance.now() - began) / 1000);
       writeReport(options.json, report());
@@ -179,7 +179,7 @@ async function main(options: Options): Promise<void> {
   const resumed = options.resume === undefined ? undefined : readReport(options.resume);
   refuseRealTime();
   const settings = resumed?.settings ?? settingsOf(options);
-  // What failed, or was not installed, is tried again.
+  // Measurements that failed or lacked a package are retried.
   const before = (resumed?.measurements ?? []).filter(({ values }) => values !== undefined);
   const report = await measure(settings, before, options);
   if (!options.plan) show(report, options);

@@ -1,6 +1,6 @@
 /**
- * What a libcpg program gets from Chorale and from Corosync, in turns: the lab's cpg-bench floods and pings on a ring of
- * fresh daemons. Prints a JSON line a run, then a table of medians and ratios. See README.md here.
+ * Compares a libcpg client on Chorale and on Corosync in alternating runs: cpg-bench floods and pings on a ring of fresh daemons.
+ * Prints one JSON line per run, then a table of medians and ratios. See README.md.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -33,14 +33,13 @@ const command = new Command('cpg')
   .option('--nodes <n>', 'nodes on the ring', wholeNumber(1, 32), 3)
   .option('--flood <bytes,...>', 'sizes of the messages of a flood', sizes, [64, 1000, 8192, 65536, 500_000])
   .option('--ping <bytes,...>', 'sizes of the messages sent one at a time', sizes, [64])
-  .option('--seconds <s>', 'how long a flood lasts', wholeNumber(1, 3600), 3)
+  .option('--seconds <s>', 'flood duration', wholeNumber(1, 3600), 3)
   .option('--runs <n>', 'runs of each kind', wholeNumber(1, 1000), 5)
   .addOption(new Option('--transport <name>').choices(['udpu', 'udp']).default('udpu'));
 
-/** What a kind of run is compared by. */
+/** The figure by which one kind of run is compared. */
 interface Figure {
   readonly name: string;
-  /** A bigger figure is a better one. */
   readonly moreIsBetter: boolean;
   of(measured: Measured): number;
 }

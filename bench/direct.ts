@@ -1,6 +1,6 @@
 /**
- * Round trips of short messages between two nodes: through chorale/direct, in C and TypeScript, and through plain UDP and TCP sockets, in turns.
- * See docs/programming/direct.md.
+ * Measures round trips of short messages between two nodes in alternating runs: chorale/direct in C and TypeScript, and plain UDP and
+ * TCP sockets. See docs/programming/direct.md.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -32,11 +32,11 @@ interface Measured {
   readonly size: number;
   readonly p50: number;
   readonly p99: number;
-  /** Processor time of both programs for a round trip. */
+  /** CPU time of both programs per round trip. */
   readonly cpu: number;
 }
 
-/** A way that messages go: what answers them on one node, and what sends them on the other. */
+/** A transport under test: the echo server on one node and the sender on the other. */
 interface Way {
   readonly name: string;
   readonly answer: readonly string[];
@@ -46,10 +46,10 @@ interface Way {
 const execute = (program: string, ...words: readonly string[]): void =>
   void execFileSync(program, words, { stdio: ['ignore', 'ignore', 'inherit'] });
 
-/** As hosts have, each node has a processor of its own, and nothing else comes before its program. */
+/** As on separate hosts, each node gets its own CPU, on which its program has priority. */
 const placed = (processor: number): string[] => ['chrt', '-r', '5', 'taskset', '-c', `${processor}`];
 
-/** Compiles the C programs; the ways by name. */
+/** Compiles the C programs and returns the transports by name. */
 function waysIn(directory: string, sources: string, address: string): Way[] {
   const folders = [`BUILD=${join(directory, 'build')}`, `LIBDIR=${directory}`, `INCLUDEDIR=${directory}`];
   execute('make', '-j2', '-C', join(sources, '../../native/direct'), 'install', ...folders);
@@ -97,7 +97,7 @@ async function measure(
   return { way: way.name, size, p50: at(0.5), p99: at(0.99), cpu: (used + answered) / count / 1000 };
 }
 
-/** Medians of the runs, and the ratio to the first way's within each run. */
+/** Prints the medians of the runs, and the ratio to the first transport within each run. */
 function show(all: readonly Measured[], ways: readonly Way[], sizes: readonly number[]): string {
   const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1]!;
   const table = new Table({ head: ['bytes', 'way', 'p50 µs', 'p99 µs', 'of UDP', 'processor µs'] });
@@ -144,7 +144,7 @@ async function main({ size: sizes, count, runs, shared }: Options): Promise<void
       await once(child.stdout!, 'data');
     }
     const all: Measured[] = [];
-    // The first run finds everything cold.
+    // The first run is a warm-up.
     for (let run = 0; run <= runs; run++) {
       for (const size of sizes) {
         for (const [i, way] of ways.entries()) {
@@ -165,7 +165,7 @@ async function main({ size: sizes, count, runs, shared }: Options): Promise<void
 }
 
 new Command('direct')
-  .description('Measure round trips of direct messages beside plain sockets (needs root).')
+  .description('Measure round trips of direct messages against plain sockets (needs root).')
   .option(
     '--size <bytes,...>',
     'sizes of the messages',
@@ -174,7 +174,7 @@ new Command('direct')
   )
   .option('--count <n>', 'round trips of a run', wholeNumber(100, 100_000), 20_000)
   .option('--runs <n>', 'runs of each kind', wholeNumber(1, 1000), 5)
-  .option('--shared', 'both nodes have one processor together', false)
+  .option('--shared', 'both nodes share one CPU', false)
   .action(main)
   .parseAsync()
   .catch((error: Error) => {

@@ -1,6 +1,6 @@
 /**
- * Events a second of the Event Service by number of subscribers, and what the CPG layer under it does in their place, on three
- * daemons on loopback addresses. Prints a JSON line a run. See README.md here.
+ * Measures the event rate of the Event Service by number of subscribers, against plain CPG, on three loopback daemons. Prints one JSON
+ * line per run. See README.md.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import { ChannelOpenFlags, EvtLibrary, SA_EVT_EVENTID_LOST } from 'chorale/evt';
@@ -11,7 +11,7 @@ import { rateOf } from './ais/measure.js';
 import type { Load } from './ais/measure.js';
 
 const NODES = 3;
-/** Published and not yet delivered to the slowest: fewer than the service keeps for a subscriber. */
+/** Events in flight to the slowest subscriber: fewer than the service queues for it. */
 const AHEAD = 400;
 
 /** A publisher on node 1, and subscribers on all nodes in turn. */
@@ -60,7 +60,7 @@ bench(command, 'evt', async function* (ring, { size: sizes, subscribers, seconds
       const channel = await events(ring, count, data);
       const published = await rateOf(ring, channel, seconds, AHEAD);
       await channel.close();
-      // A process is in a group once a node.
+      // A process can join a group only once per node.
       const group = await cpgGroup(ring, Math.min(count, NODES), data);
       const sent = await rateOf(ring, group, seconds, AHEAD);
       await group.close();

@@ -1,7 +1,7 @@
 /**
- * How long a ring stands still when a daemon is killed, its host vanishes or a cable is pulled, and whether anybody is excluded who
- * was only busy or away for a moment; Chorale and Corosync in turns. Prints a JSON line a fault and, at the end, a table. See
- * README.md here.
+ * Measures how long a ring stalls when a daemon is killed, its host vanishes or a cable is pulled, and whether a node that was only
+ * busy or briefly unreachable is excluded. Alternates Chorale and Corosync. Prints one JSON line per fault, then a table. See
+ * README.md.
  */
 import { spawn } from 'node:child_process';
 import { Command } from 'commander';
@@ -12,12 +12,12 @@ import type { Daemon, Kind } from '../spec-tests/interop/lab.js';
 import { numbers } from './ais/command.js';
 import { wholeNumber } from './whole-number.js';
 
-/** Something that every node has to survive; resolves when it is over. */
+/** A disturbance that every node must survive. Resolves when it is over. */
 type Trial = (lab: Lab, victim: Daemon) => Promise<void>;
 
 /** Below half of host_timeout. */
 const TRIAL_MS = 150;
-/** After a trial, until a wrong exclusion would have shown. */
+/** Time after a trial within which a false exclusion would show. */
 const SETTLED_MS = 1500;
 const LOSS_MS = 4000;
 
@@ -52,7 +52,7 @@ function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** How many nodes left the ring though none had died. */
+/** Counts the live nodes that were excluded from the ring. */
 async function afterTrial(lab: Lab, victim: Daemon, trial: Trial): Promise<number> {
   const from = lab.daemons.map((daemon) => daemon.output.count);
   await trial(lab, victim);
@@ -70,7 +70,7 @@ async function measure(kind: Kind, nodes: number, runs: number, results: Map<str
     const kinds = [...Object.keys(DEATHS), ...(kind === 'chorale' ? Object.keys(TRIALS) : [])];
     for (let run = 0; run < runs; run++) {
       for (const what of kinds) {
-        // Daemons promise and settle within a second.
+        // Daemons announce their isolation deadlines and settle within a second.
         await sleep(SETTLED_MS);
         const victim = lab.daemons[nodes - 1 - (run % nodes)]!;
         const death = DEATHS[what as keyof typeof DEATHS] as Death | undefined;
@@ -111,18 +111,18 @@ function table(results: ReadonlyMap<string, readonly number[]>, sizes: readonly 
     '| --- | --- | --- | --- |',
     ...deaths,
     '',
-    '| hosts | trial | somebody was excluded |',
+    '| hosts | trial | a node was excluded |',
     '| --- | --- | --- |',
     ...trials,
   ].join('\n');
 }
 
 new Command('failover')
-  .description('how long a ring stands still when a node dies')
+  .description('Measure how long a ring stalls when a node fails.')
   .option('--nodes <n,...>', 'sizes of rings', numbers, [3, 8])
-  .option('--runs <n>', 'of each fault', wholeNumber(1, 1000), 20)
-  .option('--corosync-runs <n>', 'the same with Corosync, which takes its time', wholeNumber(0, 1000), 2)
-  .option('--busy <n>', 'programs that keep a processor busy meanwhile', wholeNumber(0, 1000), 0)
+  .option('--runs <n>', 'runs of each fault', wholeNumber(1, 1000), 20)
+  .option('--corosync-runs <n>', 'runs of each fault with Corosync, which is slower', wholeNumber(0, 1000), 2)
+  .option('--busy <n>', 'background processes that each keep a CPU busy', wholeNumber(0, 1000), 0)
   .action(async ({ nodes, runs, corosyncRuns, busy }: Options) => {
     const programs = Array.from({ length: busy }, () =>
       spawn('sh', ['-c', 'while :; do :; done'], { stdio: 'ignore' }),

@@ -1,6 +1,6 @@
 /**
- * Cycles of lock and unlock a second of the Lock Service, without and with competition, and what the CPG layer under it does in
- * their place, on three daemons on loopback addresses. Prints a JSON line a run. See README.md here.
+ * Measures lock/unlock cycles per second of the Lock Service, with and without contention, against plain CPG, on three loopback
+ * daemons. Prints one JSON line per run. See README.md.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from 'chorale/lck';
@@ -29,7 +29,7 @@ async function measure(ring: LoopbackRing, lines: number, seconds: number): Prom
     ),
   );
   const places = Array.from({ length: lines }, (_, index) => index);
-  // Each line has a resource of its own, on node 1; or all nodes want one.
+  // Either each loop has its own resource on node 1, or all nodes contend for one.
   const apart = await Promise.all(places.map((place) => cycleOn(handles[0]!, `bench ${place}`)));
   const together = await Promise.all(handles.map((lck) => cycleOn(lck, 'bench')));
   const cpg = await cpgGroup(ring, NODES, new Uint8Array(40));
@@ -61,7 +61,7 @@ async function measure(ring: LoopbackRing, lines: number, seconds: number): Prom
 
 const command = benchCommand('lck', 'Measure the Lock Service, and CPG beside it.').option(
   '--lines <n,...>',
-  'cycles under way at once, each on a resource of its own',
+  'concurrent cycles, each on its own resource',
   numbers,
   [1, 64],
 );

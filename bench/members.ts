@@ -1,6 +1,6 @@
 /**
- * Three members of one group, a program on each of three hosts: one of them, or all, send as fast as they may. `chorale/cpg` is measured, or
- * any program that takes the commands of cpg/member.ts. Prints a JSON line a run. See README.md here.
+ * Measures a group with one member on each of three hosts, of which one or all send at full speed. The member uses `chorale/cpg`, or
+ * is any program that accepts the commands of cpg/member.ts. Prints one JSON line per run. See README.md.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,6 @@ interface Options {
 
 const MEMBERS = [1, 2, 3];
 const MEMBER = fileURLToPath(new URL('cpg/member.js', import.meta.url));
-/** How long a flood lasts before it counts. */
 const WARM_SECONDS = 1;
 
 async function run(hosts: NetlabHosts, number: number, options: Options): Promise<void> {
@@ -75,7 +74,7 @@ async function main(options: Options): Promise<void> {
 }
 
 const command = new Command('members')
-  .description('Measure what three members of a group get through, each on a host of its own.')
+  .description('Measure the throughput of a group with one member on each of three hosts.')
   .option(
     '--size <bytes,...>',
     'sizes of the messages',
@@ -83,12 +82,12 @@ const command = new Command('members')
     [64, 1000],
   )
   .addOption(new Option('--senders <who>').choices(['one', 'all']).default('one'))
-  .option('--seconds <s>', 'how long a flood lasts', wholeNumber(1, 3600), 2)
+  .option('--seconds <s>', 'flood duration', wholeNumber(1, 3600), 2)
   .option('--runs <n>', 'runs, each on a fresh ring', wholeNumber(1, 1000), 3)
   .addOption(new Option('--system <name>').choices(['chorale', 'corosync']).default('chorale'))
   .addOption(new Option('--transport <name>').choices(['udpu', 'udp', 'knet', 'sealed knet']).default('udpu'))
   .option('--real-time', 'daemons have real-time priority, as when they are installed', false)
-  .option('--program <file>', 'another member than that of chorale/cpg');
+  .option('--program <file>', 'a member program to use instead of the chorale/cpg one');
 
 main(command.parse().opts<Options>()).catch((error: Error) => {
   console.error(error.message);

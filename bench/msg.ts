@@ -1,6 +1,6 @@
 /**
- * Messages a second of the Message Service from a sender on one node to a reader on another, and what the CPG layer under it
- * does in their place, on three daemons on loopback addresses. Prints a JSON line a run. See README.md here.
+ * Measures the message rate of the Message Service from a sender on one node to a reader on another, against plain CPG, on three
+ * loopback daemons. Prints one JSON line per run. See README.md.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import { MsgLibrary, OpenFlags } from 'chorale/msg';
@@ -12,7 +12,7 @@ import type { Load } from './ais/measure.js';
 
 /** Sent and not yet received. */
 const AHEAD = 200;
-/** Calls of messageGet at a time. */
+/** Concurrent calls of messageGet. */
 const GETS = 64;
 
 async function queue(ring: LoopbackRing, data: Uint8Array): Promise<Load> {
@@ -29,7 +29,7 @@ async function queue(ring: LoopbackRing, data: Uint8Array): Promise<Load> {
       received++;
     }
   };
-  // The end of the run ends those that wait.
+  // Pending calls fail when the run ends.
   const ended = (thrown: unknown): void => {
     if (!isOver) throw thrown;
   };

@@ -1,7 +1,6 @@
 /**
- * Frames between two transports in two processes of this machine: `npx tsx bench/net.ts [seconds]`; `--help` for others than
- * udpu on the loopback interface. Prints one JSON line a run: frames delivered a second with a window of unacknowledged frames,
- * and the time of one hop of a small frame that is sent back and forth.
+ * Measures a transport between two local processes: `npx tsx bench/net.ts [seconds]`. The default is udpu on loopback; see `--help`.
+ * Prints one JSON line per run: frames per second with a window of unacknowledged frames, and the one-way latency of a small frame.
  */
 import { Command, Option } from 'commander';
 import { fork } from 'node:child_process';
@@ -17,12 +16,12 @@ const ACK_EVERY = 32;
 const SENDER = 1;
 const RECEIVER = 2;
 const PORT = 15405;
-/** Milliseconds after which a hop that has not come is tried again: over RDMA two nodes have to find each other first. */
+/** Milliseconds until an unanswered ping is retried: over RDMA, the nodes must first discover each other. */
 const PATIENCE = 20;
 
 interface Settings {
   readonly transport: 'udpu' | 'iba';
-  /** Two of this machine. */
+  /** Two local addresses. */
   readonly addresses: readonly string[];
   readonly busyPoll: number;
   readonly segmentation: boolean;
@@ -60,7 +59,7 @@ async function receiver(settings: Settings): Promise<void> {
   let acknowledged = 0;
   await start(transport, (batch) => {
     release(transport, batch);
-    // A small frame is a ping: back at once.
+    // A small frame is a ping, which is echoed at once.
     if (batch.lengths[batch.count - 1]! < FRAME_BYTES) {
       frames = 0;
       acknowledged = 0;
@@ -167,8 +166,8 @@ if (process.argv[2] === 'receiver') {
     .description('Measure a transport alone, between two processes.')
     .argument('[seconds]', 'how long frames are sent', '3')
     .addOption(new Option('--transport <name>').choices(['udpu', 'iba']).default('udpu'))
-    .option('--addresses <two>', 'of this machine; with iba, of its card', '127.0.0.1,127.0.0.2')
-    .option('--busy-poll <microseconds>', 'look for the next frame so long before sleeping', '0')
+    .option('--addresses <two>', 'local addresses; with iba, those of the RDMA adapter', '127.0.0.1,127.0.0.2')
+    .option('--busy-poll <microseconds>', 'how long to poll for the next frame before sleeping', '0')
     .action(main)
     .parseAsync();
 }

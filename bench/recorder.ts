@@ -1,8 +1,7 @@
 /**
- * What the flight recorder costs: `npx tsx bench/recorder.ts [seconds] [runs]`. Two nodes in this process, on loopback,
- * both multicasting as fast as they may, in turns without a recorder, with one, and with one whose file is full. One JSON
- * line a kind and size, with medians of the runs: messages a second, processor time of the process a delivered message
- * (that of the threads that write the file too), and the ratio of that time to the one without.
+ * Measures the flight recorder's overhead: `npx tsx bench/recorder.ts [seconds] [runs]`. Two nodes in this process multicast at full
+ * speed on loopback: without a recorder, with one, and with one whose file is full. Prints one JSON line of medians per kind and size:
+ * messages per second, CPU time per delivered message (including the writer threads), and its ratio to the time without a recorder.
  */
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,7 +34,7 @@ function memoryStore(): Store {
   return { load: (key) => entries.get(key), save: (key, bytes) => void entries.set(key, bytes.slice()) };
 }
 
-/** A node with its load; what it does besides is recorded or not, as `kind` says. */
+/** A node under load. `kind` selects whether it is recorded. */
 class BenchNode {
   pload!: PloadEngine;
   private recorder: FlightRecorder | undefined;
@@ -81,7 +80,7 @@ class BenchNode {
     else this.recorder.command('load', { size }, begin);
   }
 
-  /** Ends the node; the state in which the recorder was. */
+  /** Stops the node and returns the recorder's last state. */
   end(): string {
     const state = this.recorder?.status.state ?? 'none';
     this.node.crash();
@@ -103,7 +102,7 @@ function recorderOf(bindings: NodeBindings, kind: Kind, file: string): FlightRec
 
 interface Run {
   readonly messagesPerSecond: number;
-  /** Of both nodes, over what both delivered. */
+  /** CPU time of both nodes per delivered message. */
   readonly cpuMicroseconds: number;
   readonly fileBytesPerSecond: number;
   readonly states: string;

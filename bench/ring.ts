@@ -1,7 +1,6 @@
 /**
- * The in-engine load on a whole ring, where every node multicasts as fast as it may, and the time of a token rotation;
- * beside Corosync's own load (pload) if asked for. Prints a JSON line a run and a last one with medians and ratios.
- * See README.md here.
+ * Measures the in-engine load, in which every node multicasts at full speed, and the token rotation time; optionally against
+ * Corosync's pload. Prints one JSON line per run and a last one with medians and ratios. See README.md.
  */
 import { Command, Option } from 'commander';
 import { runChorale } from './ring/chorale-cluster.js';
@@ -45,13 +44,13 @@ const command = new Command('ring')
   .addOption(
     new Option('--segmentation <state>', "GSO on Chorale's sends").choices(['on', 'off', 'both']).default('on'),
   )
-  .option('--no-rotation', 'leave out the runs without a load, in which only the token turns')
+  .option('--no-rotation', 'skip the runs that measure token rotation without a load')
   .option('--loopback', 'on 127.0.0.N in place of netlab hosts: needs no root; Chorale only', false)
   .option('--with-corosync', "alternate with Debian's corosync", false)
   .option('--against <program>', "alternate with another build's dist/bench/ring/chorale-node.js")
   .option('--node-flags <flags>', "Node's options for Chorale's nodes, such as --cpu-prof", '');
 
-/** What takes its turn, and by which name. */
+/** One of the alternating systems, and its name. */
 type Turn = readonly [system: string, run: (size: number) => Promise<Run['measured']>];
 
 function turnsOf(options: Options, hosts: Hosts): Turn[] {
@@ -65,7 +64,7 @@ function turnsOf(options: Options, hosts: Hosts): Turn[] {
   if (options.segmentation === 'both') turns.push(['unsegmented', chorale(false)]);
   if (options.against !== undefined) turns.push(['against', chorale(segmentation, options.against)]);
   if (options.withCorosync) {
-    // Its load has a number of messages, not a time: each run tells how many the next one needs.
+    // Corosync's load takes a message count, not a duration, so each run gives the estimate for the next.
     const estimates = new Map<number, number>();
     const corosync = async (bytes: number): Promise<Run['measured']> => {
       const estimate = estimates.get(bytes) ?? 40e6 / bytes;

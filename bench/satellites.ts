@@ -1,7 +1,6 @@
 /**
- * Satellites of real daemons, all of them in one process group: how soon they are at a parent, what they cost there, how many messages
- * reach all of them and how late, and what happens when a parent is killed. `npx tsx bench/satellites.ts 1000`; the daemons are built ones
- * (`npm run build:ts`).
+ * Measures satellites of real daemons, all in one process group: time to connect, cost to the parents, throughput, latency, and
+ * failover when a parent is killed. Run `npm run build:ts`, then `npx tsx bench/satellites.ts 1000`.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -28,9 +27,9 @@ const NODES = [1, 2, 3];
 const FIRST_ID = 1001;
 const QUIET_MS = 10_000;
 const TICK_MS = 10;
-/** Messages a second that all satellites together get, at most: they are in one process. */
+/** Maximum messages per second to all satellites together, which share one process. */
 const TOGETHER = 100_000;
-/** Messages a second that a program on a ring node sends, by their length, and for how long. */
+/** The rates and durations at which a client on a ring node sends, by message size. */
 const LOADS = [
   { bytes: 64, most: 5000 },
   { bytes: 1000, most: 1000 },
@@ -74,9 +73,9 @@ async function measure(): Promise<void> {
   const processorBefore = daemons.map(processorOf);
   await sleep(QUIET_MS);
   const shares = daemons.map((daemon, i) => (100 * (processorOf(daemon) - processorBefore[i]!)) / QUIET_MS);
-  print('processor of each ring node at rest', shares.map((share) => `${share.toFixed(1)} %`).join(', '));
+  print('CPU of each idle ring node', shares.map((share) => `${share.toFixed(1)} %`).join(', '));
   const grown = daemons.reduce((sum, daemon, i) => sum + memoryOf(daemon) - memoryBefore[i]!, 0);
-  print('memory of the ring nodes a satellite', `${Math.round(grown / count)} kB`);
+  print('ring node memory per satellite', `${Math.round(grown / count)} kB`);
   print('all in one group', await taking(joinAll));
   for (const load of LOADS) await measureLoad(load);
   for (const load of LOADS) await measureFlood(load);
@@ -91,7 +90,7 @@ async function joinAll(): Promise<void> {
   await until(() => satellites.every(({ isMember }) => isMember));
 }
 
-/** A program on a ring node sends at a steady rate; another one says when the ring has delivered each message. */
+/** A client on a ring node sends at a steady rate, and another records when the ring delivers each message. */
 async function measureLoad({ bytes, most }: (typeof LOADS)[number]): Promise<void> {
   const rate = Math.min(most, TOGETHER / count);
   const [sender, witness] = await Promise.all([programOn(1), programOn(2)]);
@@ -141,12 +140,12 @@ async function measureFlood({ bytes, most }: (typeof LOADS)[number]): Promise<vo
   const share = ((100 * (used() - usedBefore)) / took).toFixed(0);
   print(
     `${bytes} B, up to ${most}/s to all`,
-    `${((1000 * sent) / took).toFixed(0)}/s arrive, ring nodes together ${share} % of a processor`,
+    `${((1000 * sent) / took).toFixed(0)}/s arrive, ring nodes together ${share} % of a CPU`,
   );
   sender.close();
 }
 
-/** Microseconds until a program on a ring node has its own message back. */
+/** The self-delivery latency of a client on a ring node, in microseconds. */
 async function ping(): Promise<number> {
   const program = await programOn(3, 'ping');
   const events = program.events();
@@ -167,7 +166,7 @@ async function programOn(nodeId: number, group = 'bench'): Promise<CpgClient> {
   return client;
 }
 
-/** All send just before a parent is killed, and again when its satellites are elsewhere. Throws if they do not get the same. */
+/** All satellites send just before a parent is killed, and again after failover. Throws if their histories differ. */
 async function measureDeath(): Promise<void> {
   const victim = satellites[0]!.satellite.linkStatus.parent;
   const orphans = satellites.filter(({ satellite }) => satellite.linkStatus.parent === victim);
@@ -190,8 +189,8 @@ async function measureDeath(): Promise<void> {
   await sleep(QUIET_MS);
   clearInterval(watch);
   const restarts = satellites.reduce((sum, { restarts: some }) => sum + some, 0);
-  print('programs that had to begin anew', `${restarts}`);
-  print('of them, quorum lost meanwhile', lost === 0 ? 'none' : `some (${lost} looks)`);
+  print('programs that had to restart', `${restarts}`);
+  print('of them, quorum lost meanwhile', lost === 0 ? 'none' : `some (${lost} polls)`);
   const total = 2 * satellites.length;
   await until(() => satellites.every(({ received }) => received >= total));
   const others = satellites.filter(({ received, digest }) => received !== total || digest !== satellites[0]!.digest);
@@ -207,7 +206,7 @@ function begin(nodeId: number): Receiver {
     outgoing,
     clock: nodeClock,
     cipher: sodiumCipher,
-    // Ten a second may greet from one address.
+    // A parent accepts ten handshakes per second from one address.
     streams: new NodeStreams(`127.1.${place >> 8}.${place & 255}`),
     entropy: new NodeEntropy(),
     log: silentLogger,
@@ -252,7 +251,7 @@ async function taking(work: () => Promise<void>): Promise<string> {
 async function until(holds: () => boolean): Promise<void> {
   for (const deadline = performance.now() + PATIENCE_MS; !holds(); await sleep(TICK_MS)) {
     if (performance.now() > deadline)
-      throw new Error('this step does not end: try fewer satellites, or a quieter machine');
+      throw new Error('this step timed out: try fewer satellites, or a quieter machine');
   }
 }
 
@@ -260,12 +259,12 @@ function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** Resident, in kB. */
+/** RSS in kB. */
 function memoryOf({ pid }: ChildProcess): number {
   return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
 }
 
-/** Milliseconds of processor time, in ticks of 10. */
+/** CPU time in milliseconds, with a resolution of 10. */
 function processorOf({ pid }: ChildProcess): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ');
   return 10 * (Number(fields[11]) + Number(fields[12]));

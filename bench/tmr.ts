@@ -1,6 +1,6 @@
 /**
- * Timers a second of the Timer Service: started and expired, started and cancelled; and timers of Node in their place. Prints a
- * JSON line a run. See README.md here.
+ * Measures timers per second of the Timer Service, expired and cancelled, against Node.js timers. Prints one JSON line per run. See
+ * README.md.
  */
 import { A_01_01, SA_TIME_ONE_HOUR, SA_TIME_ONE_MILLISECOND, daemonBindings } from 'chorale/sdk';
 import { TimeType, TmrLibrary } from 'chorale/tmr';
@@ -14,9 +14,9 @@ const MILLISECOND = {
 } as const;
 const HOUR = { ...MILLISECOND, initialExpirationTime: SA_TIME_ONE_HOUR } as const;
 
-const command = benchCommand('tmr', "Measure the Timer Service, and Node's timers beside it.").option(
+const command = benchCommand('tmr', 'Measure the Timer Service, against Node.js timers.').option(
   '--timers <n,...>',
-  'timers that run at once',
+  'concurrent timers',
   numbers,
   [1000, 10_000],
 );
@@ -27,7 +27,7 @@ bench(command, 'tmr', async function* (ring, { timers, seconds }) {
     A_01_01,
     { dispatch: 'automatic' },
   );
-  /** Starts so many, and waits until all have expired; each round counts as so many. */
+  /** Starts `count` timers and waits until all have expired. A round counts as `count` operations. */
   const expiring = (count: number, start: (expired: () => void) => unknown) => (): Promise<void> =>
     new Promise((resolve) => {
       let left = count;

@@ -15,7 +15,7 @@ import type { Program } from './turns/ring.js';
 const name = (text: string): Uint8Array => new TextEncoder().encode(text);
 const none = new Uint8Array(0);
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
-/** So many programs, on both nodes in turn. */
+/** `count` clients, alternating between the two nodes. */
 const programs = (ring: MeasuredRing, count: number): Program[] => range(count).map((i) => ring.program(1 + (i % 2)));
 
 interface Case {
@@ -28,7 +28,7 @@ const evt = (fill: Case['fill']): Case => ({ engine: (context) => new EvtEngine(
 const msg = (fill: Case['fill']): Case => ({ engine: (context) => new MsgEngine(context), fill });
 const ckpt = (fill: Case['fill']): Case => ({ engine: (context) => new CkptEngine(context), fill });
 
-/** 4096 processes at one resource; `mode` of each by its place. */
+/** 4096 processes lock one resource; `mode` gives each one's mode by its index. */
 const line = (mode: (place: number) => number, patient = false): Case =>
   lck((ring) => {
     const all = programs(ring, 4096);

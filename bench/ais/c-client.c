@@ -1,11 +1,10 @@
 /*
- * c-client: what bench/c-clients.ts has a C program do.
+ * The C client of bench/c-clients.ts.
  *
  *   c-client write|message BYTES SECONDS LINES
  *
- * writes a checkpoint's section, or sends a message to a queue of its own and gets it, again and again in so many threads. Prints
- * how many were done, in how many microseconds, the time that one in twenty of the first thread's stays below, and the processor time of
- * all.
+ * In LINES threads, repeatedly writes a checkpoint section, or sends a message to its own queue and gets it. Prints the number of
+ * operations, the elapsed microseconds, the first thread's 5th percentile latency, and the total CPU time.
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -26,7 +25,7 @@ static SaNameT name = {.length = 8, .value = "c-client"};
 static size_t size;
 static void *data;
 static double until;
-/* Of the first line. */
+/* Latencies of the first thread. */
 static double times[TIMES_MOST];
 static size_t done[LINES_MOST];
 

@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { LoopbackRing } from './loopback.js';
 
-/** Whole numbers from 1, with commas between them. */
+/** Parses a comma-separated list of positive integers. */
 export function numbers(text: string): number[] {
   return text.split(',').map((one) => {
     const value = Number(one);
@@ -12,11 +12,11 @@ export function numbers(text: string): number[] {
 
 export interface Options {
   readonly seconds: number;
-  /** What a program adds. */
+  /** Options that a benchmark adds. */
   readonly [name: string]: number | readonly number[];
 }
 
-/** A program that measures one service: `--seconds`, `--runs`, and `--size` if there are usual sizes. */
+/** The command of a service benchmark: `--seconds`, `--runs`, and `--size` if it has default sizes. */
 export function benchCommand(name: string, description: string, sizes?: readonly number[]): Command {
   const command = new Command(name);
   if (sizes !== undefined) command.option('--size <bytes,...>', 'bytes of data', numbers, sizes);
@@ -27,8 +27,8 @@ export function benchCommand(name: string, description: string, sizes?: readonly
 }
 
 /**
- * Measures `service` on three fresh daemons, `--runs` times, and prints what `run` gives as JSON lines: ratios of what is
- * compared are to be taken within a line.
+ * Measures `service` on three fresh daemons, `--runs` times, and prints the results of `run` as JSON lines. Only figures within one
+ * line are comparable.
  */
 export function bench(
   command: Command,
@@ -53,7 +53,7 @@ export function bench(
   });
 }
 
-/** Of two figures, to two places. */
+/** Rounded to two decimal places. */
 export function ratio(of: number, to: number): number {
   return Number((of / to).toFixed(2));
 }

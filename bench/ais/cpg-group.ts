@@ -2,7 +2,7 @@ import { openCpg } from '../../core/client/cpg/index.js';
 import type { LoopbackRing } from './loopback.js';
 import type { Load } from './measure.js';
 
-/** What the services stand on: a group with members on the first nodes. The one on node 1 sends. */
+/** The baseline for the services: a CPG group with members on the first nodes. The member on node 1 sends. */
 export async function cpgGroup(
   ring: LoopbackRing,
   members: number,
@@ -23,13 +23,13 @@ export async function cpgGroup(
   return {
     received: () => Math.min(...got),
     send,
-    /** Sends, and waits for the own delivery. */
+    /** Sends a message and waits for its self-delivery. */
     ownMessage: async () => {
       const own = new Promise<void>((resolve) => waiting.push(resolve));
       await send();
       await own;
     },
-    /** Asks node 1 who is in the group. */
+    /** Queries node 1 for the group's members. */
     members: async () => {
       const there = await clients[0]!.members('bench');
       if (there.length !== members) throw new Error(`the group has ${there.length} members`);

@@ -1,4 +1,4 @@
-/** The calls that are measured, and what no service could do without that keeps the same promises (docs/internals/performance-mechanisms.md). */
+/** The measured calls, and the minimum cost of any service with the same guarantees (docs/internals/performance-mechanisms.md). */
 export const LEAST_COSTS = {
   'queue message': { requests: 2, ringMessages: 2 },
   'checkpoint write': { requests: 1, ringMessages: 1 },

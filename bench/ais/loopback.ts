@@ -17,7 +17,7 @@ import { SEALING } from '../ring/cluster-config.js';
 
 const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));
 const FORMING_MS = 60_000;
-/** Of a tick of /proc: Linux has 100 a second wherever Node runs. */
+/** The clock tick of /proc: 100 Hz on every Linux that runs Node.js. */
 const TICK_MICROSECONDS = 10_000;
 
 /** Three daemons of this build on 127.0.0.1 to 127.0.0.3, with one service besides Corosync's. Needs no root. */
@@ -27,7 +27,7 @@ export class LoopbackRing {
     private readonly daemons: readonly ChildProcess[],
   ) {}
 
-  /** Starts them, and waits until they are on one ring. */
+  /** Starts the daemons and waits until they form one ring. */
   static async of(service: string, isEncrypted = false): Promise<LoopbackRing> {
     const totem = isEncrypted ? ['transport: knet', ...SEALING.sealed] : [];
     const places = await makeLayout(await temporaryDirectory('chorale-bench-'), totem);
@@ -55,18 +55,18 @@ export class LoopbackRing {
     return join(this.places.runDirectory, `choraled-${instanceOf(node)}.sock`);
   }
 
-  /** Processor time that the daemons and this program have used so far. */
+  /** CPU time used so far by the daemons and this process. */
   get processorMicroseconds(): number {
     const { user, system } = process.cpuUsage();
     return this.daemons.reduce((sum, { pid }) => sum + microsecondsOf(pid!), user + system);
   }
 
-  /** How often the daemons' event loops have slept and were woken so far. */
+  /** Wake-ups of the daemons' event loops so far. */
   get wakeups(): number {
     return this.daemons.reduce((sum, { pid }) => sum + sleepsOf(pid!), 0);
   }
 
-  /** What the services of all daemons have multicast so far. */
+  /** Messages multicast so far by the services of all daemons. */
   async messagesSent(): Promise<number> {
     let sent = 0;
     for (const node of NODE_IDS) {
@@ -89,7 +89,7 @@ export class LoopbackRing {
 }
 
 function microsecondsOf(pid: number): number {
-  // The name, which is second, may hold spaces: utime and stime are the 12th and 13th behind it.
+  // The second field, the name, may contain spaces; utime and stime are the 12th and 13th fields after it.
   const [, after = ''] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(/\) (?=[A-Z] )/);
   const fields = after.split(' ');
   return (Number(fields[11]) + Number(fields[12])) * TICK_MICROSECONDS;

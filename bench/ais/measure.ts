@@ -1,25 +1,24 @@
 import type { LoopbackRing } from './loopback.js';
 
-/** How fast something went. */
 export interface Rate {
   readonly count: number;
   readonly perSecond: number;
-  /** Processor time of one, of this program and the daemons together. */
+  /** CPU time per operation, for this process and the daemons together. */
   readonly cpuMicroseconds: number;
 }
 
-/** Receivers that count, and what sends to them. */
+/** A sender and its counting receivers. */
 export interface Load {
-  /** What the slowest receiver has got. */
+  /** Messages received by the slowest receiver. */
   received(): number;
   send(): Promise<unknown>;
   close(): Promise<void>;
 }
 
-/** How long whoever sent waits for what is still under way. */
+/** Timeout for the messages that are in flight when sending ends. */
 const PATIENCE_MS = 30_000;
 
-/** Sends for some seconds, never more than `ahead` before the slowest receiver, and waits until everybody has everything. */
+/** Sends for some seconds, at most `ahead` messages ahead of the slowest receiver, then waits until all are received. */
 export async function rateOf(ring: LoopbackRing, load: Load, seconds: number, ahead: number): Promise<Rate> {
   const since = start(ring);
   const until = performance.now() + 1000 * seconds;
@@ -31,14 +30,15 @@ export async function rateOf(ring: LoopbackRing, load: Load, seconds: number, ah
     await turn();
   }
   for (const patience = performance.now() + PATIENCE_MS; load.received() < sent && failed === undefined;) {
-    if (performance.now() > patience) throw new Error(`${sent} were sent, the slowest got ${load.received()}`);
+    if (performance.now() > patience)
+      throw new Error(`${sent} messages were sent, but the slowest receiver got ${load.received()}`);
     await turn();
   }
   if (failed !== undefined) throw failed;
   return since(sent);
 }
 
-/** Does something over and over for some seconds, in so many lines at once. */
+/** Repeats an operation for some seconds, in concurrent loops. */
 export async function rateOfLines(
   ring: LoopbackRing,
   lines: readonly (() => Promise<unknown>)[],
@@ -55,7 +55,7 @@ export async function rateOfLines(
   return since(done);
 }
 
-/** Microseconds of one, the median of what is done one after the other for some seconds. */
+/** The median latency, in microseconds, of an operation that is repeated sequentially for some seconds. */
 export async function latencyOf(once: () => Promise<unknown>, seconds: number): Promise<number> {
   const times: number[] = [];
   for (const until = performance.now() + 1000 * seconds; performance.now() < until;) {

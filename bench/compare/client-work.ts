@@ -6,21 +6,21 @@ import { WARM_UP } from './plan.js';
 import type { Work } from './plan.js';
 import type { Worker } from './worker.js';
 
-/** What cpg-bench prints. */
+/** The output of cpg-bench. */
 type Printed = Readonly<Record<string, number>>;
 
-/** A program may take so much longer than it was asked to: it waits ten seconds for deliveries that do not come. */
+/** Time allowed beyond the requested duration: cpg-bench waits ten seconds for missing deliveries. */
 const PATIENCE_MS = 20_000;
-/** After a ring has formed, before it counts as idle. */
+/** Delay until a newly formed ring counts as idle. */
 const SETTLING_MS = 1000;
-/** How far a flood has come before anything is pinged beside it. */
+/** Head start of a flood before the concurrent pings begin. */
 const FLOODING_MS = 300;
 const LOADED_PROBE = 10;
 const LOADED_PINGS_MOST = 2000;
-/** Of the flood's time, what pings beside it may take by the estimate of the probe. */
+/** The share of the flood's duration that the pings may take, as estimated by the probe. */
 const LOADED_SHARE = 0.6;
 
-/** What does the works of a ring, by the lab's cpg-bench (libcpg) on its nodes. */
+/** Runs a ring's workloads with the laboratory's cpg-bench (libcpg) on its nodes. */
 export class ClientWorker implements Worker {
   constructor(
     private readonly program: string,
@@ -42,7 +42,7 @@ export class ClientWorker implements Worker {
       case 'loaded ping':
         return this.counted(() => this.loadedPing(work.size, work.floodSize, work.seconds));
       default:
-        throw new Error(`a ${work.kind} is no work of single clients`);
+        throw new Error(`a ${work.kind} is not a single-client workload`);
     }
   }
 
@@ -59,7 +59,7 @@ export class ClientWorker implements Worker {
     return this.ring.daemons[0]!;
   }
 
-  /** Runs cpg-bench on a node. It ends with an error, and so does this, if what it received is not what it sent. */
+  /** Runs cpg-bench on a node. Rejects if it did not receive exactly what it sent. */
   private async run(node: DaemonProcess, mode: 'flood' | 'ping', size: number, amount: number): Promise<Printed> {
     const timeout = PATIENCE_MS + (mode === 'flood' ? amount * 1000 : 0);
     const output = await node.execUntil({ timeout }, this.program, mode, `${size}`, `${amount}`).catch(reasonOf);
@@ -80,11 +80,11 @@ export class ClientWorker implements Worker {
     return [latencies(await this.run(this.first, 'ping', size, count)), count];
   }
 
-  /** As many pings as fit into the flood's time: a few that are not counted tell how long they take. */
+  /** Sends as many pings as fit into the flood's duration, estimated from a few unmeasured ones. */
   private async loadedPing(size: number, floodSize: number, seconds: number): Promise<[Values, delivered: number]> {
     let flooding = true;
     const flood = this.run(this.ring.daemons[1]!, 'flood', floodSize, seconds).finally(() => (flooding = false));
-    // Whoever waits for the pings first must not miss that the flood failed.
+    // The flood may fail while the pings are awaited; it is awaited afterwards.
     flood.catch(() => undefined);
     const from = performance.now();
     await delay(FLOODING_MS);
@@ -114,7 +114,7 @@ export class ClientWorker implements Worker {
     };
   }
 
-  /** What a work measured, and what it cost the daemons. */
+  /** Returns a workload's results with its cost to the daemons. */
   private async counted(work: () => Promise<[Values, delivered: number]>): Promise<Values> {
     this.ring.forgetPeaks();
     const before = await this.ring.counters();
@@ -139,8 +139,8 @@ function latencies(printed: Printed): Values {
   };
 }
 
-/** What a program that failed has to say: its own count of errors, or how it ended. */
+/** Reports why cpg-bench failed: its own error count, or how it exited. */
 function reasonOf(error: Error & { stdout?: string; stderr?: string; killed?: boolean }): never {
   const said = `${error.stdout ?? ''} ${error.stderr ?? ''}`.trim();
-  throw new Error(`cpg-bench ${error.killed === true ? 'did not end in time' : 'failed'}: ${said || error.message}`);
+  throw new Error(`cpg-bench ${error.killed === true ? 'timed out' : 'failed'}: ${said || error.message}`);
 }

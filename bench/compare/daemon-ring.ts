@@ -11,7 +11,7 @@ import type { Ring } from './plan.js';
 
 const STARTING_MS = 30_000;
 
-/** What all daemons have counted until now. */
+/** The current counters of all daemons. */
 export interface Counters {
   readonly cpuSeconds: number;
   readonly retransmitted: number;
@@ -46,7 +46,7 @@ export class DaemonRing {
     }
   }
 
-  /** Has the last node leave and starts it again: seconds from then until it lets clients in, and until it is on the ring of all. */
+  /** Stops and restarts the last node. Returns the seconds until it accepts clients, and until it has joined the full ring. */
   async restart(): Promise<{ secondsToServe: number; secondsToJoin: number }> {
     const nodes = this.daemons.length;
     await this.daemons.pop()!.end('SIGTERM');
@@ -68,7 +68,7 @@ export class DaemonRing {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  /** How each daemon is scheduled, each way once. */
+  /** The distinct scheduling policies of the daemons. */
   get scheduling(): string[] {
     return [...new Set(this.daemons.map(({ pid }) => schedulingText(readScheduling(pid))))];
   }
@@ -90,7 +90,7 @@ export class DaemonRing {
     for (const { pid } of this.daemons) forgetPeak(pid);
   }
 
-  /** Of the largest daemon, since `forgetPeaks`. */
+  /** Peak RSS of the largest daemon since `forgetPeaks`. */
   get peakMegabytes(): number {
     return Math.max(...this.usages().map(({ peakBytes }) => peakBytes)) / 1e6;
   }

@@ -2,41 +2,41 @@ import { LEAST_COSTS } from '../ais/least-costs.js';
 import { LARGE_RING, MAIN_RING, SEALED_RING } from './plan.js';
 import type { Job, Ring, Work } from './plan.js';
 
-/** What one run of a job measured; what does not apply is missing. */
+/** The results of one run of a job. Figures that do not apply are absent. */
 export interface Values {
   readonly messagesPerSecond?: number;
   /** In units of 10^6 bytes. */
   readonly megabytesPerSecond?: number;
-  /** From sending a message to its own delivery. */
+  /** Latency from send to self-delivery. */
   readonly microsecondsP50?: number;
   readonly microsecondsP99?: number;
   readonly microsecondsMost?: number;
-  /** Of the flood beside which was pinged. */
+  /** The rate of the flood that ran during the pings. */
   readonly floodMessagesPerSecond?: number;
   /**
-   * Processor time of all daemons over deliveries: at the one program of a flood, at each node of a load. Of a group, that of daemons and
-   * programs over messages.
+   * CPU time of all daemons per delivery: to the one client in a flood, at each node in a load. For a group, the CPU time of daemons
+   * and clients per message.
    */
   readonly cpuMicroseconds?: number;
-  /** Largest resident memory of the largest daemon during the work. */
+  /** Peak RSS of the largest daemon during the workload. */
   readonly peakMegabytes?: number;
-  /** Frames sent again, all nodes together. */
+  /** Frames retransmitted by all nodes. */
   readonly retransmitted?: number;
-  /** Datagrams that found a receive buffer full, all nodes together. */
+  /** Datagrams dropped at a full receive buffer, on all nodes. */
   readonly dropped?: number;
-  /** Times that the flooding program was told TRY_AGAIN. */
+  /** TRY_AGAIN responses to the flooding client. */
   readonly tryAgain?: number;
-  /** Of one processor, of the busiest node. */
+  /** The busiest node's share of one CPU. */
   readonly cpuPercent?: number;
-  /** Of all threads of the node that wakes up most. */
+  /** The highest rate of any node, over all its threads. */
   readonly wakeupsPerSecond?: number;
   /** Resident memory of the largest daemon. */
   readonly residentMegabytes?: number;
-  /** From the start of a daemon's process until it lets clients in, and until it is on the ring of all. */
+  /** Time from a daemon's start until it accepts clients, and until it has joined the full ring. */
   readonly secondsToServe?: number;
   readonly secondsToJoin?: number;
   readonly callsPerSecond?: number;
-  /** For one call: what programs say to their daemons, and these to each other. */
+  /** Per call: requests from clients to daemons, and messages between daemons. */
   readonly requests?: number;
   readonly ringMessages?: number;
 }
@@ -61,10 +61,10 @@ const CALLS = figure('callsPerSecond', 'calls/s', 'more');
 const REQUESTS = figure('requests', 'requests', 'less');
 const RING_MESSAGES = figure('ringMessages', 'ring messages', 'less');
 
-/** From this size on megabytes tell more than messages. */
+/** From this size on, MB/s is more informative than messages per second. */
 const LARGE = 4096;
 
-/** What a work is judged by. */
+/** The main figures of a workload. */
 export function headlinesOf(work: Work): readonly Figure[] {
   switch (work.kind) {
     case 'flood':
@@ -85,7 +85,7 @@ export function headlinesOf(work: Work): readonly Figure[] {
   }
 }
 
-/** What is reported beside it, for works that send. */
+/** Secondary figures, for workloads that send messages. */
 export const COSTS = {
   cpu: figure('cpuMicroseconds', 'CPU µs/delivery', 'less'),
   memory: figure('peakMegabytes', 'peak RSS MB', 'less'),
@@ -93,10 +93,10 @@ export const COSTS = {
   dropped: figure('dropped', 'dropped', 'less'),
 } as const;
 
-/** What the specification asks of a figure: of Chorale's median over Corosync's, or of Chorale's alone. */
+/** The goal for a figure: a bound on the ratio of Chorale's median to Corosync's, or on Chorale's median alone. */
 export type Goal =
   | { readonly of: 'ratio'; readonly atLeast: number }
-  /** `aim` is what is worth having; `atMost` has to be. */
+  /** `aim` is desirable; `atMost` is required. */
   | { readonly of: 'ratio'; readonly atMost: number; readonly aim?: number }
   | { readonly of: 'chorale'; readonly atLeast: number }
   | { readonly of: 'chorale'; readonly below: number };
@@ -113,12 +113,12 @@ const MAIN_LOADS: ReadonlyMap<number, number> = new Map([
   [1000, 6],
 ]);
 
-/** What a daemon stays below. */
+/** Upper bounds for a daemon's footprint. */
 const WEIGHT: Values = { cpuPercent: 0.5, residentMegabytes: 80, secondsToServe: 1 };
 
 const below = (limit?: number): Goal | undefined => (limit === undefined ? undefined : { of: 'chorale', below: limit });
 
-/** Undefined for what is only reported. */
+/** Undefined for a figure without a goal. */
 export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better }: Figure): Goal | undefined {
   if (work.kind === 'idle' || work.kind === 'start') return below(WEIGHT[key]);
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
@@ -141,7 +141,7 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   return least === undefined ? undefined : { of: 'ratio', atLeast: least };
 }
 
-/** What is asked of programs of `chorale/cpg`, beside those of JGroups. */
+/** The goal for `chorale/cpg` clients relative to JGroups. */
 export function isAhead(ratio: number, { better }: Figure): boolean {
   return better === 'more' ? ratio > 1 : ratio < 1;
 }
@@ -157,7 +157,7 @@ export function goalText(goal: Goal | undefined): string {
   return `${goal.atMost}x or less${goal.aim === undefined ? '' : `, aim ${goal.aim}x`}`;
 }
 
-/** Undefined if what it is about was not measured. */
+/** Undefined if the goal's figure was not measured. */
 export function isMet(goal: Goal, chorale: number | undefined, ratio: number | undefined): boolean | undefined {
   const value = goal.of === 'ratio' ? ratio : chorale;
   if (value === undefined) return undefined;

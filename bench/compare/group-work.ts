@@ -5,12 +5,12 @@ import { WARM_UP } from './plan.js';
 import type { Work } from './plan.js';
 import type { Worker } from './worker.js';
 
-/** How long a flood lasts before it counts. */
+/** The unmeasured start of a flood. */
 const BEGINNING_SECONDS = 0.25;
-/** Of the pings that count, as many more come before them. */
+/** Warm-up pings, as a fraction of the measured ones. */
 const FIRST_PINGS = 0.5;
 
-/** What does the works of a group: programs beside the daemons of a ring, or programs that need none. */
+/** Runs a group's workloads, with clients of a ring's daemons or with members that need no daemon. */
 export class GroupWorker implements Worker {
   constructor(
     private readonly group: MemberGroup,
@@ -27,11 +27,11 @@ export class GroupWorker implements Worker {
 
   async measure(work: Work): Promise<Values> {
     if (work.kind === 'group ping') return this.group.ping(work.size, FIRST_PINGS * work.count, work.count);
-    if (work.kind !== 'group flood') throw new Error(`a ${work.kind} is no work of a group`);
+    if (work.kind !== 'group flood') throw new Error(`a ${work.kind} is not a group workload`);
     const daemons = this.ring?.daemons.map(({ pid }) => pid);
     const flooded = await this.group.flood({ ...work, warmSeconds: BEGINNING_SECONDS }, daemons);
     const { messagesPerSecond, processors, otherProcessors } = flooded;
-    if (messagesPerSecond === 0) throw new Error('a member read nothing while the flood counted');
+    if (messagesPerSecond === 0) throw new Error('a member received nothing during the measured flood');
     return {
       messagesPerSecond,
       megabytesPerSecond: (messagesPerSecond * work.size) / 1e6,

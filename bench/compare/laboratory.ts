@@ -23,30 +23,30 @@ import { ServiceWorker } from './service-work.js';
 import type { Worker } from './worker.js';
 
 /**
- * What a load of Corosync's is taken to reach at first, in bytes a second, shared by the nodes: its length is a number of
- * messages.
+ * The initial estimate of Corosync's load throughput in bytes per second, shared by the nodes. The length of its load is a message
+ * count.
  */
 const FIRST_ESTIMATE = {
   ...{ udpu: 60e6, udp: 60e6, knet: 6e6, 'sealed knet': 5e6 },
   ...{ iba: 0, 'gcm knet': 0, 'gcm udpu': 0, 'gcm iba': 0 },
 };
-/** Of its estimate, what a load that did not end is tried with the next time. */
+/** Factor for the next estimate after a load that did not finish. */
 const HUMBLER = 0.1;
-/** What a node of either system stays below. */
+/** Upper bound for the memory of a node of either system. */
 const NODE_BYTES = 150e6;
 /** The member of `chorale/cpg`, of this build. */
 const MEMBER = fileURLToPath(new URL('../cpg/member.js', import.meta.url));
 
-/** The hosts that steps run on, as many as the step has nodes, and what is needed to measure there. */
+/** The hosts on which steps run, one per node, and the measurement programs. */
 export class Laboratory {
   private readonly directory = mkdtempSync(join(tmpdir(), 'chorale-compare-'));
-  /** Programs of libcpg: a client alone, and a member of a group. */
+  /** The libcpg programs: a single client, and a group member. */
   private readonly client = join(this.directory, 'cpg-bench');
   private readonly member = join(this.directory, 'member');
   private hosts: NetlabHosts | undefined;
   private nodes = 0;
   private closed = false;
-  /** Messages a second of the last load of a kind. */
+  /** Messages per second of the last load of each kind. */
   private readonly estimates = new Map<string, number>();
   private readonly schedulings: Record<System, Set<string>> = { chorale: new Set(), corosync: new Set() };
 
@@ -60,7 +60,7 @@ export class Laboratory {
     compile(this.member, 'bench/cpg/member.c');
   }
 
-  /** How the daemons of both were found to be scheduled. */
+  /** The observed scheduling policy of both systems' daemons. */
   get scheduling(): string {
     const { chorale, corosync } = this.schedulings;
     const [ours, theirs] = [[...chorale].join(' or '), [...corosync].join(' or ')];
@@ -68,7 +68,7 @@ export class Laboratory {
     return ours === '' ? theirs : `${ours} (Chorale) and ${theirs} (Corosync): NOT ALIKE`;
   }
 
-  /** Does all jobs of a step and tells of each. A job that fails is told of too; the others go on on a fresh ring. */
+  /** Runs all jobs of a step and reports each, including failures. After a failure the remaining jobs run on a fresh ring. */
   async run(step: Step, tell: (measurement: Measurement) => void): Promise<void> {
     let worker: Worker | undefined;
     let warm = false;
@@ -150,7 +150,7 @@ export class Laboratory {
     return this.hosts;
   }
 
-  /** Ends everything that runs on the hosts, and removes them; a step that is under way rejects. */
+  /** Kills all processes on the hosts and removes the hosts. A running step rejects. */
   close(): void {
     if (this.closed) return;
     this.closed = true;
@@ -159,7 +159,7 @@ export class Laboratory {
   }
 }
 
-/** Throws if so many nodes would not fit: a machine that runs out of memory ends other programs than these. */
+/** Throws if the nodes would not fit into memory, where the OOM killer could end unrelated processes. */
 function needMemory(nodes: number, bytesEach: number): void {
   const available = statusField(readFileSync('/proc/meminfo', 'utf8'), 'MemAvailable') ?? Infinity;
   if (available >= nodes * bytesEach) return;

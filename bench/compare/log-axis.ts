@@ -1,16 +1,16 @@
-/** A logarithmic axis: values on a way from one coordinate to another. */
+/** A logarithmic axis that maps values to coordinates. */
 export interface LogAxis {
   readonly from: number;
   readonly to: number;
   at(value: number): number;
-  /** The powers of ten, and where these are few their doubles and fives, smallest first. */
+  /** The powers of ten, ascending; in a short range also their multiples by 2 and 5. */
   readonly ticks: readonly number[];
 }
 
-/** A range of fewer powers of ten is marked between them too. */
+/** A range of fewer decades gets intermediate ticks. */
 const FEW_DECADES = 3;
 
-/** An axis from `from` to `to` that holds all these values, which are above 0, and `room` times as much at both ends. */
+/** An axis from `from` to `to` that covers the positive `values`, with a margin of the factor `room` at both ends. */
 export function logAxis(values: readonly number[], from: number, to: number, room: number): LogAxis {
   const least = Math.log10(Math.min(...values) / room);
   const most = Math.log10(Math.max(...values) * room);

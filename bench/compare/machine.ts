@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { cpus, release, totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
-/** What was compared, and on what. */
+/** The compared versions and the hardware. */
 export interface Machine {
   readonly processors: string;
   readonly memoryGigabytes: number;
@@ -33,12 +33,12 @@ export function thisMachine(): Machine {
   };
 }
 
-/** Of a Debian package, undefined if it is not installed. */
+/** The version of a Debian package; undefined if it is not installed. */
 function versionOf(name: string): string | undefined {
   return said('dpkg-query', '-W', '-f', '${Version}', name) || undefined;
 }
 
-/** What a program prints; undefined if it is not there or fails. */
+/** A program's output; undefined if it is missing or fails. */
 function said(program: string, ...words: string[]): string | undefined {
   try {
     return execFileSync(program, words, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim();

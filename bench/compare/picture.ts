@@ -9,11 +9,11 @@ import { sameJob, spreadOf } from './results.js';
 import type { Spread } from './results.js';
 import type { Values } from './figures.js';
 
-/** One system's figure by size of message. */
+/** One system's figure by message size. */
 export interface Line {
   readonly system: System;
   readonly label: string;
-  /** Drawn with gaps, to tell it from another line of the system. */
+  /** Distinguishes the line from another of the same system. */
   readonly dashed: boolean;
   readonly points: readonly { readonly size: number; readonly spread: Spread }[];
 }
@@ -21,18 +21,18 @@ export interface Line {
 interface Panel {
   readonly title: string;
   readonly lines: readonly Line[];
-  /** Whether Chorale's median over Corosync's is written at its mark. */
+  /** Whether Chorale's markers are labelled with the ratio of its median to Corosync's. */
   readonly ratios: boolean;
 }
 
 const WIDTH = 1000;
 const HEIGHT = 460;
-/** What a panel's plot leaves free within its half. */
+/** Margins of a panel's plot within its half of the chart. */
 const MARGIN = { left: 64, right: 26, top: 96, bottom: 54 };
 
 type Colour = 'paper' | 'ink' | 'faint' | 'grid' | System;
 
-/** Told apart on their background; for who does not see colours the systems' marks differ. */
+/** These colours contrast with their background. The systems' markers differ too, for colour-blind readers. */
 const LIGHT: Readonly<Record<Colour, string>> = {
   paper: '#ffffff',
   ink: '#1f2328',
@@ -50,7 +50,7 @@ const DARK: typeof LIGHT = {
   corosync: '#ffa657',
 };
 
-/** Light where nothing says otherwise: attributes are what every program that draws SVG understands. */
+/** The light theme is the default, set by attributes because every SVG renderer supports them. */
 const fill = (colour: Colour): string => `fill="${LIGHT[colour]}" class="fill-${colour}"`;
 const stroke = (colour: Colour): string => `fill="none" stroke="${LIGHT[colour]}" class="stroke-${colour}"`;
 const STYLE = [
@@ -61,7 +61,7 @@ const STYLE = [
   '}',
 ].join('\n');
 
-/** Throughput and latency by size of message on the ring of three nodes and udpu, as SVG. */
+/** An SVG chart of throughput and latency by message size, on three nodes with udpu. */
 export function pictureOf(report: Report): string {
   const jobs = jobsOf(report.settings).filter(({ ring }) => ring.name === MAIN_RING.name);
   const lines = (kind: 'flood' | 'ping', key: keyof Values, label: string, dashed = false): Line[] =>
@@ -69,7 +69,7 @@ export function pictureOf(report: Report): string {
   const panels: Panel[] = [
     { title: 'Throughput of one libcpg program, MB/s', lines: lines('flood', 'megabytesPerSecond', ''), ratios: true },
     {
-      title: 'Latency from sending to own delivery, µs',
+      title: 'Latency from send to self-delivery, µs',
       lines: [...lines('ping', 'microsecondsP50', 'p50'), ...lines('ping', 'microsecondsP99', 'p99', true)],
       ratios: false,
     },
@@ -77,7 +77,7 @@ export function pictureOf(report: Report): string {
   const { chorale, corosync } = report.machine;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" stroke="none" font-family="system-ui, sans-serif" font-size="13">`,
-    `<title>Chorale ${escaped(chorale)} and Corosync ${escaped(corosync)}: throughput and latency by size of message</title>`,
+    `<title>Chorale ${escaped(chorale)} and Corosync ${escaped(corosync)}: throughput and latency by message size</title>`,
     `<style>${STYLE}</style>`,
     `<rect ${fill('paper')} width="${WIDTH}" height="${HEIGHT}" rx="6"/>`,
     ...panels.map((panel, i) => panelText(panel, (i * WIDTH) / 2)),
@@ -96,7 +96,7 @@ function pointsOf(
   return jobs.flatMap((job) => {
     if (job.work.kind !== kind) return [];
     const own = report.measurements.filter((one) => one.system === system && sameJob(job, one));
-    // A logarithm has no place for 0.
+    // A logarithmic axis cannot show 0.
     const values = own.map((one) => one.values?.[key]).filter((value) => value !== undefined && value > 0);
     const spread = spreadOf(values as number[]);
     return spread === undefined ? [] : [{ size: job.work.size, spread }];
@@ -129,14 +129,14 @@ function panelText({ title, lines, ratios }: Panel, x: number): string {
       const middle = `text-anchor="middle" x="${at(across, size)}"`;
       return `<text ${fill('faint')} ${middle} y="${bottom + 20}">${sizeText(size)}</text>`;
     }),
-    `<text ${fill('faint')} text-anchor="middle" x="${(left + right) / 2}" y="${bottom + 42}">size of a message</text>`,
+    `<text ${fill('faint')} text-anchor="middle" x="${(left + right) / 2}" y="${bottom + 42}">message size</text>`,
     ...lines.map((line) => lineText(line, across, up)),
     ...(ratios ? ratioTexts(lines, across, up) : []),
     ...legend(lines, left),
   ].join('\n');
 }
 
-/** A line through the medians, with marks there and a stroke from the least to the most. */
+/** A line through the medians, with markers and a bar from minimum to maximum. */
 function lineText({ system, dashed, points }: Line, across: LogAxis, up: LogAxis): string {
   const spots = points.map(({ size, spread }) => `${at(across, size)},${at(up, spread.median)}`);
   const whiskers = points.map(({ size, spread }) => {
@@ -178,7 +178,7 @@ function legend(lines: readonly Line[], left: number): string[] {
   });
 }
 
-/** A coordinate, short. */
+/** A rounded coordinate. */
 function at(axis: LogAxis, value: number): number {
   return Math.round(axis.at(value) * 10) / 10;
 }

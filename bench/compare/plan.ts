@@ -5,8 +5,8 @@ import type { Transport } from '../ring/cluster-config.js';
 import type { System } from '../ring/daemon-process.js';
 
 /**
- * What can be asked for by name. The first four are of three nodes on udpu, the others do the same on other rings; `members` is about programs
- * that talk to each other, `start` about fresh daemons, `services` about those of the SA Forum.
+ * The sections that can be selected by name. The first four use three nodes on udpu, and the others repeat them on other rings.
+ * `members` measures clients in one group, `start` fresh daemons, and `services` the SA Forum services.
  */
 export const SECTIONS = [
   'flood',
@@ -26,41 +26,41 @@ export type Section = (typeof SECTIONS)[number];
 
 export const SYSTEMS: readonly System[] = ['chorale', 'corosync'];
 
-/** Who does a work: daemons, and where programs are at work those of libcpg; or Chorale's daemons with programs of `chorale/cpg`; or JGroups. */
+/** The system under test: daemons with libcpg clients, if any; Chorale's daemons with `chorale/cpg` clients; or JGroups. */
 export type Peer = System | 'chorale/cpg' | 'jgroups';
 export const MEMBER_PEERS: readonly Peer[] = ['chorale/cpg', 'jgroups', 'chorale', 'corosync'];
 
-/** What the daemons of a step form. */
+/** The ring that a step's daemons form. */
 export interface Ring {
   readonly name: string;
   readonly nodes: number;
   readonly transport: Transport;
 }
 
-/** What is measured on a ring. Sizes are bytes. */
+/** A workload on a ring. Sizes are in bytes. */
 export type Work =
-  /** Nothing is asked of the daemons. */
+  /** The daemons are idle. */
   | { readonly kind: 'idle'; readonly seconds: number }
-  /** One daemon is started, while the others have a ring. */
+  /** One daemon starts and joins the ring of the others. */
   | { readonly kind: 'start' }
   /** Pings that are the first messages of all daemons. */
   | { readonly kind: 'first pings'; readonly size: number; readonly count: number }
-  /** A program makes a call of a service of the SA Forum, many at a time. */
+  /** A client makes concurrent calls to an SA Forum service. */
   | { readonly kind: 'call'; readonly call: Call; readonly seconds: number }
-  /** A libcpg program sends as fast as its daemon takes it. */
+  /** A libcpg client sends as fast as its daemon accepts. */
   | { readonly kind: 'flood'; readonly size: number; readonly seconds: number }
-  /** A libcpg program sends one message at a time, and waits for its own delivery. */
+  /** A libcpg client sends one message at a time and waits for self-delivery. */
   | { readonly kind: 'ping'; readonly size: number; readonly count: number }
   /** The same while another node's program floods. */
   | { readonly kind: 'loaded ping'; readonly size: number; readonly floodSize: number; readonly seconds: number }
   /** Every daemon multicasts as fast as it may: pload. */
   | { readonly kind: 'load'; readonly size: number; readonly seconds: number }
-  /** Each node has a member of a group. One of them, or all, send as fast as they may; what counts is what all have read. */
+  /** Each node has a group member. One or all send at full speed; only messages that all have read count. */
   | { readonly kind: 'group flood'; readonly size: number; readonly senders: Senders; readonly seconds: number }
-  /** One member sends one message at a time, and waits for its own delivery. */
+  /** One member sends one message at a time and waits for self-delivery. */
   | { readonly kind: 'group ping'; readonly size: number; readonly count: number };
 
-/** One row of the matrix: what is measured where, and how often by each system. */
+/** One row of the matrix: a workload, its ring, and the number of runs per system. */
 export interface Job {
   readonly section: Section;
   readonly ring: Ring;
@@ -68,26 +68,26 @@ export interface Job {
   readonly runs: number;
 }
 
-/** What one peer does in one go. Loads end Corosync's daemons, so that each is a step of its own. */
+/** The jobs that one peer runs on one ring. A load terminates Corosync's daemons, so each load is a separate step. */
 export interface Step {
   readonly ring: Ring;
   readonly system: Peer;
-  /** From 1. */
+  /** Starts at 1. */
   readonly run: number;
   readonly jobs: readonly Job[];
 }
 
 export interface PlanOptions {
   readonly sections: ReadonlySet<Section>;
-  /** Of the ring of three nodes on udpu. */
+  /** Runs on the ring of three nodes with udpu. */
   readonly mainRuns: number;
   readonly otherRuns: number;
-  /** How long a flood lasts on the ring of three nodes on udpu; two thirds of it elsewhere. */
+  /** Flood duration on the ring of three nodes with udpu; two thirds of it elsewhere. */
   readonly seconds: number;
   readonly idleSeconds: number;
 }
 
-/** What is measured unless somebody asks for something else: about twenty minutes, and in some minutes that everything works. */
+/** The default plan takes about twenty minutes. The quick one checks in a few minutes that everything works. */
 export const USUAL: Omit<PlanOptions, 'sections'> = { mainRuns: 3, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
 export const QUICK: typeof USUAL = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
 
@@ -120,9 +120,9 @@ const MEMBER_PINGS = 1000;
 const PINGS = 2000;
 const FIRST_PINGS = 3000;
 const LOADED_PING_SECONDS = 3;
-/** Four peers take turns, on three rings: what they do is shorter than a flood by this. */
+/** Scales the flood duration down, because four peers alternate on three rings. */
 export const MEMBERS_SHORTER = 0.5;
-/** A load begins on processes that are cold: it lasts longer than a flood by this. */
+/** Scales the flood duration up for a load, which starts on cold processes. */
 const LOAD_LONGER = 5 / 3;
 /** On the large ring the first rotation takes seconds. */
 const LARGE_LOAD_LONGER = 20 / 3;
@@ -148,7 +148,7 @@ export function planOf(options: PlanOptions): Job[] {
     add(section, other, otherRuns, ...floods(shorter));
     add(section, other, otherRuns, { kind: 'ping', size: 64, count: PINGS });
     add(section, other, otherRuns, ...loads(shorter));
-    // What an idle node costs differs by transport, not by the number of nodes.
+    // The cost of an idle node depends on the transport, not on the number of nodes.
     if (section === 'knet' || section === 'sealed') add(section, other, otherRuns, idle);
   }
   for (const on of [MAIN_RING, SEALED_RING]) {
@@ -170,14 +170,14 @@ export function planOf(options: PlanOptions): Job[] {
   return jobs;
 }
 
-/** Who takes turns on a ring. */
+/** The peers that alternate on a ring. */
 export function peersOf(on: Ring): readonly Peer[] {
   if (isServicesRing(on)) return ['chorale'];
   if (!isMembersRing(on)) return SYSTEMS;
   return MEMBER_PEERS.filter((peer) => ringFor(peer, on) === on);
 }
 
-/** JGroups has a network protocol of its own: what it does in clear text is measured once, for all rings in clear text. */
+/** JGroups has its own network protocol, so it is measured once for all unencrypted rings. */
 export function ringFor(peer: Peer, on: Ring): Ring {
   return peer === 'jgroups' && on === MEMBER_RINGS[1] ? MEMBER_RINGS[0] : on;
 }
@@ -185,16 +185,16 @@ export function ringFor(peer: Peer, on: Ring): Ring {
 export const isMembersRing = (on: Ring): boolean => (MEMBER_RINGS as readonly Ring[]).includes(on);
 export const isServicesRing = (on: Ring): boolean => (SERVICE_RINGS as readonly Ring[]).includes(on);
 
-/** Works that are about fresh daemons, or have daemons of their own. */
+/** Workloads that measure fresh daemons or start their own. */
 const COLD: readonly Work['kind'][] = ['idle', 'start', 'first pings', 'load', 'call'];
 export const needsWarmUp = ({ kind }: Work): boolean => !COLD.includes(kind);
 
-/** What happens on a fresh ring is done in this order: idle before anything has been allocated, floods last. */
+/** The order of workloads on a fresh ring: idle before anything is allocated, floods last. */
 const ORDER: readonly Work['kind'][] = ['idle', 'ping', 'flood', 'loaded ping', 'group flood', 'group ping', 'call'];
 
 /**
- * The steps of all jobs. Each run goes through all rings before the next one begins, so that what is measured until an
- * abortion is a whole table; the peers take turns within a run, and the last one begins in the next.
+ * The steps of all jobs. Each run covers all rings before the next begins, so an interrupted benchmark still has a complete table. The
+ * peers alternate within a run, and the last one starts the next run.
  */
 export function stepsOf(jobs: readonly Job[]): Step[] {
   const steps: Step[] = [];
@@ -216,20 +216,20 @@ export function stepsOf(jobs: readonly Job[]): Step[] {
   return steps;
 }
 
-/** About how long a step takes, in seconds: its works, and what forming a ring and starting programs needs. */
+/** A step's estimated duration in seconds, including ring formation and client start-up. */
 export function secondsOf(step: Step): number {
   const forming = 0.8 + 0.2 * step.ring.nodes;
-  // At its end a load is accepted by every node for some time ahead, and that has to be delivered.
+  // When a load ends, every node still has a backlog to deliver.
   const draining = step.jobs.some(({ work }) => work.kind === 'load') ? 0.008 * step.ring.nodes ** 2 : 0;
   const warms = step.jobs.some(({ work }) => needsWarmUp(work));
   const warming = !warms ? 0 : isMembersRing(step.ring) ? groupWarmUpSeconds(step.system) : WARM_UP.seconds;
   return step.jobs.reduce((sum, { work }) => sum + secondsOfWork(work), forming + draining + warming);
 }
 
-/** What a program on each ring's first node does before anything but idleness is measured; about how long that takes. */
+/** The warm-up on each ring's first node, which precedes all measurements but idle, and its approximate duration. */
 export const WARM_UP = { floodSeconds: 0.5, pings: 3000, seconds: 1 };
 
-/** How long a group floods before anything is measured. A JVM gets quicker for ten seconds. */
+/** Duration of a group's warm-up flood. A JVM keeps speeding up for ten seconds. */
 export const groupWarmUpSeconds = (peer: Peer): number => (peer === 'jgroups' ? 10 : 1);
 
 function secondsOfWork(work: Work): number {
@@ -249,7 +249,7 @@ function secondsOfWork(work: Work): number {
   }
 }
 
-/** How a work is called in tables, and in the file of results. */
+/** A workload's name in tables and in the result file. */
 export function nameOf(work: Work): string {
   switch (work.kind) {
     case 'idle':

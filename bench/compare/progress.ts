@@ -1,14 +1,14 @@
 import { secondsOf } from './plan.js';
 import type { Step } from './plan.js';
 
-/** How far a row of steps has come, and how long the rest takes by what the steps took so far. */
+/** Tracks a sequence of steps, and estimates the remaining time from the completed ones. */
 export class Progress {
   private expectedDone = 0;
   private taken = 0;
 
   constructor(private readonly steps: readonly Step[]) {}
 
-  /** Seconds that steps are expected to take, all of them at first. */
+  /** The expected seconds for the steps from `from` on. */
   expected(from = 0): number {
     return this.steps.slice(from).reduce((sum, step) => sum + secondsOf(step), 0);
   }

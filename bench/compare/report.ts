@@ -6,10 +6,10 @@ import type { Job, PlanOptions, Section } from './plan.js';
 import { costsOf, rowsOf } from './results.js';
 import type { CostRow, Measurement, Row } from './results.js';
 
-/** How a comparison was asked for. */
+/** The options of a comparison. */
 export type Settings = Omit<PlanOptions, 'sections'> & { readonly sections: readonly Section[] };
 
-/** A comparison: what was asked for, what was measured, and what follows. */
+/** A comparison: its settings, measurements and derived results. */
 export interface Report {
   readonly bench: 'compare';
   readonly startedAt: string;
@@ -32,13 +32,13 @@ export function reportOf(of: Omit<Report, 'bench' | 'rows' | 'costs'>): Report {
   return { bench: 'compare', ...of, rows: rowsOf(jobs, of.measurements), costs: costsOf(jobs, of.measurements) };
 }
 
-/** The file is whole at any time. */
+/** Replaces the file atomically. */
 export function writeReport(path: string, report: Report): void {
   writeFileSync(`${path}.new`, `${JSON.stringify(rounded(report), undefined, 1)}\n`);
   renameSync(`${path}.new`, path);
 }
 
-/** Throws if it is no such file. Rows and costs are worked out anew. */
+/** Throws if the file is not a report. Rows and costs are recomputed. */
 export function readReport(path: string): Report {
   const problem = (what: string): Error => new Error(`${path} ${what}: give a file that --json wrote`);
   let report: Partial<Report>;

@@ -6,7 +6,7 @@ import type { Job, Peer, Work } from './plan.js';
 
 /** One run of a job by one peer. */
 export interface Measurement {
-  /** The job's, by `ring.name` and `nameOf(work)`. */
+  /** Identifies the job, by `ring.name` and `nameOf(work)`. */
   readonly ring: string;
   readonly work: string;
   readonly system: Peer;
@@ -15,7 +15,7 @@ export interface Measurement {
   readonly values?: Values;
   /** Why it failed: a lost message, a ring that broke, a program that did not end. */
   readonly error?: string;
-  /** What has to be installed before it can be measured. */
+  /** The packages that must be installed for the measurement. */
   readonly needs?: string;
 }
 
@@ -38,16 +38,16 @@ export interface Row {
   /** Chorale's median over Corosync's. */
   readonly ratio?: number;
   readonly goal: string;
-  /** Missing where nothing is asked, or nothing could be measured. */
+  /** Absent without a goal or without a measurement. */
   readonly met?: boolean;
-  /** Programs of `chorale/cpg` beside those of JGroups: median over median, and whether that is what is asked for. */
+  /** The ratio of the `chorale/cpg` median to the JGroups median, and whether it meets the goal. */
   readonly besideJGroups?: { readonly ratio: number; readonly met: boolean };
-  /** Who could not be measured. */
+  /** Peers that could not be measured. */
   readonly notInstalled?: readonly Peer[];
   readonly failures: Readonly<Partial<Record<Peer, number>>>;
 }
 
-/** What the work of one job cost. */
+/** The resource cost of one job. */
 export interface CostRow {
   readonly ring: string;
   readonly work: string;
@@ -57,7 +57,7 @@ export interface CostRow {
   readonly dropped: BySystem;
 }
 
-/** Undefined of no values. */
+/** Undefined for an empty list. */
 export function spreadOf(values: readonly number[]): Spread | undefined {
   if (values.length === 0) return undefined;
   return { median: median(values), least: Math.min(...values), most: Math.max(...values), runs: values.length };
@@ -77,7 +77,7 @@ function bySystem(measurements: readonly Measurement[], key: keyof Values): BySy
   return spreads;
 }
 
-/** The jobs that have been measured by a system at least, a row a figure. */
+/** One row per figure, for each job that at least one system has run. */
 export function rowsOf(jobs: readonly Job[], measurements: readonly Measurement[]): Row[] {
   return jobs.flatMap((job) => {
     const own = measurements.filter((one) => sameJob(job, one));
@@ -108,7 +108,7 @@ function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): 
     systems,
     ...(ratio === undefined ? {} : { ratio }),
     goal: goalText(goal),
-    // A goal is not met by a system that lost a message on the way.
+    // A system that lost a message does not meet the goal.
     ...(met === undefined ? {} : { met: met && failures.chorale === undefined }),
     ...(beside === undefined
       ? {}
@@ -123,7 +123,7 @@ function ratioOf(ours: Spread | undefined, theirs: Spread | undefined): number |
   return ours === undefined || theirs === undefined || theirs.median === 0 ? undefined : ours.median / theirs.median;
 }
 
-/** Not those of groups: who reads these compares programs. */
+/** Group workloads are omitted, because they compare clients. */
 const WITH_COSTS: readonly Work['kind'][] = ['flood', 'ping', 'loaded ping', 'load'];
 
 export function costsOf(jobs: readonly Job[], measurements: readonly Measurement[]): CostRow[] {

@@ -6,9 +6,9 @@ import type { Report } from './report.js';
 import type { BySystem, CostRow, Row, Spread } from './results.js';
 
 const NONE = '–';
-/** The file has the whole of why a run failed. */
+/** The result file has the full failure reason. */
 const REASON_LENGTH = 200;
-/** The columns of who has a member on each host. */
+/** Column names for the group workloads. */
 const PEER_NAMES: Readonly<Record<Peer, string>> = {
   'chorale/cpg': 'chorale/cpg',
   jgroups: 'JGroups',
@@ -23,7 +23,7 @@ interface Cells {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** The comparison as people read it on a terminal. */
+/** Formats the comparison for a terminal. */
 export function textOf(report: Report): string {
   const parts = [...preface(report), ''];
   for (const { title, head, rows } of tablesOf(report)) {
@@ -34,9 +34,9 @@ export function textOf(report: Report): string {
   return [...parts, ...failuresOf(report), ...flowControl(report)].join('\n');
 }
 
-/** The same as Markdown, without headings of its own; the picture is named as the document finds it. */
+/** Formats the comparison as Markdown without headings. `picture` is the chart's path relative to the document. */
 export function markdownOf(report: Report, picture: string): string {
-  const parts = [preface(report).join('\n'), `![Throughput and latency by size of message](${picture})`];
+  const parts = [preface(report).join('\n'), `![Throughput and latency by message size](${picture})`];
   for (const { title, head, rows } of tablesOf(report)) {
     const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
     parts.push(`${title}:`, [line(head), line(head.map(() => '---')), ...rows.map(line)].join('\n'));
@@ -46,7 +46,7 @@ export function markdownOf(report: Report, picture: string): string {
   return [...parts, ...flowControl(report)].join('\n\n');
 }
 
-/** A Markdown text with what is between these two lines replaced. Throws if it has none. */
+/** Replaces the text between the two marker lines of a Markdown document. Throws if they are missing. */
 export function withTable(text: string, table: string): string {
   const [begin, end] = ['<!-- npm run bench writes from here -->', '<!-- to here -->'];
   const from = text.indexOf(begin);
@@ -61,7 +61,7 @@ function preface({ machine, settings, scheduling, startedAt }: Report): string[]
   const { mainRuns, otherRuns, seconds, idleSeconds } = settings;
   return [
     `Chorale ${machine.chorale} and Corosync ${machine.corosync} (knet ${machine.knet}), ${startedAt.slice(0, 10)}; ${processors},`,
-    `${memoryGigabytes} GB, Linux ${linux}, Node ${node}. Daemons of both at ${scheduling || 'ordinary priority'}. Medians (least to most) of runs in turns:`,
+    `${memoryGigabytes} GB, Linux ${linux}, Node ${node}. Daemons of both at ${scheduling || 'ordinary priority'}. Medians (min to max) of alternating runs:`,
     `floods of ${short(seconds)} s, ${counted(mainRuns)}, on three nodes and udpu, of ${short((seconds * 2) / 3)} s, ${counted(otherRuns)}, elsewhere; idle nodes for ${idleSeconds} s.`,
     ...(settings.sections.includes('members') ? [membersPreface(machine.jgroups, settings)] : []),
   ];
@@ -83,8 +83,8 @@ function tablesOf(report: Report): Cells[] {
     tables.push({ title: ring, ...cellsOf(rows) });
   }
   if (report.costs.length === 0) return tables;
-  const head = ['ring', 'work', 'CPU µs/delivery', 'peak RSS MB', 'frames sent again', 'datagrams dropped'];
-  const title = 'What it cost the daemons, Chorale / Corosync';
+  const head = ['ring', 'work', 'CPU µs/delivery', 'peak RSS MB', 'frames retransmitted', 'datagrams dropped'];
+  const title = 'Daemon resource usage, Chorale / Corosync';
   return [...tables, { title, head, rows: report.costs.map(costCells) }];
 }
 
@@ -102,7 +102,7 @@ const goalCells = ({ ratio, goal, met }: Row): string[] => [ratio?.toFixed(2) ??
 
 const yesOrNo = (met: boolean | undefined): string => (met === undefined ? '' : met ? 'yes' : 'no');
 
-/** Who is compared stands side by side, and what is asked of them behind. Four medians are enough to read: the file has the spreads. */
+/** The peers' medians side by side, then the goal. The spreads are only in the result file. */
 function memberCells(rows: readonly Row[]): Omit<Cells, 'title'> {
   const names = MEMBER_PEERS.map((peer) => PEER_NAMES[peer]);
   return {
@@ -116,7 +116,7 @@ function memberCells(rows: readonly Row[]): Omit<Cells, 'title'> {
   };
 }
 
-/** A line a call: Corosync has none of these services. */
+/** One line per call. Corosync has none of these services. */
 function serviceCells(rows: readonly Row[]): Omit<Cells, 'title'> {
   return {
     head: ['call', 'calls/s', 'requests', 'goal', 'ring messages', 'goal', 'met'],
@@ -138,7 +138,7 @@ function costCells({ ring, work, cpuMicroseconds, peakMegabytes, retransmitted, 
   const both = (of: BySystem, text: (spread: Spread) => string): string =>
     SYSTEMS.map((system) => (of[system] === undefined ? NONE : text(of[system]))).join(' / ');
   const middle = ({ median }: Spread): string => short(median);
-  // Of what should not happen, the run where it happened most counts.
+  // Loss counters show the worst run.
   const most = (spread: Spread): string => short(spread.most);
   return [
     ring,
@@ -161,7 +161,7 @@ function failuresOf({ measurements }: Report): string[] {
   return [...new Set(missing), ...failed];
 }
 
-/** What all runs of each system together say about flow control. Nothing if only programs were compared. */
+/** Summarizes flow control over all runs of each system. Empty if only clients were compared. */
 function flowControl({ costs }: Report): string[] {
   if (costs.length === 0) return [];
   const worst = (of: 'retransmitted' | 'dropped', system: System): string => {
@@ -169,7 +169,7 @@ function flowControl({ costs }: Report): string[] {
     return most.length === 0 ? 'unknown' : short(Math.max(...most));
   };
   const texts = SYSTEMS.map((system) => `${system} ${worst('retransmitted', system)} and ${worst('dropped', system)}`);
-  return [`Flow control, most frames sent again and most datagrams dropped in any run: ${texts.join(', ')}.`];
+  return [`Flow control, most frames retransmitted and most datagrams dropped in any run: ${texts.join(', ')}.`];
 }
 
 function spreadText(spread: Spread | undefined): string {

@@ -1,12 +1,12 @@
 import type { Values } from './figures.js';
 import type { Work } from './plan.js';
 
-/** What does the works of a step, one after the other, with daemons and programs of its own. */
+/** Runs a step's workloads in sequence, with its own daemons and clients. */
 export interface Worker {
-  /** Work that nobody counts: compilers have compiled, buffers have grown. */
+  /** An unmeasured workload that lets the JIT compile and buffers grow. */
   warmUp?(): Promise<void>;
-  /** Rejects if a message was lost, repeated or out of order, or a program does not end. */
+  /** Rejects if a message was lost, duplicated or reordered, or a client hangs. */
   measure(work: Work): Promise<Values>;
-  /** Resolves when nothing of it runs any more. */
+  /** Resolves when all its processes have exited. */
   close?(): Promise<void>;
 }

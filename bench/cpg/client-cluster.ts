@@ -8,10 +8,10 @@ import type { System } from '../ring/daemon-process.js';
 import type { Hosts } from '../ring/hosts.js';
 import { UsageWatch } from '../ring/usage.js';
 
-/** What the program on the first node does. */
+/** The workload of the client on the first node. */
 export interface Work {
   readonly kind: 'flood' | 'ping';
-  /** Bytes of a message. */
+  /** Message size in bytes. */
   readonly size: number;
   /** Seconds of a flood, messages of a ping. */
   readonly amount: number;
@@ -21,23 +21,23 @@ export interface ClientClusterOptions {
   readonly system: System;
   readonly nodes: number;
   readonly transport: Transport;
-  /** The lab's cpg-bench, built. */
+  /** The compiled cpg-bench. */
   readonly program: string;
 }
 
-/** What one run measured; what a kind of run does not measure is 0. */
+/** The results of one run. Figures that do not apply are 0. */
 export interface Measured {
   readonly messagesPerSecond: number;
   readonly megabytesPerSecond: number;
   readonly microsecondsP50: number;
   readonly microsecondsP99: number;
-  /** Processor time of all daemons for one message. */
+  /** CPU time of all daemons. */
   readonly cpuMicrosecondsPerMessage: number;
   /** Resident memory of the largest daemon. */
   readonly peakMegabytes: number;
 }
 
-/** Forms a ring of fresh daemons and has a libcpg program work on its first node. Rejects if a message was lost or out of order. */
+/** Forms a ring of fresh daemons and runs a libcpg client on its first node. Rejects if a message was lost or reordered. */
 export async function measureClients(hosts: Hosts, options: ClientClusterOptions, work: Work): Promise<Measured> {
   const { system, nodes, transport } = options;
   const directory = mkdtempSync(join(tmpdir(), `${system}-bench-`));

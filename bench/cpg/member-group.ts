@@ -4,20 +4,20 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { DaemonProcess } from '../ring/daemon-process.js';
 import { UsageWatch } from '../ring/usage.js';
 
-/** Who floods, a bit mask of members. The first is the coordinator of JGroups, which is its best case. */
+/** Bit masks of the flooding members. A single sender is the first member: the JGroups coordinator, its best case. */
 const SENDERS = { one: 0b0010, all: 0b1110 } as const;
 export type Senders = keyof typeof SENDERS;
 
-/** Not the first: a coordinator of JGroups has its own messages back before anybody else has them. */
+/** Not the first member: a JGroups coordinator receives its own messages before any other member does. */
 const PINGING = 2;
-/** Seconds until all members have heard of a flood. */
+/** Seconds for the flood command to reach all members. */
 const AHEAD = 0.15;
-/** A member says after 15 s that a message has not come: who says nothing for longer hangs. */
+/** A member reports a missing message after 15 s, so one that is silent for longer has hung. */
 const PATIENCE_MS = 20_000;
 
 type Answer = Readonly<Record<string, number | boolean>>;
 
-/** A member, a program of any kind: a command a line, an answer a line (member.ts). */
+/** A member process of any kind, with one command or reply per line (member.ts). */
 export class Member {
   private readonly lines: AsyncIterator<string>;
   private complaints = '';
@@ -26,7 +26,7 @@ export class Member {
   constructor(private readonly child: ChildProcess) {
     this.lines = createInterface({ input: child.stdout! })[Symbol.asyncIterator]();
     child.stderr!.on('data', (chunk: Buffer) => (this.complaints += chunk.toString()));
-    // Who has ended is noticed when it does not answer.
+    // An exited member is detected by its missing reply.
     child.stdin!.on('error', () => undefined);
   }
 
@@ -38,7 +38,7 @@ export class Member {
     this.child.stdin!.write(`${command}\n`);
   }
 
-  /** Rejects if the program ends, or says nothing for so long. */
+  /** Rejects if the process exits or the timeout expires. */
   async answer(patienceMs = PATIENCE_MS): Promise<Answer> {
     const line = await Promise.race([this.lines.next(), delay(patienceMs, undefined, { ref: false })]);
     if (line !== undefined && line.done !== true) return JSON.parse(line.value) as Answer;
@@ -52,33 +52,32 @@ export class Member {
 }
 
 export interface Flood {
-  /** Bytes of a message, 16 at least. */
+  /** Message size in bytes, at least 16. */
   readonly size: number;
   readonly senders: Senders;
-  /** How long it lasts before it counts. */
   readonly warmSeconds: number;
   readonly seconds: number;
 }
 
 export interface Flooded {
-  /** What the slowest member has read. */
+  /** The read rate of the slowest member. */
   readonly messagesPerSecond: number;
-  /** Processors busy with the members, and with the other processes that were named. */
+  /** CPUs used by the members and the other given processes. */
   readonly processors: number;
   readonly otherProcessors: number;
 }
 
-/** From sending a message to its own delivery. */
+/** Latency from send to self-delivery. */
 export interface Pinged {
   readonly microsecondsP50: number;
   readonly microsecondsP99: number;
 }
 
-/** All members of one group; what they do together. */
+/** Controls all members of one group. */
 export class MemberGroup {
   constructor(protected readonly members: readonly Member[]) {}
 
-  /** Starts a member beside each daemon, which is told its number and how many there are. Resolves when all are in the group. */
+  /** Starts one member per daemon, passing its number and the member count. Resolves when all have joined. */
   static async beside(daemons: readonly DaemonProcess[], ...command: readonly string[]): Promise<MemberGroup> {
     const members = daemons.map(
       (daemon) => new Member(daemon.spawn(...command, `${daemon.host}`, `${daemons.length}`)),
@@ -106,7 +105,7 @@ export class MemberGroup {
     return { messagesPerSecond: Math.min(...answers.map(({ rate }) => Number(rate))), processors, otherProcessors };
   }
 
-  /** One member sends `count` messages, each when the last one is back, and before them `warm` that do not count. */
+  /** One member sends `warm` unmeasured and then `count` measured messages, each after the previous one is delivered. */
   async ping(size: number, warm: number, count: number): Promise<Pinged> {
     for (const member of this.members) member.tell(`P ${size} ${PINGING} ${warm} ${count}`);
     const { p50, p99 } = (await this.answers())[PINGING - 1]!;

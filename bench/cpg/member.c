@@ -22,7 +22,7 @@ static int descriptor;
 static int me;
 static uint32_t sequence;
 
-/* What has come; one thread at a time dispatches. */
+/* Receive state. Only one thread at a time dispatches. */
 static uint32_t next[SENDERS];
 static _Atomic int members, ends;
 static _Atomic uint64_t received, errors, pinged;
@@ -51,7 +51,7 @@ static void delivered(cpg_handle_t h, const struct cpg_name *group, uint32_t nod
   memcpy(&number, data + 8, sizeof number);
   if (number != next[from]) errors++;
   next[from] = number + 1;
-  /* Nobody else writes it, so that it needs no locked instruction. */
+  /* There is a single writer, so no locked instruction is needed. */
   atomic_store_explicit(&received, atomic_load_explicit(&received, memory_order_relaxed) + 1, memory_order_relaxed);
   if (data[0] == LAST) ends++;
   if (data[0] == PING && from == me) pinged++;
@@ -63,7 +63,7 @@ static void changed(cpg_handle_t h, const struct cpg_name *group, const struct c
   members = count;
 }
 
-/* Reads what comes within so many milliseconds. */
+/* Dispatches the messages that arrive within the timeout, in milliseconds. */
 static int dispatch(int patience) {
   struct pollfd readable = {.fd = descriptor, .events = POLLIN};
   if (poll(&readable, 1, patience) <= 0) return 0;
@@ -145,7 +145,7 @@ static int by_value(const void *a, const void *b) {
   return (x > y) - (x < y);
 }
 
-/* Who sends reads by itself: no other thread has to be woken. */
+/* The sender dispatches its own messages, so no other thread has to wake up. */
 static void run_pings(size_t size, int warm, int count) {
   double *took = calloc(warm + count, sizeof *took);
   end_reading();

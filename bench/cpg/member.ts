@@ -1,7 +1,7 @@
 /**
- * One member of a closed process group, as a program of `chorale/cpg`: `member.js ME MEMBERS`. Takes a command a line and answers with a line
- * of JSON: `F SIZE SENDERS START WARM SECONDS` floods (SENDERS is a bit mask of members, START in seconds since 1970), `P SIZE SENDER WARM COUNT`
- * sends a message when the last one is back, `Q` ends.
+ * One member of a closed process group, using `chorale/cpg`: `member.js ME MEMBERS`. Reads one command per line and replies with a
+ * line of JSON. `F SIZE SENDERS START WARM SECONDS` floods (SENDERS is a bit mask of members, START in seconds since 1970), `P SIZE
+ * SENDER WARM COUNT` pings, and `Q` quits.
  */
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import type { CpgMessageEvent } from '../../core/client/cpg/index.js';
 const FLOOD = 0;
 const LAST = 1;
 const PING = 2;
-/** A member that does not hear the end of a flood within this time has lost something. */
+/** A member that does not receive the end of a flood within this time has lost a message. */
 const PATIENCE_MS = 15_000;
 
 const me = Number(process.argv[2]);
@@ -84,7 +84,7 @@ async function sendUntil(bytes: Uint8Array, start: number, end: number): Promise
   await untilTime(start);
   while (Date.now() < 1000 * end + 20) {
     for (let i = 0; i < 64; i++) await send(bytes, FLOOD);
-    // What has come is read between two batches.
+    // Read received messages between two batches.
     await new Promise(setImmediate);
   }
   await send(new Uint8Array(16), LAST);

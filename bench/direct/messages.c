@@ -3,8 +3,8 @@
  *
  *   cc -O2 -o messages messages.c $(pkg-config --cflags --libs chorale-direct)
  *   messages answer
- *   messages take                        only takes what comes
- *   messages ask NODE SIZE COUNT         prints a line for each round trip, then one for the processor time, in nanoseconds
+ *   messages take                        only receives
+ *   messages ask NODE SIZE COUNT         prints a line for each round trip, then one for the CPU time, in nanoseconds
  *   messages flood NODE SIZE COUNT       prints how long it took until all were delivered, in nanoseconds
  */
 #include <chorale-direct.h>
@@ -30,7 +30,7 @@ static void fail(const char *what) {
   exit(1);
 }
 
-/* The next event; sleeps until there is one. */
+/* Blocks until the next event. */
 static struct chorale_direct_event next(void) {
   struct chorale_direct_event event;
   if (chorale_direct_wait(direct, &event, -1) < 0) fail("chorale_direct_wait");

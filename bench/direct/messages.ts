@@ -1,6 +1,6 @@
 /**
- * The same as messages.c in TypeScript: `answer`, or `ask NODE SIZE COUNT`, which prints a line for each round trip, then one for the processor time, in
- * nanoseconds.
+ * The TypeScript equivalent of messages.c: `answer`, or `ask NODE SIZE COUNT`, which prints one line per round trip and then the CPU
+ * time, in nanoseconds.
  */
 import { openDirect } from '../../core/client/direct/index.js';
 

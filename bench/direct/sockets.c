@@ -1,11 +1,11 @@
 /*
- * What plain sockets give: one program answers each message with the same bytes, the other measures the way there and back.
+ * The baseline with plain sockets: one program echoes each message, and the other measures the round trip.
  *
  *   cc -O2 -o sockets sockets.c
  *   sockets udp|tcp answer ADDRESS PORT
- *   sockets udp|tcp ask ADDRESS PORT SIZE COUNT       prints a line for each round trip, then one for the processor time, in nanoseconds
+ *   sockets udp|tcp ask ADDRESS PORT SIZE COUNT       prints a line for each round trip, then one for the CPU time, in nanoseconds
  *
- * They sleep in recv, as programs on sockets do. The answering one ends when it is killed.
+ * Both block in recv, like typical socket programs. The echo server runs until it is killed.
  */
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
@@ -31,7 +31,7 @@ static void fail(const char *what) {
   exit(1);
 }
 
-/* As much as a message has: TCP hands over what is there. */
+/* Reads a whole message, because TCP may return a part. */
 static void take(int fd, size_t size) {
   for (size_t had = 0; had < size;) {
     ssize_t more = recv(fd, bytes + had, size - had, 0);

@@ -9,14 +9,14 @@ import org.jgroups.Message;
 import org.jgroups.ReceiverAdapter;
 
 /**
- * One member of a group, as a program of JGroups 2.12: `Member ME MEMBERS`. Takes the commands of cpg/member.ts; before them `J FILE`, which
- * joins the group with the stack of that file, and `L`, which leaves it: a JVM that is warm stays so with another stack.
+ * One member of a JGroups 2.12 group: `Member ME MEMBERS`. Accepts the commands of cpg/member.ts, and also `J FILE`, which joins with
+ * that file's protocol stack, and `L`, which leaves. The JVM thus stays warm across stacks.
  */
 public final class Member extends ReceiverAdapter {
   private static final int FLOOD = 0;
   private static final int LAST = 1;
   private static final int PING = 2;
-  /** A member that does not hear the end of a flood within this time has lost something. */
+  /** A member that does not receive the end of a flood within this time has lost a message. */
   private static final long PATIENCE_SECONDS = 15;
 
   private final int me;
@@ -24,13 +24,13 @@ public final class Member extends ReceiverAdapter {
   private JChannel channel;
   private int sequence;
 
-  /** Of each sender, the number of its next message. */
+  /** The next expected sequence number of each sender. */
   private final int[] next = new int[16];
   private volatile long received;
   private volatile long errors;
   private final Semaphore ends = new Semaphore(0);
 
-  /** Of the pings under way: how long each took, and how many are back. */
+  /** Latencies of the current pings, and the number completed. */
   private long[] took = {};
   private int size;
   private int back;
@@ -54,7 +54,7 @@ public final class Member extends ReceiverAdapter {
   private String answer(String[] words) throws Exception {
     if (words[0].equals("J")) return join(words[1]);
     if (words[0].equals("L")) return leave();
-    // Who joins last is answered before the others know of it.
+    // The last member's join returns before the others learn of it.
     while (channel.getView().size() < members) Thread.sleep(1);
     if (words[0].equals("P")) return ping(whole(words[1]), whole(words[2]), whole(words[3]), whole(words[4]));
     double start = Double.parseDouble(words[3]);
@@ -93,7 +93,7 @@ public final class Member extends ReceiverAdapter {
   }
 
   private void send(int length, int kind) throws Exception {
-    // JGroups keeps what it was given until all have it.
+    // JGroups retains the buffer until all members have received it.
     byte[] data = new byte[length];
     data[0] = (byte) kind;
     data[1] = (byte) me;
@@ -144,7 +144,7 @@ public final class Member extends ReceiverAdapter {
     return String.format(Locale.ROOT, answer, me, sorted[count / 2] / 1e3, sorted[count * 99 / 100] / 1e3, errors);
   }
 
-  /** The next is sent from here: no thread has to be woken for it. */
+  /** Sends the next ping from the receiving thread, which avoids a wake-up. */
   private void pinged() {
     long now = System.nanoTime();
     took[back++] = now - began;

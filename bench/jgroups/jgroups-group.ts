@@ -7,10 +7,10 @@ import type { Flood, Flooded, Pinged } from '../cpg/member-group.js';
 import type { Hosts } from '../ring/hosts.js';
 import { DISCOVERY, KEY, stackOf } from './stack.js';
 
-/** Where Debian's libjgroups-java has it. */
+/** Installed by Debian's libjgroups-java. */
 const LIBRARY = '/usr/share/java/jgroups.jar';
 const KEY_FILE = 'bench.jceks';
-/** As much memory as the members of a flood can use, and the collector that costs least. */
+/** Enough heap for a flood, and the cheapest garbage collector. */
 const HEAP_BYTES = 2 ** 30;
 const JVM = [
   `-Xms${HEAP_BYTES}`,
@@ -19,22 +19,22 @@ const JVM = [
   '-XX:+UseParallelGC',
   '-Djava.net.preferIPv4Stack=true',
 ];
-/** What a member takes at most. */
+/** Upper bound for a member's memory. */
 export const JVM_BYTES = 1.3 * HEAP_BYTES;
 
-/** What has to be installed before JGroups can be measured; undefined if all is there. */
+/** The packages missing for JGroups; undefined if all are installed. */
 export function missingForJGroups(): string | undefined {
   const programs = ['java', 'javac', 'keytool'].map((name) => `/usr/bin/${name}`);
   if ([LIBRARY, ...programs].every((file) => existsSync(file))) return undefined;
   return "Debian's libjgroups-java and default-jdk-headless";
 }
 
-/** The first member finds nobody, and has to be found by the others even where all are slow. */
+/** The first member finds no peer. The others must find it even on a slow machine. */
 const DISCOVERY_MS = { first: 300, others: 5000 } as const;
 
 type Stack = 'floods' | 'pings';
 
-/** A group of programs of JGroups, in total order, each on a host of its own. */
+/** A totally ordered JGroups group with one member per host. */
 export class JGroupsGroup extends MemberGroup {
   private stack: Stack | undefined;
 
@@ -45,7 +45,7 @@ export class JGroupsGroup extends MemberGroup {
     super(members);
   }
 
-  /** Compiles the member, and starts one on each of the first hosts. What it needs is written into the directory. */
+  /** Compiles the member into the directory, and starts one on each of the first hosts. */
   static start(hosts: Hosts, count: number, encrypted: boolean, directory: string): JGroupsGroup {
     mkdirSync(directory, { recursive: true });
     execFileSync('javac', ['-cp', LIBRARY, '-d', directory, inCheckout('bench/jgroups/Member.java')]);
@@ -78,7 +78,7 @@ export class JGroupsGroup extends MemberGroup {
     return super.ping(size, warm, count);
   }
 
-  /** The JVMs stay, and stay warm. The first member joins first: it becomes the coordinator. */
+  /** The JVMs keep running and stay warm. The first member joins first, so it becomes the coordinator. */
   private async use(stack: Stack): Promise<void> {
     if (this.stack === stack) return;
     if (this.stack !== undefined) await this.inTurn([...this.members].reverse(), 'L');

@@ -1,33 +1,33 @@
-/** How the members of a group of JGroups 2.12 are to talk to each other. */
+/** Settings of a JGroups 2.12 protocol stack. */
 export interface StackSettings {
-  /** Messages that come in quick succession travel together. It is what a flood needs, and a ping must not wait for. */
+  /** Batches messages that are sent in quick succession. A flood needs this, but it would delay a ping. */
   readonly bundling: boolean;
-  /** The file of the key that all members have, by its name on the class path; without one everything is in clear text. */
+  /** The shared key's file name on the class path. Without it, traffic is not encrypted. */
   readonly keyFile?: string;
   /** The coordinator first. */
   readonly addresses: readonly string[];
 }
 
-/** What the file of the key and the key in it are called by ENCRYPT. */
+/** The key's alias and password for ENCRYPT. */
 export const KEY = { alias: 'bench', password: 'changeit' } as const;
 
-/** The Java property that says how many milliseconds a member looks for others before it takes itself for the first. */
+/** The Java property for the discovery timeout in milliseconds, after which a member assumes that it is the first. */
 export const DISCOVERY = 'bench.discovery';
 
 const PORT = 7800;
 const POOLS = ['thread_pool', 'oob_thread_pool'].map((pool) =>
   [
     `${pool}.enabled="true" ${pool}.min_threads="2" ${pool}.max_threads="8" ${pool}.keep_alive_time="60000"`,
-    // What is not accepted here has to be sent again: there is room for all that credits let through.
+    // Rejected messages must be retransmitted, so the queue holds all that the credits allow.
     `${pool}.queue_enabled="${pool === 'thread_pool'}" ${pool}.queue_max_size="100000" ${pool}.rejection_policy="Run"`,
   ].join('\n    '),
 );
 
 /**
- * A stack file for total order (SEQUENCER), in which JGroups was quickest and most reliable here: TCP loses nothing where multicast has to send
- * again, with queues for each connection floods stood still for half a second now and then, and with the newer bundler members blocked each
- * other. ENCRYPT is below NAKACK: above it, it loses a member's own messages when it copies them while the transport adds a header. It has AES
- * without chaining, and nothing against changed messages.
+ * The fastest and most reliable stack found for total order (SEQUENCER). TCP avoids multicast's retransmissions; per-connection queues
+ * stalled floods for half a second at times; the newer bundler made members block each other. ENCRYPT is below NAKACK: above it, it
+ * loses a member's own messages by copying them while the transport adds a header. It uses AES without chaining or integrity
+ * protection.
  */
 export function stackOf({ bundling, keyFile, addresses }: StackSettings): string {
   const key = `key_store_name="${keyFile}" alias="${KEY.alias}" store_password="${KEY.password}"`;

@@ -13,12 +13,12 @@ import type { Measured } from './result.js';
 import { UsageWatch } from './usage.js';
 
 const FORMING_MS = 20_000;
-/** More for each node. */
+/** Additional time per node. */
 const FORMING_NODE_MS = 1000;
-/** What was accepted has to be delivered; how long nothing may come, and how long that may take at most. */
+/** Timeouts for delivering the backlog: without progress, and in total. */
 const SILENCE_MS = 10_000;
 const DRAINING_MS = 90_000;
-/** Of what is missing, so much is told. */
+/** Limits the missing deliveries listed in an error. */
 const TOLD_MOST = 3;
 
 export interface ChoraleOptions {
@@ -32,7 +32,7 @@ export interface ChoraleOptions {
   readonly program?: string | undefined;
 }
 
-/** One process a node; a run begins with fresh ones, as Corosync's does. */
+/** One process per node. As with Corosync, each run starts fresh processes. */
 class ChoraleProcess {
   private readonly child: ChildProcess;
   private members: readonly number[] = [];
@@ -65,14 +65,14 @@ class ChoraleProcess {
     const deadline = performance.now() + FORMING_MS + count * FORMING_NODE_MS;
     while (this.members.length !== count) {
       const left = deadline - performance.now();
-      if (this.ended) throw new Error(`Chorale's node ${this.host} ended early; see what it wrote`);
+      if (this.ended) throw new Error(`Chorale's node ${this.host} exited early; see its output`);
       if (left < 0) throw new Error(`Chorale's node ${this.host} sees ${this.members.length} members, not ${count}`);
       await Promise.race([delay(left), new Promise<void>((resolve) => (this.changed = resolve))]);
     }
   }
 
   tell(command: NodeCommand): void {
-    // A node that ends meanwhile is noticed by its end.
+    // A node that exits meanwhile is detected by its exit.
     if (this.child.connected) this.child.send(command, () => undefined);
   }
 
@@ -107,8 +107,8 @@ function nodeProgram(): string[] {
 }
 
 /**
- * Forms a ring of fresh Chorale nodes and measures it: under load with messages of `size` bytes, or (size 0) with a
- * token that never rests. Rejects if a message was lost, repeated or out of order on any node.
+ * Forms a ring of fresh Chorale nodes and measures it under load with messages of `size` bytes or, for size 0, with a token that is
+ * never held. Rejects if any node lost, duplicated or reordered a message.
  */
 export async function runChorale(hosts: Hosts, options: ChoraleOptions, size: number): Promise<Measured> {
   const { nodes } = options;

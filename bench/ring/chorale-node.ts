@@ -1,6 +1,6 @@
 /**
- * One Chorale node in a process of its own, under the load of its pload service: started and told what to do by
- * chorale-cluster.ts over the channel between them. It ends with the channel.
+ * One Chorale node in its own process, loaded by its pload service. chorale-cluster.ts controls it over the IPC channel, and it exits
+ * when the channel closes.
  */
 import { SEVERITIES, silentLogger } from '../../core/base/logger.js';
 import { nodeOptionsOf } from '../../core/daemon/node-options.js';
@@ -17,10 +17,9 @@ import { ploadPlugin } from '../../core/services/pload/index.js';
 import type { PloadEngine, PloadReading } from '../../core/services/pload/index.js';
 import { tuningPlugin } from '../../core/services/tuning/index.js';
 
-/** What a node is started with. */
 export interface NodeSettings {
   readonly configuration: string;
-  /** Which of the configured nodes it is. */
+  /** Selects one of the configured nodes. */
   readonly address: string;
   readonly stateDirectory: string;
   readonly segmentation: boolean;
@@ -28,11 +27,11 @@ export interface NodeSettings {
 
 export type NodeCommand = { readonly load: { size: number } } | { readonly stop: true } | { readonly report: true };
 
-/** What the node has seen until now. */
+/** The node's current counters. */
 export interface NodeReport {
   readonly nodeId: number;
   readonly load: PloadReading;
-  /** Messages of its own that it gave to the ring, all of which have to arrive everywhere. */
+  /** Messages that this node has submitted to the ring. Every node must deliver them all. */
   readonly sent: number;
   /** Messages of its own that wait to be sent. */
   readonly remaining: number;
@@ -52,7 +51,7 @@ const tell = (message: NodeMessage): void => void process.send!(message);
 let pload: PloadEngine | undefined;
 const loadService = { plugin: ploadPlugin((engine) => (pload = engine)) };
 
-// On the loopback interface every node's address is this host's: only its own may be found.
+// On loopback every node's address is local, so each node must be shown only its own.
 const environment = {
   ...thisHost(),
   localAddresses: () => [{ address: settings.address, family: 4 as const }],

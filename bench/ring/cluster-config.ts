@@ -1,18 +1,18 @@
-/** `sealed knet`: with what set-up tools write, aes256 and sha256; `gcm ...`: with a cipher of Chorale's own. */
+/** `sealed knet` uses aes256 and sha256, as set-up tools configure; `gcm ...` uses Chorale's own cipher. */
 export type Transport = 'udpu' | 'udp' | 'iba' | 'knet' | 'sealed knet' | 'gcm knet' | 'gcm udpu' | 'gcm iba';
 
 const KEY = `  key: ${'k'.repeat(255)}`;
 export const SEALING = { sealed: ['  secauth: on', KEY], gcm: ['  crypto_cipher: aes256-gcm', KEY] } as const;
 
-/** What all nodes of a benchmarked cluster have in common, whoever's they are. */
+/** Settings shared by all nodes of a benchmarked cluster, of either system. */
 export interface ClusterSettings {
   readonly nodes: number;
   readonly transport: Transport;
   /** The address of node `id`, 1 to `nodes`. */
   readonly addressOf: (id: number) => string;
-  /** What `bindnetaddr` is for `udp`. */
+  /** The `bindnetaddr` for `udp`. */
   readonly network: string;
-  /** The representative never holds the token: an idle ring turns as fast as it can. */
+  /** The representative never holds the token, so an idle ring rotates at full speed. */
   readonly spinning: boolean;
   /** Daemons have real-time priority, as when they are installed. */
   readonly realTime?: boolean;

@@ -9,14 +9,14 @@ import type { Hosts } from './hosts.js';
 import type { Measured } from './result.js';
 import { UsageWatch } from './usage.js';
 
-/** A load may take so many times as long as it was estimated to, and this in any case. */
+/** A load's timeout as a multiple of its estimated duration, and the minimum timeout. */
 const PATIENCE = 10;
 const PATIENCE_MS = 20_000;
-/** Nodes that are asked for counters during a load. */
+/** Limits the nodes queried for counters during a load. */
 const ASKED_MOST = 8;
-/** What pload ends the process with, when all was delivered. */
+/** pload's exit code after all messages were delivered. */
 const EXIT_DONE_PLOAD = 99;
-/** pload does nothing without these words: it ends every corosync of the cluster. */
+/** pload requires this confirmation, because it terminates every corosync of the cluster. */
 const START_WORDS = 'i_totally_understand_pload_will_crash_my_cluster_and_kill_corosync_on_exit';
 
 export interface CorosyncOptions {
@@ -26,8 +26,8 @@ export interface CorosyncOptions {
 }
 
 /**
- * Forms a ring of fresh Corosync nodes and measures it: under pload's load with messages of `size` bytes that is to last
- * about as long as asked at `estimate` messages a second, or (size 0) with a token that never rests.
+ * Forms a ring of fresh Corosync nodes and measures it under pload with messages of `size` bytes or, for size 0, with a token that is
+ * never held. `estimate`, in messages per second, converts the requested duration to a message count.
  */
 export async function runCorosync(
   hosts: Hosts,
@@ -89,7 +89,7 @@ async function measureLoad(
   await starter.exec('corosync-cmapctl', '-s', 'pload.size', 'u32', `${size}`);
   using watch = new UsageWatch(processes.map((one) => one.pid));
   await starter.exec('corosync-cmapctl', '-s', 'pload.start', 'str', START_WORDS);
-  // The counters are looked at in the middle of the load: at its end the processes are gone.
+  // Read the counters in the middle of the load, because the processes exit at its end.
   const rotation = rotationOf(starter, seconds * 400).catch(() => NaN);
   const retransmitted = rotation.then(() => retransmissions(processes)).catch(() => undefined);
   const rates = await Promise.all(
@@ -117,7 +117,7 @@ async function measureLoad(
   };
 }
 
-/** Frames that the nodes have sent again until now. Undefined if asking so many would slow them down. */
+/** Frames retransmitted so far. Undefined if querying this many nodes would slow them down. */
 async function retransmissions(processes: readonly DaemonProcess[]): Promise<number | undefined> {
   if (processes.length > ASKED_MOST) return undefined;
   const counts = await Promise.all(processes.map((one) => one.statistic('stats.srp.mcast_retx')));

@@ -9,14 +9,13 @@ import { promisify } from 'node:util';
 import type { Hosts } from './hosts.js';
 
 const FORMING_MS = 20_000;
-/** More for each node. */
+/** Additional time per node. */
 const FORMING_NODE_MS = 1000;
 /** The daemon of this build. */
 const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));
 
 const run = promisify(execFile);
 
-/** Whose daemon. */
 export type System = 'chorale' | 'corosync';
 
 /** A daemon on a host, Chorale's or Debian's corosync, with a /run and a state directory of its own. */
@@ -42,9 +41,9 @@ export class DaemonProcess {
       `mount --bind ${runDirectory} /run`,
       'mkdir -p /var/lib/corosync',
       `mount --bind ${state} /var/lib/corosync`,
-      // A daemon that is killed leaves its clients' shared memory: here it goes with the last process.
+      // A killed daemon leaks its clients' shared memory; a private tmpfs disappears with the last process.
       'mount -t tmpfs tmpfs /dev/shm',
-      // A service does not have it, and Node.js would read every certificate there before it begins.
+      // A system service lacks this variable, with which Node.js would read every certificate at start-up.
       'unset NODE_EXTRA_CA_CERTS',
       `exec ${program} -f -c ${configuration}`,
     ].join('\n');
@@ -67,7 +66,7 @@ export class DaemonProcess {
     return this.child.exitCode !== null || this.child.signalCode !== null;
   }
 
-  /** Waits for a text in the log from character `from` on; returns what of it matched, and where the log goes on. */
+  /** Waits for a match in the log from offset `from`. Returns the match and the offset after it. */
   async says(pattern: RegExp, from: number, patienceMs: number): Promise<{ match: RegExpExecArray; end: number }> {
     const deadline = performance.now() + patienceMs;
     for (;;) {
@@ -82,7 +81,7 @@ export class DaemonProcess {
     }
   }
 
-  /** Waits until the node is on a ring of so many nodes and lets clients in. */
+  /** Waits until the node is on a ring of `count` nodes and accepts clients. */
   async onRingOf(count: number): Promise<void> {
     const deadline = performance.now() + FORMING_MS + count * FORMING_NODE_MS;
     for (;;) {
@@ -106,7 +105,7 @@ export class DaemonProcess {
     return this.execUntil({}, ...command);
   }
 
-  /** The same with an end: a time-out in ms, or a signal. */
+  /** Like `exec`, with a timeout in ms or an abort signal. */
   async execUntil(end: { timeout?: number; signal?: AbortSignal }, ...command: readonly string[]): Promise<string> {
     const { stdout } = await run('nsenter', this.entering(command), { killSignal: 'SIGKILL', ...end });
     return stdout;
@@ -121,7 +120,7 @@ export class DaemonProcess {
     return ['-t', `${this.pid}`, '-m', '-n', '--uts', ...command];
   }
 
-  /** Tokens received until now, and when that was. */
+  /** The number of tokens received so far, with a timestamp. */
   async tokens(): Promise<{ count: number; at: number }> {
     const count = await this.statistic('stats.srp.orf_token_rx');
     return { count, at: performance.now() };

@@ -2,10 +2,10 @@ import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess, StdioOptions } from 'node:child_process';
 import { inCheckout } from '../checkout.js';
 
-/** Where the nodes of a benchmark run: one host a node, numbered from 1. */
+/** The hosts of a benchmark, one per node, numbered from 1. */
 export interface Hosts {
   readonly kind: 'netlab' | 'loopback';
-  /** What `bindnetaddr` is. */
+  /** The `bindnetaddr`. */
   readonly network: string;
   addressOf(host: number): string;
   /** Starts a program on a host; the child's process id is the program's. */
@@ -27,7 +27,7 @@ export class LoopbackHosts implements Hosts {
   }
 
   close(): void {
-    // The interface is the machine's.
+    // The loopback interface needs no cleanup.
   }
 }
 

@@ -1,7 +1,6 @@
-/** What the kernel tells about processes and their network namespaces in /proc, read from its texts. */
+/** Parses /proc for data about processes and their network namespaces. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
-/** How the kernel schedules a process. */
 export interface Scheduling {
   readonly policy: string;
   readonly nice: number;
@@ -26,7 +25,7 @@ export function schedulingText({ policy, nice, realTimePriority }: Scheduling): 
   return policy === 'SCHED_OTHER' ? `${policy}, nice ${nice}` : `${policy} ${realTimePriority}`;
 }
 
-/** Datagrams that found a socket's receive buffer full, from /proc/PID/net/snmp or snmp6: of the whole network namespace. */
+/** The network namespace's UDP receive buffer overflows, from /proc/PID/net/snmp or snmp6. */
 export function udpOverflows(text: string): number {
   const rows = text.split('\n').filter((line) => line.startsWith('Udp: '));
   if (rows.length === 2) {
@@ -38,19 +37,19 @@ export function udpOverflows(text: string): number {
     .reduce((sum, one) => sum + one);
 }
 
-/** A field of /proc/PID/status: a count, or bytes where the kernel says kB. Undefined if there is none. */
+/** A field of /proc/PID/status, with kB converted to bytes. Undefined if it is absent. */
 export function statusField(status: string, name: string): number | undefined {
   const match = new RegExp(`^${name}:\\s+(\\d+)( kB)?$`, 'm').exec(status);
   return match === null ? undefined : Number(match[1]) * (match[2] === undefined ? 1 : 1024);
 }
 
-/** What a process has used so far, all its threads together. */
+/** The resource usage of a process, over all its threads. */
 export interface Usage {
   readonly cpuSeconds: number;
-  /** How often a thread waited for something, and so was woken up. */
+  /** Voluntary context switches. */
   readonly wakeups: number;
   readonly residentBytes: number;
-  /** Most since `forgetPeak`. */
+  /** Peak RSS since `forgetPeak`. */
   readonly peakBytes: number;
 }
 
@@ -72,7 +71,7 @@ export function usageOf(pid: number): Usage {
   };
 }
 
-/** The peak of resident memory begins anew from what is resident now. */
+/** Resets the peak RSS to the current RSS. */
 export function forgetPeak(pid: number): void {
   writeFileSync(`/proc/${pid}/clear_refs`, '5');
 }
@@ -81,7 +80,7 @@ export function readScheduling(pid: number | 'self'): Scheduling {
   return schedulingOf(readFileSync(`/proc/${pid}/stat`, 'utf8'));
 }
 
-/** Of the network namespace of a process, since it was made. */
+/** Counts for the process's network namespace, since its creation. */
 export function readUdpOverflows(pid: number): number {
   const read = (name: string): number => udpOverflows(readFileSync(`/proc/${pid}/net/${name}`, 'utf8'));
   return read('snmp') + read('snmp6');

@@ -1,45 +1,45 @@
-/** What was done: the load, or nothing on a ring whose token never rests. */
+/** The workload: the load, or an idle ring whose token is never held. */
 export type Work = 'load' | 'rotation';
 
-/** What one run measured. */
+/** The results of one run. */
 export interface Measured {
-  /** Of the load, at the slowest node; 0 without one. */
+  /** The rate at the slowest node; 0 without a load. */
   readonly messagesPerSecond: number;
   /** In units of 10^6 bytes. */
   readonly megabytesPerSecond: number;
   readonly rotationMicroseconds: number;
-  /** Processor time of all nodes for one message at one node. */
+  /** CPU time of all nodes per message delivered at one node. */
   readonly cpuMicrosecondsPerDelivery: number;
-  /** Processors busy with all nodes. */
+  /** CPUs used by all nodes. */
   readonly processors: number;
-  /** Of the node with most. */
+  /** Peak RSS of the largest node. */
   readonly peakMegabytes: number;
-  /** Frames sent again by all nodes; missing where that is not told. */
+  /** Frames retransmitted by all nodes; absent if unknown. */
   readonly retransmitted?: number;
-  /** Datagrams that found a receive buffer full at any node; missing where nodes have no network of their own. */
+  /** Receive buffer overflows on all nodes; absent if the nodes have no network namespaces. */
   readonly dropped?: number;
 }
 
 export interface Run {
   readonly system: string;
   readonly work: Work;
-  /** Bytes of a message; 0 without a load. */
+  /** Message size in bytes; 0 without a load. */
   readonly size: number;
   readonly measured: Measured;
 }
 
-/** One kind of run, with what each system measured in the middle of its runs. */
+/** One kind of run, with each system's medians. */
 export interface Summary {
   readonly work: Work;
   readonly size: number;
   readonly systems: Readonly<Record<string, Spread>>;
-  /** Chorale's median over the other's, of messages a second (load) or of the time of a rotation. */
+  /** The ratio of Chorale's median to the other system's, for the message rate (load) or the rotation time. */
   readonly ratios: Readonly<Record<string, number>>;
 }
 
 interface Spread {
   readonly median: Partial<Measured>;
-  /** Of messages a second (load) or of the time of a rotation. */
+  /** The range of the message rate (load) or the rotation time. */
   readonly least: number;
   readonly most: number;
 }
@@ -78,14 +78,14 @@ function spreadOf(measured: readonly Measured[], headline: Headline): Spread {
   return { median: middle, least: Math.min(...values), most: Math.max(...values) };
 }
 
-/** The middle one, or the mean of the two in the middle; NaN of none. */
+/** NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = sorted.length >> 1;
   return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
-/** Numbers as people read them: four significant digits. */
+/** Rounds numbers to four significant digits. */
 export function rounded<T>(value: T): T {
   const json = JSON.stringify(value, (_key, entry: unknown) =>
     typeof entry === 'number' && !Number.isInteger(entry) ? Number(entry.toPrecision(4)) : entry,

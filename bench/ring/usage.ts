@@ -5,29 +5,29 @@ import { readUdpOverflows } from './proc.js';
 const INTERVAL_MS = 50;
 let ticksPerSecond: number | undefined;
 
-/** What one process has used so far. */
+/** The resource usage of one process so far. */
 interface Sample {
   /** When, by `performance.now`. */
   readonly at: number;
   readonly cpuSeconds: number;
   readonly peakBytes: number;
-  /** Datagrams that found a receive buffer full, in the process's network namespace. */
+  /** Receive buffer overflows in the process's network namespace. */
   readonly overflows: number;
 }
 
-/** What the processes of a run used while they were watched. */
+/** The resource usage of a run's processes while they were watched. */
 export interface Usage {
   /** User and system time of all of them. */
   readonly cpuSeconds: number;
-  /** Processors busy with them, 0 to the machine's number. */
+  /** CPUs used, from 0 to the machine's count. */
   readonly processors: number;
   /** The largest peak of resident memory among them, since each began. */
   readonly peakBytes: number;
-  /** Datagrams that found a receive buffer full; on loopback hosts, whose network is the machine's, it means nothing. */
+  /** Receive buffer overflows. Meaningless on loopback hosts, which share the machine's network. */
   readonly overflows: number;
 }
 
-/** Watches processes through /proc: a process that ends leaves no other trace of what it used. */
+/** Samples processes through /proc, because their usage is unavailable once they exit. */
 export class UsageWatch {
   private readonly first = new Map<number, Sample>();
   private readonly last = new Map<number, Sample>();
@@ -38,7 +38,6 @@ export class UsageWatch {
     this.timer = setInterval(() => this.look(), INTERVAL_MS);
   }
 
-  /** Ends the watch. */
   stop(): Usage {
     clearInterval(this.timer);
     this.look();

@@ -6,10 +6,10 @@ import { readMessage } from '../../core/satellites/link/group-entries.js';
 import { Outgoing } from '../../core/satellites/satellite/outgoing.js';
 import type { Satellite } from '../../core/satellites/satellite/satellite.js';
 
-/** The group that all of them are in. */
+/** The group that all receivers join. */
 export const GROUP = nameField(new TextEncoder().encode('bench'));
 
-/** A satellite with one process in the group, which counts what comes. */
+/** A satellite with one process in the group, which counts deliveries. */
 export class Receiver {
   readonly outgoing = new Outgoing(nodeClock);
   readonly lateness: number[] = [];
@@ -18,13 +18,13 @@ export class Receiver {
   received = 0;
   own = 0;
   restarts = 0;
-  /** Of whose messages came in which order. */
+  /** A digest of the order of senders. */
   digest = 0;
   private delivered: Float64Array = new Float64Array(0);
 
   constructor(private readonly nodeId: number) {}
 
-  /** Of the messages that come from now on, when the ring delivered each. */
+  /** Sets the ring's delivery times for the following messages. */
   expect(delivered: Float64Array): void {
     this.delivered = delivered;
     this.digest = this.received = this.lateness.length = 0;
@@ -46,7 +46,7 @@ export class Receiver {
         this.own++;
         this.outgoing.cameBack(run, number);
       }
-      // Of some, so that looking at them costs little.
+      // Only a sample is timed, to keep the overhead low.
       const delivered = this.delivered[this.received++] ?? 0;
       if (this.received % 100 === 1) this.lateness.push(delivered === 0 ? 0 : now - delivered);
     }

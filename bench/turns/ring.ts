@@ -12,7 +12,7 @@ interface Sent {
   readonly sender: number;
 }
 
-/** Timers that run when the ring says so. */
+/** Timers that expire only when the ring runs them. */
 class PassiveClock implements Clock {
   private readonly due = new Map<() => void, number>();
 
@@ -31,7 +31,7 @@ class PassiveClock implements Clock {
     };
   }
 
-  /** Those that are to expire at once. */
+  /** Returns the timers that are due at once. */
   take(): (() => void)[] {
     const now = [...this.due].filter(([, delayMs]) => delayMs < 1).map(([run]) => run);
     for (const run of now) this.due.delete(run);
@@ -50,7 +50,7 @@ export interface Program extends Client {
   events: number;
 }
 
-/** Engines of one service on several nodes, without sockets: measures the processor time of each call into one. */
+/** Engines of one service on several nodes, without sockets. Measures the CPU time of each call into an engine. */
 export class MeasuredRing {
   private readonly engines = new Map<number, ServiceEngine>();
   private readonly clocks = new Map<number, PassiveClock>();
@@ -146,7 +146,7 @@ export class MeasuredRing {
     }
   }
 
-  /** Until there is nothing to do. */
+  /** Runs until no work is left. */
   private deliver(): void {
     for (;;) {
       const { sent } = this;
