@@ -10,7 +10,7 @@ import { missingForJGroups } from './jgroups/jgroups-group.js';
 import { Laboratory } from './compare/laboratory.js';
 import { thisMachine } from './compare/machine.js';
 import { pictureOf } from './compare/picture.js';
-import { nameOf, QUICK, SECTIONS, stepsOf, USUAL } from './compare/plan.js';
+import { nameOf, QUICK, SECTIONS, stepsOf, DEFAULTS } from './compare/plan.js';
 import type { Section, Step } from './compare/plan.js';
 import { durationText, Progress } from './compare/progress.js';
 import { jobsOf, readReport, reportOf, writeReport } from './compare/report.js';
@@ -44,9 +44,9 @@ const command = new Command('bench')
   .description('Compare Chorale with Corosync on netlab hosts (needs root). Nothing else should run meanwhile.')
   .addOption(new Option('--only <section,...>', `some of ${SECTIONS.join(', ')} (default: all)`).argParser(sectionsOf))
   .option('--quick', 'one short run of everything, as a smoke test', false)
-  .option('--runs <n>', `runs on three nodes and udpu (default: ${USUAL.mainRuns})`, wholeNumber(1, 100))
-  .option('--other-runs <n>', `runs on other rings (default: ${USUAL.otherRuns})`, wholeNumber(1, 100))
-  .option('--seconds <s>', `flood duration; shorter on other rings (default: ${USUAL.seconds})`, seconds)
+  .option('--runs <n>', `runs on three nodes and udpu (default: ${DEFAULTS.mainRuns})`, wholeNumber(1, 100))
+  .option('--other-runs <n>', `runs on other rings (default: ${DEFAULTS.otherRuns})`, wholeNumber(1, 100))
+  .option('--seconds <s>', `flood duration; shorter on other rings (default: ${DEFAULTS.seconds})`, seconds)
   .option('--at-most <minutes>', 'start no further step after this time', wholeNumber(1, 1000), 30)
   .option('--plan', 'only print what would be measured, and how long that takes', false)
   .addOption(new Option('--resume <file>', 'resume the comparison that --json wrote').conflicts(['only', 'quick']))
@@ -71,7 +71,7 @@ function seconds(text: string): number {
 
 function settingsOf(options: Options): Settings {
   const { only, runs, otherRuns, seconds, quick } = options;
-  const usual = quick ? QUICK : USUAL;
+  const usual = quick ? QUICK : DEFAULTS;
   const mainRuns = runs ?? usual.mainRuns;
   return {
     sections: only ?? SECTIONS,

@@ -17,7 +17,7 @@ const SENDER = 1;
 const RECEIVER = 2;
 const PORT = 15405;
 /** Milliseconds until an unanswered ping is retried: over RDMA, the nodes must first discover each other. */
-const PATIENCE = 20;
+const RETRY_MS = 20;
 
 interface Settings {
   readonly transport: 'udpu' | 'iba';
@@ -83,7 +83,7 @@ async function measureHop(transport: Transport, rounds: number, onAck: (ack: () 
     transport.unicast(ping, 64, RECEIVER);
     transport.flush();
   };
-  const again = setInterval(send, PATIENCE);
+  const again = setInterval(send, RETRY_MS);
   await new Promise<void>((resolve) => {
     onAck(resolve);
     send();

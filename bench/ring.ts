@@ -26,10 +26,10 @@ interface Options {
   readonly nodeFlags: string;
 }
 
-const SIZE_LEAST = 24;
-const SIZE_MOST = 1024 * 1024;
+const MIN_SIZE = 24;
+const MAX_SIZE = 1024 * 1024;
 
-const size = wholeNumber(SIZE_LEAST, SIZE_MOST);
+const size = wholeNumber(MIN_SIZE, MAX_SIZE);
 const command = new Command('ring')
   .description('Measure a ring under load and the time of a token rotation.')
   .option('--nodes <n>', 'nodes on the ring', wholeNumber(2, 32), 3)

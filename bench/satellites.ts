@@ -28,7 +28,7 @@ const FIRST_ID = 1001;
 const QUIET_MS = 10_000;
 const TICK_MS = 10;
 /** Maximum messages per second to all satellites together, which share one process. */
-const TOGETHER = 100_000;
+const MAX_TOTAL_RATE = 100_000;
 /** The rates and durations at which a client on a ring node sends, by message size. */
 const LOADS = [
   { bytes: 64, most: 5000 },
@@ -38,7 +38,7 @@ const LOAD_MS = 5000;
 /** How far a flood may be ahead of the slowest satellite. */
 const AHEAD_SECONDS = 0.1;
 const PINGS = 2000;
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 const count = Number(process.argv[2] ?? 1000);
 const directory = mkdtempSync(join(tmpdir(), 'chorale-satellites-'));
@@ -70,9 +70,9 @@ async function measure(): Promise<void> {
       return until(quorate);
     }),
   );
-  const processorBefore = daemons.map(processorOf);
+  const processorBefore = daemons.map(cpuTimeOf);
   await sleep(QUIET_MS);
-  const shares = daemons.map((daemon, i) => (100 * (processorOf(daemon) - processorBefore[i]!)) / QUIET_MS);
+  const shares = daemons.map((daemon, i) => (100 * (cpuTimeOf(daemon) - processorBefore[i]!)) / QUIET_MS);
   print('CPU of each idle ring node', shares.map((share) => `${share.toFixed(1)} %`).join(', '));
   const grown = daemons.reduce((sum, daemon, i) => sum + memoryOf(daemon) - memoryBefore[i]!, 0);
   print('ring node memory per satellite', `${Math.round(grown / count)} kB`);
@@ -92,7 +92,7 @@ async function joinAll(): Promise<void> {
 
 /** A client on a ring node sends at a steady rate, and another records when the ring delivers each message. */
 async function measureLoad({ bytes, most }: (typeof LOADS)[number]): Promise<void> {
-  const rate = Math.min(most, TOGETHER / count);
+  const rate = Math.min(most, MAX_TOTAL_RATE / count);
   const [sender, witness] = await Promise.all([programOn(1), programOn(2)]);
   const total = (rate * LOAD_MS) / 1000;
   const delivered = new Float64Array(total);
@@ -126,7 +126,7 @@ async function measureFlood({ bytes, most }: (typeof LOADS)[number]): Promise<vo
   sender.listen(() => undefined);
   for (const receiver of satellites) receiver.expect(new Float64Array(0));
   const slowest = (): number => Math.min(...satellites.map(({ received }) => received));
-  const used = (): number => daemons.reduce((sum, daemon) => sum + processorOf(daemon), 0);
+  const used = (): number => daemons.reduce((sum, daemon) => sum + cpuTimeOf(daemon), 0);
   const [began, usedBefore] = [performance.now(), used()];
   const data = new Uint8Array(bytes);
   let sent = 0;
@@ -249,7 +249,7 @@ async function taking(work: () => Promise<void>): Promise<string> {
 }
 
 async function until(holds: () => boolean): Promise<void> {
-  for (const deadline = performance.now() + PATIENCE_MS; !holds(); await sleep(TICK_MS)) {
+  for (const deadline = performance.now() + TIMEOUT_MS; !holds(); await sleep(TICK_MS)) {
     if (performance.now() > deadline)
       throw new Error('this step timed out: try fewer satellites, or a quieter machine');
   }
@@ -265,7 +265,7 @@ function memoryOf({ pid }: ChildProcess): number {
 }
 
 /** CPU time in milliseconds, with a resolution of 10. */
-function processorOf({ pid }: ChildProcess): number {
+function cpuTimeOf({ pid }: ChildProcess): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ');
   return 10 * (Number(fields[11]) + Number(fields[12]));
 }

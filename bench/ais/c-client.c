@@ -16,7 +16,7 @@
 #include "saCkpt.h"
 #include "saMsg.h"
 
-enum { LINES_MOST = 256, TIMES_MOST = 1 << 16 };
+enum { MAX_THREADS = 256, MAX_SAMPLES = 1 << 16 };
 
 static SaCkptCheckpointHandleT checkpoint;
 static SaMsgHandleT msg;
@@ -26,8 +26,8 @@ static size_t size;
 static void *data;
 static double until;
 /* Latencies of the first thread. */
-static double times[TIMES_MOST];
-static size_t done[LINES_MOST];
+static double times[MAX_SAMPLES];
+static size_t done[MAX_THREADS];
 
 static double now(void) {
     struct timespec time;
@@ -36,7 +36,7 @@ static double now(void) {
 }
 
 /* Microseconds. */
-static double processor_time(void) {
+static double cpu_time(void) {
     struct rusage usage;
     getrusage(RUSAGE_SELF, &usage);
     return 1e6 * (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
@@ -66,7 +66,7 @@ static void write_section(void) {
 
 static void open_queue(void) {
     SaVersionT version = {'B', 1, 1};
-    const SaSizeT room = LINES_MOST * size;
+    const SaSizeT room = MAX_THREADS * size;
     const SaMsgQueueCreationAttributesT attributes = {0, {room, room, room, room}, 0};
     expect("saMsgInitialize", saMsgInitialize(&msg, NULL, &version));
     expect("saMsgQueueOpen", saMsgQueueOpen(msg, &name, &attributes, SA_MSG_QUEUE_CREATE, SA_TIME_ONE_MINUTE, &queue));
@@ -88,7 +88,7 @@ static void *line(void *about) {
     for (double began = now(); began < until; (*count)++) {
         once();
         double ended = now();
-        if (count == done && *count < TIMES_MOST) times[*count] = ended - began;
+        if (count == done && *count < MAX_SAMPLES) times[*count] = ended - began;
         began = ended;
     }
     return NULL;
@@ -105,12 +105,12 @@ int main(int count, char **words) {
     int lines = atoi(words[4]);
     size = (size_t)atoi(words[2]);
     data = calloc(1, size);
-    if (data == NULL || lines < 1 || lines > LINES_MOST) return 2;
+    if (data == NULL || lines < 1 || lines > MAX_THREADS) return 2;
     once = is_write ? write_section : send_and_get;
     if (is_write) open_checkpoint();
     else open_queue();
-    pthread_t threads[LINES_MOST];
-    double used = processor_time();
+    pthread_t threads[MAX_THREADS];
+    double used = cpu_time();
     double began = now();
     until = began + atof(words[3]);
     for (int i = 0; i < lines; i++) pthread_create(&threads[i], NULL, line, &done[i]);
@@ -120,8 +120,8 @@ int main(int count, char **words) {
         all += done[i];
     }
     double microseconds = 1e6 * (now() - began);
-    size_t known = done[0] < TIMES_MOST ? done[0] : TIMES_MOST;
+    size_t known = done[0] < MAX_SAMPLES ? done[0] : MAX_SAMPLES;
     qsort(times, known, sizeof *times, later);
-    printf("%zu %.0f %.0f %.0f\n", all, microseconds, 1e6 * times[known / 20], processor_time() - used);
+    printf("%zu %.0f %.0f %.0f\n", all, microseconds, 1e6 * times[known / 20], cpu_time() - used);
     return 0;
 }

@@ -1,5 +1,5 @@
 /** The measured calls, and the minimum cost of any service with the same guarantees (docs/internals/performance-mechanisms.md). */
-export const LEAST_COSTS = {
+export const MIN_COSTS = {
   'queue message': { requests: 2, ringMessages: 2 },
   'checkpoint write': { requests: 1, ringMessages: 1 },
   'checkpoint read': { requests: 1, ringMessages: 1 },
@@ -7,5 +7,5 @@ export const LEAST_COSTS = {
   'lock and unlock': { requests: 2, ringMessages: 2 },
 } as const;
 
-export type Call = keyof typeof LEAST_COSTS;
-export const CALLS = Object.keys(LEAST_COSTS) as Call[];
+export type Call = keyof typeof MIN_COSTS;
+export const CALLS = Object.keys(MIN_COSTS) as Call[];

@@ -13,7 +13,7 @@ import {
   temporaryDirectory,
 } from '../../core/platform/loopback-layout.js';
 import type { LoopbackLayout } from '../../core/platform/loopback-layout.js';
-import { SEALING } from '../ring/cluster-config.js';
+import { ENCRYPTION } from '../ring/cluster-config.js';
 
 const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));
 const FORMING_MS = 60_000;
@@ -29,7 +29,7 @@ export class LoopbackRing {
 
   /** Starts the daemons and waits until they form one ring. */
   static async of(service: string, isEncrypted = false): Promise<LoopbackRing> {
-    const totem = isEncrypted ? ['transport: knet', ...SEALING.sealed] : [];
+    const totem = isEncrypted ? ['transport: knet', ...ENCRYPTION.sealed] : [];
     const places = await makeLayout(await temporaryDirectory('chorale-bench-'), totem);
     const daemons = NODE_IDS.map((node) => {
       appendFileSync(

@@ -16,7 +16,7 @@ export interface Load {
 }
 
 /** Timeout for the messages that are in flight when sending ends. */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** Sends for some seconds, at most `ahead` messages ahead of the slowest receiver, then waits until all are received. */
 export async function rateOf(ring: LoopbackRing, load: Load, seconds: number, ahead: number): Promise<Rate> {
@@ -29,8 +29,8 @@ export async function rateOf(ring: LoopbackRing, load: Load, seconds: number, ah
     for (; sent - load.received() < ahead; sent++) load.send().catch((thrown: unknown) => (failed ??= thrown));
     await turn();
   }
-  for (const patience = performance.now() + PATIENCE_MS; load.received() < sent && failed === undefined;) {
-    if (performance.now() > patience)
+  for (const deadline = performance.now() + TIMEOUT_MS; load.received() < sent && failed === undefined;) {
+    if (performance.now() > deadline)
       throw new Error(`${sent} messages were sent, but the slowest receiver got ${load.received()}`);
     await turn();
   }

@@ -10,13 +10,13 @@ import type { Worker } from './worker.js';
 type Printed = Readonly<Record<string, number>>;
 
 /** Time allowed beyond the requested duration: cpg-bench waits ten seconds for missing deliveries. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 /** Delay until a newly formed ring counts as idle. */
 const SETTLING_MS = 1000;
 /** Head start of a flood before the concurrent pings begin. */
 const FLOODING_MS = 300;
 const LOADED_PROBE = 10;
-const LOADED_PINGS_MOST = 2000;
+const MAX_LOADED_PINGS = 2000;
 /** The share of the flood's duration that the pings may take, as estimated by the probe. */
 const LOADED_SHARE = 0.6;
 
@@ -61,7 +61,7 @@ export class ClientWorker implements Worker {
 
   /** Runs cpg-bench on a node. Rejects if it did not receive exactly what it sent. */
   private async run(node: DaemonProcess, mode: 'flood' | 'ping', size: number, amount: number): Promise<Printed> {
-    const timeout = PATIENCE_MS + (mode === 'flood' ? amount * 1000 : 0);
+    const timeout = TIMEOUT_MS + (mode === 'flood' ? amount * 1000 : 0);
     const output = await node.execUntil({ timeout }, this.program, mode, `${size}`, `${amount}`).catch(reasonOf);
     return JSON.parse(output) as Printed;
   }
@@ -91,7 +91,7 @@ export class ClientWorker implements Worker {
     const probe = await this.run(this.first, 'ping', size, LOADED_PROBE);
     const left = from + seconds * 1000 - performance.now();
     const fitting = (LOADED_SHARE * left * 1000) / probe['us_p90']!;
-    const count = Math.min(LOADED_PINGS_MOST, Math.max(LOADED_PROBE, Math.floor(fitting)));
+    const count = Math.min(MAX_LOADED_PINGS, Math.max(LOADED_PROBE, Math.floor(fitting)));
     const pinged = await this.run(this.first, 'ping', size, count);
     if (!flooding) throw new Error(`${count} pings took longer than the flood beside them`);
     const flooded = await flood;

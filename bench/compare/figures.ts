@@ -1,5 +1,5 @@
-import { LEAST_COSTS } from '../ais/least-costs.js';
-import { LARGE_RING, MAIN_RING, SEALED_RING } from './plan.js';
+import { MIN_COSTS } from '../ais/least-costs.js';
+import { LARGE_RING, MAIN_RING, ENCRYPTED_RING } from './plan.js';
 import type { Job, Ring, Work } from './plan.js';
 
 /** The results of one run of a job. Figures that do not apply are absent. */
@@ -114,22 +114,22 @@ const MAIN_LOADS: ReadonlyMap<number, number> = new Map([
 ]);
 
 /** Upper bounds for a daemon's footprint. */
-const WEIGHT: Values = { cpuPercent: 0.5, residentMegabytes: 80, secondsToServe: 1 };
+const MAX_FOOTPRINT: Values = { cpuPercent: 0.5, residentMegabytes: 80, secondsToServe: 1 };
 
 const below = (limit?: number): Goal | undefined => (limit === undefined ? undefined : { of: 'chorale', below: limit });
 
 /** Undefined for a figure without a goal. */
 export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better }: Figure): Goal | undefined {
-  if (work.kind === 'idle' || work.kind === 'start') return below(WEIGHT[key]);
+  if (work.kind === 'idle' || work.kind === 'start') return below(MAX_FOOTPRINT[key]);
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
   if (work.kind === 'call') {
-    return key === 'requests' || key === 'ringMessages' ? below(2 * LEAST_COSTS[work.call][key]) : undefined;
+    return key === 'requests' || key === 'ringMessages' ? below(2 * MIN_COSTS[work.call][key]) : undefined;
   }
   if (work.kind === 'loaded ping') return undefined;
   if (work.kind === 'group flood') return { of: 'ratio', atLeast: 5 };
   if (work.kind === 'group ping') return { of: 'ratio', atMost: 0.5 };
   if (isRing(ring, LARGE_RING)) return { of: 'chorale', atLeast: 300_000 };
-  if (isRing(ring, SEALED_RING) && (work.kind === 'flood' || work.kind === 'ping')) {
+  if (isRing(ring, ENCRYPTED_RING) && (work.kind === 'flood' || work.kind === 'ping')) {
     return better === 'less' ? { of: 'ratio', atMost: 0.5 } : { of: 'ratio', atLeast: 4 };
   }
   if (better === 'less') {

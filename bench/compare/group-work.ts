@@ -6,7 +6,7 @@ import type { Work } from './plan.js';
 import type { Worker } from './worker.js';
 
 /** The unmeasured start of a flood. */
-const BEGINNING_SECONDS = 0.25;
+const WARM_UP_SECONDS = 0.25;
 /** Warm-up pings, as a fraction of the measured ones. */
 const FIRST_PINGS = 0.5;
 
@@ -29,7 +29,7 @@ export class GroupWorker implements Worker {
     if (work.kind === 'group ping') return this.group.ping(work.size, FIRST_PINGS * work.count, work.count);
     if (work.kind !== 'group flood') throw new Error(`a ${work.kind} is not a group workload`);
     const daemons = this.ring?.daemons.map(({ pid }) => pid);
-    const flooded = await this.group.flood({ ...work, warmSeconds: BEGINNING_SECONDS }, daemons);
+    const flooded = await this.group.flood({ ...work, warmSeconds: WARM_UP_SECONDS }, daemons);
     const { messagesPerSecond, processors, otherProcessors } = flooded;
     if (messagesPerSecond === 0) throw new Error('a member received nothing during the measured flood');
     return {

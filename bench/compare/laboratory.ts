@@ -31,7 +31,7 @@ const FIRST_ESTIMATE = {
   ...{ iba: 0, 'gcm knet': 0, 'gcm udpu': 0, 'gcm iba': 0 },
 };
 /** Factor for the next estimate after a load that did not finish. */
-const HUMBLER = 0.1;
+const RETRY_FACTOR = 0.1;
 /** Upper bound for the memory of a node of either system. */
 const NODE_BYTES = 150e6;
 /** The member of `chorale/cpg`, of this build. */
@@ -134,7 +134,7 @@ export class Laboratory {
     }
     const kind = `${ring.name} ${size}`;
     const estimate = this.estimates.get(kind) ?? FIRST_ESTIMATE[transport] / size / nodes;
-    this.estimates.set(kind, estimate * HUMBLER);
+    this.estimates.set(kind, estimate * RETRY_FACTOR);
     const measured = await runCorosync(hosts, { nodes, transport, seconds }, size, estimate);
     this.estimates.set(kind, measured.messagesPerSecond);
     return valuesOf(measured);

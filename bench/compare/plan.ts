@@ -88,20 +88,20 @@ export interface PlanOptions {
 }
 
 /** The default plan takes about twenty minutes. The quick one checks in a few minutes that everything works. */
-export const USUAL: Omit<PlanOptions, 'sections'> = { mainRuns: 3, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
-export const QUICK: typeof USUAL = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
+export const DEFAULTS: Omit<PlanOptions, 'sections'> = { mainRuns: 3, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
+export const QUICK: typeof DEFAULTS = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
 
 const ring = (name: string, nodes: number, transport: Transport): Ring => ({ name, nodes, transport });
 
 export const MAIN_RING = ring('3 nodes, udpu', 3, 'udpu');
 export const LARGE_RING = ring('32 nodes, udp', 32, 'udp');
-export const SEALED_RING = ring('3 nodes, knet, encrypted', 3, 'sealed knet');
+export const ENCRYPTED_RING = ring('3 nodes, knet, encrypted', 3, 'sealed knet');
 const OTHER_RINGS: readonly (readonly [Section, Ring])[] = [
   ['nodes', ring('2 nodes, udpu', 2, 'udpu')],
   ['nodes', ring('8 nodes, udpu', 8, 'udpu')],
   ['multicast', ring('3 nodes, udp', 3, 'udp')],
   ['knet', ring('3 nodes, knet', 3, 'knet')],
-  ['sealed', SEALED_RING],
+  ['sealed', ENCRYPTED_RING],
 ];
 export const MEMBER_RINGS = [
   ring('3 members, udpu', 3, 'udpu'),
@@ -151,7 +151,7 @@ export function planOf(options: PlanOptions): Job[] {
     // The cost of an idle node depends on the transport, not on the number of nodes.
     if (section === 'knet' || section === 'sealed') add(section, other, otherRuns, idle);
   }
-  for (const on of [MAIN_RING, SEALED_RING]) {
+  for (const on of [MAIN_RING, ENCRYPTED_RING]) {
     add('start', on, mainRuns, { kind: 'first pings', size: 64, count: FIRST_PINGS }, { kind: 'start' });
   }
   add('large-ring', LARGE_RING, otherRuns, { kind: 'load', size: 64, seconds: seconds * LARGE_LOAD_LONGER });

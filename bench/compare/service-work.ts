@@ -7,9 +7,16 @@ import type { Worker } from './worker.js';
 
 const AIS_COSTS = fileURLToPath(new URL('../ais-costs.js', import.meta.url));
 /** A private tmpfs disappears with its last process, however that exits. */
-const WITH_OWN_FILES = ['unshare', '-m', 'sh', '-ec', 'mount -t tmpfs tmpfs /dev/shm; TMPDIR=/dev/shm exec "$@"', 'sh'];
+const WITH_PRIVATE_TMPFS = [
+  'unshare',
+  '-m',
+  'sh',
+  '-ec',
+  'mount -t tmpfs tmpfs /dev/shm; TMPDIR=/dev/shm exec "$@"',
+  'sh',
+];
 /** Far longer than three daemons and their client need. */
-const PATIENCE_SECONDS = 60;
+const TIMEOUT_SECONDS = 60;
 
 /** Runs ais-costs.ts, which calls the SA Forum services on three daemons on the first host. */
 export class ServiceWorker implements Worker {
@@ -22,7 +29,7 @@ export class ServiceWorker implements Worker {
     if (work.kind !== 'call') throw new Error(`a ${work.kind} is not a service call`);
     const options = ['--call', work.call, '--runs', '1', '--seconds', `${work.seconds}`];
     const program = [process.execPath, AIS_COSTS, ...options, ...(this.isEncrypted ? ['--encrypted'] : [])];
-    const command = [...WITH_OWN_FILES, 'timeout', `${PATIENCE_SECONDS + 2 * work.seconds}`, ...program];
+    const command = [...WITH_PRIVATE_TMPFS, 'timeout', `${TIMEOUT_SECONDS + 2 * work.seconds}`, ...program];
     const child = this.hosts.spawn(1, command, ['ignore', 'pipe', 'pipe']);
     const [printed, complaints] = await Promise.all([text(child.stdout!), text(child.stderr!)]);
     if (printed === '') throw new Error(`ais-costs failed: ${complaints || 'it timed out'}`);

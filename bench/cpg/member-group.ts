@@ -13,7 +13,7 @@ const PINGING = 2;
 /** Seconds for the flood command to reach all members. */
 const AHEAD = 0.15;
 /** A member reports a missing message after 15 s, so one that is silent for longer has hung. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 type Answer = Readonly<Record<string, number | boolean>>;
 
@@ -39,8 +39,8 @@ export class Member {
   }
 
   /** Rejects if the process exits or the timeout expires. */
-  async answer(patienceMs = PATIENCE_MS): Promise<Answer> {
-    const line = await Promise.race([this.lines.next(), delay(patienceMs, undefined, { ref: false })]);
+  async answer(timeoutMs = TIMEOUT_MS): Promise<Answer> {
+    const line = await Promise.race([this.lines.next(), delay(timeoutMs, undefined, { ref: false })]);
     if (line !== undefined && line.done !== true) return JSON.parse(line.value) as Answer;
     const what = line === undefined ? 'says nothing' : 'has ended';
     throw new Error(`a member ${what}: ${this.complaints.trim().split('\n').pop()}`);

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 enum kind { FLOOD, LAST, PING };
-enum { SENDERS = 16, LARGEST = 1 << 20, PATIENCE_SECONDS = 15 };
+enum { SENDERS = 16, LARGEST = 1 << 20, TIMEOUT_SECONDS = 15 };
 
 static cpg_handle_t handle;
 static int descriptor;
@@ -64,9 +64,9 @@ static void changed(cpg_handle_t h, const struct cpg_name *group, const struct c
 }
 
 /* Dispatches the messages that arrive within the timeout, in milliseconds. */
-static int dispatch(int patience) {
+static int dispatch(int timeout_ms) {
   struct pollfd readable = {.fd = descriptor, .events = POLLIN};
-  if (poll(&readable, 1, patience) <= 0) return 0;
+  if (poll(&readable, 1, timeout_ms) <= 0) return 0;
   cs_error_t code = cpg_dispatch(handle, CS_DISPATCH_ALL);
   if (code != CS_OK) fail("cpg_dispatch", code);
   return 1;
@@ -133,7 +133,7 @@ static void run_flood(struct flood flood, double from) {
   double rate = (received - count) / (seconds_of(CLOCK_MONOTONIC) - began);
   if (sends) pthread_join(sender, NULL);
   int wanted = __builtin_popcount(flood.senders);
-  double deadline = seconds_of(CLOCK_MONOTONIC) + PATIENCE_SECONDS;
+  double deadline = seconds_of(CLOCK_MONOTONIC) + TIMEOUT_SECONDS;
   while (ends < wanted && seconds_of(CLOCK_MONOTONIC) < deadline) usleep(200);
   printf("{\"member\":%d,\"rate\":%.0f,\"errors\":%llu,\"drained\":%s}\n", me, rate, (unsigned long long)errors,
          ends == wanted ? "true" : "false");
@@ -154,7 +154,7 @@ static void run_pings(size_t size, int warm, int count) {
     double began = seconds_of(CLOCK_MONOTONIC);
     send_message(buffer, size, PING);
     while (pinged == before) {
-      if (!dispatch(1000 * PATIENCE_SECONDS)) fail("a ping did not come back", i);
+      if (!dispatch(1000 * TIMEOUT_SECONDS)) fail("a ping did not come back", i);
     }
     took[i] = 1e6 * (seconds_of(CLOCK_MONOTONIC) - began);
   }

@@ -12,7 +12,7 @@ const FLOOD = 0;
 const LAST = 1;
 const PING = 2;
 /** A member that does not receive the end of a flood within this time has lost a message. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 
 const me = Number(process.argv[2]);
 const wanted = Number(process.argv[3]);
@@ -68,7 +68,7 @@ async function flood(size: number, senders: number, start: number, warm: number,
   await untilTime(to);
   const [more, took, { user, system }] = [received - count, performance.now() - began, process.cpuUsage(used)];
   await sending;
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   const all = senders.toString(2).replaceAll('0', '').length;
   while (ends < all && performance.now() < deadline) await delay(1);
   return {

@@ -17,7 +17,7 @@ public final class Member extends ReceiverAdapter {
   private static final int LAST = 1;
   private static final int PING = 2;
   /** A member that does not receive the end of a flood within this time has lost a message. */
-  private static final long PATIENCE_SECONDS = 15;
+  private static final long TIMEOUT_SECONDS = 15;
 
   private final int me;
   private final int members;
@@ -115,7 +115,7 @@ public final class Member extends ReceiverAdapter {
     untilTime(to);
     double rate = (received - count) * 1e9 / (System.nanoTime() - time);
     sender.join();
-    boolean drained = ends.tryAcquire(Integer.bitCount(senders), PATIENCE_SECONDS, TimeUnit.SECONDS);
+    boolean drained = ends.tryAcquire(Integer.bitCount(senders), TIMEOUT_SECONDS, TimeUnit.SECONDS);
     String answer = "{\"member\":%d,\"rate\":%.0f,\"errors\":%d,\"drained\":%b}";
     return String.format(Locale.ROOT, answer, me, rate, errors, drained);
   }
@@ -137,7 +137,7 @@ public final class Member extends ReceiverAdapter {
     took = new long[warm + count];
     began = System.nanoTime();
     send(size, PING);
-    if (!allBack.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS)) throw new IllegalStateException("a ping did not come back");
+    if (!allBack.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)) throw new IllegalStateException("a ping did not come back");
     long[] sorted = Arrays.copyOfRange(took, warm, warm + count);
     Arrays.sort(sorted);
     String answer = "{\"member\":%d,\"p50\":%.1f,\"p99\":%.1f,\"errors\":%d}";

@@ -19,7 +19,7 @@ const FORMING_NODE_MS = 1000;
 const SILENCE_MS = 10_000;
 const DRAINING_MS = 90_000;
 /** Limits the missing deliveries listed in an error. */
-const TOLD_MOST = 3;
+const MAX_REPORTED = 3;
 
 export interface ChoraleOptions {
   readonly nodes: number;
@@ -193,7 +193,7 @@ async function drained(processes: readonly ChoraleProcess[]): Promise<NodeReport
     const messages = reports.reduce((sum, { load }) => sum + load.messages, 0);
     if (messages > delivered) [delivered, deliveredAt] = [messages, now];
     if (now > deadline || now > deliveredAt + SILENCE_MS) {
-      const texts = missing.slice(0, TOLD_MOST).map(({ from, at, sent }) => {
+      const texts = missing.slice(0, MAX_REPORTED).map(({ from, at, sent }) => {
         return `node ${at.nodeId} delivered ${at.load.senders[from] ?? 0} of the ${sent} messages of node ${from}`;
       });
       throw new Error(`${texts.join('; ')} (${missing.length} such pairs)`);

@@ -2,7 +2,7 @@
 export type Transport = 'udpu' | 'udp' | 'iba' | 'knet' | 'sealed knet' | 'gcm knet' | 'gcm udpu' | 'gcm iba';
 
 const KEY = `  key: ${'k'.repeat(255)}`;
-export const SEALING = { sealed: ['  secauth: on', KEY], gcm: ['  crypto_cipher: aes256-gcm', KEY] } as const;
+export const ENCRYPTION = { sealed: ['  secauth: on', KEY], gcm: ['  crypto_cipher: aes256-gcm', KEY] } as const;
 
 /** Settings shared by all nodes of a benchmarked cluster, of either system. */
 export interface ClusterSettings {
@@ -36,13 +36,13 @@ export function configurationOf(settings: ClusterSettings): string {
     `    nodeid: ${id}`,
     '  }',
   ]);
-  const [carrier, sealing] = transport.split(' ').reverse() as [string, keyof typeof SEALING | undefined];
+  const [carrier, sealing] = transport.split(' ').reverse() as [string, keyof typeof ENCRYPTION | undefined];
   return [
     'totem {',
     '  version: 2',
     '  cluster_name: bench',
     `  transport: ${carrier}`,
-    ...(sealing === undefined ? [] : SEALING[sealing]),
+    ...(sealing === undefined ? [] : ENCRYPTION[sealing]),
     '  token: 1000',
     ...(spinning ? ['  seqno_unchanged_const: 1000000000'] : []),
     ...(transport === 'udp' ? link : []),

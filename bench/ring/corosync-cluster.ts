@@ -10,14 +10,14 @@ import type { Measured } from './result.js';
 import { UsageWatch } from './usage.js';
 
 /** A load's timeout as a multiple of its estimated duration, and the minimum timeout. */
-const PATIENCE = 10;
-const PATIENCE_MS = 20_000;
+const TIMEOUT_FACTOR = 10;
+const TIMEOUT_MS = 20_000;
 /** Limits the nodes queried for counters during a load. */
-const ASKED_MOST = 8;
+const MAX_QUERIED_NODES = 8;
 /** pload's exit code after all messages were delivered. */
 const EXIT_DONE_PLOAD = 99;
 /** pload requires this confirmation, because it terminates every corosync of the cluster. */
-const START_WORDS = 'i_totally_understand_pload_will_crash_my_cluster_and_kill_corosync_on_exit';
+const PLOAD_CONFIRMATION = 'i_totally_understand_pload_will_crash_my_cluster_and_kill_corosync_on_exit';
 
 export interface CorosyncOptions {
   readonly nodes: number;
@@ -88,14 +88,14 @@ async function measureLoad(
   await starter.exec('corosync-cmapctl', '-s', 'pload.count', 'u32', `${count}`);
   await starter.exec('corosync-cmapctl', '-s', 'pload.size', 'u32', `${size}`);
   using watch = new UsageWatch(processes.map((one) => one.pid));
-  await starter.exec('corosync-cmapctl', '-s', 'pload.start', 'str', START_WORDS);
+  await starter.exec('corosync-cmapctl', '-s', 'pload.start', 'str', PLOAD_CONFIRMATION);
   // Read the counters in the middle of the load, because the processes exit at its end.
   const rotation = rotationOf(starter, seconds * 400).catch(() => NaN);
   const retransmitted = rotation.then(() => retransmissions(processes)).catch(() => undefined);
   const rates = await Promise.all(
     processes.map(async (one) => {
       const line = /(\d+) Writes (\d+) bytes per write\s+([\d.]+) seconds runtime,\s+([\d.]+) TP\/S/;
-      const { match } = await one.says(line, 0, Math.max(PATIENCE_MS, seconds * 1000 * PATIENCE));
+      const { match } = await one.says(line, 0, Math.max(TIMEOUT_MS, seconds * 1000 * TIMEOUT_FACTOR));
       return Number(match[4]);
     }),
   );
@@ -119,7 +119,7 @@ async function measureLoad(
 
 /** Frames retransmitted so far. Undefined if querying this many nodes would slow them down. */
 async function retransmissions(processes: readonly DaemonProcess[]): Promise<number | undefined> {
-  if (processes.length > ASKED_MOST) return undefined;
+  if (processes.length > MAX_QUERIED_NODES) return undefined;
   const counts = await Promise.all(processes.map((one) => one.statistic('stats.srp.mcast_retx')));
   return counts.reduce((sum, one) => sum + one, 0);
 }

@@ -67,8 +67,8 @@ export class DaemonProcess {
   }
 
   /** Waits for a match in the log from offset `from`. Returns the match and the offset after it. */
-  async says(pattern: RegExp, from: number, patienceMs: number): Promise<{ match: RegExpExecArray; end: number }> {
-    const deadline = performance.now() + patienceMs;
+  async says(pattern: RegExp, from: number, timeoutMs: number): Promise<{ match: RegExpExecArray; end: number }> {
+    const deadline = performance.now() + timeoutMs;
     for (;;) {
       const match = pattern.exec(this.log.slice(from));
       if (match !== null) return { match, end: from + match.index + match[0].length };

@@ -8,7 +8,7 @@ import {
   secondsOf,
   sizeText,
   stepsOf,
-  USUAL,
+  DEFAULTS,
 } from '../../bench/compare/plan.js';
 import { durationText, Progress } from '../../bench/compare/progress.js';
 import { jobOf, jobsOf } from './fixture.js';
@@ -60,7 +60,7 @@ describe('the plan of a comparison', () => {
   });
 
   it('takes about twenty minutes as it is', () => {
-    const all = stepsOf(planOf({ ...USUAL, sections: new Set(SECTIONS) }));
+    const all = stepsOf(planOf({ ...DEFAULTS, sections: new Set(SECTIONS) }));
     const minutes = all.reduce((sum, step) => sum + secondsOf(step), 0) / 60;
     expect(minutes).to.be.within(17, 23);
   });

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 /** So many small works are one large one, if work grows in proportion; square work takes 8 times as long. */
 const FACTOR = 8;
 /** Between the two: memory that no cache holds is slower. */
-const MOST = 3.5;
+const MAX_RATIO = 3.5;
 /** A busy machine gets so many chances. */
 const ROUNDS = 25;
 
@@ -25,7 +25,7 @@ export function expectProportional(largest: number, prepare: (size: number) => (
     small = Math.min(small, took(largest / FACTOR));
     large = Math.min(large, took(largest));
     // The first rounds are of code that is not compiled yet.
-    if (round > 1 && large < MOST * Math.max(small, 0.4)) return;
+    if (round > 1 && large < MAX_RATIO * Math.max(small, 0.4)) return;
   }
   expect.fail(`all at once took ${large.toFixed(1)} ms, in ${FACTOR} parts ${small.toFixed(1)}`);
 }

@@ -12,10 +12,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { MOST = 128, LOOPBACKS = 32 };
+enum { MAX_GIDS = 128, LOOPBACKS = 32 };
 
 /* An address that comes back has its old index. */
-static struct { struct ibv_gid_entry entry; bool is_there, is_hidden; } table[MOST];
+static struct { struct ibv_gid_entry entry; bool is_there, is_hidden; } table[MAX_GIDS];
 static int count, events = -1;
 static bool is_cut;
 
@@ -26,7 +26,7 @@ bool read_gid(const char *text, union ibv_gid *gid) {
 }
 
 bool has_link(void) { return !is_cut; }
-int gid_count(void) { return MOST; }
+int gid_count(void) { return MAX_GIDS; }
 
 const struct ibv_gid_entry *gid_at(unsigned index) {
   bool is_used = index < (unsigned)count && table[index].is_there && !table[index].is_hidden;
@@ -36,10 +36,10 @@ const struct ibv_gid_entry *gid_at(unsigned index) {
 static int place_of(const union ibv_gid *gid) {
   int place = 0;
   while (place < count && memcmp(&table[place].entry.gid, gid, sizeof *gid) != 0) place++;
-  if (place == count && count < MOST) {
+  if (place == count && count < MAX_GIDS) {
     table[count++].entry = (struct ibv_gid_entry){*gid, (uint32_t)place, PORT, IBV_GID_TYPE_ROCE_V2, 0};
   }
-  return place < MOST ? place : MOST - 1;
+  return place < MAX_GIDS ? place : MAX_GIDS - 1;
 }
 
 static void add(const union ibv_gid *gid, unsigned interface, bool *seen) {
@@ -81,7 +81,7 @@ static void look(bool *seen, bool *has_cable, bool *is_connected) {
 void read_addresses(void) {
   char news[8192];
   while (events >= 0 && recv(events, news, sizeof news, MSG_DONTWAIT) > 0) continue;
-  bool seen[MOST] = {false}, has_cable = false, is_connected = false, has_changed = false;
+  bool seen[MAX_GIDS] = {false}, has_cable = false, is_connected = false, has_changed = false;
   look(seen, &has_cable, &is_connected);
   for (int i = 0; i < count; i++) {
     has_changed = has_changed || table[i].is_there != seen[i];

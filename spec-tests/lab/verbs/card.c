@@ -49,7 +49,7 @@ static union ibv_gid destination_of(struct msghdr *message) {
 
 /* Takes all that has arrived: what finds no receive is lost, as on a card. */
 static void take_arrivals(struct queue_pair *pair) {
-  static uint8_t bytes[BATCH][sizeof(struct packet) + MOST_PAYLOAD];
+  static uint8_t bytes[BATCH][sizeof(struct packet) + MAX_PAYLOAD];
   static char more[BATCH][CMSG_SPACE(sizeof(struct in6_pktinfo))];
   struct sockaddr_in6 from[BATCH];
   struct iovec parts[BATCH];

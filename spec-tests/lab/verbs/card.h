@@ -16,8 +16,8 @@
 #undef ibv_reg_mr
 #undef ibv_query_port
 
-enum { MOST_SGES = 16, MOST_INLINE = 512, MOST_REQUESTS = 32768, MOST_COMPLETIONS = 131072, GRH_BYTES = 40 };
-enum { MOST_MESSAGE = 8 << 20, MOST_PAYLOAD = 4096, PORT = 1 };
+enum { MAX_SGES = 16, MAX_INLINE = 512, MAX_REQUESTS = 32768, MAX_COMPLETIONS = 131072, GRH_BYTES = 40 };
+enum { MAX_MESSAGE = 8 << 20, MAX_PAYLOAD = 4096, PORT = 1 };
 
 /* What a file descriptor tells of: readable while something waits. */
 struct notice {
@@ -128,7 +128,7 @@ struct queue_pair {
   bool is_waiting, has_complained;
   /* Where the message that is arriving goes. */
   struct request receive;
-  struct ibv_sge receive_sges[MOST_SGES];
+  struct ibv_sge receive_sges[MAX_SGES];
   uint32_t arrived;
   bool is_arriving;
 };

@@ -42,7 +42,7 @@ static enum ibv_wc_status send_part(struct queue_pair *pair, uint64_t place, uin
   uint32_t index = (uint32_t)distance(request->first, number), skipped = index * part_bytes(pair);
   uint32_t left = request->length - skipped < part_bytes(pair) ? request->length - skipped : part_bytes(pair);
   bool is_last = skipped + left == request->length;
-  struct iovec parts[MOST_SGES];
+  struct iovec parts[MAX_SGES];
   int count = 0;
   for (int i = 0; i < request->count && left > 0; i++) {
     if (skipped >= sges[i].length) {
@@ -85,7 +85,7 @@ void send_parts(struct queue_pair *pair) {
     while (distance(pair->next_packet, end) > 0) {
       if (distance(pair->unacknowledged, pair->next_packet) >= WINDOW) return;
       enum ibv_wc_status status = wished_status();
-      if (request->length > MOST_MESSAGE) status = IBV_WC_LOC_LEN_ERR;
+      if (request->length > MAX_MESSAGE) status = IBV_WC_LOC_LEN_ERR;
       if (status == IBV_WC_SUCCESS) status = send_part(pair, place, pair->next_packet);
       if (status != IBV_WC_SUCCESS) {
         while (pair->sends.taken < place) complete_send(pair, pair->sends.taken++, IBV_WC_WR_FLUSH_ERR);

@@ -16,9 +16,9 @@
  */
 struct wishes wishes = {.mtu = IBV_MTU_1024, .memory_limit = UINT64_MAX};
 
-enum { MOST = 32, NAME = 48 };
-static struct { char function[NAME]; int error, times; } failures[MOST];
-static union ibv_gid absent[MOST];
+enum { MAX_ENTRIES = 32, NAME = 48 };
+static struct { char function[NAME]; int error, times; } failures[MAX_ENTRIES];
+static union ibv_gid absent[MAX_ENTRIES];
 static int failure_count, absent_count;
 
 static const struct { const char *name; int number; } errors[] = {
@@ -29,7 +29,7 @@ static const struct { const char *name; enum ibv_event_type type; } events[] = {
 
 static void fail(const char *function, const char *error, int times) {
   for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
-    if (strcmp(errors[i].name, error) != 0 || failure_count == MOST) continue;
+    if (strcmp(errors[i].name, error) != 0 || failure_count == MAX_ENTRIES) continue;
     snprintf(failures[failure_count].function, NAME, "%s", function);
     failures[failure_count].error = errors[i].number;
     failures[failure_count++].times = times;
@@ -84,7 +84,7 @@ static bool obey(const char *line) {
   else if (strcmp(verb, "status") == 0) wishes.next_status = (enum ibv_wc_status)atoi(what);
   else if (strcmp(verb, "loss") == 0) wishes.loss = (unsigned)atoi(what);
   else if (strcmp(verb, "address") == 0) read_gid(what, &gid) ? hide_address(&gid, strcmp(more, "gone") == 0) : (void)0;
-  else if (strcmp(verb, "absent") == 0) absent_count += absent_count < MOST && read_gid(what, &absent[absent_count]);
+  else if (strcmp(verb, "absent") == 0) absent_count += absent_count < MAX_ENTRIES && read_gid(what, &absent[absent_count]);
   else if (strcmp(verb, "present") == 0) absent_count = 0;
   else if (strcmp(verb, "fail") == 0) fail(what, more, times);
   else if (strcmp(verb, "work") == 0) failure_count = 0;

@@ -8,7 +8,7 @@ static enum ibv_wc_status send_datagram(struct queue_pair *pair, uint64_t place)
   enum ibv_wc_status wished = wished_status();
   if (wished != IBV_WC_SUCCESS) return wished;
   if (request->length > 128u << wishes.mtu) return IBV_WC_LOC_LEN_ERR;
-  struct iovec parts[MOST_SGES];
+  struct iovec parts[MAX_SGES];
   for (int i = 0; i < request->count; i++) {
     void *bytes = request->flags & IBV_SEND_INLINE ? (void *)(uintptr_t)sges[i].addr : memory_of(&sges[i], pair->qp.pd, false);
     if (bytes == NULL && sges[i].length > 0) return IBV_WC_LOC_PROT_ERR;

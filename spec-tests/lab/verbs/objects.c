@@ -99,7 +99,7 @@ int ibv_destroy_comp_channel(struct ibv_comp_channel *one) {
 }
 
 struct ibv_cq *ibv_create_cq(struct ibv_context *context, int size, void *user, struct ibv_comp_channel *channel, int vector) {
-  if (size < 1 || size > MOST_COMPLETIONS || vector != 0) {
+  if (size < 1 || size > MAX_COMPLETIONS || vector != 0) {
     errno = EINVAL;
     return NULL;
   }
@@ -165,7 +165,7 @@ void ibv_ack_cq_events(struct ibv_cq *cq, unsigned count) {
 }
 
 struct ibv_srq *ibv_create_srq(struct ibv_pd *pd, struct ibv_srq_init_attr *asked) {
-  if (asked->attr.max_wr > MOST_REQUESTS || asked->attr.max_sge > MOST_SGES) {
+  if (asked->attr.max_wr > MAX_REQUESTS || asked->attr.max_sge > MAX_SGES) {
     errno = EINVAL;
     return NULL;
   }

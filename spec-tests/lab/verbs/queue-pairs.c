@@ -81,7 +81,7 @@ bool scatter(const struct queue_pair *pair, uint32_t offset, const void *bytes, 
 
 void send_packet(struct queue_pair *pair, const union ibv_gid *from, const union ibv_gid *to, const struct packet *packet,
                  const struct iovec *payload, int count) {
-  struct iovec parts[MOST_SGES + 1] = {{(void *)packet, sizeof *packet}};
+  struct iovec parts[MAX_SGES + 1] = {{(void *)packet, sizeof *packet}};
   memcpy(parts + 1, payload, (size_t)count * sizeof *payload);
   struct sockaddr_in6 address = {.sin6_family = AF_INET6, .sin6_port = htons(packet->destination & 0xffff)};
   memcpy(&address.sin6_addr, to, sizeof *to);

@@ -51,9 +51,9 @@ static int open_socket(uint32_t *number) {
 
 static bool is_possible(const struct ibv_qp_init_attr *asked) {
   const struct ibv_qp_cap *cap = &asked->cap;
-  return (asked->qp_type == IBV_QPT_UD || asked->qp_type == IBV_QPT_RC) && cap->max_send_wr <= MOST_REQUESTS &&
-         cap->max_recv_wr <= MOST_REQUESTS && cap->max_send_sge <= MOST_SGES && cap->max_recv_sge <= MOST_SGES &&
-         cap->max_inline_data <= MOST_INLINE;
+  return (asked->qp_type == IBV_QPT_UD || asked->qp_type == IBV_QPT_RC) && cap->max_send_wr <= MAX_REQUESTS &&
+         cap->max_recv_wr <= MAX_REQUESTS && cap->max_send_sge <= MAX_SGES && cap->max_recv_sge <= MAX_SGES &&
+         cap->max_inline_data <= MAX_INLINE;
 }
 
 struct ibv_qp *ibv_create_qp(struct ibv_pd *pd, struct ibv_qp_init_attr *asked) {

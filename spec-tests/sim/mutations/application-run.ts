@@ -11,7 +11,7 @@ import type { ServiceRunResult } from './cluster-run.js';
 
 const STEPS = 16;
 /** How long a killed process may go on. */
-const MOST_DYING_MS = 20;
+const MAX_EXIT_MS = 20;
 /** Longer than anything that a component, a command or a node is waited for. */
 const CALM_MS = 120_000;
 const MODELS = ['2n', 'nplusm', 'nway', 'noredundancy'] as const;
@@ -42,7 +42,7 @@ class ApplicationRun extends ClusterRun {
       const machine = new AmfMachine(nodeId, () => this.cluster, configuration);
       machine.behaves = () => (this.isCalm || random.chance(0.9) ? 'well' : random.pick(['silent', 'exit']));
       machine.began = (program) => this.began(program);
-      machine.dyingMs = () => random.between(0, MOST_DYING_MS);
+      machine.dyingMs = () => random.between(0, MAX_EXIT_MS);
       this.machines.set(nodeId, machine);
     }
     const votes = new Map(this.nodeIds.map((nodeId) => [nodeId, 1]));

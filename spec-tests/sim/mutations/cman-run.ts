@@ -6,7 +6,7 @@ import type { ServiceRunResult } from './cluster-run.js';
 
 const STEPS = 8;
 /** After this nobody counts on those whom he does not hear. */
-const GIVES_UP_MS = QUICK_RING.tokenMs + QUICK_RING.consensusMs + 100;
+const FAILURE_DETECTION_MS = QUICK_RING.tokenMs + QUICK_RING.consensusMs + 100;
 const SETTLES_MS = 10_000;
 
 /** Nodes that cman counts part and meet: those that may serve are always a majority, and on one side. */
@@ -40,7 +40,7 @@ class CmanRun extends ClusterRun {
       const side = nodeIds.filter(() => random.chance(0.5));
       this.part(side);
       if (random.chance(0.3)) this.restart(random.pick(nodeIds));
-      await cluster.run(GIVES_UP_MS);
+      await cluster.run(FAILURE_DETECTION_MS);
       this.check('cman: who is cut off gives up', side, false);
       await cluster.run(SETTLES_MS);
       this.check('cman: a majority serves, and nobody else', side, true);

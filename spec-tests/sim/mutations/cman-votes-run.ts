@@ -6,7 +6,7 @@ import type { ServiceRunResult } from './cluster-run.js';
 const STEPS = 6;
 const SETTLES_MS = 10_000;
 /** Most votes of a node. */
-const MOST_VOTES = 6;
+const MAX_VOTES = 6;
 /** A change is on its way about so long, which is when the nodes part. */
 const CHANGES_MS = 12;
 
@@ -56,7 +56,7 @@ class VotesRun extends ClusterRun {
   }
 
   private change(): void {
-    const votes = this.nodeIds.map(() => this.random.between(1, MOST_VOTES));
+    const votes = this.nodeIds.map(() => this.random.between(1, MAX_VOTES));
     if (this.random.chance(0.5)) this.reconfigure(votes);
     else this.command(votes);
   }

@@ -5,7 +5,7 @@ import type { Verdict } from './search.js';
 import { mutations } from './table.js';
 
 /** The bound within which each mutation has to be found. */
-const MOST = 200;
+const MAX_SEEDS = 200;
 
 interface Options {
   readonly from: number;
@@ -20,7 +20,7 @@ await new Command('mutations')
   .description('Proves the checker: runs the protocol with deliberate mistakes in it until the checker finds each.')
   .argument('[id...]', 'only these mutations')
   .option('--from <seed>', 'search from this seed on', wholeNumber, 1)
-  .option('--most <seeds>', 'try at most so many seeds for each', wholeNumber, MOST)
+  .option('--most <seeds>', 'try at most so many seeds for each', wholeNumber, MAX_SEEDS)
   .option('--known', 'try the seed first that found it the last time')
   .option('--record', 'if all are found, write down by which seeds, for --known and for the tests')
   .option('--lanes <n>', 'processes at a time', wholeNumber, 2)

@@ -34,7 +34,7 @@ export interface SearchOptions {
 }
 
 /** A run takes a second of processor time; one that takes this much does not end. */
-const RUN_MOST_SECONDS = 60;
+const MAX_RUN_SECONDS = 60;
 /** What a run breaks that does not end, whatever its mutation is expected to break. */
 const ENDS = 'a run ends';
 
@@ -80,7 +80,7 @@ class Worker {
         this.stop();
         resolve({ seed: task.seed, properties: [ENDS], text });
       };
-      const endWatch = limitCpu(child.pid!, RUN_MOST_SECONDS, hangs);
+      const endWatch = limitCpu(child.pid!, MAX_RUN_SECONDS, hangs);
       child.once('message', (result) => {
         done();
         resolve(result as WorkerResult);

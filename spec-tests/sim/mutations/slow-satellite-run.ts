@@ -11,7 +11,7 @@ const MESSAGES = 200;
 /** A tenth of the time between two messages. Their way over the simulated network may differ by a step, which is 0.2. */
 const SAME_TIME_MS = 1;
 /** What a parent may have written to a satellite that does not read: what it may begin with, and a frame and a message more. */
-const UNREAD_MOST = (256 + 128) << 10;
+const MAX_UNREAD_BYTES = (256 + 128) << 10;
 
 /**
  * Programs on ring nodes talk, and satellites listen, of which one stops reading for a while. The same is played without that: nobody else
@@ -34,7 +34,7 @@ export async function runSlowSatellite(seed: number): Promise<ServiceRunResult> 
     const [before, now] = [heard[differs], other[differs]].map((one) => (one ? `${one.text} at ${one.at}` : 'nothing'));
     violate('T9 nobody waits for a satellite', `${name} got ${now} while ${slow.sleeper} did not read, else ${before}`);
   }
-  if (slow.mostUnread > UNREAD_MOST) {
+  if (slow.mostUnread > MAX_UNREAD_BYTES) {
     violate('T9 nothing is queued for a satellite', `${slow.mostUnread} bytes waited for ${slow.sleeper}`);
   }
   return { violations };
