@@ -149,7 +149,7 @@ describe('net: native endpoints trust nothing they are told', () => {
     expect(() => endpoints.bind({ address: '127.0.0.1', port: 0, role: 'data' })).to.throw('before start');
     endpoints.close();
     endpoints.close();
-    expect(() => endpoints.start()).to.throw('once');
+    expect(() => endpoints.start()).to.throw('already started');
     expect(endpoints.discardPending()).to.equal(0);
   });
 
