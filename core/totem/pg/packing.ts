@@ -35,7 +35,7 @@ export class Packing implements OrderedMulticast, Released, RingPortListener {
   private readonly groups: GroupTable;
   private readonly configurationListeners: ((configuration: Configuration) => void)[] = [];
   private readonly hearingListeners: ((heard: readonly number[]) => void)[] = [];
-  private readonly leavingListeners: ((survivors: readonly number[]) => void)[] = [];
+  private readonly leavingListeners: ((companions: readonly number[]) => void)[] = [];
   private readonly joined = new Map<string, Required<Group>>();
   private started = false;
   /** The nodes that left with the last transitional configuration. */
@@ -119,7 +119,7 @@ export class Packing implements OrderedMulticast, Released, RingPortListener {
   }
 
   /** See RingPortListener.ringLeft. */
-  onRingLeft(listener: (survivors: readonly number[]) => void): void {
+  onRingLeft(listener: (companions: readonly number[]) => void): void {
     this.leavingListeners.push(listener);
   }
 
