@@ -1,4 +1,4 @@
-/** What a test cluster's nodes all read. */
+/** Settings shared by all nodes of a test cluster. */
 export interface ClusterSettings {
   readonly nodes: number;
   readonly transport: 'knet' | 'udpu' | 'udp' | 'iba';
@@ -6,28 +6,28 @@ export interface ClusterSettings {
   readonly networks?: number;
   /** The last link has addresses of the other family. */
   readonly mixedFamilies?: true;
-  /** Cipher and hash of knet; the key is made with the laboratory. */
+  /** knet's cipher and hash. The laboratory generates the key. */
   readonly encryption?: readonly [cipher: string, hash: string];
   readonly ipVersion?: 4 | 6;
-  /** totem.token in ms, for each number of nodes; `usual`: as where nothing is configured. */
+  /** totem.token in ms, for any number of nodes; `usual` keeps the default. */
   readonly token?: number | 'usual';
-  /** Where udp sends to: an address that is given, the one that follows from the cluster name, or broadcast. */
+  /** The destination of udp: an explicit multicast address, the one derived from the cluster name, or broadcast. */
   readonly group?: 'given' | 'automatic' | 'broadcast';
-  /** Of the hosts' links. */
+  /** The MTU of the hosts' interfaces. */
   readonly mtu?: number;
   /** More lines of the totem section. */
   readonly totem?: readonly string[];
-  /** Who counts votes; missing: `corosync_votequorum`. */
+  /** The quorum provider; default `corosync_votequorum`. */
   readonly provider?: string;
   /** More lines of the quorum section. */
   readonly quorum?: readonly string[];
-  /** Lines of the system section; missing: ordinary priority, and no rehearsal, so that daemons start soon. */
+  /** Lines of the system section. The default is normal priority and no JIT warm-up, for a quick start. */
   readonly system?: readonly string[];
   /** Names of service sections. */
   readonly services?: readonly string[];
-  /** Whole sections more. */
+  /** Additional whole sections. */
   readonly sections?: readonly string[];
-  /** Clients of Chorale's services connect from outside the hosts, at `Daemon.socket`: its run directory is not the usual one. */
+  /** Clients of Chorale's services connect from outside the hosts, at `Daemon.socket`, in a non-default run directory. */
   readonly clientsOutside?: boolean;
   /** Hosts, if more than nodes. */
   readonly hosts?: number;

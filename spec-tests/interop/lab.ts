@@ -39,10 +39,10 @@ export function namespaceOf(host: number): string {
 
 const CHORALED = process.env['CHORALED'] ?? join(CHECKOUT, 'dist/core/cli/choraled.js');
 
-/** Of Corosync's clients: what the test programs are built with. */
+/** Corosync's client libraries, which the test programs link. */
 const LIBRARIES = ['cfg', 'cmap', 'cpg', 'quorum', 'sam', 'votequorum'];
 
-/** What is missing to run these tests, or undefined. */
+/** The missing prerequisite of these tests, or undefined. */
 function missing(): string | undefined {
   if (process.getuid?.() !== 0) return 'root';
   for (const [what, path] of [
@@ -67,13 +67,13 @@ export function needsLab(suite: Mocha.Suite): void {
   if (lack === undefined) return;
   if (process.env['CI']) throw new Error(`the interoperability tests need ${lack}: see .ci/run`);
   suite.title += ` (skipped: needs ${lack})`;
-  // Hooks that follow would miss what the tests did not make.
+  // Later hooks would fail without the tests' setup.
   suite.pending = true;
 }
 
 export type Kind = 'chorale' | 'corosync';
 
-/** Lines that a process writes, with waiting for one. */
+/** A process's output lines, which can be awaited. */
 class Lines {
   private readonly listeners = new Set<(line: string) => void>();
   private readonly lines: string[] = [];
@@ -130,14 +130,14 @@ interface Membership {
 /** A daemon on a host. */
 export class Daemon {
   readonly output = new Lines();
-  /** What it is started with besides this process's. */
+  /** Added to this process's environment. */
   environment: Readonly<Record<string, string>> = {};
-  /** A file of its own; missing: that of all nodes. */
+  /** Its own configuration file; by default the shared one. */
   configuration: string | undefined;
   /** Chorale's daemon; by default this checkout's. */
   program = CHORALED;
   private child: ChildProcess | undefined;
-  /** Lines of the output before the process that runs now. */
+  /** The number of output lines before the current process started. */
   private startedAt = 0;
 
   constructor(
@@ -186,7 +186,7 @@ export class Daemon {
     if (this.running) this.child!.kill(name);
   }
 
-  /** Waits for the process to be gone; its exit code, null if a signal ended it. */
+  /** Waits for the process to exit. Returns its exit code, or null after a signal. */
   async ended(): Promise<number | null> {
     await eventually(`the end of ${this.name}`, () => !this.running);
     return this.child!.exitCode;
@@ -223,7 +223,7 @@ export class Daemon {
     return this.kind === 'corosync' ? Promise.resolve(this.corosyncMembership()) : this.choraleMembership();
   }
 
-  /** By its log: its tool takes more time than the rest of a test. */
+  /** Parses the log, because Corosync's tool takes longer than the rest of a test. */
   private corosyncMembership(): Membership | undefined {
     const lines = this.output.since(this.startedAt);
     const formed = lines.findLastIndex((line) => line.includes('A new membership ('));
@@ -326,7 +326,7 @@ export class Client {
     return `the client of ${this.daemon.name}`;
   }
 
-  /** The next line with this key, after the one found last. */
+  /** The next line with this key, after the previous match. */
   async next<T>(key: string, patienceMs?: number): Promise<T> {
     const line = await this.output.find(new RegExp(`^{"${key}":`), this.seen, this.name, patienceMs);
     this.seen = this.output.since(0).indexOf(line, this.seen) + 1;
@@ -401,12 +401,12 @@ export class Lab {
     netlab('up', `${hosts ?? nodes}`, `${mtu}`, `${networks}`);
   }
 
-  /** Writes another configuration for all nodes, which follow it when they start or reload it. */
+  /** Rewrites the shared configuration. Nodes apply it when they start or reload. */
   configure(settings: ClusterSettings): void {
     writeFileSync(this.configuration, configurationText(settings, this.keyFile));
   }
 
-  /** Another key for all nodes, as `configure`. */
+  /** Replaces the shared key, like `configure`. */
   makeKey(): void {
     // A daemon may read the file at any moment.
     writeFileSync(`${this.keyFile}.new`, randomBytes(256), { mode: 0o400 });
@@ -422,7 +422,7 @@ export class Lab {
     return join(this.directory, name);
   }
 
-  /** The libcpg program, built once a laboratory. */
+  /** The libcpg program, built once per laboratory. */
   get cpgClient(): string {
     const program = join(this.directory, 'cpg-client');
     try {
@@ -434,7 +434,7 @@ export class Lab {
     return program;
   }
 
-  /** A daemon on `host`, not started. `name`: that of its directory, if others run on the same host. */
+  /** Creates a daemon on `host` without starting it. `name` names its directory if several share the host. */
   daemon(host: number, kind: Kind, name = `${host}`): Daemon {
     const daemon = new Daemon(this, host, kind, join(this.directory, name));
     this.daemons.push(daemon);
@@ -446,7 +446,7 @@ export class Lab {
     return kinds.map((kind, i) => this.daemon(i + 1, kind).start());
   }
 
-  /** Waits until all running daemons are on one ring of them all; returns its id. */
+  /** Waits until all running daemons form one ring, and returns its id. */
   async oneRing(patienceMs?: number): Promise<string> {
     const running = this.daemons.filter((daemon) => daemon.running);
     const members = running.map((daemon) => daemon.host).sort((a, b) => a - b);
@@ -471,12 +471,12 @@ export class Lab {
     netlab('split', one.join(','), other.join(','));
   }
 
-  /** What one host sends does not reach the other; back it does. */
+  /** Drops traffic from one host to the other, in that direction only. */
   oneway(from: number, to: number): void {
     netlab('oneway', `${from}`, `${to}`);
   }
 
-  /** A host's switch port forwards nothing, or does so again. The host notices nothing: its cable is in, and the switch is on. */
+  /** Disables or enables forwarding on a host's switch port. The host's link stays up. */
   forward(host: number, forwards: boolean): void {
     const port = ['link', 'set', 'dev', `p0-${host}`, 'state', forwards ? '3' : '0'];
     execFileSync('ip', ['netns', 'exec', `${process.env['NETLAB']}-hub`, 'bridge', ...port]);
@@ -519,7 +519,7 @@ export class Lab {
     netlab('loss', `${host}`, `${percent}`);
   }
 
-  /** Ends everything and removes the hosts. Keeps the daemons' logs in the directory `keep`, if there is one. */
+  /** Stops all processes and removes the hosts. Keeps the daemons' logs in the directory `keep`, if given. */
   async close(keep = process.env['CHORALE_LAB_LOGS']): Promise<void> {
     for (const client of this.clients) client.end();
     for (const daemon of this.daemons) {

@@ -3,7 +3,7 @@ import { delimiter, join } from 'node:path';
 import { chromium } from 'playwright-core';
 import type { Browser } from 'playwright-core';
 
-/** Without what a browser asks of the network by itself. */
+/** Disables the browser's background network traffic. */
 const QUIET = [
   '--disable-gpu',
   '--disable-quic',

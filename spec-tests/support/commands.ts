@@ -1,8 +1,8 @@
 import * as childProcess from 'node:child_process';
 
 /**
- * `execFileSync` and `spawnSync` for tests. While they wait this process does nothing else, Mocha's time-out neither: a program that
- * never ends would hold the whole run. It is killed after two minutes, and the test fails.
+ * `execFileSync` and `spawnSync` for tests. They block the event loop and with it Mocha's timeout, so a hung program would stall the
+ * whole run. It is killed after two minutes, and the test fails.
  */
 const LIMITS = { timeout: 120_000, killSignal: 'SIGKILL' } as const;
 

@@ -12,12 +12,12 @@ export const SLICE_TITLE = SLICE ? ` (CHORALE_SLICE_SEED=${SLICE_SEED})` : '';
 
 const SHARE = process.env['CI'] === 'true' ? 8 : 16;
 
-/** How often to do what any number of runs could go on with: as given in the long tests, an eighth of it in CI, else half of that. */
+/** Scales a number of repetitions: all in the long tests, an eighth in CI, and otherwise a sixteenth. */
 export function times(long: number): number {
   return LONG ? long : Math.ceil(long / SHARE);
 }
 
-/** CI and the long tests run all. Elsewhere a suite is left out that starts many processes and hardly ever changes its answer. */
+/** Skips a suite except in CI and the long tests. For suites that start many processes and rarely change their result. */
 export function onlyWhereAllIsRun(suite: Mocha.Context): void {
   if (!LONG && process.env['CI'] !== 'true') suite.skip();
 }

@@ -4,7 +4,7 @@ import type { ServiceConnection } from '../../core/protocol/service-connection.j
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../core/host/service-engine.js';
 import { response } from '../../core/protocol/packet.js';
 
-/** Who a connection within the process is. */
+/** The identity of an in-process connection. */
 export interface EngineIdentity {
   /** Unique among the engine's clients. */
   readonly id: number;
@@ -92,7 +92,7 @@ export class EngineConnection implements ServiceConnection {
     this.deliverEarly();
   }
 
-  /** Events that wait on the service's side of the connection. */
+  /** Events queued on the service's side of the connection. */
   get held(): number {
     return this.early.length;
   }
@@ -125,7 +125,7 @@ export class EngineConnection implements ServiceConnection {
     this.work();
   }
 
-  /** Shows the engine what waits, until a request is under way or the ring has no room for what never has an answer. */
+  /** Passes queued requests to the engine, until one is pending or the ring has no room for a request without a reply. */
   private work(): void {
     if (this.working) return;
     this.working = true;
@@ -154,7 +154,7 @@ export class EngineConnection implements ServiceConnection {
     }
   }
 
-  /** False: the ring has not taken all of it, and it is shown again. */
+  /** Returns false if the ring did not accept the whole request, which is then retried. */
   private show(handler: RequestHandler, next: Waiting, unanswered: boolean): boolean {
     try {
       handler(this.client, MessageView.over(next.bytes));

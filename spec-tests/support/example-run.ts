@@ -36,7 +36,7 @@ export class ExampleProcess {
     }
   }
 
-  /** Waits for its end: all that it printed. */
+  /** Waits for the process to exit, and returns its output. */
   async output(): Promise<string> {
     while (!this.closed) await new Promise<void>((resolve) => (this.heard = resolve));
     return this.text.trim();
@@ -47,9 +47,9 @@ export class ExampleProcess {
   }
 }
 
-/** Runs the commands of an example's README, with the sources in the place of what is built from them. */
+/** Runs the commands of an example's README from the sources instead of the build. */
 export class ExampleRun {
-  /** The commands of the shell blocks in order, each with what its comment promises. */
+  /** The commands of the shell blocks in order, each with the output that its comment predicts. */
   readonly commands: readonly { readonly command: string; readonly output: string | undefined }[];
   private readonly directory: string;
   private readonly processes: ExampleProcess[] = [];
@@ -71,17 +71,17 @@ export class ExampleRun {
       .replace(`../../dist/examples/${name}/index.js`, programFile(join(example, 'index.ts')).at(-1)!)
       .replace(/mcastport: \d+/, `mcastport: ${20_000 + (process.pid % 20_000)}`);
     this.copyApplications(example);
-    // Nodes that are started again and again: without the wait and the work that only a node for long is worth.
+    // These nodes restart often, so they skip the waits and work that only pay off for a long-running node.
     const quick = 'totem {\ntoken: 1000\ntoken_coefficient: 0\n}\nsystem {\nrehearsal: no\n}\n';
     writeFileSync(join(this.directory, 'corosync.conf'), `${own}\n${quick}`);
   }
 
-  /** What the example's port is here, where others may run beside it. */
+  /** Maps an example's port to one that does not collide with parallel tests. */
   port(usual: string): string {
     return `${Number(usual) + 12_000 + (process.pid % 20_000)}`;
   }
 
-  /** What AMF keeps up, with the source of its program in the place of what is built from it. */
+  /** Copies the AMF application files, replacing each built program by its source. */
   private copyApplications(example: string): void {
     const file = join(example, 'amf.json');
     if (!existsSync(file)) return;

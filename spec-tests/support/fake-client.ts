@@ -16,14 +16,14 @@ export class FakeClient implements Client {
     engine.clientConnected?.(this);
   }
 
-  /** Shows the engine a request. */
+  /** Passes a request to the engine. */
   request(bytes: Uint8Array): this {
     const id = new DataView(bytes.buffer, bytes.byteOffset).getInt32(0, true);
     this.engine.requests![id]!(this, MessageView.over(bytes));
     return this;
   }
 
-  /** The error of the answer to a request. */
+  /** Returns the error code of the reply to a request. */
   ask(bytes: Uint8Array): number {
     const before = this.responses.length;
     this.request(bytes);

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../core/base/clock.js';
 
-/** A clock that stands still until it is moved. */
+/** A clock that advances only on request. */
 export class FakeClock implements Clock {
   private time = 0;
   private readonly timers = new Set<FakeTimer>();
@@ -15,7 +15,7 @@ export class FakeClock implements Clock {
     return timer;
   }
 
-  /** Moves time on and lets what expires meanwhile expire, in order. */
+  /** Advances the time and runs the timers that expire, in order. */
   advance(milliseconds: number): void {
     const end = this.time + milliseconds;
     for (;;) {

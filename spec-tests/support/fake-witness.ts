@@ -1,8 +1,8 @@
 import type { Witness } from '../../core/base/witness.js';
 
-/** A witness that reports what the test tells it to. */
+/** A failure detector under the test's control. */
 export class FakeWitness implements Witness {
-  /** Tells the node that the process of another has ended. */
+  /** Notifies the node that another node's process has exited. */
   ended: (nodeId: number) => void = () => undefined;
 
   open(ended: (nodeId: number) => void): void {

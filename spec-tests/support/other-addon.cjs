@@ -1,6 +1,6 @@
 /**
- * Loaded with `--require`: where a program would load this checkout's native addon it gets the one that CHORALE_TEST_ADDON names,
- * for example one built with sanitizers. The usual build stays what it is.
+ * Loaded with `--require`: replaces this checkout's native addon by the one named in CHORALE_TEST_ADDON, for example a sanitizer
+ * build. The default build is not modified.
  */
 const OWN = __dirname.replace(/spec-tests\/support$/, 'native/build/Release/chorale.node');
 const { dlopen } = process;

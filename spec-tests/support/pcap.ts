@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** A UDP datagram of a capture, put together from its IP fragments. */
+/** A UDP datagram of a capture, reassembled from its IP fragments. */
 export interface CapturedDatagram {
   /** Seconds since the epoch. */
   readonly time: number;
@@ -14,7 +14,7 @@ const ETHERNET = 1;
 const ETHERTYPE_IPV4 = 0x0800;
 const UDP = 17;
 
-/** The recorded traffic of real Corosync; README.md there says what each file shows. */
+/** Captured traffic of real Corosync, described in that folder's README.md. */
 export const CAPTURES = new URL('../captures/', import.meta.url);
 
 /** The captures of the ring's traffic on udp and udpu, by file name. */
@@ -24,7 +24,7 @@ export function captureFiles(): string[] {
 
 /** The datagrams of one of the captures, by file name. */
 export function readCapture(name: string): CapturedDatagram[] {
-  // A plain array: a Buffer's slice() is no copy.
+  // A plain array, because a Buffer's slice() does not copy.
   return readPcap(new Uint8Array(readFileSync(new URL(name, CAPTURES))));
 }
 

@@ -11,8 +11,8 @@ const SOURCES = pathToFileURL(join(CHECKOUT, 'spec-tests/support/sources.mjs')).
 let isBuilt: boolean | undefined;
 
 /**
- * What Node.js runs a program of this checkout with: the file that was built of it, which starts several times faster, or its
- * source, if any source is newer than the build.
+ * The Node.js arguments for a program of this checkout: its build, which starts several times faster, or its source if any source is
+ * newer.
  */
 export function programFile(source: string): string[] {
   isBuilt ??= newestSource() <= timeOf(join(CHECKOUT, 'dist/tsconfig.tsbuildinfo'));

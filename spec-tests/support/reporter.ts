@@ -6,7 +6,7 @@ const { EVENT_RUN_END, EVENT_TEST_FAIL, EVENT_TEST_PASS } = Mocha.Runner.constan
 const SLOWEST = 5;
 const SLOW_MS = 1000;
 
-/** A line of progress is printed so often. */
+/** The interval between progress lines. */
 const PROGRESS_MS = 20_000;
 
 /** A short report: progress, failures, the rows of the AIS tables and the slowest tests. `--reporter spec` lists every test. */

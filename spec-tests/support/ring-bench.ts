@@ -38,11 +38,11 @@ export interface BenchOptions {
   firstSeq?: number;
   firstTokenSeq?: number;
   netmtu?: number;
-  /** What outlives the process. */
+  /** Storage that outlives the process. */
   stored?: Map<string, Uint8Array>;
   /** Called instead of keeping bytes, to fail. */
   save?: (key: string, bytes: Uint8Array) => void;
-  /** What the store says of them; missing: they are kept when they are saved. */
+  /** The persistence status that the store reports; by default data is durable once saved. */
   kept?: () => Kept;
   below?: (limit: number) => number;
   slots?: number;
@@ -54,7 +54,7 @@ export interface BenchOptions {
   clock?: BenchClock;
 }
 
-/** What a script says of a member's old ring; the rest is that of a node that has everything. */
+/** Overrides for a member's old-ring entry. The defaults describe a node that has every message. */
 export type Entries = Record<number, Partial<CommitEntry>>;
 
 const utf8 = new TextDecoder();
@@ -145,7 +145,7 @@ export class RingBench {
     return this;
   }
 
-  /** Hands frames over as one batch. */
+  /** Delivers frames as one batch. */
   receive(...frames: readonly Uint8Array[]): void {
     if (this.transport.closed) return;
     this.batch.count = frames.length;
@@ -159,7 +159,7 @@ export class RingBench {
     this.transport.receiver!.receive(this.batch);
   }
 
-  /** Hands over what the node sent to itself until now, one frame a batch. Returns how many. */
+  /** Delivers the frames that the node sent to itself, one per batch. Returns their number. */
   loop(): number {
     const frames = this.transport.toSelf.splice(0);
     for (const bytes of frames) this.receive(bytes);
@@ -178,7 +178,7 @@ export class RingBench {
     this.ring.enqueue(frame, bytes.length, guarantee);
   }
 
-  /** What was sent since the last call, decoded. */
+  /** The frames sent since the last call, decoded. */
   take(): (Frame & { to: number | 'all'; bytes: Uint8Array })[] {
     return this.transport.sent.splice(0).map(({ to, bytes }) => {
       const frame = decodeFrame(bytes);
@@ -187,7 +187,7 @@ export class RingBench {
     });
   }
 
-  /** What was sent since the last call, of one type. */
+  /** The frames of one type sent since the last call. */
   takeOf<Type extends Frame['type']>(type: Type): (Extract<Frame, { type: Type }> & { to: number | 'all' })[] {
     return this.take().filter((frame) => frame.type === type) as never;
   }
@@ -220,7 +220,7 @@ export class RingBench {
     return frame.token;
   }
 
-  /** Each of `peers` that this node does not know of says that it is there too. */
+  /** Sends a JOIN from each of `peers` that this node does not know yet. */
   introduce(peers: readonly number[], ringSeq = this.ring.ringId.seq): void {
     for (const peer of peers) {
       const { procList, failedList } = this.lastJoin;
@@ -229,7 +229,7 @@ export class RingBench {
     }
   }
 
-  /** Each of `peers` says what this node says: JOINs that agree with its last one. */
+  /** Sends a JOIN from each of `peers` that agrees with this node's last one. */
   agree(peers: readonly number[]): void {
     for (const peer of peers) {
       if (peer === this.nodeId || this.ring.phase !== 'gather') continue;
@@ -245,7 +245,7 @@ export class RingBench {
   gather(members: readonly number[], ringSeq = this.ring.ringId.seq): void {
     if (this.ring.phase !== 'gather') this.ring.interfaceChanged(true);
     const peers = members.filter((node) => node !== this.nodeId);
-    // Agreeing comes after, or it could be agreed on fewer members.
+    // Introduce all peers first, or consensus could be reached on fewer members.
     this.introduce(peers, ringSeq);
     for (let round = 0; round < 3; round++) {
       this.agree(peers);
@@ -259,7 +259,7 @@ export class RingBench {
     throw new Error(`no consensus on ${members.join()}: ${JSON.stringify(this.lastJoin)}`);
   }
 
-  /** Who this node wants to form a ring with, ascending. */
+  /** The nodes with which this node wants to form a ring, ascending. */
   get candidates(): number[] {
     const { procList, failedList } = this.state;
     return [...procList].filter((node) => !failedList.has(node)).sort((a, b) => a - b);
@@ -359,7 +359,7 @@ export class RingBench {
     }
   }
 
-  /** One rotation: the token comes back to this node as `nextToken`, with `changes`. Returns what it made of it. */
+  /** One rotation: the token returns to this node as `nextToken`, with `changes`. Returns the token that the node forwards. */
   visit(changes: Partial<Token> = {}): Token {
     this.receive(frameOf.token({ ...this.nextToken, ...changes }, this.littleEndian));
     return this.lastToken;
@@ -381,7 +381,7 @@ export class RingBench {
     return this;
   }
 
-  /** The same, and the synchronization of the ring done; what was sent and seen on the way is forgotten. */
+  /** Like `form`, then completes synchronization and discards the frames and events so far. */
   operational(members: readonly number[] = this.nodes): this {
     if (!this.state.started) this.start();
     this.form(members);
@@ -399,7 +399,7 @@ export class RingBench {
   }
 }
 
-/** aru of a token after visits of `others` who have every message up to its seq (6.4). */
+/** The aru of a token after visits of `others`, which have every message up to its seq. */
 function aruAfter(token: Token, others: readonly number[]): Pick<Token, 'aru' | 'aruAddr'> {
   let { aru, aruAddr } = token;
   for (const node of others) {

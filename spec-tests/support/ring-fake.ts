@@ -23,26 +23,26 @@ type Entry =
 interface Ring {
   readonly id: RingId;
   readonly members: readonly number[];
-  /** The one order: a node delivers from its own position on. */
+  /** The total order. Each node delivers from its own position. */
   readonly log: Entry[];
 }
 
 interface SyncRun {
-  /** -1 while the nodes tell each other their services, then the position in `phases`. */
+  /** -1 while the nodes exchange their service lists, then the position in `phases`. */
   index: number;
   state: 'process' | 'barrier';
   readonly phases: readonly ServiceEngine[];
   readonly marks: Set<number>;
 }
 
-/** One node: its engines, its place in the order, its queues. */
+/** One node, with its engines, position in the order and queues. */
 export class FakeNode {
   readonly engines = new Map<number, ServiceEngine>();
   ring: Ring | undefined;
   position = 0;
   sync: SyncRun | undefined;
   alive = true;
-  /** What waits for the ring; what is multicast before the first ring and while services synchronize goes first. */
+  /** Messages waiting for the ring. Those multicast before the first ring or during synchronization go first. */
   readonly queue: Entry[] = [];
   readonly syncQueue: Entry[] = [];
   waiters: (() => void)[] = [];
@@ -50,7 +50,7 @@ export class FakeNode {
   private sent = 0;
   /** Every message delivered, in order: sender, id, bytes in hexadecimal; and every regular configuration. */
   readonly history: string[] = [];
-  /** Called behind every place of the order that this node has passed. */
+  /** Called after each position of the order that this node has passed. */
   passed: ((ring: string, position: number) => void) | undefined;
 
   constructor(
@@ -125,10 +125,9 @@ export interface FakeClusterOptions {
 }
 
 /**
- * Several nodes on rings that order their messages: what Totem and the synchronization engine do, without their
- * protocol. Every step is chosen at random: a queued message gets its place in the order, a node delivers its next, a
- * token passes. Membership changes obey extended virtual synchrony: who moves from ring to ring together has delivered
- * the same, and a sender always delivers its own.
+ * A model of Totem and the synchronization engine, without their protocol. Every step is random: a queued message is ordered, a node
+ * delivers its next message, or a token passes. Membership changes obey extended virtual synchrony: nodes that move between rings
+ * together have delivered the same messages, and a sender always delivers its own.
  */
 export class FakeCluster {
   readonly nodes: FakeNode[];
@@ -148,7 +147,7 @@ export class FakeCluster {
     return found;
   }
 
-  /** A node with nothing in it takes the place of one that crashed. */
+  /** Replaces a crashed node by an empty one. */
   restart(id: number): FakeNode {
     const node = new FakeNode(id, this.queueLimit);
     this.nodes[this.nodes.findIndex((other) => other.id === id)] = node;
@@ -165,7 +164,7 @@ export class FakeCluster {
     for (const node of this.nodes) for (const engine of node.engines.values()) engine.start?.();
   }
 
-  /** One random thing that can happen. False if nothing but token passes can. */
+  /** Performs one random step. Returns false if only token passes are possible. */
   step(): boolean {
     const alive = this.nodes.filter((node) => node.alive && node.ring);
     const senders = alive.filter((node) => this.nextToSend(node) !== undefined);
@@ -187,7 +186,7 @@ export class FakeCluster {
     }
   }
 
-  /** Steps at most that often. */
+  /** Performs at most this many steps. */
   run(steps: number): void {
     for (let i = 0; i < steps; i++) this.step();
   }

@@ -1,7 +1,7 @@
 import { FrameMemory, LARGE_FRAME_BYTES } from '../../core/net/frame-memory.js';
 import type { FrameReceiver, Transport } from '../../core/net/transport.js';
 
-/** Frame memory whose free places can be counted and checked for a frame released twice. */
+/** Frame memory that counts its free slots and detects a double release. */
 export class WatchedMemory extends FrameMemory {
   private constructor(
     private readonly small: Int32Array,
@@ -43,15 +43,15 @@ export interface Sent {
   readonly bytes: Uint8Array;
 }
 
-/** A transport that keeps what is sent, for a script to look at, and delivers what the script says. */
+/** A transport that records sent frames and delivers scripted ones. */
 export class ScriptedTransport implements Transport {
   readonly counters: Record<string, number> = {};
   receiver: FrameReceiver | undefined;
   closed = false;
   sent: Sent[] = [];
-  /** What the node sent to itself and did not get back yet. */
+  /** Frames that the node sent to itself and has not yet received. */
   readonly toSelf: Uint8Array[] = [];
-  /** What `discardPending` finds. */
+  /** The result of `discardPending`. */
   pending = 0;
   private queued: { frame: number; to: number | 'all'; self: boolean; bytes: Uint8Array }[] = [];
   /** The last frame sent of each type. */

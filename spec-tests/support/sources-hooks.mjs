@@ -1,6 +1,6 @@
 /**
- * Hooks of module loading for `sources.mjs`. What `npm run build:ts` made of a source stands in for it, under the source's own name:
- * tests begin at once, and run faster than from what is made for each of their processes. A source that has changed since is built here.
+ * Loader hooks for `sources.mjs`. The output of `npm run build:ts` is loaded under its source's name, so tests start at once and run
+ * faster than with per-process compilation. A source that is newer than its build is compiled here.
  */
 import { readFile, stat } from 'node:fs/promises';
 import { readFileSync } from 'node:fs';
@@ -29,7 +29,7 @@ export async function resolve(specifier, context, next) {
 export async function load(url, context, next) {
   const [file] = url.split(/[?#]/);
   if (!isSource(file)) return next(url, context);
-  // Outside of the checkout this is no file.
+  // For a source outside the checkout, this file does not exist.
   const built = new URL(relative(fileURLToPath(CHECKOUT), fileURLToPath(file)).replace(/\.ts$/, '.js'), DIST);
   const isNew = (await timeOf(built)) > (await timeOf(new URL(file)));
   const source = isNew ? withMap(await readFile(built, 'utf8'), built) : await build(file);

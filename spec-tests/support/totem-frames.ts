@@ -137,7 +137,7 @@ function mcastBytes(mcast: Mcast, littleEndian: boolean): Uint8Array {
   const { encapsulated, sender, seq, counter, ringId } = mcast;
   writeMcastHeader(view, 0, encapsulated, sender, seq, counter, ringId, littleEndian);
   setMcastGuarantee(view, 0, mcast.guarantee, littleEndian);
-  // What the encoder has no argument for, because Corosync always sends 0 or, for the originator, the sender.
+  // The encoder has no arguments for these fields, because Corosync always sends 0 or, for the originator, the sender.
   view.setUint32(9, mcast.target, littleEndian);
   view.setUint32(13, mcast.originator, littleEndian);
   view.setUint32(37, mcast.nodeId, littleEndian);
@@ -176,7 +176,7 @@ function orfTokenOf({ ringId, requests, ...fields }: Token): OrfToken {
 
 const text = new TextEncoder();
 
-/** Frames as a peer writes them, from what matters to a test; the rest is what a Corosync node would send. */
+/** Builds a peer's frames from the fields that matter to a test. The others are as Corosync would send them. */
 export const frameOf = {
   join(
     from: number,
@@ -192,7 +192,7 @@ export const frameOf = {
     });
   },
 
-  /** `from` says good-bye: it is not in the proc list and last in the failed list. */
+  /** A leave message: `from` is absent from the proc list and last in the failed list. */
   leave(
     from: number,
     procList: readonly number[],

@@ -1,11 +1,11 @@
 import { relative } from 'node:path';
 
-/** The list of processes says what each of Mocha's is at: one that hangs is known by it. */
+/** The process title shows what each Mocha worker is running, which identifies one that hangs. */
 export const mochaHooks = {
   beforeEach(this: Mocha.Context): void {
     process.title = relative(process.cwd(), this.currentTest!.file!);
   },
 };
 
-// Node waits for every file operation before it exits, those too that hang on a pipe or a dead disk; Mocha would wait for Node.
+// Node.js waits for all file operations before it exits, even those that hang on a pipe or a dead disk, and Mocha would wait for it.
 if (process.env['MOCHA_WORKER_ID'] !== undefined) process.once('exit', () => process.kill(process.pid, 'SIGKILL'));

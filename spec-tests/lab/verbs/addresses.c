@@ -54,7 +54,7 @@ static void add_ipv4(struct in_addr address, unsigned interface, bool *seen) {
   add(&gid, interface, seen);
 }
 
-/* Every interface's addresses, and the first of the loopback network, all of which are this machine's. */
+/* Scans every interface's addresses and the first ones of the loopback network, all of which are local. */
 static void look(bool *seen, bool *has_cable, bool *is_connected) {
   struct ifaddrs *all = NULL;
   if (getifaddrs(&all) < 0) return;

@@ -47,7 +47,7 @@ static union ibv_gid destination_of(struct msghdr *message) {
   return gid;
 }
 
-/* Takes all that has arrived: what finds no receive is lost, as on a card. */
+/* Reads all arrived packets. As on a real adapter, one without a posted receive is lost. */
 static void take_arrivals(struct queue_pair *pair) {
   static uint8_t bytes[BATCH][sizeof(struct packet) + MAX_PAYLOAD];
   static char more[BATCH][CMSG_SPACE(sizeof(struct in6_pktinfo))];

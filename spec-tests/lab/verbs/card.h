@@ -12,14 +12,14 @@
 #include <stdint.h>
 #include <sys/uio.h>
 
-/* The header has macros of these names that choose among the symbols; here are the symbols. */
+/* The header defines macros with these names; this library exports the symbols themselves. */
 #undef ibv_reg_mr
 #undef ibv_query_port
 
 enum { MAX_SGES = 16, MAX_INLINE = 512, MAX_REQUESTS = 32768, MAX_COMPLETIONS = 131072, GRH_BYTES = 40 };
 enum { MAX_MESSAGE = 8 << 20, MAX_PAYLOAD = 4096, PORT = 1 };
 
-/* What a file descriptor tells of: readable while something waits. */
+/* An event behind a file descriptor, which is readable while events are pending. */
 struct notice {
   struct notice *next;
   void *about;
@@ -50,7 +50,7 @@ struct region {
 struct address {
   struct ibv_ah ah;
   union ibv_gid from, to;
-  /* `wishes.neighbours` when it was made: a card copies the MAC address into the handle. */
+  /* `wishes.neighbours` at creation: an adapter copies the MAC address into the handle. */
   unsigned neighbours;
 };
 
@@ -59,7 +59,7 @@ struct channel {
   struct notices notices;
 };
 
-/* A request that was posted: what the card needs of it. */
+/* A posted work request. */
 struct request {
   uint64_t id;
   enum ibv_wr_opcode opcode;
@@ -70,12 +70,12 @@ struct request {
   uint32_t queue_pair, key;
   union ibv_gid from, to;
   unsigned neighbours;
-  /* Reliable connections: its first packet's number, once it is to be sent. */
+  /* For reliable connections: the number of its first packet, assigned when sending starts. */
   uint32_t first;
   bool is_numbered;
 };
 
-/* Requests in the order in which they were posted. Their places come free when a completion has been polled, as on cards. */
+/* Work requests in posting order. As on real adapters, a slot is freed when a completion is polled. */
 struct work {
   struct request *requests;
   struct ibv_sge *sges;
@@ -88,7 +88,7 @@ struct completion {
   struct ibv_wc wc;
   uint32_t queue_pair;
   struct work *work;
-  /* Of a send; its places and all before it come free when this is polled. A receive's one place does. */
+  /* Polling a send completion frees this slot and all before it. A receive completion frees one slot. */
   uint64_t place;
   bool is_receive;
 };
@@ -121,19 +121,19 @@ struct queue_pair {
   struct ibv_qp_init_attr asked;
   uint32_t events;
   union ibv_gid from, to;
-  /* Reliable connections, as sender: numbers of packets to send, and not yet acknowledged; as receiver: the one that is expected. */
+  /* Packet numbers of a reliable connection: the next to send, the first unacknowledged, and the next expected. */
   uint32_t next_packet, unacknowledged, expected;
   uint64_t deadline;
   int retries, receiver_retries;
   bool is_waiting, has_complained;
-  /* Where the message that is arriving goes. */
+  /* The receive request for the arriving message. */
   struct request receive;
   struct ibv_sge receive_sges[MAX_SGES];
   uint32_t arrived;
   bool is_arriving;
 };
 
-/* What travels before each payload. */
+/* The header before each payload. */
 struct packet {
   uint32_t magic, destination, source, key, number, immediate;
   uint8_t kind, flags;
@@ -158,9 +158,9 @@ void ring_doorbell(void);
 int watch_socket(struct queue_pair *pair);
 uint64_t microseconds(void);
 
-/* control.c: what the test wants the card to do. */
+/* control.c: the behaviour that the test has requested. */
 extern struct wishes {
-  /* With which the next send completes. */
+  /* The status of the next send completion. */
   enum ibv_wc_status next_status;
   bool is_port_down, is_dark, is_gone, holds_sends, ends_in_sqe;
   enum ibv_mtu mtu;
@@ -174,7 +174,7 @@ void read_control(void);
 /* True, with errno set, if the function of this name shall fail now, or the device is gone. */
 bool is_refused(const char *function);
 bool is_absent(const union ibv_gid *gid);
-/* The status that the test wants the next send to have, once; success if it does not. */
+/* Consumes the status requested for the next send; success by default. */
 enum ibv_wc_status wished_status(void);
 bool has_port(void);
 
@@ -182,7 +182,7 @@ bool has_port(void);
 /* From an IPv4 or IPv6 address. */
 bool read_gid(const char *text, union ibv_gid *gid);
 int open_addresses(void);
-/* Looks again and tells every context of what has changed. */
+/* Rescans the addresses and notifies every context of changes. */
 void read_addresses(void);
 void hide_address(const union ibv_gid *gid, bool is_hidden);
 bool has_link(void);
@@ -206,7 +206,7 @@ struct request *request_at(const struct work *work, uint64_t place);
 struct ibv_sge *sges_at(const struct work *work, uint64_t place);
 int post_receives(struct work *work, struct ibv_recv_wr *wr, struct ibv_recv_wr **bad);
 int post_sends(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_wr **bad);
-/* Null unless memory that is registered in the domain, for writing if so, holds all of it. */
+/* Null unless the whole range is registered in the domain, with write access if required. */
 void *memory_of(const struct ibv_sge *sge, const struct ibv_pd *pd, bool is_written);
 
 int post_receives_to_queue_pair(struct ibv_qp *qp, struct ibv_recv_wr *wr, struct ibv_recv_wr **bad);
@@ -216,7 +216,7 @@ void await_acknowledgements(const char *function, const uint32_t *taken, const u
 
 /* completions.c */
 void complete(struct ibv_cq *cq, struct completion completion, bool is_solicited);
-/* The queue is dead, and its queue pairs with it. */
+/* Puts the queue and its queue pairs into the error state. */
 void overflow_completions(struct ibv_cq *cq);
 void forget_completions(struct ibv_cq *cq, uint32_t queue_pair);
 int poll_completions(struct ibv_cq *cq, int most, struct ibv_wc *wc);
@@ -225,9 +225,9 @@ int arm_completions(struct ibv_cq *cq, int solicited_only);
 /* queue-pairs.c */
 void complete_send(struct queue_pair *pair, uint64_t place, enum ibv_wc_status status);
 void complete_receive(struct queue_pair *pair, struct ibv_wc wc, bool is_solicited);
-/* The queue pair ends in the error state and gives everything back. */
+/* Puts the queue pair into the error state and flushes its requests. */
 void fail_queue_pair(struct queue_pair *pair);
-/* Takes the next posted receive for what arrives; false if there is none. */
+/* Takes the next posted receive; false if there is none. */
 bool take_receive(struct queue_pair *pair);
 /* Copies to that receive's memory, from its byte `offset` on; false if it is not registered. */
 bool scatter(const struct queue_pair *pair, uint32_t offset, const void *bytes, uint32_t length);
@@ -245,7 +245,7 @@ void send_datagrams(struct queue_pair *pair);
 void take_datagram(struct queue_pair *pair, const struct arrival *arrival);
 void send_parts(struct queue_pair *pair);
 void take_part(struct queue_pair *pair, const struct arrival *arrival);
-/* Microseconds until the connection wants to be looked at again; UINT64_MAX: not by itself. */
+/* Microseconds until the connection's next timer; UINT64_MAX if there is none. */
 uint64_t look_at_timers(struct queue_pair *pair, uint64_t now);
 
 #endif

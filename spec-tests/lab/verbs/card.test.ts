@@ -24,14 +24,14 @@ describe('lab: the stand-in for libibverbs runs the real library’s own program
   });
   after(() => card?.remove());
 
-  /** Runs one of libibverbs's examples as server and client; what the client says. */
+  /** Runs a libibverbs example as server and client, and returns the client's output. */
   async function pingPong(program: string, words: readonly string[]): Promise<string> {
     const all = ['-g', '0', '-p', String(await freePort()), '-e', ...words];
     const env = { ...process.env, ...card.environment };
     const server = spawn(program, all, { env, stdio: ['ignore', 'ignore', 'inherit'] });
     const ended = once(server, 'exit');
     try {
-      // The server says nothing when it begins to listen: the client is turned away until then.
+      // The server prints nothing when it starts listening, so the client retries.
       for (;;) {
         const client = spawn(program, [...all, '127.0.0.1'], { env });
         const said = Promise.all([text(client.stdout), text(client.stderr)]);

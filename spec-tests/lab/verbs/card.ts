@@ -23,12 +23,9 @@ export function buildCard(): string {
   return dirname(LIBRARY);
 }
 
-/**
- * An RDMA card that a test commands: each process that runs with its environment has one, with one port. The commands are in
- * README.md beside this file.
- */
+/** An RDMA adapter under a test's control. Each process with its environment has one, with one port. README.md lists the commands. */
 export class Card {
-  /** A file without a name: it is gone with this process. */
+  /** An unlinked file, which disappears with this process. */
   private readonly commands: number;
   readonly environment: Readonly<Record<string, string>>;
 
@@ -43,7 +40,7 @@ export class Card {
     appendFileSync(this.commands, commands.map((command) => `${command}\n`).join(''));
   }
 
-  /** Gives this very process the card: what it loads as libibverbs.so.1 from now on is the stand-in. Once a process. */
+  /** Makes this process load the stand-in as libibverbs.so.1. Call once per process. */
   plugIn(): void {
     process.env['RDMA_CARD'] = this.environment['RDMA_CARD'];
     process.dlopen({ exports: {} }, LIBRARY);

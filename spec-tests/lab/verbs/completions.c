@@ -43,7 +43,7 @@ void forget_completions(struct ibv_cq *cq, uint32_t queue_pair) {
 int poll_completions(struct ibv_cq *cq, int most, struct ibv_wc *wc) {
   struct completions *queue = completions_of(cq);
   if (queue->count == 0) {
-    /* A program that looks again and again would keep the card, a thread, from a small machine's processors. */
+    /* A busy-polling program would starve the adapter's thread on a machine with few CPUs. */
     sched_yield();
     return 0;
   }

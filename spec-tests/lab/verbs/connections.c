@@ -1,12 +1,12 @@
 #include "card.h"
 
 /*
- * Reliable connections. A message travels as numbered parts; the receiver's card acknowledges some and the last of each, and asks again
- * from the first one that is missing (GAP) or that found no posted receive (NOT_READY).
+ * Reliable connections. A message is sent as numbered packets. The receiver acknowledges periodically and at the end of each message,
+ * and requests retransmission from the first packet that is missing (GAP) or found no posted receive (NOT_READY).
  */
 enum { WINDOW = 128, ACKNOWLEDGED = 32, FOR_EVER = 7 };
 
-/* What the codes of min_rnr_timer mean, in 10 microseconds. */
+/* The delay for each min_rnr_timer code, in units of 10 microseconds. */
 static const uint32_t waits[32] = {65536, 1,   2,   3,   4,    6,    8,    12,   16,   24,   32,   48,    64,    96,    128,   192,
                                    256,   384, 512, 768, 1024, 1536, 2048, 3072, 4096, 6144, 8192, 12288, 16384, 24576, 32768, 49152};
 
@@ -30,7 +30,7 @@ static void restart_timer(struct queue_pair *pair) {
   pair->deadline = is_outstanding && timeout(pair) != 0 ? microseconds() + timeout(pair) : 0;
 }
 
-/* The first request that is not acknowledged ends with this status, those behind it are flushed. */
+/* Completes the first unacknowledged request with this status and flushes the rest. */
 static void end_connection(struct queue_pair *pair, enum ibv_wc_status status) {
   complete_send(pair, pair->sends.taken++, status);
   fail_queue_pair(pair);
@@ -70,7 +70,7 @@ static enum ibv_wc_status send_part(struct queue_pair *pair, uint64_t place, uin
   return IBV_WC_SUCCESS;
 }
 
-/* Sends on from the next packet, as far as the window reaches. */
+/* Sends from the next packet to the end of the window. */
 void send_parts(struct queue_pair *pair) {
   if (pair->qp.state == IBV_QPS_ERR) fail_queue_pair(pair);
   if (pair->qp.state != IBV_QPS_RTS || pair->is_waiting || wishes.holds_sends) return;
@@ -78,7 +78,7 @@ void send_parts(struct queue_pair *pair) {
   uint32_t first = pair->unacknowledged;
   for (uint64_t place = pair->sends.taken; place < pair->sends.posted; place++) {
     struct request *request = request_at(&pair->sends, place);
-    /* What is half acknowledged keeps its first number. */
+    /* A partly acknowledged request keeps its first packet number. */
     if (place > pair->sends.taken || !request->is_numbered) request->first = first;
     request->is_numbered = true;
     uint32_t end = request->first + parts_of(pair, request);
@@ -105,7 +105,7 @@ static void acknowledge(struct queue_pair *pair, uint32_t number) {
   int32_t news = distance(pair->unacknowledged, number);
   if (news <= 0) return;
   pair->unacknowledged += (uint32_t)news;
-  /* What was about to be sent again had arrived. */
+  /* Skip acknowledged packets that were due for retransmission. */
   if (distance(pair->next_packet, pair->unacknowledged) > 0) pair->next_packet = pair->unacknowledged;
   pair->retries = pair->receiver_retries = 0;
   while (pair->sends.taken < pair->sends.posted) {
@@ -151,7 +151,7 @@ static void answer(struct queue_pair *pair, enum packet_kind kind) {
   send_packet(pair, &pair->from, &pair->to, &packet, NULL, 0);
 }
 
-/* A message that cannot be taken ends both sides of the connection. */
+/* A message that cannot be received fails both sides of the connection. */
 static void refuse(struct queue_pair *pair, enum ibv_wc_status status) {
   answer(pair, REFUSAL);
   complete_receive(pair, (struct ibv_wc){.status = status}, false);

@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 /*
- * The file that RDMA_CARD names has one command a line; the card does what is appended, in order, at once. A program that
- * starts does all lines first. Functions read it too: what was appended before a call holds for the call.
+ * The file named by RDMA_CARD has one command per line. Appended commands run at once and in order, and a starting program first runs
+ * all existing ones. API functions read the file too, so a command appended before a call applies to it.
  */
 struct wishes wishes = {.mtu = IBV_MTU_1024, .memory_limit = UINT64_MAX};
 

@@ -41,7 +41,7 @@ void send_datagrams(struct queue_pair *pair) {
   }
 }
 
-/* What stands before each message: an IPv4 header in the second half, or the whole GRH with both GIDs. */
+/* Writes the header before each message: an IPv4 header in the second half, or the whole GRH with both GIDs. */
 static void write_header(uint8_t *header, const struct arrival *arrival) {
   static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
   memset(header, 0xee, GRH_BYTES);

@@ -55,7 +55,7 @@ struct ibv_context *ibv_open_device(struct ibv_device *one) {
   return &context->context;
 }
 
-/* What the program left behind ends with its context, as the kernel sees to it. */
+/* Like the kernel, destroys the objects that the program left in the context. */
 int ibv_close_device(struct ibv_context *one) {
   struct context *context = (struct context *)one;
   for (struct queue_pair *pair = card.queue_pairs, *next; pair != NULL; pair = next) {
@@ -148,7 +148,7 @@ int _ibv_query_gid_ex(struct ibv_context *context, uint32_t port, uint32_t index
 
 ssize_t _ibv_query_gid_table(struct ibv_context *context, struct ibv_gid_entry *entries, size_t most, uint32_t flags, size_t size) {
   (void)context;
-  /* The length that the kernel is told has 16 bits. */
+  /* The length passed to the kernel has 16 bits. */
   if (flags != 0 || size != sizeof *entries || most * size > UINT16_MAX) return -EINVAL;
   lock_card();
   ssize_t found = -answer("ibv_query_gid_table");
@@ -167,7 +167,7 @@ int ibv_query_pkey(struct ibv_context *context, uint8_t port, int index, __be16 
   return port == PORT && index == 0 ? 0 : -1;
 }
 
-/* Where the object that an event is about counts those that were taken, and those that were acknowledged. */
+/* Finds the counters of delivered and acknowledged events in the event's object. */
 static bool find_counts(const struct ibv_async_event *event, uint32_t **taken, uint32_t **acknowledged) {
   switch (event->event_type) {
     case IBV_EVENT_CQ_ERR:

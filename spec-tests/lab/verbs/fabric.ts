@@ -2,23 +2,23 @@ import { existsSync } from 'node:fs';
 import { execFileSync } from '../../support/commands.js';
 import { Card, canBuildCard } from './card.js';
 
-/** What can happen to the RDMA network of this process's tests. */
+/** Fault injection for the RDMA network of this process's tests. */
 export interface Fabric {
   setPort(isUp: boolean): void;
   setAddress(address: string, isThere: boolean): void;
-  /** Bytes of the longest packet: 1024 or 4096; 1024 at first. */
+  /** Sets the MTU: 1024 (initially) or 4096. */
   setPacket(bytes: number): void;
-  /** The stand-in; missing on the emulated machine. What only it can do is tested only with it. */
+  /** The stand-in; absent on the emulated machine, where tests that need it do not run. */
   readonly card?: Card;
 }
 
 /** On the emulated machine (../rdma-machine) the driver meets the real libibverbs and the kernel's own RoCE. */
 export const isEmulated = existsSync('/sys/class/infiniband/rxe0');
 
-/** Each is a node's. */
+/** One per node. */
 export const ADDRESSES = [1, 2, 3, 4].map((host) => (isEmulated ? `10.79.0.${host}` : `127.0.0.${host}`));
 
-/** What is missing to test the driver here, or undefined. */
+/** The missing prerequisite of the driver's tests, or undefined. */
 export const missing = isEmulated || canBuildCard ? undefined : "Debian's libibverbs-dev";
 
 const ip = (...words: string[]): void => void execFileSync('ip', words);
@@ -43,7 +43,7 @@ function standIn(): Fabric {
 
 let made: Fabric | undefined;
 
-/** One a process, which has one libibverbs. */
+/** One per process, because a process has one libibverbs. */
 export function fabric(): Fabric {
   return (made ??= isEmulated ? emulated : standIn());
 }

@@ -28,7 +28,7 @@ int notify(struct notices *notices, void *about, const struct ibv_async_event *e
   return write(notices->fd, &one, sizeof one) < 0 ? -1 : 0;
 }
 
-/* Waits as the descriptor does: not at all if it is non-blocking. */
+/* Blocks unless the descriptor is non-blocking. */
 int next_notice(struct notices *notices, void **about, struct ibv_async_event *event) {
   struct notice *notice = NULL;
   while (notice == NULL) {
@@ -45,7 +45,7 @@ int next_notice(struct notices *notices, void **about, struct ibv_async_event *e
   return 0;
 }
 
-/* Drops what was told about one object, or (null) everything. Called with the lock. */
+/* Drops the events of one object, or all for null. Called with the lock. */
 void forget_notices(struct notices *notices, const void *about) {
   struct notice **at = &notices->first;
   while (*at != NULL) {

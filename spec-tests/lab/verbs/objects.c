@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Begins a function that makes something: null, with errno set, if the test wants it to fail. */
+/* Allocates an object. Returns null, with errno set, if the test has requested a failure. */
 static void *make(const char *function, size_t bytes) {
   lock_card();
   read_control();
@@ -64,7 +64,7 @@ int ibv_dereg_mr(struct ibv_mr *mr) {
   return 0;
 }
 
-/* As on Ethernet the neighbour is looked for inside the call: one that is not there takes a second. */
+/* As on Ethernet, the call resolves the neighbour, which takes a second if it is absent. */
 struct ibv_ah *ibv_create_ah(struct ibv_pd *pd, struct ibv_ah_attr *attributes) {
   struct address *address = make("ibv_create_ah", sizeof *address);
   if (address == NULL) return NULL;
@@ -115,7 +115,7 @@ struct ibv_cq *ibv_create_cq(struct ibv_context *context, int size, void *user, 
   return &queue->cq;
 }
 
-/* As the real one, waits until every event that was taken has been acknowledged; says so if that takes long. */
+/* Like the real library, waits until every delivered event is acknowledged. Warns if that takes long. */
 void await_acknowledgements(const char *function, const uint32_t *taken, const uint32_t *acknowledged) {
   struct timespec limit;
   clock_gettime(CLOCK_REALTIME, &limit);

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* Beside status, wr_id, qp_num and vendor_err nothing of a failed completion is valid: it is made to look so. */
+/* Only status, wr_id, qp_num and vendor_err of a failed completion are valid, so the other fields are made invalid. */
 static struct ibv_wc failed(enum ibv_wc_status status) {
   struct ibv_wc wc;
   memset(&wc, 0xee, sizeof wc);
@@ -95,6 +95,6 @@ void send_packet(struct queue_pair *pair, const union ibv_gid *from, const union
   static unsigned draws = 1;
   draws = draws * 1103515245 + 12345;
   if ((draws >> 16) % 100 < wishes.loss) return;
-  /* A refusal of an earlier datagram is reported once, in place of this one's sending. What is lost is lost: nobody tells a card. */
+  /* A refusal of an earlier datagram fails this send once. Other losses are silent, as on a real adapter. */
   if (sendmsg(pair->socket, &message, 0) < 0) sendmsg(pair->socket, &message, 0);
 }

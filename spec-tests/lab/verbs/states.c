@@ -10,7 +10,7 @@
 
 enum { RECEIVE_BUFFER = 32 << 20, FIRST_NUMBER = 0x10000 };
 
-/* What each step of a queue pair's life must be told, and may be. */
+/* The required and optional attributes of each queue pair transition. */
 static const struct { enum ibv_qp_type type; enum ibv_qp_state from, to; int needed, allowed; } steps[] = {
     {IBV_QPT_UD, IBV_QPS_RESET, IBV_QPS_INIT, IBV_QP_PKEY_INDEX | IBV_QP_PORT | IBV_QP_QKEY, 0},
     {IBV_QPT_UD, IBV_QPS_INIT, IBV_QPS_RTR, 0, IBV_QP_PKEY_INDEX | IBV_QP_QKEY},
@@ -24,10 +24,7 @@ static const struct { enum ibv_qp_type type; enum ibv_qp_state from, to; int nee
      IBV_QP_TIMEOUT | IBV_QP_RETRY_CNT | IBV_QP_RNR_RETRY | IBV_QP_SQ_PSN | IBV_QP_MAX_QP_RD_ATOMIC,
      IBV_QP_ACCESS_FLAGS | IBV_QP_MIN_RNR_TIMER}};
 
-/*
- * A queue pair's number names its UDP port. That of the last one that was destroyed is given away again first: cards, too, use
- * numbers again soon.
- */
+/* A queue pair's number gives its UDP port. The last freed number is reused first, because real adapters reuse numbers soon too. */
 static int open_socket(uint32_t *number) {
   static in_port_t last;
   int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), off = 0, on = 1, room = RECEIVE_BUFFER;
@@ -125,7 +122,7 @@ static int check_step(const struct ibv_qp *qp, enum ibv_qp_state to, int mask) {
   return EINVAL;
 }
 
-/* Where a connection leads; its neighbour is looked for as for an address handle. */
+/* Sets the connection's destination, and resolves the neighbour as for an address handle. */
 static int connect_to(struct queue_pair *pair, const struct ibv_ah_attr *path) {
   const struct ibv_gid_entry *from = path->is_global && path->port_num == PORT ? gid_at(path->grh.sgid_index) : NULL;
   if (from == NULL) return EINVAL;

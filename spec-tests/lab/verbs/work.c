@@ -50,7 +50,7 @@ int post_receives(struct work *work, struct ibv_recv_wr *wr, struct ibv_recv_wr 
   return 0;
 }
 
-/* Inline bytes are the card's at once: the caller's may change. */
+/* Inline data is copied at once, because the caller may reuse its buffer. */
 static int copy_inline(struct work *work, struct request *request) {
   struct ibv_sge *sges = sges_at(work, work->posted);
   if (request->length > work->most_inline) return EINVAL;

@@ -10,15 +10,15 @@ import { ClusterRun, QUICK_RING } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 const STEPS = 16;
-/** How long a killed process may go on. */
+/** The longest time that a killed process takes to exit. */
 const MAX_EXIT_MS = 20;
-/** Longer than anything that a component, a command or a node is waited for. */
+/** Longer than any timeout for a component, a command or a node. */
 const CALM_MS = 120_000;
 const MODELS = ['2n', 'nplusm', 'nway', 'noredundancy'] as const;
 
 /**
- * Nodes that count quorum keep applications up, whose processes die, refuse and stay silent, while nodes crash and networks part. No
- * work may have two owners at any moment, and when all is well again everything is done.
+ * Nodes with quorum run applications whose processes die, fail and hang, while nodes crash and the network partitions. No CSI may ever
+ * have two active owners, and all are assigned once the faults end.
  */
 export function runApplications(seed: number): Promise<ServiceRunResult> {
   return new ApplicationRun(seed).play('amf: nothing breaks');
@@ -30,7 +30,7 @@ class ApplicationRun extends ClusterRun {
   protected readonly cluster: SimulatedCluster;
   private readonly machines = new Map<number, AmfMachine>();
   private readonly down = new Set<number>();
-  /** All does as it should from now on. */
+  /** No more faults are injected. */
   private isCalm = false;
 
   constructor(seed: number) {
@@ -84,14 +84,14 @@ class ApplicationRun extends ClusterRun {
       callbackTimeout: 500,
       instantiateTimeout: 500,
       recovery: random.pick(['component_restart', 'component_failover']),
-      // It is tried again as long as the test lasts.
+      // Retried for the whole test.
       delayedAttempts: 1000,
       attemptDelay: 200,
     };
     const work = { x: { type: 'c' } };
     return JSON.stringify({
       startupTimeout: 2000,
-      // Here no host tells of another one: who is cut off may be quorate for so long while others are already.
+      // Hosts report no failures here, so an isolated node may stay quorate this long after the others have re-formed.
       takeoverDelay: QUICK_RING.tokenMs + QUICK_RING.consensusMs + 100,
       applications: {
         A: {
@@ -105,7 +105,7 @@ class ApplicationRun extends ClusterRun {
     });
   }
 
-  /** A process has started: it answers as it likes. */
+  /** A started process responds at random. */
   private began(program: ComponentProgram): void {
     const { random } = this;
     program.delayMs = () => (random.chance(0.5) ? 0 : random.between(1, 100));
@@ -116,7 +116,7 @@ class ApplicationRun extends ClusterRun {
     };
   }
 
-  /** Whoever works is alone with it: in each of these models one unit does. */
+  /** Each of these redundancy models allows only one active unit per CSI. */
   private checkOwners(): void {
     const owners = new Map<string, string>();
     for (const { programs } of this.machines.values()) {
@@ -161,7 +161,7 @@ class ApplicationRun extends ClusterRun {
         this.part(nodeIds.filter(() => random.chance(0.5)));
         return;
       case 'changeSides':
-        // It has forgotten where it was, and the others there may be quorate for some time still.
+        // The restarted node has forgotten its partition, which may stay quorate for a while.
         cluster.crash(nodeId);
         this.part(nodeIds.filter((other) => other === nodeId || random.chance(0.5)));
         cluster.start(nodeId);
@@ -180,7 +180,7 @@ class ApplicationRun extends ClusterRun {
     }
   }
 
-  /** An operator looks at what could not be ended. */
+  /** Acts as the operator who repairs units that failed to terminate. */
   private async repair(): Promise<void> {
     const { cluster } = this;
     const library = new AmfLibrary(cluster.program(1), undefined);

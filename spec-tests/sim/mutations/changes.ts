@@ -32,24 +32,24 @@ export function largeAtChanges(plan: Plan): Plan {
   return { ...plan, traffic: [...plan.traffic, ...bursts] };
 }
 
-/** All nodes take part in the agreement on windows. */
+/** All nodes negotiate windows. */
 export function agreedWindows(plan: Plan): Plan {
   const tuning = { windowLeast: 50, windowMost: 160, maxMessagesMost: 160 };
   return { ...plan, nodes: plan.nodes.map((node) => ({ ...node, tuning })) };
 }
 
-/** One node takes part in no agreement on windows, as Corosync. */
+/** One node does not negotiate windows, like Corosync. */
 export function oneSilentAboutWindows(plan: Plan): Plan {
   const nodes = agreedWindows(plan).nodes.map((node, i) => (i === 0 ? { ...plan.nodes[0]!, tuning: undefined } : node));
   return { ...plan, nodes: nodes as Plan['nodes'] };
 }
 
-/** No disk takes anything after the first moments. */
+/** All disk writes fail shortly after the start. */
 export function fullDisks(plan: Plan): Plan {
   return withDisks(plan, 'full');
 }
 
-/** Every disk takes its time. */
+/** All disks are slow. */
 export function slowDisks(plan: Plan): Plan {
   return withDisks(plan, 'slow');
 }
@@ -61,7 +61,10 @@ function withDisks(plan: Plan, trouble: DiskTrouble): Plan {
   return { ...plan, episodes: [...plan.episodes, ...disks] };
 }
 
-/** After some time one node does not hear another any more, but others hear both; `token`: the token has to go that way. */
+/**
+ * After some time one node stops receiving from another, while the others receive from both. With `token`, the cut is on the token's
+ * path.
+ */
 export function oneDirectionCut(plan: Plan, token: boolean): Plan {
   const order = plan.nodes.map((_, i) => i).sort((a, b) => plan.nodes[a]!.nodeId - plan.nodes[b]!.nodeId);
   const [first, second] = order as [number, number];
@@ -76,19 +79,19 @@ export function oneDirectionCut(plan: Plan, token: boolean): Plan {
   return { ...plan, nodes, traffic, services: [], episodes: [], quietAt, endAt, ...lasting };
 }
 
-/** The token cannot go that way from a node that was down just before, so that all others had given it up. */
+/** The cut is on the token's path from a node that was just down, and that all others had declared failed. */
 export function backUnheard(plan: Plan): Plan {
   const cut = oneDirectionCut(plan, true);
   const fault = { kind: 'crash', node: cut.unheard![0], loseStore: false } as const;
   return { ...cut, episodes: [{ at: 3000, until: cut.quietAt, fault }] };
 }
 
-/** A node that does not get on stays with the others for longer than a run may take: nothing is mended by its coming back. */
+/** A node that makes no progress stays a member for the whole run, so rejoining cannot repair anything. */
 export function patient(plan: Plan): Plan {
   return { ...plan, parameters: { ...plan.parameters, consensusMs: 2 * plan.boundMs } };
 }
 
-/** Nobody says anything. */
+/** No node sends messages. */
 export function silent(plan: Plan): Plan {
   return { ...plan, traffic: [], services: [] };
 }
@@ -111,7 +114,7 @@ export function withAis(plan: Plan): Plan {
   return { ...plan, services, traffic: [] };
 }
 
-/** Partitions that end while both sides still synchronize, each on its own: everybody reads its sockets seldom meanwhile. */
+/** Partitions that heal while both sides still synchronize, because all nodes read their sockets rarely. */
 export function briefPartitions(plan: Plan): Plan {
   const { tokenMs, consensusMs } = plan.parameters;
   const all = plan.nodes.map((_, node) => node);
@@ -126,7 +129,7 @@ export function briefPartitions(plan: Plan): Plan {
   return { ...withAis(plan), episodes };
 }
 
-/** On every node a client follows quorum, and all of them talk all the time. */
+/** On every node a client tracks quorum, and all send continuously. */
 export function followedQuorum(plan: Plan): Plan {
   const sizes = { clients: 1, leastBytes: 12, mostBytes: 12, safe: 0 };
   const services = plan.nodes.map((_, node) => {
@@ -140,8 +143,8 @@ export function followedQuorum(plan: Plan): Plan {
 }
 
 /**
- * Nothing that one node sends arrives, but it hears the others. It reads its sockets so seldom that it needs seconds to
- * synchronize, and they may interrupt it.
+ * All frames from one node are lost, but it still receives. It reads its sockets so rarely that synchronization takes seconds and can
+ * be interrupted.
  */
 export function unheard(plan: Plan): Plan {
   const when = { at: 5000, until: plan.quietAt };
@@ -150,7 +153,7 @@ export function unheard(plan: Plan): Plan {
   return followedQuorum({ ...plan, episodes: faults.map((fault) => ({ ...when, fault })) });
 }
 
-/** One node stands still for so long that the others go on, and hears nobody when it runs again; the old token waits for it. */
+/** One node stalls until the others re-form, and receives nothing when it resumes except the queued old token. */
 export function awakened(plan: Plan): Plan {
   const { tokenMs, consensusMs } = plan.parameters;
   const sleep = { at: 5000, until: 5000 + 2 * (tokenMs + consensusMs) };

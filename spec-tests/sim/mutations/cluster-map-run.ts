@@ -11,7 +11,7 @@ import type { ServiceRunResult } from './cluster-run.js';
 
 const STEPS = 6;
 const WRITERS = 4;
-/** Changes of each writer in a step, one after another: some are under way whenever the ring breaks. */
+/** Sequential changes per writer and step, so that some are in flight whenever the ring breaks. */
 const WRITES = 8;
 /** A ring breaks about so long after the first change. */
 const BREAKS_MS = 12;
@@ -19,7 +19,7 @@ const SETTLES_MS = 5000;
 const COUNT = 'cluster.count';
 const LAST = 'cluster.last';
 
-/** Clients on all nodes change keys of the cluster while it falls apart, loses nodes, and is restarted as a whole. */
+/** Clients on all nodes change the cluster map while the cluster partitions, loses nodes and restarts completely. */
 export function runClusterMap(seed: number): Promise<ServiceRunResult> {
   return new ClusterMapRun(seed).play('map: nothing breaks');
 }
@@ -28,18 +28,18 @@ class ClusterMapRun extends ClusterRun {
   private readonly random: Random;
   protected readonly nodeIds: readonly number[];
   protected readonly cluster: SimulatedCluster;
-  /** Nodes that run, and what ends the programs on them. */
+  /** The running nodes, each with the controller that stops its clients. */
   private readonly running = new Map<number, AbortController>();
   private readonly acknowledged = new Set<string>();
   private readonly refused = new Set<string>();
   private counted = 0;
-  /** Additions of which nobody could say whether they were done. */
+  /** Additions whose outcome is unknown. */
   private uncertain = 0;
   private readonly seen = new Map<number, string[]>();
   private writers: Promise<void>[] = [];
   private last = 0;
 
-  /** One side at most changes the map. If not, what the other one changed may go. */
+  /** With quorum, at most one partition changes the map. Without it, one partition's changes may be lost. */
   private readonly votes: boolean;
 
   constructor(seed: number) {
@@ -79,7 +79,7 @@ class ClusterMapRun extends ClusterRun {
     await this.check('after a restart of all nodes');
   }
 
-  /** One node at most dies at a time: with all that have a change dies what they have not written yet. */
+  /** At most one node dies at a time: an unwritten change is lost if all nodes that have it die. */
   private async harm(): Promise<void> {
     const { cluster, random, nodeIds, running } = this;
     const chance = random.below(10);
@@ -122,7 +122,7 @@ class ClusterMapRun extends ClusterRun {
   private start(node: number): void {
     if (this.running.has(node)) return;
     const programs = new AbortController();
-    // Each of them waits for an answer.
+    // Each pending request adds a listener.
     setMaxListeners(0, programs.signal);
     this.running.set(node, programs);
     this.cluster.start(node);
@@ -157,7 +157,7 @@ class ClusterMapRun extends ClusterRun {
     client.close();
   }
 
-  /** Nodes that say they have the same changes behind them have the same keys. */
+  /** Nodes that report the same change history have the same keys. */
   private compare(): void {
     const known = new Map<string, { node: number; keys: string }>();
     for (const node of this.running.keys()) {
@@ -213,7 +213,7 @@ class ClusterMapRun extends ClusterRun {
   }
 }
 
-/** `gone`: the node is, and nobody answers. */
+/** `gone` signals that the node is down and will not reply. */
 async function outcomeOf(change: Promise<void>, gone: AbortSignal): Promise<'done' | 'refused' | 'uncertain'> {
   try {
     await abortable(change, gone);

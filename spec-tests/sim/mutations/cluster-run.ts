@@ -1,7 +1,7 @@
 import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 
-/** A ring that notices within a second what it has lost. */
+/** A ring that detects failures within a second. */
 export const QUICK_RING = {
   ...DEFAULT_RING_PARAMETERS,
   tokenMs: 1000,
@@ -10,12 +10,12 @@ export const QUICK_RING = {
   consensusMs: 1200,
 };
 
-/** What a run of services broke; as the simulator's runs. */
+/** The violations of a service run, in the form of the simulator's results. */
 export interface ServiceRunResult {
   readonly violations: readonly { readonly property: string; readonly text: string }[];
 }
 
-/** Services of a simulated cluster, and what happens to them. */
+/** A scenario for the services of a simulated cluster. */
 export abstract class ClusterRun implements ServiceRunResult {
   readonly violations: { property: string; text: string }[] = [];
   protected abstract readonly nodeIds: readonly number[];
@@ -23,7 +23,7 @@ export abstract class ClusterRun implements ServiceRunResult {
 
   protected abstract go(): Promise<void>;
 
-  /** Plays it once. `property`: what is broken when it does not come to its end. */
+  /** Runs the scenario once. `property` is reported as violated if it does not finish. */
   async play(property: string): Promise<ServiceRunResult> {
     try {
       await this.go();
@@ -39,7 +39,7 @@ export abstract class ClusterRun implements ServiceRunResult {
     this.violations.push({ property, text });
   }
 
-  /** These nodes on one side, the others on the other one. */
+  /** Partitions these nodes from the others. */
   protected part(side: number[]): void {
     this.cluster.partition(
       side,

@@ -5,11 +5,11 @@ import { ClusterRun, QUICK_RING } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 const STEPS = 8;
-/** After this nobody counts on those whom he does not hear. */
+/** After this time every unreachable node has been declared failed. */
 const FAILURE_DETECTION_MS = QUICK_RING.tokenMs + QUICK_RING.consensusMs + 100;
 const SETTLES_MS = 10_000;
 
-/** Nodes that cman counts part and meet: those that may serve are always a majority, and on one side. */
+/** cman nodes partition and merge. The quorate nodes are always a majority in one partition. */
 export function runCman(seed: number): Promise<ServiceRunResult> {
   return new CmanRun(seed).play('cman: nothing breaks');
 }
@@ -49,7 +49,7 @@ class CmanRun extends ClusterRun {
     }
   }
 
-  /** A quorum device is not to vote longer than its program lives. This one has no votes, as those would stay in the count. */
+  /** A quorum device must not outlive its program. This one has no votes, because they would stay in the expected votes. */
   private async loseKeeper(nodeId: number): Promise<void> {
     const { cman, cluster } = this;
     const keeper = cman.client(nodeId);
@@ -61,14 +61,14 @@ class CmanRun extends ClusterRun {
     if (state === NodeState.MEMBER) this.violate('cman: a device ends with its program', `on node ${nodeId}`);
   }
 
-  /** It has forgotten how many votes there were. */
+  /** A restarted node has forgotten the expected votes. */
   private restart(nodeId: number): void {
     this.cluster.crash(nodeId);
     this.cluster.start(nodeId);
     this.watch(nodeId);
   }
 
-  /** Whoever becomes quorate knows all votes of his ring. */
+  /** A node that becomes quorate knows all votes of its ring. */
   private watch(nodeId: number): void {
     let wasQuorate = false;
     this.cman.quorumOf(nodeId).onReport(({ quorate, members }) => {

@@ -5,12 +5,11 @@ import type { ServiceRunResult } from './cluster-run.js';
 
 const STEPS = 6;
 const SETTLES_MS = 10_000;
-/** Most votes of a node. */
 const MAX_VOTES = 6;
-/** A change is on its way about so long, which is when the nodes part. */
+/** A change is in flight for about this long, and the partition starts meanwhile. */
 const CHANGES_MS = 12;
 
-/** Votes change, by command and by a new configuration, just when the nodes part: still one side at most may serve. */
+/** Votes change, by command and by reconfiguration, just as the nodes partition. At most one partition may be quorate. */
 export function runVotes(seed: number): Promise<ServiceRunResult> {
   return new VotesRun(seed).play('cman: nothing breaks');
 }

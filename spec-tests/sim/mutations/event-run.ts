@@ -13,19 +13,19 @@ import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 const STEPS = 60;
-/** What fills the queue of who does not dispatch, with some to spare. */
+/** More events than the queue of a subscriber that does not dispatch can hold. */
 const OVERRUN = 1150;
 const ALL = [{ filterType: FilterType.PASS_ALL }];
 
-/** An event, and when its publisher called and was answered: it was delivered or dropped between. */
+/** An event with the times of its publish call and reply, between which it was delivered or dropped. */
 interface Sent {
   readonly from: number;
   until: number;
 }
 
 /**
- * More events are published than a program takes, whose requests reach the service late. It is told of each loss, and only once
- * of those that were over when it was told.
+ * Events overrun a subscriber whose requests reach the service late. It is notified of each loss, and only once of the losses that
+ * preceded a notice.
  */
 export function runEvents(seed: number): Promise<ServiceRunResult> {
   return new EventRun(seed).play('evt: a program comes to the end of its events');

@@ -9,7 +9,7 @@ import type { ServiceRunResult } from './cluster-run.js';
 import { SatelliteRun } from './satellite-run.js';
 
 const FIRST = 1001;
-/** Most messages of a run. */
+/** The maximum number of messages in a run. */
 const MESSAGES = 1500;
 
 /** `strict`: one order for all programs. `relaxed`: the run had no partitions, but its ring broke up by itself. */
@@ -20,8 +20,8 @@ export interface GroupRunResult extends ServiceRunResult {
 }
 
 /**
- * Programs on satellites and ring nodes, in groups: they talk, come and go while ring nodes crash and lose each other, and links break.
- * Whatever becomes of parents, each goes through the ring's one order.
+ * Clients on satellites and ring nodes join, send and leave while ring nodes crash and partition and links break. Each must see the
+ * ring's total order, whatever happens to its parent.
  */
 export async function runGroups(seed: number): Promise<GroupRunResult> {
   const run = new GroupRun(seed);
@@ -37,17 +37,17 @@ class GroupRun extends SatelliteRun {
   private readonly programs: GroupProgram[] = [];
   private readonly groups: readonly string[];
   private readonly witness = new RingWitness(isSatellite, (property, text) => this.violate(property, text));
-  /** Most of the ring is always together, and no satellite is cut off from it for long. */
+  /** A majority of the ring always stays together, and no satellite is cut off from it for long. */
   private readonly isCalm: boolean;
-  /** Ring nodes that know what groups have gone through. In a calm run they are always the most. */
+  /** Ring nodes that know the groups' history. In a calm run they are always a majority. */
   private readonly knowing = new Set<number>();
-  /** Of each ring of most nodes: how many came to it together. */
+  /** For each majority ring, the number of nodes that moved to it together. */
   private readonly cores = new Map<string, number>();
   private lastPid = 100;
   private said = 0;
 
   constructor(seed: number) {
-    // Whoever has lost one link has time to find another parent.
+    // A satellite that loses one link has time to find another parent.
     super(seed, { ...TIMES, beatMs: 300 });
     this.isCalm = this.random.chance(0.5);
     this.groups = ['news', 'locks', 'chat'].slice(0, this.random.between(1, 3));
@@ -99,7 +99,7 @@ class GroupRun extends SatelliteRun {
   protected override async pass(milliseconds: number): Promise<void> {
     const { cluster, random } = this;
     const end = cluster.now + milliseconds;
-    // Who lacks a frame gets it later than the others.
+    // A node that lost a frame delivers it later than the others.
     if (random.chance(0.3)) cluster.lose(random.logUniform(0.003, 0.03));
     while (cluster.now < end) {
       this.enterWhereNobodyIs();
@@ -150,7 +150,7 @@ class GroupRun extends SatelliteRun {
     }
   }
 
-  /** All satellites are asked to go to one node. It may not be able to take them. */
+  /** Asks all satellites to move to one node, which may be unable to accept them. */
   private move(by: number, to: number): void {
     const { connect, clock } = this.cluster.program(by);
     void connect('satellites')
@@ -158,7 +158,7 @@ class GroupRun extends SatelliteRun {
       .catch(() => undefined);
   }
 
-  /** Its programs end with a node. */
+  /** A node's clients end with it. */
   private end(nodeId: number): void {
     for (const program of this.programs) if (program.nodeId === nodeId) program.die();
   }
@@ -208,7 +208,7 @@ class GroupRun extends SatelliteRun {
       case 'long':
         return random.between(1000, 7000);
       case 'longest':
-        // More than leaves with one token: a node may die in the middle of it.
+        // More than one token visit can send, so a node may die in mid-message.
         return random.between(20_000, 60_000);
     }
   }

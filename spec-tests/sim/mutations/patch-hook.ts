@@ -1,7 +1,7 @@
 import type { LoadHook } from 'node:module';
 import type { PatchedModule } from './patch.js';
 
-/** A hook of Node's module loader: gives one module's mutated code in place of its file. */
+/** A Node.js loader hook that substitutes one module's mutated code for its file. */
 let patched: PatchedModule | undefined;
 
 export function initialize(module: PatchedModule): void {

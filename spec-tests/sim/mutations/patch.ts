@@ -9,7 +9,7 @@ const root = new URL('../../../', import.meta.url);
 /** A module with a mutation in it. */
 export interface PatchedModule {
   readonly url: string;
-  /** What is loaded in its place: JavaScript. */
+  /** The JavaScript that is loaded instead. */
   readonly code: string;
 }
 

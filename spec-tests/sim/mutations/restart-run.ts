@@ -34,13 +34,13 @@ interface Program {
   readonly channel: EvtChannel;
   readonly resource: LckResource;
   readonly msg: Msg;
-  /** Retained events that it was given. */
+  /** The retained events that it received. */
   readonly events: Set<string>;
 }
 
 /**
- * Some nodes are cut off, with all data that there are; the others are restarted meanwhile, so that they begin with nothing, and
- * programs there make what they need anew. When all meet again, nothing is gone that anybody had.
+ * The nodes that hold all data are isolated, while the others restart empty and their clients recreate what they need. After the
+ * merge, no data of either side is lost.
  */
 export function runRestarts(seed: number): Promise<ServiceRunResult> {
   return new RestartRun(seed).play('data: services come to an end');
@@ -88,7 +88,7 @@ class RestartRun extends ClusterRun {
       cluster.start(...lost);
       await cluster.formed(...lost);
       const anew = await this.program(random.pick(lost));
-      // They do not know that there is such a section.
+      // The restarted nodes do not know that the section exists.
       if (random.chance(0.5)) await this.create(anew, `common ${round}`, 'new');
       await this.write(anew);
       if (random.chance(0.5)) await this.write(await this.program(random.pick(kept)));
@@ -130,7 +130,7 @@ class RestartRun extends ClusterRun {
     return cluster.settled(open());
   }
 
-  /** One thing more of each kind. */
+  /** Adds one object of each kind. */
   private async write(program: Program, sectionId = `s${++this.last}`): Promise<void> {
     const { channel, msg } = program;
     const text = `${++this.last}`;

@@ -9,13 +9,13 @@ import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 const STEPS = 16;
-/** Longer than a satellite needs to find the best parent, and the cluster to give up who is gone. */
+/** Longer than a satellite needs to find the best parent, and the cluster to expire a dead one. */
 const CALM_MS = 25_000;
 const FIRST = 1001;
 
 /**
- * Satellites around a ring whose nodes crash and lose each other, with links that break and are mended. No ring node that is quorate may
- * give up a satellite whose programs still count on quorum, and in the end each has a quorate parent, if it can reach one.
+ * Satellites of a ring whose nodes crash and partition, with links that fail and recover. No quorate ring node may expire a satellite
+ * whose clients still assume quorum. In the end each satellite has a quorate parent, if it can reach one.
  */
 export function runSatellites(seed: number): Promise<ServiceRunResult> {
   return new SatelliteRun(seed).play('satellites come to rest');
@@ -27,10 +27,10 @@ export class SatelliteRun extends ClusterRun {
   protected readonly random: Random;
   protected readonly around: SatelliteCluster;
   protected readonly down = new Set<number>();
-  /** Of the satellites. */
+  /** The satellites' node ids. */
   protected readonly ids: readonly number[];
   private side: readonly number[] = [];
-  /** Ways that are cut, as `satellite:node`. */
+  /** Cut links, as `satellite:node`. */
   private readonly cuts = new Set<string>();
 
   constructor(seed: number, times = TIMES) {
@@ -76,7 +76,7 @@ export class SatelliteRun extends ClusterRun {
     this.around.satellite(id, { clockRate: this.random.pick([0.92, 1, 1.08]) });
   }
 
-  /** What a life of a ring node tells of satellites that it gives up. */
+  /** Watches one incarnation of a ring node for the satellites that it expires. */
   protected watch(nodeId: number): void {
     const { host } = this.cluster.node(nodeId);
     const { map } = host.service('cmap')!.engine as CmapEngine;
@@ -103,7 +103,7 @@ export class SatelliteRun extends ClusterRun {
         for (const cut of [...this.cuts]) if (random.chance(0.7)) this.mend(cut);
         return;
       case 'late': {
-        // It comes back when the cluster has almost given it up, to a node that does not know yet that it has lost the others.
+        // The satellite returns just before it expires, to a node that has not yet detected its own isolation.
         for (const nodeId of nodeIds) this.cut(`${id}:${nodeId}`);
         await cluster.run(random.between(2500, 4500));
         const nodeId = random.pick(up);
@@ -112,7 +112,7 @@ export class SatelliteRun extends ClusterRun {
         return;
       }
       case 'hear':
-        // What its parent answers comes late, when the parent hears nothing of it any more.
+        // The parent's replies arrive late, when the parent no longer receives from the satellite.
         for (const nodeId of nodeIds) cluster.streams.cut(hostOf(nodeId), hostOf(id));
         await cluster.run(1100);
         for (const nodeId of nodeIds) this.cut(`${id}:${nodeId}`);
@@ -175,7 +175,7 @@ export class SatelliteRun extends ClusterRun {
     this.cluster.streams.mend(node, satellite);
   }
 
-  /** Each satellite that can reach a quorate node is at one, and its programs count on quorum. */
+  /** Each satellite that can reach a quorate node is connected to one, and its clients see quorum. */
   protected checkParents(): void {
     const quorate = this.nodeIds.filter((nodeId) => !this.side.includes(nodeId));
     for (const [id, { satellite, log }] of this.around.satellites) {

@@ -11,10 +11,10 @@ import { patchModule } from './patch.js';
 import type { PatchedModule } from './patch.js';
 import type { WorkerResult, WorkerStart, WorkerTask } from './worker.js';
 
-/** How a mutation fared. */
+/** The result of the search for one mutation. */
 export interface Verdict {
   readonly mutation: Mutation;
-  /** The run that showed it; undefined: it survived. */
+  /** The run that caught it; undefined if it survived. */
   readonly caught: WorkerResult | undefined;
   /** How many seeds were run. */
   readonly runs: number;
@@ -22,30 +22,30 @@ export interface Verdict {
 }
 
 export interface SearchOptions {
-  /** Most seeds for each mutation. */
+  /** The maximum number of seeds per mutation. */
   readonly most: number;
   /** The first seed. */
   readonly from: number;
   /** Try the seed first that is known to show the mutation. */
   readonly known: boolean;
-  /** Processes at a time. */
+  /** The number of parallel processes. */
   readonly lanes?: number;
   readonly onVerdict?: (verdict: Verdict) => void;
 }
 
-/** A run takes a second of processor time; one that takes this much does not end. */
+/** A run takes a second of CPU time; one that takes this long has hung. */
 const MAX_RUN_SECONDS = 60;
-/** What a run breaks that does not end, whatever its mutation is expected to break. */
+/** The property that a hung run breaks, whatever its mutation is expected to break. */
 const ENDS = 'a run ends';
 
-/** A process that runs seeds, with one mutated module or with none. One that does not end a run is replaced. */
+/** A process that runs seeds with at most one mutated module. It is replaced if a run hangs. */
 class Worker {
   private child: ChildProcess | undefined;
   private turn: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly patched: PatchedModule | undefined) {}
 
-  /** Runs a seed; those asked for meanwhile wait for each other. */
+  /** Runs a seed. Concurrent calls are queued. */
   run(task: WorkerTask): Promise<WorkerResult> {
     const result = this.turn.then(() => this.ask(task));
     this.turn = result;
@@ -61,7 +61,7 @@ class Worker {
   private start(): ChildProcess {
     const command = programFile(fileURLToPath(new URL('./worker.ts', import.meta.url)));
     const child = fork(command.pop()!, { execArgv: command });
-    // The search shares its processors with others.
+    // The search shares its CPUs with other work.
     setPriority(child.pid!, 10);
     const start: WorkerStart = { patched: this.patched };
     child.send(start);
@@ -96,7 +96,7 @@ class Worker {
   }
 }
 
-/** Runs of the engine as it is: a seed that fails without the mutation shows nothing about it. */
+/** Runs of the unmutated engine: a seed that also fails there proves nothing about the mutation. */
 class Control {
   private readonly worker = new Worker(undefined);
   private readonly known = new Map<string, Promise<WorkerResult>>();

@@ -17,13 +17,13 @@ interface Member {
   readonly pid: number;
   readonly client: CpgClient;
   alive: boolean;
-  /** The group as its events tell it. */
+  /** The group's membership according to its events. */
   view: string;
 }
 
 /**
- * A cluster whose nodes run CPG, and some of them another service, with processes that come and go under partitions and
- * crashes. In the end all must agree on who is in the group, and on the way every process's events must fit together.
+ * A cluster whose nodes run CPG, and some another service, with processes that join and leave under partitions and crashes. Every
+ * process's events must be consistent, and in the end all must agree on the group's members.
  */
 export function runServices(seed: number): Promise<ServiceRunResult> {
   return new ServiceRun(seed).play('3.1 services come to an end');
@@ -210,7 +210,7 @@ function named(members: readonly { readonly nodeId: number; readonly pid: number
   return members.length === 0 ? 'nobody' : members.map(({ nodeId, pid }) => `${nodeId}:${pid}`).join(' ');
 }
 
-/** A busy service is asked again at once: time passes in the cluster only. */
+/** Retries a busy service at once, because time passes only in the simulated cluster. */
 function noTimer(onExpiry: () => void): { running: boolean; start(): void; stop(): void } {
   return { running: false, start: onExpiry, stop: () => undefined };
 }

@@ -8,14 +8,14 @@ import type { ServiceRunResult } from './cluster-run.js';
 const SATELLITES = [1001, 1002, 1003, 1004, 1005];
 const GROUP = 'news';
 const MESSAGES = 200;
-/** A tenth of the time between two messages. Their way over the simulated network may differ by a step, which is 0.2. */
+/** A tenth of the interval between messages. Their simulated network delay may differ by one step of 0.2 ms. */
 const SAME_TIME_MS = 1;
-/** What a parent may have written to a satellite that does not read: what it may begin with, and a frame and a message more. */
+/** The most that a parent may write to a satellite that does not read: the initial window, plus a frame and a message. */
 const MAX_UNREAD_BYTES = (256 + 128) << 10;
 
 /**
- * Programs on ring nodes talk, and satellites listen, of which one stops reading for a while. The same is played without that: nobody else
- * may hear anything else, or at another time.
+ * Clients on ring nodes send to satellites, one of which stops reading for a while. Compared with the same run without the pause, all
+ * others must receive the same messages at the same times.
  */
 export async function runSlowSatellite(seed: number): Promise<ServiceRunResult> {
   const [usual, slow] = [new Listening(seed, false), new Listening(seed, true)];
@@ -46,7 +46,7 @@ class Listening extends ClusterRun {
   protected readonly cluster;
   private readonly random: Random;
   readonly sleeper: number;
-  /** By node: what its program got, and when. */
+  /** The messages that each node's client received, and when. */
   readonly heard = new Map<string, { readonly text: string; readonly at: number }[]>();
 
   constructor(

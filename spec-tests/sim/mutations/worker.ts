@@ -4,25 +4,25 @@ import { ASSERTION } from './mutation.js';
 import type { Mutation } from './mutation.js';
 import type { PatchedModule } from './patch.js';
 
-/** What a worker process is told first: the code to run with, if it is mutated. */
+/** The first message to a worker process: the mutated code, if any. */
 export interface WorkerStart {
   readonly patched: PatchedModule | undefined;
 }
 
-/** One run: of a seed, in the way that a mutation asks for. */
+/** One run of a seed, with the mutation's options. */
 export interface WorkerTask {
   readonly id: string;
   readonly seed: number;
 }
 
-/** What came out of a run: the properties it broke, in the order of the report, and the first violation. */
+/** The result of a run: the broken properties in report order, and the first violation. */
 export interface WorkerResult {
   readonly seed: number;
   readonly properties: readonly string[];
   readonly text: string;
 }
 
-/** Work for each node after which a run is cut off: ten times what a busy one takes. */
+/** Steps per node after which a run is cut off: ten times those of a busy run. */
 const MAX_STEPS = 500_000;
 
 // The process that runs a mutated engine. Nothing of the engine is imported before the hook is in place.

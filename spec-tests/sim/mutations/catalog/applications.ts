@@ -2,7 +2,7 @@ import type { Mutation } from '../mutation.js';
 
 const ONE_OWNER = ['amf: work has one owner'];
 
-/** Mistakes in the availability management framework (docs/programming/amf.md). */
+/** Bugs in the Availability Management Framework (docs/programming/amf.md). */
 export const applicationMutations: readonly Mutation[] = [
   {
     id: 'cut-off-node-works-on',

@@ -1,6 +1,6 @@
 import type { Mutation } from '../mutation.js';
 
-/** Mistakes in keeping the cluster's keys the same on all nodes (core/services/clustermap/README.md). */
+/** Bugs in the replication of the cluster map (core/services/clustermap/README.md). */
 export const clusterMapMutations: readonly Mutation[] = [
   {
     id: 'map-answers-before-all-have-the-change',

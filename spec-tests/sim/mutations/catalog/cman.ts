@@ -1,6 +1,6 @@
 import type { Mutation } from '../mutation.js';
 
-/** Mistakes in cman's count of votes. */
+/** Bugs in cman's vote counting. */
 export const cmanMutations: readonly Mutation[] = [
   {
     id: 'cman-wins-before-all-votes-are-known',

@@ -11,7 +11,7 @@ const LEASES = 'core/totem/failure/leases.ts';
 const TABLE = 'core/totem/failure/lease-table.ts';
 const AT = 10_000;
 
-/** Three nodes in a short run of one kind, with these faults in place of the drawn ones. */
+/** A short run of three nodes, with these faults instead of random ones. */
 function scenario(
   failover: NonNullable<Plan['failover']>,
   ...episodes: readonly Episode[]
@@ -25,7 +25,7 @@ function scenario(
 
 const during = (ms: number, fault: Episode['fault'], at = AT): Episode => ({ at, until: at + ms, fault });
 const crash = during(4000, { kind: 'crash', node: 2, loseStore: false });
-/** Nobody hears node 3, which receives lease requests and nothing else: only its own lease shows it that it is cut off. */
+/** Node 3's frames are lost, and it receives only lease requests. Only its own lease reveals that it is isolated. */
 const unheard = (at = AT): Episode[] => [
   during(3000, { kind: 'loss', probability: 1, from: [2] }, at),
   during(3000, { kind: 'loss', probability: 1, to: [2], types: Object.values(FrameType) }, at),
@@ -40,7 +40,7 @@ const brokenLink = during(3000, {
 });
 const shortOutage = scenario('defaults', during(2000, partition([2], 3)));
 
-/** One mistake for each rule of docs/concepts/failure-detection.md. */
+/** One bug for each rule of docs/concepts/failure-detection.md. */
 export const failoverMutations: readonly Mutation[] = [
   {
     id: 'leases-by-default',

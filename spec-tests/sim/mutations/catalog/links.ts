@@ -4,7 +4,7 @@ const RING = ['links', '2.2', '3.1', 'no storm', 'a frame has one owner', 'no ex
 const ONE = { links: 'one fails' } as const;
 const ANY = { links: true } as const;
 
-/** Mistakes in the links between nodes: heartbeats, the choice of a link, copies, pieces and their size. */
+/** Bugs in the links between nodes: heartbeats, link selection, duplicates, fragments and their size. */
 export const linkMutations: readonly Mutation[] = [
   {
     id: 'link-kept-while-answers-are-late',

@@ -9,7 +9,7 @@ const LIVENESS = ['2.2', '3.1', 'no storm'];
 const CONFIGURATIONS = ['2.1', '2.3', '2.4'];
 const DELIVERED_ALIKE = ['1.', '3 ', '4 ', '5 ', '6.', '7.', 'service state', 'synchronization is complete'];
 
-/** Mistakes in the forming of a ring: JOINs, consensus, the commit token and ring ids. */
+/** Bugs in ring formation: JOINs, consensus, the commit token and ring ids. */
 export const membershipMutations: readonly Mutation[] = [
   {
     id: 'ring-id-not-stored',

@@ -11,7 +11,7 @@ const SEQUENCE = 'core/totem/srp/sequence.ts';
 const LIVENESS = ['2.2', '3.1'];
 const DELIVERED_ALIKE = ['1.', '3 ', '4 ', '5 ', '6.', '7.1', 'service state', 'synchronization is complete'];
 
-/** Mistakes in the order of messages on a ring: the work of a token visit. */
+/** Bugs in message ordering during a token visit. */
 export const orderingMutations: readonly Mutation[] = [
   {
     id: 'frame-changed-after-flush',
@@ -29,7 +29,7 @@ export const orderingMutations: readonly Mutation[] = [
     find: 'token.addRequest(ring.ringId.representative, ring.ringId.seq, seq);',
     replace: '',
     properties: LIVENESS,
-    // One loss would not tell: a node that lacks a message for long leaves the ring and comes back.
+    // A single loss would not expose this: a node that lacks a message for long leaves the ring and rejoins.
     options: { nodes: 4, byzantine: false },
     change: (plan) => oneDirectionCut(plan, false),
   },

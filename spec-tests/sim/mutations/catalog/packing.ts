@@ -10,7 +10,7 @@ const LOST_OR_WRONG = ['1.', '3', '4 ', '5 ', '6.', '7.', 'service state', 'sync
 /** Members that come and go, often while services are synchronized. */
 const CHANGES = { nodes: 4, faults: ['crash', 'partition', 'leave', 'lossBurst'] } as const;
 
-/** Mistakes in the packing of messages into frames, and in what happens to fragments when the members change. */
+/** Bugs in packing messages into frames, and in handling fragments at membership changes. */
 export const packingMutations: readonly Mutation[] = [
   {
     id: 'fragment-lost-at-change',

@@ -9,7 +9,7 @@ const DELIVERY = 'core/totem/srp/delivery.ts';
 const LIVENESS = ['2.2', '3.1'];
 const DELIVERED_ALIKE = ['3 ', '4 ', '5 ', '6.', '7.', 'service state', 'synchronization is complete'];
 
-/** Mistakes in what happens between two rings: recovery, and the two configurations of a change. */
+/** Bugs in recovery, and in the transitional and regular configurations. */
 export const recoveryMutations: readonly Mutation[] = [
   {
     id: 'no-transitional-configuration',

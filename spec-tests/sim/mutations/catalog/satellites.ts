@@ -3,7 +3,7 @@ import type { Mutation } from '../mutation.js';
 const KNOWS = ['T7'];
 const REST = ['T10'];
 
-/** Mistakes around the ring: in the lease of satellites, and in how they find parents (docs/operating/satellites.md). */
+/** Bugs in satellite leases and parent selection (docs/operating/satellites.md). */
 export const satelliteMutations: readonly Mutation[] = [
   {
     id: 'lease-from-receipt',

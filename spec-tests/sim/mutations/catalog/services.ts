@@ -13,7 +13,7 @@ const AIS = ['ais', 'lck', 'clm'];
 
 const SERVICES = ['cpg', 'synchronization', '3.1'];
 
-/** Mistakes above the ring: in synchronization, in CPG and in votequorum. */
+/** Bugs in synchronization, CPG and votequorum. */
 export const serviceMutations: readonly Mutation[] = [
   {
     id: 'barrier-counted-twice',

@@ -4,7 +4,7 @@ import type { Mutation } from '../mutation.js';
 const ENGINE = 'core/services/tuning/engine.ts';
 const WINDOWS = ['windows', 'service state'];
 
-/** Mistakes in the agreement on a ring's windows. */
+/** Bugs in window negotiation. */
 export const windowMutations: readonly Mutation[] = [
   {
     id: 'windows-before-all-agreed',
