@@ -125,7 +125,7 @@ describe('the picture of a comparison', () => {
     );
     expect(points[0]!.split(' ')).to.have.length(sizes.length);
     expect(picture.match(/>2\.0x</g)).to.have.length(sizes.length);
-    expect(picture).to.include('Throughput of one libcpg program, MB/s').and.include('own delivery, µs');
+    expect(picture).to.include('Throughput of one libcpg program, MB/s').and.include('self-delivery, µs');
     expect(picture).to.include('>8 KiB<').and.include('>Corosync p99<');
   });
 

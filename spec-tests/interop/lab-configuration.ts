@@ -2,7 +2,7 @@
 export interface ClusterSettings {
   readonly nodes: number;
   readonly transport: 'knet' | 'udpu' | 'udp' | 'iba';
-  /** Networks of the hosts: with knet each is a link of the nodes. */
+  /** The number of host networks. With knet each is a link. */
   readonly networks?: number;
   /** The last link has addresses of the other family. */
   readonly mixedFamilies?: true;
