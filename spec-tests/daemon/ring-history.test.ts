@@ -50,6 +50,20 @@ describe('daemon: the history of rings', () => {
     expect(classes.at(-1)!.count).to.equal(count);
   });
 
+  it('counts the token timeout when an idle ring loses its token, but not the time for which it held the token', async () => {
+    await cluster.run(5000);
+    cluster.node(1).reform();
+    await cluster.run(5000);
+    expect(history.last!.tookMs).to.be.below(100);
+    const { count } = history;
+    cluster.lose(1);
+    await cluster.until(() => cluster.node(1).failover.causes.begin === 'the token was lost', 'a token timeout');
+    cluster.lose(0);
+    await cluster.until(() => history.count > count && history.last!.tookMs !== undefined, 'a new ring');
+    expect(history.last).to.deep.include({ joined: [], left: [] });
+    expect(history.last!.tookMs).to.be.at.least(1000);
+  });
+
   it('forgets the oldest, and not how many there were', async () => {
     const first = history.changes[0]!;
     const { count } = history;

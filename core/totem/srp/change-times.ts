@@ -25,9 +25,10 @@ export class ChangeClock {
 
   /** This node leaves an operational ring. */
   ringLeft(): void {
-    const { statistics, tokenHeld, clock } = this.ring;
-    // A held token is not late.
-    const missedSince = tokenHeld ? clock.now() : statistics.lastTokenAt;
+    const { statistics, tokenHeld, holdMs, clock } = this.ring;
+    // A held token is not late, unless it should have been released long ago.
+    const isHeld = tokenHeld && clock.now() - statistics.lastTokenAt <= 2 * holdMs;
+    const missedSince = isHeld ? clock.now() : statistics.lastTokenAt;
     this.tokenAt = statistics.lastTokenAt === 0 ? 0 : (this.silentSince ?? missedSince);
     this.silentSince = undefined;
     this.begins.clear();
