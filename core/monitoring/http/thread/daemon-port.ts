@@ -32,7 +32,11 @@ export class DaemonPort implements Daemon {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.waiting.delete(id);
-        reject(new Error(`the daemon's event loop has not responded for ${this.timeoutMs} ms`));
+        const message =
+          name === 'operate'
+            ? `the operation has not finished within ${this.timeoutMs} ms; it may still take effect`
+            : `the daemon's event loop has not responded for ${this.timeoutMs} ms`;
+        reject(new Error(message));
       }, this.timeoutMs);
       this.waiting.set(id, { resolve, reject, timer });
       this.port.postMessage({ id, name, query } satisfies QueryMessage);
