@@ -119,13 +119,22 @@ function memberWarnings(overview: Overview): string[] {
     const { joined, left, timeMs } = lastChange;
     const ago = `${duration(nowMs - timeMs)} ago`;
     if (left.length > 0) warnings.push(`node ${left.join(', ')} left ${ago}`);
-    else if (joined.length === 0) {
+    else if (joined.length === 0 && mayHaveTimedOut(overview)) {
       warnings.push(
         `the ring broke ${ago} and formed again with the same members: a node was starved of CPU time, or frames were lost`,
       );
     }
   }
   return warnings;
+}
+
+/**
+ * Loading a plugin and agreeing on leases also re-form the ring. Only the node that asked knows the reason, but every
+ * node can see that the interruption was too short for a token timeout or an expired lease.
+ */
+function mayHaveTimedOut({ changeTookMs, tokenTimeoutMs, failover }: Overview): boolean {
+  const shortestMs = Math.min(tokenTimeoutMs, failover?.leaseMs || Infinity);
+  return changeTookMs === undefined || changeTookMs >= shortestMs / 2;
 }
 
 /** A link that is down while others work would otherwise go unnoticed until the last one fails. */

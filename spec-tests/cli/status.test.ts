@@ -113,6 +113,16 @@ describe('cli: what is worth attention', () => {
     expect(warningsOf(overview({ lastChange: first }))).to.deep.equal([]);
   });
 
+  it('is not a ring that was re-formed on purpose, sooner than any timeout can expire', () => {
+    const lastChange = { timeMs: 4_650_000, joined: [], left: [], count: 3, departures: [] };
+    const after = (changeTookMs: number, leaseMs: number) =>
+      warningsOf({ ...withFailover({ leaseMs }), tokenTimeoutMs: 1000, lastChange, changeTookMs }).join();
+    expect(after(40, 0)).to.equal('');
+    expect(after(40, 400)).to.equal('');
+    expect(after(1040, 0)).to.contain('the ring broke');
+    expect(after(280, 400)).to.contain('the ring broke');
+  });
+
   it('is not a round trip of up to a third of the leases', () => {
     expect(warningsOf(withRoundTrip(100))).to.deep.equal([]);
   });
