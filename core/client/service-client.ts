@@ -4,7 +4,7 @@ import { MessageView } from '../base/message-view.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { EventStream, reasonOf } from './event-stream.js';
 import type { StreamOwner } from './event-stream.js';
-import { RESPONSE_HEADER } from '../protocol/packet.js';
+import { RESPONSE_HEADER, Track } from '../protocol/packet.js';
 
 export interface ServiceClientOptions {
   /** Times the retries while the service is busy. */
@@ -36,9 +36,6 @@ export interface Awaited<T> {
 interface AwaitedEntry extends Omit<Awaited<unknown>, 'promise'> {
   reject(error: Error): void;
 }
-
-/** CS_TRACK_* flags. */
-const Track = { CURRENT: 1, CHANGES: 2, CHANGES_ONLY: 4 } as const;
 
 export function trackFlags({ current = true, changes = true }: TrackOptions): number {
   if (current) return changes ? Track.CHANGES : Track.CURRENT;

@@ -1,3 +1,4 @@
+import { jsonReplacer } from '../base/plain-json.js';
 import { bodyOf } from '../protocol/packet.js';
 import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
 import { responseMessage } from '../protocol/client-message.js';
@@ -119,12 +120,4 @@ function statusReply(status: NodeStatus): StatusReply {
     ...(status.trouble === undefined ? {} : { trouble: status.trouble }),
     plugins: status.services.map((plugin) => ({ ...plugin, rx: [...plugin.rx], tx: [...plugin.tx] })),
   };
-}
-
-/** JSON replacer for bigint, Map and Set. */
-function jsonReplacer(_key: string, value: unknown): unknown {
-  if (typeof value === 'bigint') return value.toString();
-  if (value instanceof Map) return Object.fromEntries(value);
-  if (value instanceof Set) return [...value];
-  return value;
 }

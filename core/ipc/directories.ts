@@ -1,5 +1,6 @@
 import { chmodSync, lstatSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { isRunning } from '../platform/is-running.js';
 
 const SHARED_MEMORY = '/dev/shm';
 /** `qb-`, the daemon's pid, the client's pid, the file descriptor, and `chorale`. */
@@ -42,13 +43,4 @@ export function removeLeftovers(): number {
     }
   }
   return removed;
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
-  }
 }

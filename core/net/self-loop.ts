@@ -55,10 +55,6 @@ export class SelfLoop implements LoopBack {
     return true;
   }
 
-  get pending(): number {
-    return this.waiting.count;
-  }
-
   schedule(): void {
     if (this.waiting.count > 0) this.turn ??= setImmediate(this.onTurn);
   }

@@ -7,6 +7,9 @@ export const REQUEST_HEADER = 16;
 /** The header of responses and events: the same, then i32 error at 16. */
 export const RESPONSE_HEADER = 24;
 
+/** Tracking flags of a request (CS_TRACK_*). */
+export const Track = { CURRENT: 1, CHANGES: 2, CHANGES_ONLY: 4 } as const;
+
 /** The body of a ring message, after its 16-byte header, in place. */
 export function bodyOf(message: MessageView): Uint8Array {
   return message.subarray(REQUEST_HEADER, message.length - REQUEST_HEADER);

@@ -1,7 +1,7 @@
 import { ringMessage } from './packet.js';
 
 /*
- * Numbers and messages of votequorum on the ring. Offsets include the header.
+ * Numbers of votequorum, and its messages on the ring. Offsets include the header.
  */
 
 /** The functions of votequorum's messages on the ring. */
@@ -18,6 +18,20 @@ export const NodeFlag = {
   QDEVICE_ALIVE: 32,
   QDEVICE_CAST_VOTE: 64,
   QDEVICE_MASTER_WINS: 128,
+} as const;
+
+/** The flags of a GET_INFO response. */
+export const InfoFlag = {
+  TWO_NODE: 1,
+  QUORATE: 2,
+  WAIT_FOR_ALL: 4,
+  LAST_MAN_STANDING: 8,
+  AUTO_TIE_BREAKER: 16,
+  ALLOW_DOWNSCALE: 32,
+  QDEVICE_REGISTERED: 64,
+  QDEVICE_ALIVE: 128,
+  QDEVICE_CAST_VOTE: 256,
+  QDEVICE_MASTER_WINS: 512,
 } as const;
 
 export const NodeState = { NEW: 0, MEMBER: 1, DEAD: 2, LEAVING: 3 } as const;

@@ -1,3 +1,4 @@
+import { messageOf } from '../base/errors.js';
 import { concat } from '../base/bytes.js';
 import { invariant, rethrowViolation } from '../base/invariant.js';
 import { formatRingId } from '../base/ring.js';
@@ -405,8 +406,7 @@ export class StateTransfer<S> {
       else this.source.load(staged.state!, record);
     } catch (error) {
       rethrowViolation(error);
-      const why = error instanceof Error ? error.message : String(error);
-      throw new Error(`node ${staged.sender} sent state that cannot be loaded: ${why}`, { cause: error });
+      throw new Error(`node ${staged.sender} sent state that cannot be loaded: ${messageOf(error)}`, { cause: error });
     }
   }
 

@@ -20,7 +20,8 @@ export type { CountOption, JsonOption } from '../cli/commands/options.js';
 
 // Output
 export { plainJson } from '../base/plain-json.js';
-export { duration, printable } from '../cli/commands/printable.js';
+export { duration } from '../base/duration.js';
+export { printable } from '../base/printable.js';
 export { Screen } from '../cli/commands/screen.js';
 export type { Style } from '../cli/commands/style.js';
 export { fieldLines, tableLines } from '../cli/commands/table.js';

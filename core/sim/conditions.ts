@@ -105,10 +105,6 @@ export class Conditions {
     return this.down[node] === 0;
   }
 
-  isCut(from: number, to: number): boolean {
-    return this.cuts[from * this.nodes + to] !== 0;
-  }
-
   /** The capacity of the node's receive queue under the active faults; Infinity without one. */
   queueLimit(node: number): number {
     return this.queues[node]!;

@@ -48,8 +48,6 @@ export interface RunStatistics {
   readonly configurations: number;
   /** The number of events that clients of services received. */
   readonly clientEvents: number;
-  /** From the end of faults until the last ring was installed; NaN if there is none of all. */
-  readonly settledMs: number;
 }
 
 /** Runs the plan of a seed. */
@@ -93,7 +91,6 @@ export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<Run
       deliveries: count(history, 'deliver'),
       clientEvents: recorder.clientEvents,
       configurations: count(history, 'regular'),
-      settledMs: lastInstall(history) - plan.quietAt,
     },
   };
 }
@@ -102,8 +99,4 @@ function count(history: History, kind: string): number {
   let found = 0;
   for (const event of history.events) if (event.kind === kind) found++;
   return found;
-}
-
-function lastInstall(history: History): number {
-  return history.events.findLast((event) => event.kind === 'regular')?.at ?? NaN;
 }

@@ -64,8 +64,6 @@ class Peer {
 
   /** Returns true once when there is room again after `Send` has failed. */
   bool HasRoomAgain();
-  /** Has messages that are neither delivered nor failed. */
-  bool IsWaiting() const { return !outgoing_.empty(); }
 
  private:
   void Transmit(uint8_t* packet, size_t bytes, uint16_t flags, uint32_t number);

@@ -12,7 +12,7 @@ import type { SatellitesEngine } from '../../core/services/satellites/index.js';
 import type { SatelliteRecord } from '../../core/protocol/satellites.proto.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
-import { SimulatedLinks } from '../../core/sim/satellite-links.js';
+import { SimulatedLinks } from './simulated-links.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
 import { quorumPlugins } from '../ais/quorum-plugins.js';
 import { EngineConnection } from '../support/engine-connection.js';

@@ -1,3 +1,4 @@
+import { printable } from '../../base/printable.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { ConnectOptions } from '../../client/connect.js';
 import { openSatellites } from '../../client/satellites/index.js';
@@ -6,7 +7,6 @@ import { formatTime } from '../../log/line.js';
 import { withService } from './context.js';
 import { positive, show, withJson } from './options.js';
 import type { JsonOption } from './options.js';
-import { printable } from './printable.js';
 import type { Style } from './style.js';
 import type { CommandFamily } from './command-io.js';
 import { tableLines } from './table.js';

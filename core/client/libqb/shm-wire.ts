@@ -1,5 +1,6 @@
 import { rmdirSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { isRunning } from '../../platform/is-running.js';
 import type { ClientConnection } from '../../protocol/client-connection.js';
 import { MessageView } from '../../base/message-view.js';
 import { Slab } from '../../base/slab.js';
@@ -169,22 +170,13 @@ export class ShmWire extends LibqbWire {
     const { offer, serverPid } = this.offered;
     if (serverPid <= 0) return;
     const remove = (): void => {
-      if (isAlive(serverPid)) return;
+      if (isRunning(serverPid)) return;
       for (const base of [offer.request, offer.response, offer.event]) {
         for (const kind of ['header', 'data']) attempt(() => unlinkSync(`${base}-${kind}`));
       }
       attempt(() => rmdirSync(dirname(offer.request)));
     };
     setTimeout(remove, SERVER_GONE_MS);
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
   }
 }
 

@@ -6,7 +6,7 @@ import { request, ringIdAt, textAt, u32sAt } from '../../protocol/packet.js';
 import type { Packet } from '../../protocol/packet.js';
 import { ServiceClient, trackFlags, trackHints } from '../service-client.js';
 import type { CallOptions, TrackOptions } from '../service-client.js';
-import { QDEVICE_NAME_BYTES, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
+import { InfoFlag, QDEVICE_NAME_BYTES, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 
 export type VotequorumNodeState = 'member' | 'dead' | 'leaving';
 
@@ -224,20 +224,6 @@ function withName(id: number, size: number, name: string): Packet {
 function stateOf(state: number): VotequorumNodeState {
   return state === 1 ? 'member' : state === 3 ? 'leaving' : 'dead';
 }
-
-/** Bits of an info answer. */
-const InfoFlag = {
-  TWO_NODE: 1,
-  QUORATE: 2,
-  WAIT_FOR_ALL: 4,
-  LAST_MAN_STANDING: 8,
-  AUTO_TIE_BREAKER: 16,
-  ALLOW_DOWNSCALE: 32,
-  QDEVICE_REGISTERED: 64,
-  QDEVICE_ALIVE: 128,
-  QDEVICE_CAST_VOTE: 256,
-  QDEVICE_MASTER_WINS: 512,
-} as const;
 
 function readInfo(answer: MessageView): VotequorumInfo {
   const flags = answer.u32(52);

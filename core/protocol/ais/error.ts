@@ -1,4 +1,4 @@
-import { CsError } from '../../base/errors.js';
+import { CsError, messageOf } from '../../base/errors.js';
 
 /** SaAisErrorT up to B.01.01 (saAis.h), without SA_AIS_. */
 export const SaErrorCode = {
@@ -62,5 +62,5 @@ export class SaError extends Error {
 export function saErrorOf(thrown: unknown): SaError {
   if (thrown instanceof SaError) return thrown;
   if (thrown instanceof CsError) return new SaError(thrown.code, thrown.message.replace(/^CS_\w+: /, ''));
-  return new SaError('ERR_LIBRARY', thrown instanceof Error ? thrown.message : String(thrown));
+  return new SaError('ERR_LIBRARY', messageOf(thrown));
 }

@@ -36,12 +36,6 @@ export class Writer {
     return this;
   }
 
-  f64(value: number): this {
-    const at = this.room(8);
-    this.data.setFloat64(at, value, true);
-    return this;
-  }
-
   put(bytes: Uint8Array): this {
     const at = this.room(bytes.length);
     this.whole.set(bytes, at);

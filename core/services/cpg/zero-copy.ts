@@ -1,4 +1,4 @@
-import { CsErrorCode } from '../../base/errors.js';
+import { CsErrorCode, messageOf } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Client } from '../../host/service-engine.js';
 import { textAt } from '../../protocol/packet.js';
@@ -81,8 +81,7 @@ export class ZeroCopyBuffers {
       viewOf(mapping).setBigUint64(ADDRESS, address, true);
       return OK;
     } catch (thrown) {
-      const why = thrown instanceof Error ? thrown.message : String(thrown);
-      this.refused(`process ${client.pid} has a zero-copy buffer that cannot be used: ${why}`);
+      this.refused(`process ${client.pid} has a zero-copy buffer that cannot be used: ${messageOf(thrown)}`);
       return ERR_INVALID_PARAM;
     } finally {
       this.memory.remove(file);

@@ -6,7 +6,7 @@ import type { Client, RequestHandler, ServiceEngine } from '../../host/service-e
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { Refusals, requestHandlers } from '../handlers.js';
-import { event, response } from '../../protocol/packet.js';
+import { event, response, Track } from '../../protocol/packet.js';
 
 export interface QuorumDependencies {
   readonly logger: Logger;
@@ -30,9 +30,6 @@ export interface QuorumSeat {
   /** Call it at the end of each synchronization, whenever quorum changes in between, and as soon as quorum is lost. */
   decide(report: QuorumReport): void;
 }
-
-/** Tracking flags (CS_TRACK_*). */
-const Track = { CURRENT: 1, CHANGES: 2, CHANGES_ONLY: 4 } as const;
 
 const ResponseId = {
   GET_QUORATE: 0,

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { Store } from '../../base/store.js';
 import type { Icmap } from '../cmap/icmap.js';
@@ -41,9 +42,8 @@ export class ExpectedVotesBarrier {
     try {
       this.store.save(FILE, bytes);
     } catch (thrown) {
-      const why = thrown instanceof Error ? thrown.message : String(thrown);
       const advice = 'after a restart this node may expect too few votes; make the state directory writable';
-      this.logger.log('warning', `the expected votes could not be saved (${why}): ${advice}`);
+      this.logger.log('warning', `the expected votes could not be saved (${messageOf(thrown)}): ${advice}`);
     }
   }
 }

@@ -3,11 +3,11 @@ import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import type { Client, RequestHandler, ServiceEngine } from '../../host/service-engine.js';
-import { REQUEST_HEADER, response } from '../../protocol/packet.js';
-import { NodeState, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
+import { REQUEST_HEADER, response, Track } from '../../protocol/packet.js';
+import { InfoFlag, NodeState, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 import { Refusals, requestHandlers } from '../handlers.js';
 import type { NodeRecord } from './electorate.js';
-import { InfoFlag, ResponseId, Track, infoMessage } from './requests.js';
+import { ResponseId, infoMessage } from './requests.js';
 import { Trackers } from './trackers.js';
 
 /** The vote count of a remote ring. */

@@ -2,7 +2,7 @@
 export type TieBreaker =
   { readonly kind: 'none' | 'lowest' | 'highest' } | { readonly kind: 'list'; readonly nodeIds: readonly number[] };
 
-export interface VotequorumOptions {
+export interface VotequorumOptions extends FixedOptions {
   /** Votes of this node. */
   readonly votes: number;
   /** Votes of the whole cluster; 0 if not configured. */
@@ -10,14 +10,6 @@ export interface VotequorumOptions {
   /** The nodelist's votes. What a node announces on the ring takes precedence. */
   readonly votesById: ReadonlyMap<number, number>;
   readonly twoNode: boolean;
-  readonly waitForAll: boolean;
-  /** waitForAll was not configured: it follows twoNode. */
-  readonly waitForAllAutomatic: boolean;
-  readonly lastManStanding: boolean;
-  readonly lastManStandingWindowMs: number;
-  readonly tieBreaker: TieBreaker;
-  readonly allowDownscale: boolean;
-  readonly expectedVotesTracking: boolean;
   readonly device: {
     /** Undefined: keep what is in use. */
     readonly votes: number | undefined;
@@ -31,6 +23,7 @@ export interface VotequorumOptions {
 /** Options that a reload cannot change. */
 export interface FixedOptions {
   readonly waitForAll: boolean;
+  /** waitForAll was not configured: it follows twoNode. */
   readonly waitForAllAutomatic: boolean;
   readonly lastManStanding: boolean;
   readonly lastManStandingWindowMs: number;

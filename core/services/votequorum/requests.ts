@@ -4,10 +4,11 @@ import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/outbox.js';
-import { response, textAt } from '../../protocol/packet.js';
+import { response, textAt, Track } from '../../protocol/packet.js';
 import type { NodeRecord } from './electorate.js';
 import type { VotequorumEngine } from './engine.js';
 import {
+  InfoFlag,
   NodeFlag,
   QDEVICE_NAME_BYTES,
   QDEVICE_NODE_ID,
@@ -22,23 +23,6 @@ import {
 const { OK, ERR_TRY_AGAIN, ERR_INVALID_PARAM, ERR_ACCESS, ERR_NOT_EXIST, ERR_EXIST } = CsErrorCode;
 
 export const ResponseId = { STATUS: 0, GET_INFO: 1 } as const;
-
-/** Tracking flags (CS_TRACK_*). */
-export const Track = { CURRENT: 1, CHANGES: 2, CHANGES_ONLY: 4 } as const;
-
-/** The flags of a GET_INFO response. */
-export const InfoFlag = {
-  TWO_NODE: 1,
-  QUORATE: 2,
-  WAIT_FOR_ALL: 4,
-  LAST_MAN_STANDING: 8,
-  AUTO_TIE_BREAKER: 16,
-  ALLOW_DOWNSCALE: 32,
-  QDEVICE_REGISTERED: 64,
-  QDEVICE_ALIVE: 128,
-  QDEVICE_CAST_VOTE: 256,
-  QDEVICE_MASTER_WINS: 512,
-} as const;
 
 /** The bits as corosync-quorumtool names them, in its order. */
 const FLAG_NAMES = [

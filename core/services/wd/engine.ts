@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/errors.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { Machine } from '../../base/machine.js';
@@ -90,8 +91,7 @@ export class WdEngine implements ServiceEngine {
       this.watchdog = power.open(device);
       logger.log('info', `watchdog ${device} is now kept alive by this daemon`);
     } catch (thrown) {
-      const why = thrown instanceof Error ? thrown.message : String(thrown);
-      logger.log('warning', `watchdog ${device} cannot be used: ${why}. The node runs without it`);
+      logger.log('warning', `watchdog ${device} cannot be used: ${messageOf(thrown)}. The node runs without it`);
     }
   }
 

@@ -13,8 +13,6 @@ export interface PackingOptions {
   readonly logger: Logger;
   /** This node's byte order, in which it writes; true if not given. */
   readonly littleEndian?: boolean;
-  /** Small frames that outgoing messages leave free for incoming ones. Default: 128, but at most a quarter of the free frames. */
-  readonly reserveFrames?: number;
 }
 
 /** Keeps the released type of `Packing`, in which these methods were optional too. */
@@ -52,7 +50,8 @@ export class Packing implements OrderedMulticast, Released, RingPortListener {
     this.counters = counters;
     this.groups = new GroupTable(counters, options.logger, littleEndian);
     this.receiver = new Receiver(port.frames, this.groups, counters, options.logger);
-    const reserve = options.reserveFrames ?? Math.min(128, port.frames.free >> 2);
+    // Small frames that outgoing messages leave free for incoming ones.
+    const reserve = Math.min(128, port.frames.free >> 2);
     this.sender = new Sender(port, counters, reserve, littleEndian);
     this.repair = new StreamRepair(port, this.sender, this.receiver, options.logger);
   }

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/errors.js';
 import type { Kept } from '../../base/store.js';
 import type { RingId } from '../../base/ring.js';
 import { readU64, writeU64 } from '../wire/header.js';
@@ -76,7 +77,7 @@ export class RingSequences {
       ring.logger.log(
         'error',
         `The stored ring id of node ${ring.nodeId} (${ringIdKey(ring.nodeId)} in the state directory) is damaged: ` +
-          `${textOf(error)}. The node joins the others without it and writes a new one, far above those it may have used; ` +
+          `${messageOf(error)}. The node joins the others without it and writes a new one, far above those it may have used; ` +
           'no node has to be stopped, and nothing removed. Find out what damaged the file.',
       );
     }
@@ -131,7 +132,7 @@ export class RingSequences {
         this.refused = false;
       } catch (error) {
         if (!this.refused)
-          logger.log('error', `The ring id of node ${nodeId} cannot be stored: ${textOf(error)}. The node goes on.`);
+          logger.log('error', `The ring id of node ${nodeId} cannot be stored: ${messageOf(error)}. The node goes on.`);
         this.refused = true;
       }
     }
@@ -145,8 +146,4 @@ function decodeRingSeq(bytes: Uint8Array): number {
   const seq = readU64(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength), 0, true);
   if (Number.isNaN(seq)) throw new Error('its sequence number exceeds 2^53');
   return seq;
-}
-
-function textOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
 }

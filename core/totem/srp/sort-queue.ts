@@ -69,10 +69,6 @@ export class SortQueue {
     return this.frames.offsetOf(this.frame[i]!) + this.start[i]!;
   }
 
-  startAt(seq: number): number {
-    return this.start[seq & MASK]!;
-  }
-
   /** Bytes from the MCAST header to the frame's end. */
   bytesAt(seq: number): number {
     return this.bytes[seq & MASK]!;

@@ -1,3 +1,4 @@
+import { printable } from '../../../base/printable.js';
 import { differentSettings, effectiveSettings } from '../../../config/effective.js';
 import type { SettingValue } from '../../../config/directives/fields.js';
 import { thisHost } from '../../../config/host.js';
@@ -6,7 +7,6 @@ import type { LoadedConfig } from '../../../config/load.js';
 import { CommandExit } from '../exit-codes.js';
 import { show } from '../options.js';
 import type { JsonOption } from '../options.js';
-import { printable } from '../printable.js';
 import type { CommandContext } from '../command-io.js';
 import { usable } from './usable.js';
 

@@ -1,11 +1,11 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
+import { printable } from '../../../base/printable.js';
 import { openCpg } from '../../../client/cpg/index.js';
 import type { CpgEvent, CpgMember, CpgMemberChange } from '../../../client/cpg/index.js';
 import { followService } from '../context.js';
 import type { DaemonChoice, Output } from '../context.js';
 import { plainJson } from '../../../base/plain-json.js';
-import { printable } from '../printable.js';
 
 export interface SendOptions {
   readonly safe: boolean;

@@ -1,9 +1,11 @@
+import { printable } from '../../../base/printable.js';
+import { duration } from '../../../base/duration.js';
 import type { ParentView, PluginView } from '../../../protocol/control.proto.js';
 import type { NodeState } from '../../../protocol/node-status.js';
 import { quorumPluginOf } from '../../../protocol/overview.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
-import { duration, printable, short } from '../printable.js';
+import { short } from '../short-number.js';
 import type { Style } from '../style.js';
 import { fieldLines, tableLines } from '../table.js';
 import { failoverField } from './failover-text.js';

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.js';
 import { ControlClient } from '../../../client/control-client.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { CommandError, explained, socketOf } from '../context.js';
@@ -30,5 +31,5 @@ export class OverviewSource {
 /** The first sentence of the error. */
 export function problemOf(error: unknown): string {
   if (error instanceof CommandError) return error.message.split('. ')[0]!;
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

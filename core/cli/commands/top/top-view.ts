@@ -1,6 +1,8 @@
+import { printable } from '../../../base/printable.js';
+import { duration } from '../../../base/duration.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
-import { duration, printable, short } from '../printable.js';
+import { short } from '../short-number.js';
 import { linkTable } from '../status/link-table.js';
 import { quorumText, stateText } from '../status/status-text.js';
 import { warningsOf } from '../../../protocol/node-warnings.js';

@@ -1,6 +1,3 @@
-export { printable } from '../../base/printable.js';
-export { duration } from '../../base/duration.js';
-
 /** Abbreviates a number: `12`, `34.5 k`, `5.6 M`. */
 export function short(number: number): string {
   for (const [size, letter] of [

@@ -1,9 +1,14 @@
-import type { Cipher } from '../base/cipher.js';
-import type { CapabilityUser } from '../host/capabilities.js';
-import type { SatelliteLinks, SatelliteLinksPort, ServerReport, ServerRules } from '../satellites/server/messages.js';
-import { SatelliteServer } from '../satellites/server/server.js';
-import { VirtualClock } from './virtual-clock.js';
-import type { VirtualStreams } from './virtual-streams.js';
+import type { Cipher } from '../../core/base/cipher.js';
+import type { CapabilityUser } from '../../core/host/capabilities.js';
+import type {
+  SatelliteLinks,
+  SatelliteLinksPort,
+  ServerReport,
+  ServerRules,
+} from '../../core/satellites/server/messages.js';
+import { SatelliteServer } from '../../core/satellites/server/server.js';
+import { VirtualClock } from '../../core/sim/virtual-clock.js';
+import type { VirtualStreams } from '../../core/sim/virtual-streams.js';
 
 export interface SimulatedLinksOptions {
   readonly streams: VirtualStreams;
