@@ -583,6 +583,42 @@ describe('satellites: process groups', () => {
     expect(near.changes.at(-1)).to.match(/: 3\.30$/);
   });
 
+  it('delivers messages after a move if the old parent released its link only in a ring of its own', async () => {
+    const around = new SatelliteCluster();
+    const { cluster } = around;
+    await around.formed();
+    const [host, oldParent, newParent] = [hostOf(1001), hostOf(3), hostOf(1)];
+    cluster.streams.cut(host, newParent);
+    const parents = (): StreamAddress[] => [oldParent, newParent].map((parent) => ({ host: parent, port: PORT }));
+    const satellite = around.satellite(1001, { parents });
+    await cluster.run(3000);
+    const far = new Member('1001.1', satellite.program());
+    const near = await Member.on(cluster, 2, 2);
+    for (const { client } of [far, near]) await run(around, client.join('news'));
+
+    cluster.streams.mend(host, newParent);
+    cluster.streams.cut(host, oldParent);
+    // Small steps, so that node 3 has queued its release but not yet sent it.
+    const deadline = cluster.now + 10_000;
+    while (around.tableOf(3)[0]!.parent !== 1 && cluster.now < deadline) await cluster.run(0.05);
+    const { link } = around.tableOf(3)[0]!;
+    // The majority must not form a ring without node 3: it would then release the link itself.
+    const majority = [1, 2].map((nodeId) => cluster['simulated'](nodeId));
+    for (const node of majority) node.pause();
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(3);
+    await cluster.run(10);
+    cluster.partition();
+    for (const node of majority) node.resume(false);
+    await cluster.formed(1, 2, 3);
+
+    far.say('after the merge');
+    await cluster.run(100);
+    expect(near.heard).to.deep.equal(['"after the merge" of 1001.1']);
+    // A newer link would have caused another release.
+    expect(around.tableOf(1)[0]).to.include({ parent: 1, link });
+  });
+
   it('shows a sender leave and join to members that have missed its messages in a partition, and to no others', async () => {
     const around = new SatelliteCluster();
     const { cluster } = around;
