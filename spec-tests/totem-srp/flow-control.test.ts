@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { FlowControl } from '../../core/totem/srp/flow-control.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
+import { WINDOW } from '../../core/totem/srp/sort-queue.js';
 import { OrfToken } from '../../core/totem/wire/orf-token.js';
 import { RingBench } from '../support/ring-bench.js';
 import { frameOf } from '../support/totem-frames.js';
@@ -161,5 +162,14 @@ describe('what clients may queue of long frames (docs/internals/flow-control.md)
 
   it('is no limit for frames that fit a packet', () => {
     expect(new FlowControl().longFrameQueueTarget(8900, 3, 0.5)).to.equal(Infinity);
+  });
+});
+
+describe('flow control with an extreme window_size', () => {
+  it('allows no more messages than the sort queue has room for', () => {
+    const unlimited = { ...parameters, windowSize: 2 ** 32 - 1 };
+    const allowedAt = (seq: number): number =>
+      new FlowControl().withinWindow(17, Object.assign(new OrfToken(), { seq }), 0, unlimited);
+    expect([0, WINDOW - 17].map(allowedAt)).to.deep.equal([17, 16]);
   });
 });

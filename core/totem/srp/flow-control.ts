@@ -1,7 +1,7 @@
 import type { RingTuning } from '../../base/ring.js';
 import type { OrfToken } from '../wire/orf-token.js';
 import type { RingParameters } from './parameters.js';
-import { before } from './sequence.js';
+import { before, distance } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
 
 /** Frames that a node on a tuned ring may send per visit even if others have used up the window, so that no node starves. */
@@ -105,7 +105,9 @@ export class FlowControl {
   withinWindow(allowed: number, token: OrfToken, lastReleased: number, parameters: RingParameters): number {
     const { windowSize } = this.agreed ?? parameters;
     const limit = (lastReleased + WINDOW - allowed - windowSize) >>> 0;
-    return before(limit, token.seq) ? 0 : allowed;
+    if (before(limit, token.seq)) return 0;
+    // The limit wraps around if `window_size` or `max_messages` is close to 2^32.
+    return Math.max(0, Math.min(allowed, WINDOW - 1 - distance(lastReleased, token.seq)));
   }
 
   /** Updates the token's fcc and backlog. */
