@@ -1,6 +1,7 @@
 import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { userInfo } from 'node:os';
 import { expect } from 'chai';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
@@ -138,6 +139,25 @@ describe('processes of service engines', () => {
     expect(isAlive(pid)).to.equal(true);
     daemon.kill('SIGKILL');
     await user.until(() => !isAlive(pid) || undefined);
+  });
+
+  it('are not started for a daemon that was killed, which would delay the end of the running ones', async () => {
+    const parentOf = (pid: number) => Number(/^PPid:\t(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
+    const daemon = fork(new URL('./process-owner.ts', import.meta.url), { execArgv: ['--import=tsx'] });
+    const [pid] = (await once(daemon, 'message')) as [number];
+    let helper = pid;
+    while (parentOf(helper) !== daemon.pid) helper = parentOf(helper);
+    const file = `${tmpdir()}/chorale-started-${daemon.pid}`;
+    process.kill(helper, 'SIGSTOP');
+    daemon.send(Array.from({ length: 30 }, () => ({ program: 'touch', arguments: [file] })));
+    await once(daemon, 'message');
+    daemon.kill('SIGKILL');
+    await once(daemon, 'exit');
+    process.kill(helper, 'SIGCONT');
+    await user.until(() => (!isAlive(helper) && !isAlive(pid)) || undefined);
+    const wasStarted = existsSync(file);
+    rmSync(file, { force: true });
+    expect(wasStarted).to.equal(false);
   });
 
   it('end with their engine, but for those that outlive it', async () => {

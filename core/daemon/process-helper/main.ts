@@ -25,7 +25,16 @@ const programs = new Programs({
   ended: (pid, how) => watched.ended(pid, how),
 });
 
+const daemonPid = process.ppid;
+let isOrphaned = false;
+
 function take(request: HelperRequest): void {
+  // `disconnect` comes only after all queued requests, and hundreds of starts take longer than a failover to another node.
+  if (!isOrphaned && process.ppid !== daemonPid) {
+    isOrphaned = true;
+    programs.killAllPrograms();
+  }
+  if (isOrphaned && request.kind === 'start' && request.command.outlives !== true) return;
   const { id } = request;
   const answer = (event: HelperAnswer['event']): void => {
     if (process.connected) process.send!({ id, event } satisfies HelperAnswer, undefined, undefined, () => undefined);
