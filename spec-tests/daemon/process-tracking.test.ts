@@ -141,6 +141,22 @@ describe('tracking of programs that engines start', () => {
     for (const kinds of await all) expect(kinds).to.deep.equal(['output', 'ended', 'closed']);
   });
 
+  it('serves timers and kill requests between the starts of a long queue', async () => {
+    const programs = new Programs({ socket, daemon: socket });
+    const start = (program: string): Promise<boolean> =>
+      new Promise((resolve) => {
+        let hasStarted = false;
+        programs.start({ program, arguments: ['100'] }, `${socket}/one/`, ({ kind }) => {
+          hasStarted ||= kind === 'started';
+          if (kind === 'closed') resolve(hasStarted);
+        });
+      });
+    await start('true');
+    const queue = Array.from({ length: 50 }, () => start('sleep'));
+    setTimeout(() => programs.killAllPrograms());
+    expect((await Promise.all(queue)).filter(Boolean)).to.have.length.below(10);
+  });
+
   describe('as root', () => {
     before(function () {
       if (process.getuid!() !== 0) this.skip();

@@ -38,7 +38,8 @@ export class Programs {
   private readonly subreapers = new Set<Subreaper>();
   private readonly orphans: Orphans;
   private readonly ends = new Set<EndRequest>();
-  private readonly postponed = new Set<StartRequest>();
+  private readonly queued = new Set<StartRequest>();
+  private nextLaunch: NodeJS.Immediate | undefined;
 
   constructor(private readonly options: ProgramsOptions) {
     this.orphans = new Orphans({
@@ -51,8 +52,9 @@ export class Programs {
 
   start(command: ProcessCommand, mark: string | undefined, listener: (event: ProgramEvent) => void): void {
     const request = { command, mark, listener };
-    if (this.orphans.isRecovering) this.postponed.add(request);
-    else this.launch(request);
+    if (mark === undefined && !this.orphans.isRecovering) return this.launch(request);
+    this.queued.add(request);
+    this.launchSoon();
   }
 
   /** Kills the programs whose mark begins with `mark`, and reports when no process of them is left. */
@@ -77,9 +79,9 @@ export class Programs {
   private kill(prefix: string): Subreaper[] {
     const matching = [...this.subreapers].filter(({ launch }) => launch.mark?.startsWith(prefix));
     for (const subreaper of matching) subreaper.kill();
-    for (const request of this.postponed) {
+    for (const request of this.queued) {
       if (!request.mark?.startsWith(prefix)) continue;
-      this.postponed.delete(request);
+      this.queued.delete(request);
       abort(request, { signal: 'SIGKILL' });
     }
     return matching;
@@ -121,9 +123,19 @@ export class Programs {
 
   private proceed(): void {
     for (const request of this.ends) this.answer(request);
-    if (this.orphans.isRecovering) return;
-    for (const request of this.postponed) this.launch(request);
-    this.postponed.clear();
+    this.launchSoon();
+  }
+
+  /** One start for each turn of the event loop: hundreds take seconds, and a kill or an expired lease must not wait for them. */
+  private launchSoon(): void {
+    this.nextLaunch ??= setImmediate(() => {
+      this.nextLaunch = undefined;
+      const [request] = this.queued;
+      if (request === undefined || this.orphans.isRecovering) return;
+      this.queued.delete(request);
+      this.launch(request);
+      this.launchSoon();
+    });
   }
 
   private answer(request: EndRequest): void {
