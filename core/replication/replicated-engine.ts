@@ -210,7 +210,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   /**
    * The same result as `merge`, for a service whose merge takes long. A large state is merged by this generator instead, and the
-   * event loop runs at each `yield`. A new ring may abandon it at any of them, so it must not change the states given.
+   * event loop runs at each `yield`. A new ring may abandon it at any of them, so it must not change the states given. It runs
+   * before `generation` is updated, and must not read that.
    */
   protected mergeInSteps?(branches: readonly Branch<S>[]): Iterator<void, S>;
 

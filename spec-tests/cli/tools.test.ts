@@ -181,7 +181,7 @@ describe('cli: what the tools of Corosync do', function () {
     expect((await chorale('cfg', 'reload')).exitCode).to.equal(0);
     await daemons[1]!.log.find(/Config reload requested by node 1/, mark);
     expect((await chorale('cfg', 'reopen-logs')).exitCode).to.equal(0);
-    expect((await chorale('cfg', 'kill', '9')).error).to.contain('not known');
+    expect((await chorale('cfg', 'kill', '9')).error).to.contain('the node is unknown');
   });
 
   it('cpg groups shows members by group, for people and for other programs', async () => {

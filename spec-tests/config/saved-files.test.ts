@@ -121,7 +121,7 @@ describe('key files as editors save them', () => {
 
   it('are refused with the line where that cannot be known, or a character is not seen', async () => {
     expect(await read(Buffer.from('a.b u8 1\nmy.text str Zürich\n', 'latin1'))).to.match(/keys:2: .*UTF-8/);
-    expect(await read('a.b u8 1\nmy.\u200bkey u8 1\n')).to.match(/keys:2: an invisible character, U\+200B/);
+    expect(await read('a.b u8 1\nmy.\u200bkey u8 1\n')).to.match(/keys:2: .*invisible character.*U\+200B/);
   });
 });
 

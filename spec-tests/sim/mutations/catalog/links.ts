@@ -61,8 +61,8 @@ export const linkMutations: readonly Mutation[] = [
     options: ANY,
   },
   {
-    id: 'fragmentBytes-put-in-the-wrong-place',
-    breaks: 'the number of a fragmentBytes says where it belongs, in whatever order they come',
+    id: 'piece-put-in-the-wrong-place',
+    breaks: 'the number of a fragment says where it belongs, in whatever order they come',
     file: 'core/knet/assembly.ts',
     find: '(fragment - 1) * partial.fragmentBytes;',
     replace: '(fragments - 1 - partial.missing) * partial.fragmentBytes;',
