@@ -1,4 +1,5 @@
 import { statSync } from 'node:fs';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/errors.js';
 import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
@@ -19,6 +20,9 @@ import { NO_RECORDER, recorderPart } from './parts/recorder.js';
 import { reloadPart } from './parts/reload.js';
 import { roleOf } from './roles/index.js';
 import type { Role } from './roles/role.js';
+
+/** The longest wait for the engines' `prepareStop`. The whole shutdown may take 5 s. */
+const PREPARE_STOP_MS = 3000;
 
 /** The daemon's exit code, with a reason unless the shutdown was requested. */
 export interface DaemonEnd {
@@ -133,7 +137,20 @@ class RunningDaemon extends Composition implements Daemon {
   }
 
   leave(): Promise<void> {
-    return (this.leaving ??= this.node.leave().then(() => this.stop({ exitCode: 0 })));
+    return (this.leaving ??= this.leaveRing().then(() => this.stop({ exitCode: 0 })));
+  }
+
+  private async leaveRing(): Promise<void> {
+    const { host } = this.node;
+    if (host.services.some(({ engine }) => engine.prepareStop)) {
+      // The request may come from inside an engine.
+      await nextTurn();
+      const prepared = new Promise((resolve) =>
+        this.get(recorderPart).command('prepareStop', null, () => resolve(host.prepareStop())),
+      );
+      await Promise.race([prepared, sleep(PREPARE_STOP_MS, undefined, { ref: false })]);
+    }
+    await this.node.leave();
   }
 
   /** Stops all parts synchronously, so that none serves a stopped node, and then awaits their pending work. */

@@ -126,6 +126,12 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.release();
   }
 
+  prepareStop(done: () => void): void {
+    const { engine } = this;
+    if (engine.prepareStop) this.guarded('prepareStop', () => engine.prepareStop?.(done));
+    if (!engine.prepareStop || this.state !== 'running') done();
+  }
+
   /** Releases the engine's resources without calling the engine. */
   release(): void {
     this.resources.close();

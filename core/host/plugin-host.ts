@@ -185,6 +185,11 @@ export class PluginHost {
     this.started = false;
   }
 
+  /** Resolves when every running engine has completed its `prepareStop`. */
+  async prepareStop(): Promise<void> {
+    await Promise.all(this.services.map((service) => new Promise<void>((done) => service.prepareStop(done))));
+  }
+
   /** Releases the resources of engines that were not stopped, so that a crashed node leaks nothing. */
   release(): void {
     for (const { service } of this.loaded.values()) service.release();

@@ -57,6 +57,11 @@ export interface ServiceEngine {
   readonly isTransferring?: boolean;
   /** Called once, when the engine may start to multicast. */
   start?(): void;
+  /**
+   * The daemon is about to shut down gracefully, and waits up to 3 s for `done` before it calls `stop`. The ring and the other services
+   * still run. End here whatever other nodes will take over.
+   */
+  prepareStop?(done: () => void): void;
   /** The node is leaving (or the plugin is being unloaded): release everything. */
   stop?(): void;
   /**

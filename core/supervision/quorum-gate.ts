@@ -28,6 +28,7 @@ export class QuorumGate {
   private isRetired = false;
   /** Identifies the next opening, so that a duplicate announcement cannot open the gate again. */
   private generation = 1;
+  private whenGone: (() => void) | undefined;
 
   constructor(private readonly options: QuorumGateOptions) {
     const poll = options.clock.timer(() => {
@@ -72,7 +73,15 @@ export class QuorumGate {
     this.options.killAll(() => {
       this.isKilling = false;
       this.announce();
+      this.whenGone?.();
+      this.whenGone = undefined;
     });
+  }
+
+  /** Call it from `prepareStop`. It closes the gate for good, and calls `done` when the last process has exited. */
+  retire(done: () => void): void {
+    this.whenGone = done;
+    this.close(true);
   }
 
   private announce(): void {

@@ -94,6 +94,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.duty.gate.check();
   }
 
+  prepareStop(done: () => void): void {
+    this.duty.gate.retire(done);
+  }
+
   override stop(): void {
     this.duty.stop();
     super.stop();

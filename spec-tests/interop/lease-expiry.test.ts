@@ -1,4 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { execFileSync } from '../support/commands.js';
@@ -9,12 +10,16 @@ import type { WatchedCluster } from './watched-cluster.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
 
-/** Holds a file lock until it dies, so the next copy can tell without a clock whether it is alone. It ignores SIGTERM. */
+/**
+ * Holds a file lock until it dies, so the next copy can tell without a clock whether it is alone. It ignores SIGTERM, and
+ * has a daemonized child.
+ */
 const COMPONENT = `
 trap '' TERM
 exec 9> "$1"
 if flock --nonblock 9; then state=alone; else state=overlapping; fi
 echo "$(date +%s%3N) $(hostname) $state" >> "$2"
+setsid sleep 600 &
 exec sleep 600
 `;
 
@@ -50,6 +55,28 @@ async function failOver(cluster: WatchedCluster, what: string, fault: (host: num
   report(`${what}: the component started elsewhere after ${at - from} ms`);
   return host;
 }
+
+describe('a graceful shutdown', function () {
+  needsLab(this);
+  const start = useClusters();
+
+  it('waits for the AMF components to end, also while the process helper is slow', async () => {
+    const system = ['rehearsal: no', 'flight_recorder: yes'];
+    const cluster = await start(all('chorale'), { system, services: ['chorale/amf'] }, installComponent);
+    const left = await failOver(cluster, 'a graceful shutdown', async (host) => {
+      const daemon = cluster.daemon(host);
+      const helper = Number(execFileSync('pgrep', ['-P', `${daemon.pid}`, '-f', 'processes of'], { encoding: 'utf8' }));
+      process.kill(helper, 'SIGSTOP');
+      daemon.signal('SIGTERM');
+      await sleep(1000);
+      process.kill(helper, 'SIGCONT');
+    });
+    expect(starts(cluster).map(({ alone }) => alone)).to.deep.equal([true, true]);
+    await eventually('the exit of the daemon', () => !cluster.daemon(left).running);
+    // A difference from the recorded node gives exit code 1, which throws.
+    execFileSync(process.execPath, [CHORALE, 'replay', cluster.lab.file(`${left}/state/flight-recorder`), '--verify']);
+  });
+});
 
 describe('an expired lease', function () {
   needsLab(this);

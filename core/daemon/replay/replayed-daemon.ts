@@ -124,6 +124,7 @@ export class ReplayedDaemon {
     },
     reloadConfig: ({ config }) => this.daemon.useConfig(config),
     reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
+    prepareStop: () => void this.replay.node.host.prepareStop(),
     outside: (event) => this.daemon.get(portsPart).ports.dispatch(event),
   };
 
