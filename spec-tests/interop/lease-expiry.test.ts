@@ -74,7 +74,13 @@ describe('a graceful shutdown', function () {
     expect(starts(cluster).map(({ alone }) => alone)).to.deep.equal([true, true]);
     await eventually('the exit of the daemon', () => !cluster.daemon(left).running);
     // A difference from the recorded node gives exit code 1, which throws.
-    execFileSync(process.execPath, [CHORALE, 'replay', cluster.lab.file(`${left}/state/flight-recorder`), '--verify']);
+    execFileSync(process.execPath, [
+      CHORALE,
+      'replay',
+      cluster.lab.file(`${left}/state/flight-recorder`),
+      '--verify',
+      '--plugins',
+    ]);
   });
 });
 
