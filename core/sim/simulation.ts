@@ -374,7 +374,10 @@ export class Simulation {
         });
         return;
       case 'lie':
-        recorder.note(life.index, `gets a report that the process of node ${this.nodes[fault.about]!.nodeId} has ended`);
+        recorder.note(
+          life.index,
+          `gets a report that the process of node ${this.nodes[fault.about]!.nodeId} has ended`,
+        );
         this.hosts.lie(fault.node, fault.about);
         return;
       case 'jump':

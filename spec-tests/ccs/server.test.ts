@@ -56,7 +56,9 @@ describe('the server of ccs', () => {
       expect(answerTo(request)).to.deep.equal(['EINVAL']);
       expect(complaints).to.have.length(i + 1);
     }
-    expect(complaints).to.include("A request for the cluster's configuration is refused: its last string is not terminated");
+    expect(complaints).to.include(
+      "A request for the cluster's configuration is refused: its last string is not terminated",
+    );
     expect(ask('version')).to.deep.equal(['ok', '7']);
   });
 

@@ -59,7 +59,9 @@ await new Command('sim')
   .addOption(new Option('--plan <file>', 'run the plan in this file').conflicts(['seed', ...OF_MANY]))
   .option('--shrink [file]', 'make a plan that fails smaller, and write it to the file')
   .addOption(
-    new Option('--failover <kind>', 'only faults of this kind, with its stronger properties').choices(FAILOVER_KINDS).conflicts('plan'),
+    new Option('--failover <kind>', 'only faults of this kind, with its stronger properties')
+      .choices(FAILOVER_KINDS)
+      .conflicts('plan'),
   )
   .option('--log', 'print the logs of the nodes (with --seed or --plan)')
   .option('--diagram <file>', 'draw the run, an SVG file (with --seed or --plan)')
