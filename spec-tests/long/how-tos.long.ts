@@ -35,6 +35,8 @@ describe('how-tos, by the commands of their pages', function () {
   async function prepare(host: number): Promise<void> {
     const [, install] = blocksOf('installing.md', 'Debian and Ubuntu')[0]!.split('\n');
     await hosts.exec(host, `cd /mnt && ${install}`);
+    // The hosts are copies of this machine, which may have sbd for other tests. Unconfigured, it keeps Pacemaker from starting.
+    await hosts.exec(host, 'systemctl disable sbd || true');
     await hosts.write(host, '/etc/corosync/authkey', key);
   }
 
