@@ -27,7 +27,8 @@ describe('cli: completion', () => {
     const script = `source ${join(directory, 'bash')}
       COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _chorale; printf '%s\\n' "\${COMPREPLY[@]}"`;
     const env = { ...process.env, PATH: `${directory}:${process.env['PATH']!}` };
-    const { stdout, stderr } = spawnSync('bash', ['-c', script, 'bash', 'chorale', ...words], {
+    // With a socket as its input, bash may take itself for a remote shell and run the user's .bashrc.
+    const { stdout, stderr } = spawnSync('bash', ['--norc', '-c', script, 'bash', 'chorale', ...words], {
       encoding: 'utf8',
       env,
     });
