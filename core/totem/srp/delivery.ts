@@ -2,7 +2,7 @@ import { invariant } from '../../base/invariant.js';
 import { Guarantee } from '../../base/ring.js';
 import { byteOrderOf, senderOf } from '../wire/header.js';
 import { MCAST_HEADER_BYTES, isEncapsulated, mcastGuarantee, mcastOriginator } from '../wire/mcast.js';
-import { checkFrame } from './invariants.js';
+import { checkHeader } from './invariants.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, next } from './sequence.js';
@@ -48,7 +48,7 @@ export function deliverRest(ring: RingState, order: RingOrder): void {
 }
 
 function deliver(ring: RingState, order: RingOrder, seq: number, offset: number, littleEndian: boolean): void {
-  checkFrame(ring, order, seq);
+  checkHeader(ring.view, offset, littleEndian, seq);
   if (isEncapsulated(ring.view, offset)) return;
   ring.statistics.messagesDelivered++;
   ring.listener.deliver(

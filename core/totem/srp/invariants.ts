@@ -25,7 +25,11 @@ export function checkOrder(ring: RingState, order: RingOrder, token: OrfToken): 
 /** Runs before a stored message is delivered or retransmitted. It fails if the frame was overwritten, as after a use-after-free. */
 export function checkFrame({ view }: RingState, order: RingOrder, seq: number): void {
   const offset = order.queue.offsetAt(seq);
-  const littleEndian = byteOrderOf(view, offset, MCAST_HEADER_BYTES);
+  checkHeader(view, offset, byteOrderOf(view, offset, MCAST_HEADER_BYTES), seq);
+}
+
+/** `checkFrame` for a caller that has already located the frame and read its byte order. */
+export function checkHeader(view: DataView, offset: number, littleEndian: boolean | undefined, seq: number): void {
   const isIntact = littleEndian !== undefined && mcastSeq(view, offset, littleEndian) === seq;
   invariant(isIntact, 'a stored frame holds its own sequence number', seq);
 }
