@@ -48,8 +48,8 @@ export class Loader {
 
   /** Parses on this node alone. */
   parse({ file, text }: ConfigurationText, done: (result: ClusterConfiguration | SaError) => void): void {
-    const { last } = this;
-    if (last?.file === file && last.text === text) return done(resultOf(last.parsed));
+    const cached = this.cached({ file, text });
+    if (cached !== undefined) return done(resultOf(cached));
     this.running++;
     this.dependencies.workers.run(parseTask, { file, text }, (result) => {
       this.running--;
@@ -61,8 +61,7 @@ export class Loader {
 
   /** For a ring with members of earlier releases, which use a configuration as soon as it is delivered. */
   parseNow(source: ConfigurationText): ClusterConfiguration | SaError {
-    const { last } = this;
-    return resultOf(last?.file === source.file && last.text === source.text ? last.parsed : parseTask.run(source));
+    return resultOf(this.cached(source) ?? parseTask.run(source));
   }
 
   /** Throws an SaError if too many are waiting. */
@@ -103,6 +102,11 @@ export class Loader {
       return;
     // It is missing only if a result from before a synchronization has overtaken this node's second check.
     this.decide(this.current?.configuration ?? this.parseNow(proposal));
+  }
+
+  private cached({ file, text }: ConfigurationText): Parsed | undefined {
+    const { last } = this;
+    return last?.file === file && last.text === text ? last.parsed : undefined;
   }
 
   private decide(result: ClusterConfiguration | SaError): void {

@@ -2,6 +2,7 @@ import { Worker } from 'node:worker_threads';
 import type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import { loadNative } from '../../platform/native.js';
+import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
 import type { EventPorts } from './event-ports.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './worker-main.ts' : './worker-main.js', import.meta.url);
@@ -60,18 +61,13 @@ export class LocalWorkers implements Workers {
   }
 
   private startThread(): Worker {
-    const native = loadNative();
-    // The daemon's real-time priority is for the ring.
-    native.setChildrenOrdinary(true);
-    try {
+    return atOrdinaryPriority(loadNative(), () => {
       const thread = new Worker(MAIN, { resourceLimits: MEMORY, name: 'tasks' });
       thread.on('message', (result: WorkerResult<unknown>) => thread === this.thread && this.finish(result));
       thread.on('error', (error) => thread === this.thread && this.failed(error));
       thread.unref();
       return thread;
-    } finally {
-      native.setChildrenOrdinary(false);
-    }
+    });
   }
 
   private stopThread(): void {

@@ -2,6 +2,7 @@ import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { statSync } from 'node:fs';
 import type { NativeAddon } from '../../platform/native.js';
+import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
 import type { HelperAnswer, HelperRequest } from './messages.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
@@ -52,9 +53,7 @@ export class ProcessHelper {
   }
 
   private begin(): ChildProcess {
-    // The helper must not inherit the daemon's real-time priority.
-    this.native.setChildrenOrdinary(true);
-    try {
+    return atOrdinaryPriority(this.native, () => {
       const tableFd = this.leases?.tableFd;
       const stdio: (number | 'ignore' | 'inherit' | 'ipc')[] = ['ignore', 'ignore', 'inherit', 'ipc'];
       const table = tableFd === undefined ? [] : [String(stdio.push(tableFd) - 1)];
@@ -70,9 +69,7 @@ export class ProcessHelper {
       child.unref();
       child.channel?.unref();
       return child;
-    } finally {
-      this.native.setChildrenOrdinary(false);
-    }
+    });
   }
 
   /** The next helper begins by killing the processes that this one has left. */

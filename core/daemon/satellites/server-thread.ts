@@ -5,6 +5,7 @@ import { rulesOf } from '../../config/satellite-keys.js';
 import type { SatellitesConfig } from '../../config/model.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import type { NativeAddon } from '../../platform/native.js';
+import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
 import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import type {
   SatelliteLinks,
@@ -63,17 +64,13 @@ export class ServerThread {
   private thread(): Worker {
     const { nodeId, rules, config, native } = this;
     const listen = { host: config.host, port: config.port };
-    // The daemon's real-time priority is for the ring.
-    native.setChildrenOrdinary(true);
-    try {
+    return atOrdinaryPriority(native, () => {
       return new Worker(MAIN, {
         workerData: { nodeId, listen, rules },
         resourceLimits: MEMORY,
         name: 'satellites',
       });
-    } finally {
-      native.setChildrenOrdinary(false);
-    }
+    });
   }
 }
 

@@ -3,6 +3,7 @@ import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { HttpConfig } from '../../config/model.js';
 import type { NativeAddon } from '../../platform/native.js';
+import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
 import type { AnswerMessage, QueryMessage, Queries, QueryName } from './queries.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);
@@ -56,9 +57,7 @@ export class HttpService {
   }
 
   private begin(): void {
-    // The thread must not inherit the daemon's real-time priority.
-    this.native.setChildrenOrdinary(true);
-    try {
+    atOrdinaryPriority(this.native, () => {
       const thread = new Worker(MAIN, { workerData: this.config, resourceLimits: MEMORY, name: 'http' });
       this.thread = thread;
       thread.unref();
@@ -68,9 +67,7 @@ export class HttpService {
       });
       thread.on('error', (error) => this.failed(error));
       thread.on('exit', () => this.ended());
-    } finally {
-      this.native.setChildrenOrdinary(false);
-    }
+    });
   }
 
   private failed(error: unknown): void {
