@@ -137,7 +137,8 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
       lab.configure({ ...settings, totem: [`knet_compression_model: ${model}`, 'knet_compression_level: 1'] });
       daemons[1]!.exec('corosync-cfgtool', '-R');
       const compressed = (): number =>
-        statistic(daemons[0]!, 'tx_compressed_packets') + 1000 * statistic(daemons[0]!, 'rx_compressed_packets');
+        statistic(daemons[0]!, 'knet.handle.tx_compressed_packets') +
+        1000 * statistic(daemons[0]!, 'knet.handle.rx_compressed_packets');
       const before = compressed();
       await eventually(`messages compressed with ${model} both ways`, async () => {
         for (const client of clients) client.send(50_000);
@@ -152,8 +153,7 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
 /** Resolves when every daemon has received another hundred frames. */
 async function traffic(daemons: readonly Daemon[]): Promise<void> {
   for (const daemon of daemons) {
-    const received = (): number =>
-      Number(/= (\d+)/.exec(daemon.exec('corosync-cmapctl', '-m', 'stats', '-g', 'stats.srp.mcast_rx'))?.[1]);
+    const received = (): number => statistic(daemon, 'srp.mcast_rx');
     const before = received();
     await eventually(`traffic at ${daemon.name}`, () => received() > before + 100);
   }
@@ -170,6 +170,6 @@ async function linksAre(daemons: readonly Daemon[], links: readonly number[]): P
 }
 
 function statistic(daemon: Daemon, name: string): number {
-  const line = daemon.exec('corosync-cmapctl', '-m', 'stats', '-g', `stats.knet.handle.${name}`);
+  const line = daemon.exec('corosync-cmapctl', '-m', 'stats', '-g', `stats.${name}`);
   return Number(/= (\d+)/.exec(line)?.[1]);
 }

@@ -7,6 +7,7 @@ import { LARGE_FILES } from '../ais/amf/large-files.js';
 import { TestCluster } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
 
+const PROBE = new URL('../../dist/spec-tests/long/turn-probe.js', import.meta.url);
 /** The aim is 100 ms; this leaves room for slow CPUs, and is still well below `host_timeout`. */
 const MAX_STALL_MS = 250;
 const NODES = [1, 2, 3];
@@ -28,7 +29,7 @@ describe('AMF: the largest files, on three daemons with host_timeout 400', funct
       services: ['chorale/amf'],
       quorum: ['provider: corosync_votequorum'],
     });
-    const env = { NODE_OPTIONS: `--require ${join(import.meta.dirname, 'stall-meter.cjs')}` };
+    const env = { NODE_OPTIONS: `--import=${PROBE.href}` };
     for (const id of NODES) cluster.configure(id, ['host_timeout: 400']);
     daemons = NODES.map((id) => cluster.start(id, [], env));
     await Promise.all(daemons.map((daemon) => daemon.isWith(cluster, NODES)));
@@ -52,7 +53,7 @@ describe('AMF: the largest files, on three daemons with host_timeout 400', funct
       expect(await amf.load(second!, 'second')).to.deep.equal(plan);
       await daemons[0]!.log.find(/the new configuration is in use/);
       const log = daemons.map((daemon, at) => daemon.log.since(before[at]!)).join('\n');
-      const longest = Math.max(0, ...[...log.matchAll(/^stall of (\d+) ms/gm)].map(([, ms]) => Number(ms)));
+      const longest = Math.max(0, ...[...log.matchAll(/^event loop turn: (\d+) ms/gm)].map(([, ms]) => Number(ms)));
       this.test!.title += `: ${longest} ms`;
       expect(longest, 'the longest stall').to.be.below(MAX_STALL_MS);
       expect(log).not.to.include('A new membership');

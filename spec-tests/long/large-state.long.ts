@@ -10,7 +10,7 @@ import { eventually } from '../support/wait.js';
 import { LARGE_STATES } from './large-state/states.js';
 import { RELEASES, releasedDaemon } from './releases.js';
 
-const PROBE = new URL('../../dist/spec-tests/long/large-state/turn-probe.js', import.meta.url);
+const PROBE = new URL('../../dist/spec-tests/long/turn-probe.js', import.meta.url);
 const HOST_TIMEOUT_MS = 400;
 /** What the manual promises. */
 const MAX_PAUSE_MS = 300;

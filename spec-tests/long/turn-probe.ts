@@ -11,7 +11,8 @@ const MIN_REPORTED_MS = 10;
 
 const cpuMs = (): number => parseInt(readFileSync('/proc/thread-self/schedstat', 'latin1')) / 1e6;
 
-if (isMainThread) {
+// The daemon's own child processes inherit NODE_OPTIONS.
+if (isMainThread && process.argv[1]?.includes('choraled')) {
   let before = cpuMs();
   setInterval(() => {
     const now = cpuMs();
