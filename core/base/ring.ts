@@ -111,7 +111,7 @@ export interface OrderedMulticast {
 export interface Ring extends OrderedMulticast {
   /** Whether a further message in the send queue would only wait longer: bulk senders are held back. */
   readonly hasEnoughQueued: boolean;
-  /** How long this node may be unresponsive before the other members declare it failed. */
+  /** The time after which the other members declare this node failed if it is unresponsive. */
   readonly failureTimeoutMs: number;
   /** Installs a new configuration with the same members, so that all services synchronize again. */
   reform(): void;

@@ -35,7 +35,7 @@ export function amfFailover(this: Mocha.Suite, isSaturated: boolean): void {
   const amfOn = (host: number): Promise<Amf> =>
     new AmfLibrary({ path: daemons[host - 1]!.socket }, undefined).initialize({}, B_01_01, { dispatch: 'automatic' });
 
-  /** Who was active, one after the other. Throws when two were at a time. */
+  /** The components' active periods, in order. Throws if two overlap. */
   const lives = (): Life[] => {
     const all: Life[] = [];
     const lines = readFileSync(file, 'utf8').trim().split('\n');

@@ -29,7 +29,7 @@ const daemonPid = process.ppid;
 let isOrphaned = false;
 
 function take(request: HelperRequest): void {
-  // `disconnect` comes only after all queued requests, and hundreds of starts take longer than a failover to another node.
+  // `disconnect` comes only after the requests that are still in the channel. A dead daemon's programs must not start until then.
   if (!isOrphaned && process.ppid !== daemonPid) {
     isOrphaned = true;
     programs.killAllPrograms();

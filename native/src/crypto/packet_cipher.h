@@ -44,7 +44,7 @@ class PacketCipher {
   virtual int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) = 0;
   /** Starts a new session, if the format has sessions: the counter of the current one may have been rolled back. */
   virtual void Renew() {}
-  /** How many sessions were started after the first, since the last call. */
+  /** The number of session renewals since the last call. */
   virtual uint32_t TakeRenewals() { return 0; }
 };
 
