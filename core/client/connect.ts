@@ -1,5 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Clock } from '../base/clock.js';
 import { CsError, CsErrorCode } from '../base/errors.js';
+import { nodeClock } from '../platform/node-clock.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { connectLibqb } from './libqb/connect.js';
 import { socketName } from '../protocol/libqb/names.js';
@@ -12,6 +14,21 @@ export interface ConnectOptions {
   readonly instance?: string;
   /** Connection timeout, including the time for the node to join a ring. Default: 5000. */
   readonly timeoutMs?: number;
+}
+
+/** A node that is not a daemon: `program(nodeId)` of a SimulatedCluster, or an embedded node. */
+export interface ProgramBindings {
+  readonly connect: (service: string) => Promise<ServiceConnection>;
+  readonly clock: Clock;
+  /** The program's process id. Default: `process.pid`. */
+  readonly pid?: number;
+}
+
+/** A connection, with the clock and the process id of the program that has it. */
+export interface Connected {
+  readonly connection: ServiceConnection;
+  readonly clock: Clock;
+  readonly pid: number;
 }
 
 const OPTION_NAMES: readonly string[] = ['path', 'instance', 'timeoutMs'] satisfies (keyof ConnectOptions)[];
@@ -33,11 +50,29 @@ export async function connect(service: string, options: ConnectOptions = {}): Pr
     try {
       return await connectLibqb(service, { name, timeoutMs, ...(name === path ? {} : { daemon: path }) });
     } catch (thrown) {
-      const isStarting = thrown instanceof CsError && thrown.code === CsErrorCode.ERR_TRY_AGAIN;
-      if (!isStarting || !(performance.now() + RETRY_MS < deadline)) throw thrown;
+      if (!isStarting(thrown) || !(performance.now() + RETRY_MS < deadline)) throw thrown;
     }
     await delay(RETRY_MS);
   }
+}
+
+/** Like `connect`, but also through bindings. */
+export async function connectTo(service: string, node: ConnectOptions | ProgramBindings): Promise<Connected> {
+  if (!('connect' in node)) return { connection: await connect(service, node), clock: nodeClock, pid: process.pid };
+  const { clock, pid = process.pid } = node;
+  const deadline = clock.now() + DEFAULT_TIMEOUT_MS;
+  for (;;) {
+    try {
+      return { connection: await node.connect(service), clock, pid };
+    } catch (thrown) {
+      if (!isStarting(thrown) || clock.now() + RETRY_MS >= deadline) throw thrown;
+    }
+    await new Promise<void>((resolve) => clock.timer(resolve).start(RETRY_MS));
+  }
+}
+
+function isStarting(thrown: unknown): boolean {
+  return thrown instanceof CsError && thrown.code === CsErrorCode.ERR_TRY_AGAIN;
 }
 
 /** An ignored `host` or a misspelled `instance` would connect the program to the wrong daemon. */

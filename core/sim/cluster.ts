@@ -1,11 +1,14 @@
+import { CsError, CsErrorCode } from '../base/errors.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { Plugin } from '../host/plugin.js';
 import type { ChoraleNode } from '../node/node.js';
 import { DEFAULT_NETMTU } from '../node/node-options.js';
+import type { ServiceConnection } from '../protocol/service-connection.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import { Conditions } from './conditions.js';
 import type { NetworkFault } from './conditions.js';
+import { simulatedAddress, withCoreServices } from './core-services.js';
 import { VirtualNetwork } from './network.js';
 import { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
@@ -20,7 +23,12 @@ export interface SimulatedClusterOptions {
   /** Ids of the nodes. */
   readonly nodes: readonly number[];
   /** The plugins of a node; called at each start of the node. */
-  readonly plugins: (nodeId: number) => readonly Plugin[];
+  readonly plugins?: (nodeId: number) => readonly Plugin[];
+  /**
+   * Whether the nodes run the services of a daemon with votequorum: CPG, quorum, cmap and those of `connect()`. Default: true without
+   * `plugins`, or if a plugin requires one of them. Without them every partition is quorate.
+   */
+  readonly coreServices?: boolean;
   /** The same seed gives the same run; 1 if not given. */
   readonly seed?: number;
   /** Missing: Corosync's defaults for three nodes. */
@@ -40,9 +48,11 @@ const LOG_LINES = 40;
 const STORM_STEPS = 20_000;
 /** The interval at which `until` checks its condition. */
 const POLL_MS = 5;
+/** Programs have the process ids after this one. */
+const FIRST_PID = 1000;
 
 /**
- * Complete nodes in one process, on a virtual network and in virtual time, for tests of plugins. A minute of cluster time takes
+ * Complete nodes in one process, on a virtual network and in virtual time, for tests of applications and plugins. A minute of cluster time takes
  * milliseconds, and a seed gives the same run each time. Time passes only in `run` and its callers. An exception in a plugin or a node
  * ends the run with an error that includes the last lines of all logs.
  */
@@ -81,14 +91,19 @@ export class SimulatedCluster {
       this.recorder,
     );
     this.positions = new Map(options.nodes.map((nodeId, position) => [nodeId, position]));
-    const peers = options.nodes.map((nodeId) => ({ nodeId, address: `10.0.0.${nodeId & 255}` }));
+    const peers = options.nodes.map((nodeId) => ({ nodeId, address: simulatedAddress(nodeId) }));
+    const pluginsOf = (nodeId: number): readonly Plugin[] => {
+      const own = options.plugins?.(nodeId) ?? [];
+      const wanted = options.coreServices ?? (options.plugins === undefined || undefined);
+      return withCoreServices(own, nodeId, options.nodes, wanted);
+    };
     for (const [nodeId, position] of this.positions) {
       const dependencies = {
         network,
         recorder: this.recorder,
         random: random.split(`node ${nodeId}`),
         positionOf: this.positions,
-        plugins: () => options.plugins(nodeId).map((plugin) => ({ plugin })),
+        plugins: () => pluginsOf(nodeId).map((plugin) => ({ plugin })),
         capabilities: () => options.capabilities?.(nodeId) ?? {},
         ran: () => {
           this.ran = true;
@@ -121,7 +136,8 @@ export class SimulatedCluster {
       this.ran = true;
     });
     const entropy = this.programs.split(`program ${++this.programCount}`);
-    return new SimulatedProgram((service) => this.node(nodeId).connect(service), clock, entropy);
+    const pid = FIRST_PID + this.programCount;
+    return new SimulatedProgram((service) => this.connect(nodeId, service, pid), clock, entropy, pid);
   }
 
   /** Starts these nodes, or all. Nodes that already run are left alone. */
@@ -224,6 +240,20 @@ export class SimulatedCluster {
   /** Stops all nodes. */
   close(): void {
     for (const node of this.nodes.values()) node.dispose();
+  }
+
+  /** Fails as a connection to a daemon does. */
+  private connect(nodeId: number, service: string, pid: number): ServiceConnection {
+    const { node } = this.simulated(nodeId);
+    if (node === undefined) throw new CsError('ERR_LIBRARY', `node ${nodeId} is down; start it first`);
+    try {
+      return node.connect(service, { pid, uid: 0, gid: 0 });
+    } catch (error) {
+      const isMissing = error instanceof CsError && error.code === CsErrorCode.ERR_NOT_SUPPORTED;
+      if (!isMissing || node.host.service('votequorum') !== undefined) throw error;
+      const remedy = 'for CPG, quorum, cmap and connect(), create the cluster with "coreServices: true"';
+      throw new CsError('ERR_NOT_SUPPORTED', `node ${nodeId} has no service "${service}"; ${remedy}`);
+    }
   }
 
   private simulated(nodeId: number): SimNode {

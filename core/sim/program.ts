@@ -14,6 +14,8 @@ export class SimulatedProgram implements LibraryBindings {
     private readonly open: (service: string) => ServiceConnection,
     readonly clock: Clock,
     readonly entropy: Entropy,
+    /** Its process id, as CPG shows it. */
+    readonly pid = 0,
   ) {}
 
   readonly connect = async (service: string): Promise<ServiceConnection> => {

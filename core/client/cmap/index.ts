@@ -11,9 +11,8 @@
  *
  * @packageDocumentation
  */
-import { nodeClock } from '../../platform/node-clock.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
+import { connectTo } from '../connect.js';
+import type { ConnectOptions, ProgramBindings } from '../connect.js';
 import { CmapClient } from './client.js';
 import type { CmapClientOptions } from './client.js';
 
@@ -26,8 +25,11 @@ export type { CallOptions } from '../service-client.js';
 /** Where the daemon is, and which map to open. */
 export type OpenCmapOptions = ConnectOptions & Pick<CmapClientOptions, 'map'>;
 
-/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
-export async function openCmap(options: OpenCmapOptions = {}): Promise<CmapClient> {
+/** Connects to the daemon on this host, or to a simulated or embedded node. Rejects with a CsError as `connect` does. */
+export async function openCmap(
+  options: OpenCmapOptions | (ProgramBindings & Pick<CmapClientOptions, 'map'>) = {},
+): Promise<CmapClient> {
   const { map = 'icmap', ...where } = options;
-  return new CmapClient(await connect('cmap', where), { clock: nodeClock, map });
+  const { connection, clock } = await connectTo('cmap', where);
+  return new CmapClient(connection, { clock, map });
 }

@@ -11,9 +11,8 @@
  *
  * @packageDocumentation
  */
-import { nodeClock } from '../../platform/node-clock.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
+import { connectTo } from '../connect.js';
+import type { ConnectOptions, ProgramBindings } from '../connect.js';
 import { CpgClient } from './client.js';
 import type { CpgClientOptions } from './client.js';
 
@@ -24,8 +23,11 @@ export type * from './client.js';
 /** Connection options and client options. The member's process id is `process.pid`. */
 export type OpenCpgOptions = ConnectOptions & Pick<CpgClientOptions, 'ringAtJoin'>;
 
-/** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
-export async function openCpg(options: OpenCpgOptions = {}): Promise<CpgClient> {
+/** Connects to the daemon on this host, or to a simulated or embedded node. Rejects with a CsError as `connect` does. */
+export async function openCpg(
+  options: OpenCpgOptions | (ProgramBindings & Pick<CpgClientOptions, 'ringAtJoin'>) = {},
+): Promise<CpgClient> {
   const { ringAtJoin = false, ...where } = options;
-  return new CpgClient(await connect('cpg', where), { pid: process.pid, clock: nodeClock, ringAtJoin });
+  const { connection, clock, pid } = await connectTo('cpg', where);
+  return new CpgClient(connection, { pid, clock, ringAtJoin });
 }

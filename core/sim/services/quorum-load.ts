@@ -1,4 +1,3 @@
-import type { Clock, Timer } from '../../base/clock.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Plugin } from '../../host/plugin.js';
 import { cfgPlugin } from '../../services/cfg/index.js';
@@ -15,6 +14,7 @@ import type { RingParameters } from '../../totem/srp/parameters.js';
 import { wdPlugin } from '../../services/wd/index.js';
 import { oneQuorateSide } from '../checker/quorum-property.js';
 import type { Property } from '../checker/violation.js';
+import { stoppedClock } from '../core-services.js';
 import { simulatedMachine, simulatedPower, WATCHED_KEYS } from './machine.js';
 import type { ServiceLife, ServiceLog, ServiceUsers, SimService } from './service-load.js';
 
@@ -86,12 +86,6 @@ const SLACK_MS = 100;
 function detectionMs({ tokenMs, consensusMs }: RingParameters): number {
   return (tokenMs + consensusMs) / MIN_CLOCK_RATE + SLACK_MS;
 }
-
-/** Keeps the statistics map from polling. */
-const stoppedClock: Clock = {
-  now: () => 0,
-  timer: (): Timer => ({ running: false, start: () => undefined, stop: () => undefined }),
-};
 
 class QuorumTracker implements ServiceUsers {
   pending = 0;

@@ -1,0 +1,55 @@
+import type { Clock, Timer } from '../base/clock.js';
+import { provided } from '../host/load-order.js';
+import type { Plugin } from '../host/plugin.js';
+import { clusterMapPlugin } from '../services/clustermap/index.js';
+import { Icmap, StatisticsMap, cmapPlugin } from '../services/cmap/index.js';
+import type { ConfigurationEntry } from '../services/cmap/index.js';
+import { cpgPlugin } from '../services/cpg/index.js';
+import { quorumPlugin } from '../services/quorum/index.js';
+import { votequorumPlugin } from '../services/votequorum/index.js';
+
+const CLUSTER_NAME = 'simulated';
+
+/** Keeps a statistics map from polling. */
+export const stoppedClock: Clock = {
+  now: () => 0,
+  timer: (): Timer => ({ running: false, start: () => undefined, stop: () => undefined }),
+};
+
+export const simulatedAddress = (nodeId: number): string => `10.0.0.${nodeId & 255}`;
+
+/**
+ * The plugins of a node of a SimulatedCluster: the test's own, after the services that applications use on a daemon with votequorum.
+ * @param wanted see `SimulatedClusterOptions.coreServices`
+ */
+export function withCoreServices(
+  own: readonly Plugin[],
+  nodeId: number,
+  nodeIds: readonly number[],
+  wanted: boolean | undefined,
+): readonly Plugin[] {
+  const core = coreServices(nodeId, nodeIds).filter(({ service }) => !own.some((one) => one.service.id === service.id));
+  const isRequired = (name: string): boolean => own.some(({ requires }) => requires?.includes(name));
+  return (wanted ?? core.flatMap(provided).some(isRequired)) ? [...core, ...own] : own;
+}
+
+function coreServices(nodeId: number, nodeIds: readonly number[]): Plugin[] {
+  const entries: ConfigurationEntry[] = [
+    { path: 'totem.cluster_name', type: 'str', value: CLUSTER_NAME },
+    { path: 'quorum.provider', type: 'str', value: 'corosync_votequorum' },
+    { path: 'nodelist.local_node_pos', type: 'u32', value: nodeIds.indexOf(nodeId) },
+    ...nodeIds.flatMap((id, position): ConfigurationEntry[] => [
+      { path: `nodelist.node.${position}.nodeid`, type: 'u32', value: id },
+      { path: `nodelist.node.${position}.name`, type: 'str', value: `n${id}` },
+      { path: `nodelist.node.${position}.ring0_addr`, type: 'str', value: simulatedAddress(id) },
+    ]),
+  ];
+  const statistics = new StatisticsMap(stoppedClock, () => undefined);
+  return [
+    cmapPlugin({ map: new Icmap(), statistics, entries, addressOf: simulatedAddress, shutdown: () => undefined }),
+    cpgPlugin(),
+    quorumPlugin(true),
+    votequorumPlugin(),
+    clusterMapPlugin({ clusterName: CLUSTER_NAME, listedNodes: () => 0, isConfigured: () => false }),
+  ];
+}

@@ -1,0 +1,95 @@
+import { expect } from 'chai';
+import { openCmap } from 'chorale/cmap';
+import { openCpg } from 'chorale/cpg';
+import type { CpgEvent } from 'chorale/cpg';
+import { openQuorum } from 'chorale/quorum';
+import { definePlugin } from 'chorale/sdk';
+import { SimulatedCluster } from 'chorale/testing';
+import type { SimulatedClusterOptions } from 'chorale/testing';
+import { openVotequorum } from 'chorale/votequorum';
+
+describe('the core services of a SimulatedCluster', () => {
+  let cluster: SimulatedCluster;
+  afterEach(() => cluster.close());
+
+  async function formed(options: Partial<SimulatedClusterOptions> = {}): Promise<void> {
+    cluster = new SimulatedCluster({ nodes: [1, 2, 3], ...options });
+    cluster.start();
+    await cluster.formed(1, 2, 3);
+  }
+
+  const pluginThatRequires = (...requires: string[]) =>
+    definePlugin({
+      name: 'probe',
+      version: '1.0.0',
+      sdk: 1,
+      service: { id: 60, name: 'probe' },
+      requires,
+      create: () => ({ name: 'probe', id: 60, priority: 1, version: 1, messages: [] }),
+    });
+
+  it('delivers CPG messages between programs, and reports a killed one', async () => {
+    await formed();
+    const programs = [cluster.program(1), cluster.program(1), cluster.program(2)];
+    const clients = await cluster.settled(Promise.all(programs.map((program) => openCpg(program))));
+    const events: CpgEvent[] = [];
+    void (async () => {
+      for await (const event of clients[2]!.events()) events.push(event);
+    })();
+    for (const client of clients) await cluster.settled(client.join('news'));
+    await cluster.settled(clients[1]!.multicast('hello'));
+    await cluster.run(100);
+    programs[0]!.kill();
+    await cluster.run(100);
+    const messages = events.flatMap((event) => (event.kind === 'message' ? [event] : []));
+    expect(messages.map(({ sender, data }) => [sender, new TextDecoder().decode(data)])).to.deep.equal([
+      [{ nodeId: 1, pid: programs[1]!.pid }, 'hello'],
+    ]);
+    const left = events.flatMap((event) => ('left' in event ? event.left.map(({ pid }) => pid) : []));
+    expect(left).to.deep.equal([programs[0]!.pid]);
+  });
+
+  it('gives quorum to the majority alone', async () => {
+    await formed();
+    const clients = await cluster.settled(Promise.all([1, 2].map((nodeId) => openQuorum(cluster.program(nodeId)))));
+    cluster.partition([1], [2, 3]);
+    await cluster.formed(1);
+    await cluster.formed(2, 3);
+    expect(await cluster.settled(Promise.all(clients.map((one) => one.quorate())))).to.deep.equal([false, true]);
+    const votes = await cluster.settled(openVotequorum(cluster.program(3)));
+    expect(await cluster.settled(votes.info())).to.include({ totalVotes: 2, quorum: 2 });
+  });
+
+  it('has the nodelist in cmap, and shares the keys under "cluster."', async () => {
+    await formed();
+    const [one, two] = await cluster.settled(Promise.all([1, 2].map((nodeId) => openCmap(cluster.program(nodeId)))));
+    expect(await cluster.settled(one!.get('nodelist.node.2.name', 'string'))).to.equal('n3');
+    await cluster.settled(one!.set('cluster.color', 'string', 'red'));
+    await cluster.run(1000);
+    expect(await cluster.settled(two!.get('cluster.color', 'string'))).to.equal('red');
+  });
+
+  it('waits for a node that starts, and fails for one that is down', async () => {
+    cluster = new SimulatedCluster({ nodes: [1, 2] });
+    cluster.start(1);
+    const quorum = await cluster.settled(openQuorum(cluster.program(1)));
+    expect(await cluster.settled(quorum.quorate())).to.equal(false);
+    expect(await openQuorum(cluster.program(2)).catch(String)).to.match(/CS_ERR_LIBRARY.*node 2 is down/);
+  });
+
+  it('runs none of them beside plugins, and says how to get them', async () => {
+    await formed({ plugins: () => [pluginThatRequires()] });
+    expect(await openCpg(cluster.program(1)).catch(String)).to.contain('coreServices: true');
+  });
+
+  for (const [why, options] of Object.entries({
+    'on request': { plugins: () => [pluginThatRequires()], coreServices: true },
+    'if a plugin requires one': { plugins: () => [pluginThatRequires('quorum')] },
+  })) {
+    it(`runs them beside plugins ${why}`, async () => {
+      await formed(options);
+      const quorum = await cluster.settled(openQuorum(cluster.program(1)));
+      expect(await cluster.settled(quorum.quorate())).to.equal(true);
+    });
+  }
+});
