@@ -4,15 +4,14 @@
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { availableParallelism, tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
 import Table from 'cli-table3';
 import { Command, Option } from 'commander';
 import { measureClients } from './cpg/client-cluster.js';
-import type { Measured, Work } from './cpg/client-cluster.js';
+import type { ClientClusterOptions, Measured, Work } from './cpg/client-cluster.js';
 import { NetlabHosts } from './ring/hosts.js';
 import { median } from './ring/result.js';
-import type { System } from './ring/daemon-process.js';
 import { wholeNumber } from './whole-number.js';
 
 interface Options {
@@ -21,10 +20,18 @@ interface Options {
   readonly ping: readonly number[];
   readonly seconds: number;
   readonly runs: number;
-  readonly transport: 'udpu' | 'udp';
+  readonly transport: 'udpu' | 'udp' | 'knet';
+  readonly realTime: boolean;
+  readonly pinned: boolean;
+  readonly against?: string;
 }
 
-const SYSTEMS: readonly System[] = ['chorale', 'corosync'];
+interface Run {
+  readonly system: string;
+  readonly work: Work;
+  readonly measured: Measured;
+}
+
 const PINGS = 3000;
 
 const sizes = (text: string): number[] => (text === '' ? [] : text.split(',').map(wholeNumber(8, 1_000_000)));
@@ -35,7 +42,10 @@ const command = new Command('cpg')
   .option('--ping <bytes,...>', 'sizes of the messages sent one at a time', sizes, [64])
   .option('--seconds <s>', 'flood duration', wholeNumber(1, 3600), 3)
   .option('--runs <n>', 'runs of each kind', wholeNumber(1, 1000), 5)
-  .addOption(new Option('--transport <name>').choices(['udpu', 'udp']).default('udpu'));
+  .option('--real-time', "run the daemons at their default priority", false)
+  .option('--pinned', 'give each node and its client a CPU of their own', false)
+  .option('--against <checkout>', 'compare with the build in another checkout instead of Corosync')
+  .addOption(new Option('--transport <name>').choices(['udpu', 'udp', 'knet']).default('udpu'));
 
 /** The figure by which one kind of run is compared. */
 interface Figure {
@@ -56,10 +66,16 @@ const PING: readonly Figure[] = [
 ];
 
 async function main(options: Options): Promise<void> {
+  if (options.pinned && options.nodes > availableParallelism())
+    throw new Error(`--pinned needs a CPU for each node: use --nodes ${availableParallelism()} or fewer`);
+  const { against } = options;
+  const systems: Record<string, Pick<ClientClusterOptions, 'system' | 'choraled'>> = { chorale: { system: 'chorale' } };
+  if (against === undefined) systems['corosync'] = { system: 'corosync' };
+  else systems['other'] = { system: 'chorale', choraled: resolve(against, 'dist/core/cli/choraled.js') };
   const hosts = new NetlabHosts(options.nodes);
   const directory = mkdtempSync(join(tmpdir(), 'chorale-bench-'));
   const program = join(directory, 'cpg-bench');
-  const runs: { system: System; work: Work; measured: Measured }[] = [];
+  const runs: Run[] = [];
   try {
     const source = join(dirname(hosts.netlab), 'cpg-bench.c');
     execFileSync('cc', ['-O2', '-o', program, source, '-lcpg', '-lpthread'], { stdio: 'inherit' });
@@ -69,26 +85,26 @@ async function main(options: Options): Promise<void> {
     ];
     for (let run = 1; run <= options.runs; run++) {
       for (const work of works) {
-        for (const system of SYSTEMS) {
-          const measured = await measureClients(hosts, { ...options, system, program }, work);
+        for (const [system, daemon] of Object.entries(systems)) {
+          const measured = await measureClients(hosts, { ...options, ...daemon, program }, work);
           runs.push({ system, work, measured });
           const { nodes, transport } = options;
           console.log(JSON.stringify({ bench: 'cpg', run, system, nodes, transport, ...work, ...measured }));
         }
       }
     }
-    console.log(tableOf(works, runs));
+    console.log(tableOf(Object.keys(systems), works, runs));
   } finally {
     hosts.close();
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-function tableOf(works: readonly Work[], runs: readonly { system: System; work: Work; measured: Measured }[]): string {
-  const table = new Table({ head: ['work', 'figure', ...SYSTEMS, 'ratio'], style: { head: [], border: [] } });
+function tableOf(systems: readonly string[], works: readonly Work[], runs: readonly Run[]): string {
+  const table = new Table({ head: ['work', 'figure', ...systems, 'ratio'], style: { head: [], border: [] } });
   for (const work of works) {
     for (const figure of work.kind === 'flood' ? FLOOD : PING) {
-      const spreads = SYSTEMS.map((system) => {
+      const spreads = systems.map((system) => {
         const values = runs
           .filter((run) => run.work === work && run.system === system)
           .map((run) => figure.of(run.measured));

@@ -23,6 +23,10 @@ export interface ClientClusterOptions {
   readonly transport: Transport;
   /** The compiled cpg-bench. */
   readonly program: string;
+  readonly realTime: boolean;
+  /** Each node and its client get a CPU of their own, as on separate hosts. */
+  readonly pinned: boolean;
+  readonly choraled?: string | undefined;
 }
 
 /** The results of one run. Figures that do not apply are 0. */
@@ -39,18 +43,19 @@ export interface Measured {
 
 /** Forms a ring of fresh daemons and runs a libcpg client on its first node. Rejects if a message was lost or reordered. */
 export async function measureClients(hosts: Hosts, options: ClientClusterOptions, work: Work): Promise<Measured> {
-  const { system, nodes, transport } = options;
+  const { system, nodes, transport, realTime, pinned, choraled } = options;
   const directory = mkdtempSync(join(tmpdir(), `${system}-bench-`));
   const configuration = join(directory, 'corosync.conf');
   const addressOf = (id: number): string => hosts.addressOf(id);
   writeFileSync(
     configuration,
-    configurationOf({ nodes, transport, addressOf, network: hosts.network, spinning: false }),
+    configurationOf({ nodes, transport, addressOf, network: hosts.network, spinning: false, realTime }),
   );
   const daemons: DaemonProcess[] = [];
   try {
     for (let host = 1; host <= nodes; host++) {
-      daemons.push(new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`)));
+      const placement = { cpu: pinned ? host - 1 : undefined, choraled };
+      daemons.push(new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`), placement));
     }
     for (const daemon of daemons) await daemon.onRingOf(nodes);
     using watch = new UsageWatch(daemons.map(({ pid }) => pid));

@@ -18,9 +18,17 @@ const run = promisify(execFile);
 
 export type System = 'chorale' | 'corosync';
 
+export interface DaemonPlacement {
+  /** Pins the daemon and the programs started beside it to this CPU. */
+  readonly cpu?: number | undefined;
+  /** The path of another build's choraled.js. */
+  readonly choraled?: string | undefined;
+}
+
 /** A daemon on a host, Chorale's or Debian's corosync, with a /run and a state directory of its own. */
 export class DaemonProcess {
   private readonly child: ChildProcess;
+  private readonly pinning: readonly string[];
   private log = '';
   private heard = (): void => undefined;
 
@@ -30,12 +38,14 @@ export class DaemonProcess {
     readonly host: number,
     configuration: string,
     directory: string,
+    { cpu, choraled = CHORALED }: DaemonPlacement = {},
   ) {
+    this.pinning = cpu === undefined ? [] : ['taskset', '-c', `${cpu}`];
     const runDirectory = join(directory, 'run');
     const state = join(directory, 'state');
     mkdirSync(runDirectory, { recursive: true });
     mkdirSync(state, { recursive: true });
-    const program = system === 'corosync' ? 'corosync' : `${process.execPath} ${CHORALED}`;
+    const program = system === 'corosync' ? 'corosync' : `${process.execPath} ${choraled}`;
     const script = [
       `hostname n${host}`,
       `mount --bind ${runDirectory} /run`,
@@ -47,7 +57,7 @@ export class DaemonProcess {
       'unset NODE_EXTRA_CA_CERTS',
       `exec ${program} -f -c ${configuration}`,
     ].join('\n');
-    const command = ['unshare', '-m', '--uts', 'bash', '-ec', script];
+    const command = [...this.pinning, 'unshare', '-m', '--uts', 'bash', '-ec', script];
     this.child = hosts.spawn(host, command, ['ignore', 'pipe', 'pipe']);
     for (const stream of [this.child.stdout!, this.child.stderr!]) {
       stream.on('data', (chunk: Buffer) => {
@@ -117,7 +127,7 @@ export class DaemonProcess {
   }
 
   private entering(command: readonly string[]): string[] {
-    return ['-t', `${this.pid}`, '-m', '-n', '--uts', ...command];
+    return ['-t', `${this.pid}`, '-m', '-n', '--uts', ...this.pinning, ...command];
   }
 
   /** The number of tokens received so far, with a timestamp. */
