@@ -42,7 +42,7 @@ const command = new Command('cpg')
   .option('--ping <bytes,...>', 'sizes of the messages sent one at a time', sizes, [64])
   .option('--seconds <s>', 'flood duration', wholeNumber(1, 3600), 3)
   .option('--runs <n>', 'runs of each kind', wholeNumber(1, 1000), 5)
-  .option('--real-time', "run the daemons at their default priority", false)
+  .option('--real-time', 'run the daemons at their default priority', false)
   .option('--pinned', 'give each node and its client a CPU of their own', false)
   .option('--against <checkout>', 'compare with the build in another checkout instead of Corosync')
   .addOption(new Option('--transport <name>').choices(['udpu', 'udp', 'knet']).default('udpu'));

@@ -236,7 +236,7 @@ function startNode(nodeId: number): ChildProcess {
   const nodes = NODES.map((id) => `node {\nring0_addr: 127.0.0.${id}\nnodeid: ${id}\nname: n${id}\n}`).join('\n');
   const text = `totem {\nversion: 2\ncluster_name: bench\ntransport: udpu\ninterface {\nmcastport: ${ringPort}\n}\n}\nnodelist {\n${nodes}\n}
 quorum {\nprovider: corosync_votequorum\n}\nsatellites {\nkeyfile: ${join(directory, 'key')}\nnodeids: ${FIRST_ID}-99999\nport: ${port}\n}
-system {\nstate_dir: ${state}\nsched_rr: no\nrehearsal: no\n}\nlogging {\nto_syslog: no\nto_stderr: no\n}\n`;
+system {\nstate_dir: ${state}\nsched_rr: no\n}\nlogging {\nto_syslog: no\nto_stderr: no\n}\n`;
   writeFileSync(file, text);
   const env = { ...process.env, CHORALE_RUN_DIR: join(directory, 'run') };
   return spawn(process.execPath, [CHORALED, '-f', '-c', file, '-i', `n${nodeId}`], { env, stdio: 'inherit' });

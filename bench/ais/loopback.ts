@@ -32,10 +32,7 @@ export class LoopbackRing {
     const totem = isEncrypted ? ['transport: knet', ...ENCRYPTION.sealed] : [];
     const places = await makeLayout(await temporaryDirectory('chorale-bench-'), totem);
     const daemons = NODE_IDS.map((node) => {
-      appendFileSync(
-        configFile(places, node),
-        `service {\n\tname: ${service}\n\tver: 0\n}\nsystem {\n\trehearsal: yes\n}\n`,
-      );
+      appendFileSync(configFile(places, node), `service {\n\tname: ${service}\n\tver: 0\n}\n`);
       const args = [CHORALED, '-f', '-c', configFile(places, node), '-i', instanceOf(node)];
       const env = { ...process.env, CHORALE_RUN_DIR: places.runDirectory };
       return spawn(process.execPath, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });

@@ -26,7 +26,6 @@ export function payloadBytes(
 
 /** The size of a packet after encryption. */
 export function encryptedBytes(packetBytes: number, { isEncrypted, digestBytes }: CipherOverhead): number {
-  // Computed unconditionally, so that code optimized during the cleartext JIT warm-up stays valid for an encrypted ring.
   const cipherBytes = 2 * CIPHER_BLOCK - (packetBytes % CIPHER_BLOCK);
   return packetBytes + (isEncrypted ? cipherBytes : 0) + digestBytes;
 }

@@ -96,7 +96,6 @@ function configText(layout: LoopbackLayout, node: number, totem: readonly string
     'system {',
     `  state_dir: ${stateDirectory(layout, node)}`,
     '  sched_rr: no',
-    '  rehearsal: no',
     '}',
     '',
   ].join('\n');

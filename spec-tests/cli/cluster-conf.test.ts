@@ -23,7 +23,7 @@ describe('choraled with a cluster.conf', () => {
   <rm><service name="web"/></rm>
   <logging to_stderr="yes" to_syslog="no" to_logfile="no" timestamp="off"/>
   <service name="chorale/cman" run_dir="${directory}"/>
-  <system state_dir="${cluster.stateDirectory(id)}" sched_rr="no" rehearsal="no"
+  <system state_dir="${cluster.stateDirectory(id)}" sched_rr="no"
     flight_recorder="${cluster.directory}/flight-${id}"/>
 </cluster>
 `,

@@ -23,7 +23,7 @@ describe('cli: system.http', function () {
   before(async () => {
     place = `127.0.0.1:${await freePort(['127.0.0.1'])}`;
     // Relative paths are those of where the daemon is started.
-    system = ['sched_rr: no', 'rehearsal: no', `http: ${place}`];
+    system = ['sched_rr: no', `http: ${place}`];
     cluster = await TestCluster.make({ system, services: ['chorale/amf', 'chorale/lck'] });
     const token = join(cluster.directory, 'token');
     system.push(

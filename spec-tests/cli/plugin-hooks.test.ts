@@ -55,7 +55,7 @@ describe("cli: a third-party plugin's commands, status, metrics and HTTP operati
 
   before(async () => {
     place = `127.0.0.1:${await freePort(['127.0.0.1'])}`;
-    const system = ['sched_rr: no', 'rehearsal: no', `http: ${place}`];
+    const system = ['sched_rr: no', `http: ${place}`];
     cluster = await TestCluster.make({ system, services: [COUNTER] });
     system.push(`state_dir: ${cluster.stateDirectory(1)}`);
     system.push(`http_token_file: ${file('reader')}`, `http_admin_token_file: ${file('admin')}`);

@@ -16,7 +16,6 @@ const SYSTEM: SystemConfig = {
   ipcAllQueuesBytes: 268435456,
   schedRr: true,
   busyPoll: 0,
-  rehearsal: true,
   clusterMap: true,
   moveToRootCgroup: 'auto',
 };

@@ -191,7 +191,6 @@ describe('the system section', () => {
       ipcAllQueuesBytes: 268435456,
       schedRr: true,
       busyPoll: 4000,
-      rehearsal: true,
       clusterMap: true,
       moveToRootCgroup: 'auto',
     });

@@ -21,7 +21,7 @@ export interface ClusterSettings {
   readonly provider?: string;
   /** More lines of the quorum section. */
   readonly quorum?: readonly string[];
-  /** Lines of the system section. The default is normal priority and no JIT warm-up, for a quick start. */
+  /** Lines of the system section. The default is normal priority and, for released builds, no JIT warm-up. */
   readonly system?: readonly string[];
   /** Names of service sections. */
   readonly services?: readonly string[];

@@ -61,7 +61,7 @@ const TRANSPORTS: Readonly<Record<string, Settings>> = {
   'encrypted knet with two links': TWO_LINKS,
 };
 
-/** The daemon's default priority and warm-up, for the tests that measure it. */
+/** The daemon's default priority, for the tests that measure it. */
 const PRODUCTION = { system: [] } as const;
 
 /** An outage that a lease of 400 ms outlasts: it is valid for 320 ms and renewed every 80 ms. */

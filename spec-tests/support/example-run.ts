@@ -72,7 +72,7 @@ export class ExampleRun {
       .replace(/mcastport: \d+/, `mcastport: ${20_000 + (process.pid % 20_000)}`);
     this.copyApplications(example);
     // These nodes restart often, so they skip the waits and work that only pay off for a long-running node.
-    const quick = 'totem {\ntoken: 1000\ntoken_coefficient: 0\n}\nsystem {\nrehearsal: no\n}\n';
+    const quick = 'totem {\ntoken: 1000\ntoken_coefficient: 0\n}\n';
     writeFileSync(join(this.directory, 'corosync.conf'), `${own}\n${quick}`);
   }
 

@@ -59,7 +59,6 @@ export class KnetDriver {
             `install the library of ${compressionName(method)}, or set "knet_compression_model: none" on every node`,
         },
         ...(beforeFrames !== undefined && { beforeFrames }),
-        // Always passed: if the object's shape differs from that of the JIT warm-up, V8 discards the compiled code.
         firstFramesMs: firstCheck,
         onTick: () => {
           const suspects = this.transport.links.own.flatMap(({ socket }) => (socket as UdpLinkSocket).takeSuspects());

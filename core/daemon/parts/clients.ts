@@ -15,8 +15,7 @@ import { pluginsPart, reloadPart } from './reload.js';
 
 /** The libqb server. */
 export const ipcPart = definePart('ipc', (daemon): Part & { readonly serveEarly: () => void } => {
-  const { socketPath: path, clientsWoken } = daemon.get(dependencies.options);
-  const woken: ReadonlySet<() => void> = new Set(clientsWoken);
+  const { socketPath: path } = daemon.get(dependencies.options);
   let server: LibqbServer | undefined;
   return {
     serveEarly: () => {
@@ -26,10 +25,7 @@ export const ipcPart = definePart('ipc', (daemon): Part & { readonly serveEarly:
     bindings: {
       answers: {
         expected: () => server?.recent.expected() === true,
-        wake: () => {
-          server?.recent.wake();
-          for (const listener of woken) listener();
-        },
+        wake: () => server?.recent.wake(),
         within: (ms) => server?.recent.within(ms) === true,
       },
     },

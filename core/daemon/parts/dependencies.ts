@@ -19,8 +19,6 @@ export interface DaemonOptions {
   readonly transport?: TransportExtras;
   /** Missing: the state directory. */
   readonly disk?: Disk;
-  /** Called when clients were woken while the token is held for replies: clients in this process can run only then. */
-  readonly clientsWoken?: readonly (() => void)[];
 }
 
 /** Daemon actions that services can trigger. */

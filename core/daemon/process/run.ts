@@ -16,7 +16,6 @@ import type { Logging } from '../../log/logging.js';
 import { RecentLines } from '../../log/recent-lines.js';
 import { loadNative } from '../../platform/native.js';
 import { createDaemonNode } from '../compose.js';
-import { WarmUp } from '../warm-up/warm-up.js';
 import { roleOf } from '../roles/index.js';
 import { builtInFeatures, packageVersion } from '../../platform/version.js';
 import { BLACKBOX_FILE, writeRecords } from '../../log/record-file.js';
@@ -64,8 +63,6 @@ class DaemonProcess {
   private config: ClusterConfig | undefined;
   private pidFile: PidFile | undefined;
   private namedPidFile: PidFile | undefined;
-  /** Referenced until the node is created: see WarmUp. */
-  warmUp: WarmUp | undefined;
   private readonly recent = new RecentLines();
 
   constructor(private readonly options: RunOptions) {}
@@ -93,13 +90,9 @@ class DaemonProcess {
     if (this.options.pidFile !== undefined)
       this.namedPidFile = PidFile.lock(resolve(this.options.pidFile), native, true);
     enterStateDirectory(config);
-    // Half of the pages touched during startup are never needed again. The JIT warm-up faults the needed ones back in before memory is
-    // locked.
+    // Half of the pages touched during startup are never needed again.
     native.releaseMemory();
     const { isLatencyCritical } = roleOf(config);
-    if (config.system.rehearsal && isLatencyCritical) {
-      this.warmUp = await this.runWarmUp(socket.replace(/sock$/, 'rehearsal'), config, log);
-    }
     const { plainPriority } = this.options;
     if (isLatencyCritical) raisePriority({ ...config.system, ...(plainPriority && { schedRr: false }) }, native, log);
     const daemon = await createDaemonNode({
@@ -113,24 +106,11 @@ class DaemonProcess {
         return next.config;
       },
     });
-    this.warmUp = undefined;
     const systemd = new Systemd(native, notifyEnvironment(), log);
     const lifecycle = new DaemonLifecycle(daemon, logging, systemd, this.options.withStdin ? process.stdin : undefined);
     const running = (): bigint => daemon.config.totem.configVersion;
     sourceOf(this.options.config, environment).watch?.(running, () => lifecycle.requestReload());
     return lifecycle;
-  }
-
-  private async runWarmUp(directory: string, { totem, system }: ClusterConfig, log: Logger): Promise<WarmUp> {
-    const warmUp = new WarmUp(directory, undefined, undefined, totem.transport, system.schedRr);
-    try {
-      await warmUp.run();
-      const { messages, milliseconds } = warmUp;
-      log.log('debug', `JIT warm-up sent ${messages} messages in ${Math.round(milliseconds)} ms`);
-    } catch (error) {
-      log.log('warning', `JIT warm-up failed, so the first few thousand messages will be slow: ${messageOf(error)}`);
-    }
-    return warmUp;
   }
 
   /** Logs a startup failure. Returns false if the log does not go to standard error. */

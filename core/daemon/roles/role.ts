@@ -6,7 +6,7 @@ import type { PartDefinition } from '../parts/part.js';
 export interface Role {
   readonly parts: readonly PartDefinition[];
   readonly openTransport: typeof openNodeTransport;
-  /** Other nodes wait for this one, so it gets the JIT warm-up and real-time priority. */
+  /** Other nodes wait for this one, so it gets real-time priority. */
   readonly isLatencyCritical: boolean;
   /** The instance name selects an entry of the nodelist. */
   readonly isInNodelist: boolean;
