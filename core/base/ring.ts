@@ -139,6 +139,25 @@ export interface RingExtensions {
   readonly orderPosition: { readonly position: Position };
   /** A queued message can be extended. */
   readonly appendInPlace: { group(name: string): GroupAppender };
+  /** The ring tells when its members were last in contact. */
+  readonly contact: RingContact;
+}
+
+/**
+ * Bounds on when a node was last sure of its membership, for services that grant rights for a limited time. Times are on this node's
+ * clock.
+ */
+export interface RingContact {
+  /** The `host_timeout` that is in force; 0 if the ring has no leases. */
+  readonly leaseMs: number;
+  /** The time that replacing a silent node takes without leases: `token` + `consensus`. */
+  readonly timeoutMs: number;
+  /** The latest time at which the members of this node's ring had certainly not formed a quorate ring without it. */
+  confirmedAt(): number;
+  /** The latest time that `confirmedAt` can have returned on a node that has left this ring; Infinity if that is unknown. */
+  lastConfirmedBy(node: number): number;
+  /** Whether the daemon of a node that has left this ring is known to have exited. */
+  hasEnded(node: number): boolean;
 }
 
 export interface GroupProxy {

@@ -178,7 +178,7 @@ class RoutedRing implements ServiceRing {
     private readonly gate: RingGate,
     private readonly littleEndian: boolean,
   ) {
-    const { safeDelivery, membershipHints, proxySend, orderPosition, appendInPlace } = router.ring.extensions;
+    const { safeDelivery, membershipHints, proxySend, orderPosition, appendInPlace, contact } = router.ring.extensions;
     this.proxy = proxySend?.group(SERVICE_GROUP);
     this.appender = appendInPlace?.group(SERVICE_GROUP);
     this.extensions = {
@@ -187,6 +187,7 @@ class RoutedRing implements ServiceRing {
       ...(proxySend && { proxySend: this }),
       ...(orderPosition && { orderPosition: this }),
       ...(appendInPlace && { appendInPlace: this }),
+      ...(contact && { contact }),
     };
   }
 

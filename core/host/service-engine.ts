@@ -1,7 +1,7 @@
 import { CsError } from '../base/errors.js';
 import type { Ballot } from '../base/leases.js';
 import type { MessageView } from '../base/message-view.js';
-import type { MessageReceiver, Configuration, Position } from '../base/ring.js';
+import type { MessageReceiver, Configuration, Position, RingContact } from '../base/ring.js';
 import type { SyncParticipant } from '../sync/participant.js';
 
 /** Service ids 0 to 31 are Corosync's; Chorale's own and third parties' are 32 to 63. */
@@ -178,6 +178,7 @@ export interface ServiceRingExtensions {
   readonly membershipHints: true;
   readonly proxySend: Required<Pick<ServiceRing, 'multicastAs' | 'withdraw'>>;
   readonly appendInPlace: Required<Pick<ServiceRing, 'lastMessage' | 'lengthen'>>;
+  readonly contact: RingContact;
 }
 
 export type RingExtensionName = keyof ServiceRingExtensions;

@@ -5,19 +5,21 @@ import type { SingleRing } from './srp/single-ring.js';
 
 /** The ring contract with all its extensions, implemented by packing over the single ring protocol. */
 export class Totem extends Packing implements Ring {
-  readonly extensions: RingExtensions = {
-    safeDelivery: true,
-    membershipHints: this,
-    proxySend: this,
-    orderPosition: this,
-    appendInPlace: this,
-  };
+  readonly extensions: RingExtensions;
 
   constructor(
     private readonly srp: SingleRing,
     options: PackingOptions,
   ) {
     super(srp, options);
+    this.extensions = {
+      safeDelivery: true,
+      membershipHints: this,
+      proxySend: this,
+      orderPosition: this,
+      appendInPlace: this,
+      contact: srp.contact,
+    };
   }
 
   get hasEnoughQueued(): boolean {

@@ -67,4 +67,5 @@ describeRingContract('Totem in the simulator', simulatedTotem, [
   'proxySend',
   'orderPosition',
   'appendInPlace',
+  'contact',
 ]);

@@ -245,6 +245,27 @@ export function describeRingContract(name: string, make: () => RingFixture, exte
         until(() => position(one)!.safeThrough > before);
       });
 
+      extension('contact', 'bounds when a node that was cut off last confirmed its ring, until a node joins', () => {
+        const [near, far] = [one.ring.extensions.contact!, three.ring.extensions.contact!];
+        const began = fixture.clock(3).now();
+        until(() => far.confirmedAt() > began);
+        fixture.isolate(3);
+        const cutAt = fixture.clock(3).now();
+        let confirmedAt = far.confirmedAt();
+        until(() => {
+          if (three.configuration!.members.length === 3) confirmedAt = far.confirmedAt();
+          return one.configuration!.members.length === 2;
+        });
+        expect(near.lastConfirmedBy(3)).to.be.within(confirmedAt, cutAt + near.timeoutMs / 4);
+        expect([near.lastConfirmedBy(2), near.hasEnded(3)]).to.deep.equal([Infinity, false]);
+        fixture.crash(2);
+        formed(one);
+        expect(near.lastConfirmedBy(2)).to.be.below(fixture.clock(1).now());
+        fixture.isolate();
+        formed(one, three);
+        expect(near.lastConfirmedBy(2)).to.equal(Infinity);
+      });
+
       extension('appendInPlace', 'extends only the last message, and only until it has left', () => {
         const appender = one.ring.extensions.appendInPlace!.group('a');
         one.send('opens a frame');

@@ -91,6 +91,17 @@ export class Leases {
     return this.offeredMs > 0;
   }
 
+  /** The timeout of the installed ring; 0: it has no leases. */
+  get leaseMs(): number {
+    return this.ringMs;
+  }
+
+  /** Whether this node holds leases from a quorum at this moment. */
+  get isHeld(): boolean {
+    const deadline = this.table.cells.load(Cell.DEADLINE);
+    return this.ringMs > 0 && deadline !== NEVER && this.ring.clock.now() < deadline;
+  }
+
   /** The longest time for which the token may be held. */
   get maxHoldMs(): number {
     return this.ringMs > 0 ? HOLD_SHARE * this.ringMs : Infinity;

@@ -20,6 +20,8 @@ export interface MembershipListener {
   awaitCommitToken(): void;
   /** Releases the token if it is held. */
   callToken(): void;
+  /** The node's daemon has certainly exited or left. */
+  processEnded(node: number): void;
 }
 
 /** The departure reason of a node whose process is reported to have exited and that does not answer. */
@@ -158,7 +160,10 @@ export class Membership {
 
   /** No client relies on the lease of a daemon that has exited, so the next ring does not wait for it. */
   private releaseEnded(nodes: readonly number[]): void {
-    for (const node of nodes) this.leases?.release(node);
+    for (const node of nodes) {
+      this.leases?.release(node);
+      this.listener.processEnded(node);
+    }
   }
 
   /** Puts these nodes on the failed list. `why` completes "Node 3 is gone: ...". */

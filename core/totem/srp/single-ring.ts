@@ -3,6 +3,7 @@ import type { Timer } from '../../base/clock.js';
 import type { FrameMemory } from '../../net/frame-memory.js';
 import type { FrameBatch, FrameReceiver } from '../../net/transport.js';
 import { sameRing, type Guarantee, type Position, type RingId, type RingTuning } from '../../base/ring.js';
+import { Contact } from '../failure/contact.js';
 import { Leases, type LeaseStatus } from '../failure/leases.js';
 import { byteOrderOf, FrameType, frameTypeOf, senderOf } from '../wire/header.js';
 import {
@@ -61,6 +62,7 @@ export class SingleRing implements RingPort, FrameReceiver {
   private readonly pause: PauseDetector;
   /** Undefined if this node has no lease agent. */
   private readonly leases: Leases | undefined;
+  readonly contact: Contact;
   /** A commit token that waits until this node's grants to the nodes outside the new ring have expired. */
   private heldCommitToken: CommitToken | undefined;
   private commitTimer: Timer | undefined;
@@ -97,6 +99,7 @@ export class SingleRing implements RingPort, FrameReceiver {
         },
         offerChanged: () => this.membership.enterGather('the lease settings have changed'),
       });
+    this.contact = new Contact(ring, this.leases);
     const forming = {
       abandonForming: () => this.abandonForming(),
       gathering: () => this.stopTokenTimers(),
@@ -104,6 +107,7 @@ export class SingleRing implements RingPort, FrameReceiver {
         this.enterCommit(createCommitToken(ring, members, ringSeq)),
       awaitCommitToken: () => this.startTokenTimer(),
       callToken: () => this.wantToken(),
+      processEnded: (node: number) => this.contact.processEnded(node),
     };
     this.membership = new Membership(ring, this.sequences, this.excluded, forming, this.leases);
     this.stall = new ReceiveStall(ring);
@@ -112,6 +116,7 @@ export class SingleRing implements RingPort, FrameReceiver {
       failedToReceive: (order) => this.failedToReceive(order),
       tokenArrived: (now) => {
         this.leases?.tokenArrived(now);
+        this.contact.tokenArrived(now);
         this.membership.tokenArrived();
       },
       tokenAccepted: () => this.tokenAccepted(),
@@ -639,6 +644,7 @@ export class SingleRing implements RingPort, FrameReceiver {
   }
 
   private enterOperational(): void {
+    this.contact.installing();
     install(this.ring, this.recovery, this.excluded);
     this.membership.installed();
     this.leases?.installed();
