@@ -1,6 +1,7 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { ConnectOptions } from '../../client/connect.js';
 import { ControlClient } from '../../client/control-client.js';
+import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
 import { instancePath } from '../../protocol/socket-path.js';
 import { CommandExit } from './exit-codes.js';
 
@@ -108,17 +109,22 @@ export function explained(error: unknown, choice: DaemonChoice, connected: boole
   if (connected) return failed(CommandExit.FAILED);
   switch (error.code) {
     case CsErrorCode.ERR_LIBRARY:
-      return failed(
-        CommandExit.NO_DAEMON,
-        `no daemon listens at ${socketOf(choice)}. Start it with "choraled" (or "systemctl start choraled"); ` +
-          'select another one with --instance NAME or --socket PATH; or try "chorale demo"',
-      );
+      return failed(CommandExit.NO_DAEMON, `no daemon listens at ${socketOf(choice)}. ${remedyForNoDaemon(choice)}`);
     case CsErrorCode.ERR_ACCESS:
     case CsErrorCode.ERR_TIMEOUT:
       return failed(CommandExit.NO_DAEMON);
     default:
       return failed(CommandExit.FAILED);
   }
+}
+
+function remedyForNoDaemon({ instance, socket }: DaemonChoice): string {
+  const corosync = (instance ?? socket) === undefined ? runningCorosync() : undefined;
+  if (corosync !== undefined) return corosyncIsRunning(corosync);
+  return (
+    'Start it with "choraled" (or "systemctl start choraled"); ' +
+    'select another one with --instance NAME or --socket PATH; or try "chorale demo"'
+  );
 }
 
 /** Strips the error code, which only scripts need. */

@@ -84,10 +84,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   demo: [['Without a terminal:', ['chorale demo --plain --seconds 10']]],
   replay: [['Show the state of the node after 12.5 seconds:', ['chorale replay flight-recorder --until 12.5']]],
   systemd: [
+    ['Run Chorale in place of Corosync:', ['chorale systemd replace-corosync', 'systemctl restart corosync']],
     [
-      'Start the daemon at boot instead of Corosync:',
+      'Start the daemon at boot, after an installation with npm on a host without Corosync:',
       [
-        'systemctl disable --now corosync',
         'chorale systemd >/etc/systemd/system/choraled.service',
         'systemctl daemon-reload',
         'systemctl enable --now choraled',

@@ -53,6 +53,13 @@ export const TOTEM_DIRECTIVES = [
     ...identity,
   },
   {
+    path: 'totem.cluster_uuid',
+    type: 'str',
+    default: '-',
+    meaning: 'No effect on the ring. pcs writes it to identify the cluster, and programs can read it from cmap.',
+    ...supported,
+  },
+  {
     path: 'totem.config_version',
     field: 'configVersion',
     type: 'u64',

@@ -7,6 +7,7 @@ import { loadConfig } from '../../config/load.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { isLocalAddress } from '../../config/node-addresses.js';
 import { FileDisk } from '../../platform/file-disk.js';
+import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
 import { StartError } from '../../host/errors.js';
 import type { Logging } from '../../log/logging.js';
 import { tryDaemonNode } from '../compose.js';
@@ -25,6 +26,15 @@ export interface CheckResult {
 
 /** Checks a configuration and the host's prerequisites as the daemon would, without starting or creating anything. */
 export async function checkConfiguration(file: string, instance: string | undefined): Promise<CheckResult> {
+  const { exitCode, lines } = await checkNode(file, instance);
+  const corosync = runningCorosync();
+  if (corosync === undefined) return { exitCode, lines };
+  // An instance with other ports can run beside Corosync.
+  const text = corosyncIsRunning(corosync);
+  return { exitCode, lines: exitCode === 0 ? [`warning: ${text}`, ...lines] : [...lines, text] };
+}
+
+async function checkNode(file: string, instance: string | undefined): Promise<CheckResult> {
   try {
     const host = thisHost(instance);
     const { config, warnings } = await loadConfig(file, host);

@@ -8,6 +8,7 @@ import { checkDirectory, socketPath } from '../../protocol/socket-path.js';
 import { LARGE_FRAME_BYTES } from '../../net/frame-memory.js';
 import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, slotBytesFor } from '../../net/options.js';
 import { loadNative } from '../../platform/native.js';
+import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
 import { checkHttpFiles } from '../../monitoring/http/secrets.js';
 import { roleOf } from '../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
@@ -116,6 +117,15 @@ export function instanceNameWarnings(config: ClusterConfig, call: Call): string[
     `${file}: system.instance: no node of the nodelist has the name "${instance}" (${namesOf(nodes)}), so this is node ` +
       `${localNode.nodeId}, by its address`,
   ];
+}
+
+/** Names a running Corosync as the likely cause, if one of the errors is of the kind that a taken port or socket name causes. */
+export function corosyncConflict(errors: readonly StartError[]): string[] {
+  const mayConflict = errors.some(
+    ({ exitCode }) => exitCode === DaemonExit.TRANSPORT || exitCode === DaemonExit.SERVICE_ENGINE,
+  );
+  const pid = mayConflict ? runningCorosync() : undefined;
+  return pid === undefined ? [] : [corosyncIsRunning(pid)];
 }
 
 /** Throws one error for all of them, with the exit code of the first. */

@@ -24,7 +24,9 @@ import { DaemonLifecycle } from './lifecycle.js';
 import type { RunOptions } from './options.js';
 import { PidFile } from './pid-file.js';
 import { raisePriority } from './priority.js';
+import { takeProcessName } from './process-name.js';
 import {
+  corosyncConflict,
   instanceNameWarnings,
   missingOnHost,
   namesStateDirectory,
@@ -80,6 +82,7 @@ class DaemonProcess {
     log.log('notice', `Chorale Cluster Engine ${packageVersion()} starting up`);
     log.log('info', `Chorale built-in features: ${builtInFeatures()}`);
     for (const warning of warnings) log.log('warning', warning);
+    takeProcessName(process.env, log);
 
     throwMissing(missingOnHost(config, this.options));
     for (const warning of instanceNameWarnings(config, this.options)) log.log('warning', warning);
@@ -159,8 +162,9 @@ function enterStateDirectory(config: ClusterConfig): void {
 }
 
 function failureOf(error: unknown): { exitCode: number; text: string } {
-  if (error instanceof ConfigError || error instanceof StartError) {
-    return { exitCode: error.exitCode, text: error.message };
+  if (error instanceof ConfigError) return { exitCode: error.exitCode, text: error.message };
+  if (error instanceof StartError) {
+    return { exitCode: error.exitCode, text: [error.message, ...corosyncConflict([error])].join('\n') };
   }
   return { exitCode: DaemonExit.FATAL, text: `bug: ${error instanceof Error ? error.stack : String(error)}` };
 }
