@@ -3,6 +3,8 @@ import type { CapabilityUser } from './capabilities.js';
 import { ClockScope } from './clock-scope.js';
 import { subsystemKey } from '../base/subsystems.js';
 import type { Timer } from '../base/clock.js';
+import { IDLE_DISK } from '../base/service-disk.js';
+import type { ServiceDisk } from '../base/service-disk.js';
 import { checkEngine } from './engine-check.js';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
@@ -75,7 +77,8 @@ export function createInstance(
       onEnd: (callback) => resources.add(callback),
     };
     bindCapabilities(node, container, plugin, user);
-    container.bind(tokens.Context).toConstantValue(contextOf(container, plugin));
+    const disk = node.get(hostDependencies).capabilities?.['disk']?.(user) as ServiceDisk | undefined;
+    container.bind(tokens.Context).toConstantValue(contextOf(container, plugin, disk));
     if (plugin.module !== undefined) container.load(plugin.module);
     else container.bind(tokens.ServiceEngine).toConstantValue(plugin.create!(container.get(tokens.Context)));
     const engine = container.get(tokens.ServiceEngine);
@@ -108,13 +111,14 @@ class Resources {
   }
 }
 
-/** A container for a dry run of engine creation: its timers never fire. */
+/** A container for a dry run of engine creation: its timers never fire, and it cannot reach the disk. */
 export function dryRunContainer(node: Container): Container {
   const container = new Container({ parent: node });
   const real = node.get(hostDependencies);
   const idle: Timer = { running: false, start: () => undefined, stop: () => undefined };
   const clock = { now: () => real.clock.now(), timer: () => idle };
-  container.bind(hostDependencies).toConstantValue({ ...real, clock, entropy: { below: () => 0 } });
+  const capabilities = { ...real.capabilities, disk: () => IDLE_DISK };
+  container.bind(hostDependencies).toConstantValue({ ...real, clock, capabilities, entropy: { below: () => 0 } });
   return container;
 }
 
@@ -156,12 +160,13 @@ function capabilitiesOf(container: Container, plugin: Plugin, engine: ServiceEng
   return found;
 }
 
-function contextOf(container: Container, plugin: Plugin): PluginContext {
+function contextOf(container: Container, plugin: Plugin, disk: ServiceDisk | undefined): PluginContext {
   return {
     nodeId: container.get(tokens.NodeId),
     clock: container.get(tokens.Clock),
     entropy: container.get(tokens.Entropy),
     store: container.get(tokens.Store),
+    ...(disk && { disk }),
     machine: container.get(tokens.Machine),
     log: container.get(tokens.Logger),
     ring: container.get(tokens.ServiceRing),

@@ -4,6 +4,7 @@ import type { Entropy } from '../base/entropy.js';
 import type { Files } from '../base/files.js';
 import type { Logger } from '../base/logger.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
+import type { ServiceDisk } from '../base/service-disk.js';
 import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import type { Store } from '../base/store.js';
 import { PluginError } from './errors.js';
@@ -36,6 +37,8 @@ export interface PluginContext {
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly store: Store;
+  /** The service's own directory, where a durable engine has its log. Missing if the node was built without the capability `disk`. */
+  readonly disk?: ServiceDisk;
   /** The machine's name, address and wall clock. */
   readonly machine: PluginMachine;
   readonly log: Logger;

@@ -3,10 +3,9 @@ import { open, rename, rm, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../base/disk.js';
+import { SECTOR_BYTES } from '../base/service-disk.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
-/** The unit that a disk writes atomically. */
-const SECTOR_BYTES = 512;
 /** Errors that mean there is not a regular file of that name: nothing, a symbolic link, or a pipe without a reader. */
 const NO_FILE: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ELOOP', 'ENXIO']);
 
@@ -24,7 +23,7 @@ export class FileDisk implements Disk {
 
   constructor(directory: string) {
     this.directory = resolve(directory);
-    this.device = statSync(this.directory, { throwIfNoEntry: false })?.dev;
+    this.device = deviceOf(this.directory);
   }
 
   read(key: string): Uint8Array | undefined {
@@ -53,22 +52,26 @@ export class FileDisk implements Disk {
   }
 
   private async replace(path: string, bytes: Uint8Array): Promise<void> {
-    await this.checkMount();
+    await checkMounted(this.directory, this.device);
     if (await overwrite(path, bytes)) return;
     await writeAndRename(path, bytes);
     await using(await open(this.directory, O_RDONLY), (directory) => directory.sync());
   }
+}
 
-  /**
-   * Files written below an unmounted mount point are hidden when the disk is back, and the next process would read stale data. Another
-   * file system mounted there is acceptable.
-   */
-  private async checkMount(): Promise<void> {
-    const { dev } = await stat(this.directory);
-    if (this.device === undefined || dev === this.device) return;
-    if (dev === (await stat(dirname(this.directory))).dev) {
-      throw new Error(`the file system of ${this.directory} is no longer mounted`);
-    }
+export function deviceOf(directory: string): number | undefined {
+  return statSync(directory, { throwIfNoEntry: false })?.dev;
+}
+
+/**
+ * Files written below an unmounted mount point are hidden when the disk is back, and the next process would read stale data. Another
+ * file system mounted there is acceptable. `device` is the directory's at start.
+ */
+export async function checkMounted(directory: string, device: number | undefined): Promise<void> {
+  const { dev } = await stat(directory);
+  if (device === undefined || dev === device) return;
+  if (dev === (await stat(dirname(directory))).dev) {
+    throw new Error(`the file system of ${directory} is no longer mounted`);
   }
 }
 
@@ -106,7 +109,7 @@ async function writeAndRename(path: string, bytes: Uint8Array): Promise<void> {
   }
 }
 
-async function using<T>(file: FileHandle, use: (file: FileHandle) => Promise<T>): Promise<T> {
+export async function using<T>(file: FileHandle, use: (file: FileHandle) => Promise<T>): Promise<T> {
   try {
     return await use(file);
   } finally {

@@ -14,6 +14,7 @@ import { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
 import { Recorder } from './recorder.js';
 import { Scheduler } from './scheduler.js';
+import type { SimDisk } from './sim-disk.js';
 import { SimNode } from './sim-node.js';
 import { turn } from './turn.js';
 import { VirtualClock } from './virtual-clock.js';
@@ -138,6 +139,11 @@ export class SimulatedCluster {
     const entropy = this.programs.split(`program ${++this.programCount}`);
     const pid = FIRST_PID + this.programCount;
     return new SimulatedProgram((service) => this.connect(nodeId, service, pid), clock, entropy, pid);
+  }
+
+  /** The node's disk, which survives its crashes: it can fill up, stall, rot or be cleared. */
+  disk(nodeId: number): SimDisk {
+    return this.simulated(nodeId).disk;
   }
 
   /** Starts these nodes, or all. Nodes that already run are left alone. */

@@ -1,4 +1,6 @@
 import type { Disk } from '../base/disk.js';
+import { Random } from './random.js';
+import { SimVolume } from './sim-volume.js';
 
 /** The faults of a disk: writes fail, never complete, or complete late. */
 export const DISK_TROUBLES = ['full', 'hangs', 'slow'] as const;
@@ -6,12 +8,19 @@ export type DiskTrouble = (typeof DISK_TROUBLES)[number];
 
 /** A node's state directory: survives its crashes, unless the simulation takes it away. */
 export class SimDisk implements Disk {
+  /** The services' own directories. */
+  readonly volume: SimVolume;
   private readonly entries = new Map<string, Uint8Array>();
   private held: (() => void)[] = [];
   private wrong: DiskTrouble | undefined;
 
   /** @param later runs an action after the write latency of a slow disk */
-  constructor(private readonly later: (action: () => void) => void = () => undefined) {}
+  constructor(
+    private readonly later: (action: () => void) => void = () => undefined,
+    random = new Random(1),
+  ) {
+    this.volume = new SimVolume(random, () => this.wrong);
+  }
 
   get trouble(): DiskTrouble | undefined {
     return this.wrong;
@@ -20,6 +29,7 @@ export class SimDisk implements Disk {
   /** A disk that recovers completes its pending writes. */
   set trouble(trouble: DiskTrouble | undefined) {
     this.wrong = trouble;
+    if (trouble !== 'hangs') this.volume.resume();
     if (trouble === undefined) for (const write of this.held.splice(0)) write();
   }
 
@@ -46,14 +56,16 @@ export class SimDisk implements Disk {
     this.entries.set(key, bytes.slice());
   }
 
-  /** The node's process has exited, and its pending writes are lost. */
+  /** The node's process has exited, and its pending writes are lost or torn. */
   forgetHeld(): void {
     this.held = [];
+    this.volume.crash();
   }
 
   /** Everything is lost. */
   clear(): void {
     this.entries.clear();
+    this.volume.clear();
   }
 
   private release(write: () => void): void {

@@ -86,13 +86,16 @@ export class SimNode {
     this.nodeId = traits.options.nodeId;
     const { network, random } = dependencies;
     const speed = random.split(`disk ${this.nodeId}`);
-    this.disk = new SimDisk((write) => {
-      network.scheduler.call(network.scheduler.now + speed.logUniform(0.2, SLOWEST_WRITE_MS), () => {
-        if (this.node === undefined) return;
-        this.guard(write);
-        dependencies.ran();
-      });
-    });
+    this.disk = new SimDisk(
+      (write) => {
+        network.scheduler.call(network.scheduler.now + speed.logUniform(0.2, SLOWEST_WRITE_MS), () => {
+          if (this.node === undefined) return;
+          this.guard(write);
+          dependencies.ran();
+        });
+      },
+      random.split(`volume ${this.nodeId}`),
+    );
   }
 
   get running(): boolean {
@@ -155,7 +158,11 @@ export class SimNode {
         loggerOf: (subsystem) => this.loggerOf(subsystem),
         options,
         plugins: plugins(life),
-        capabilities: { workers: (user) => simulatedWorkers(clock, user), ...capabilities?.() },
+        capabilities: {
+          workers: (user) => simulatedWorkers(clock, user),
+          disk: (user) => this.disk.volume.diskOf(user, clock),
+          ...capabilities?.(),
+        },
         answers: answers?.(life),
         ...host,
       });

@@ -13,6 +13,7 @@ import { LocalSockets } from './local-sockets.js';
 import { LocalWorkers } from './local-workers.js';
 import type { TaskEnd } from './local-workers.js';
 import { MapConfiguration } from './map-configuration.js';
+import { replayedDisk } from './service-disks.js';
 
 export function daemonCapabilities(map: Icmap, power: Power, ports: EventPorts, helper: ProcessHelper): Capabilities {
   return {
@@ -36,6 +37,7 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
   };
   return {
     ...internalCapabilities(map),
+    disk: (user) => replayedDisk(user, ports),
     power: () => power,
     processes: (user): Processes => ({
       start: ({ program }, listener) => {

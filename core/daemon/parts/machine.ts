@@ -1,3 +1,4 @@
+import { IDLE_DISK } from '../../base/service-disk.js';
 import { WriteBehindStore } from '../../host/write-behind-store.js';
 import { tryLogFiles } from '../../log/logging.js';
 import { FileDisk } from '../../platform/file-disk.js';
@@ -7,6 +8,7 @@ import { NodeEntropy } from '../../platform/node-entropy.js';
 import { processStopwatch } from '../../platform/stopwatch.js';
 import { EventPorts } from '../capabilities/event-ports.js';
 import { daemonCapabilities, replayedCapabilities } from '../capabilities/index.js';
+import { localDisks } from '../capabilities/service-disks.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { LocalPower } from '../machine/local-power.js';
 import { MachineStore } from '../machine/machine-store.js';
@@ -58,7 +60,10 @@ export const capabilitiesPart = definePart(
     const { socketPath } = daemon.get(dependencies.options);
     const helper = new ProcessHelper(socketPath, loadNative(), daemon.get(peersPart).bindings.leases);
     const { ports } = daemon.get(portsPart);
-    return { capabilities: daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper) };
+    // A node that is given a disk, as for a check of the configuration, must leave the state directory alone.
+    const usesStateDir = daemon.get(dependencies.options).disk === undefined;
+    const disk = usesStateDir ? localDisks(daemon.config.system.stateDir, ports) : () => IDLE_DISK;
+    return { capabilities: { ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper), disk } };
   },
   (daemon) => ({ capabilities: replayedCapabilities(daemon.map, daemon.get(portsPart).ports) }),
 );

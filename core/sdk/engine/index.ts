@@ -60,6 +60,7 @@ export type { Entropy } from '../../base/entropy.js';
 export type { Ballot } from '../../base/leases.js';
 export { silentLogger } from '../../base/logger.js';
 export type { Logger, LoggerOf, Severity } from '../../base/logger.js';
+export type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../../base/service-disk.js';
 export type { Store } from '../../base/store.js';
 
 // Supervision of programs

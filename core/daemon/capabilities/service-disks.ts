@@ -1,0 +1,45 @@
+import { join } from 'node:path';
+import { diskDirectoryOf } from '../../base/service-disk.js';
+import type { DiskResult, ServiceDisk } from '../../base/service-disk.js';
+import type { CapabilityUser } from '../../host/capabilities.js';
+import { DirectoryDisk } from '../../platform/directory-disk.js';
+import type { EventPorts } from './event-ports.js';
+
+/** The capability `disk`. A service's directory outlives its engine, so that the next engine can wait for pending writes. */
+export function localDisks(stateDir: string, ports: EventPorts): (user: CapabilityUser) => ServiceDisk {
+  const disks = new Map<string, DirectoryDisk>();
+  return (user) => {
+    let disk: DirectoryDisk | undefined;
+    let hasEnded = false;
+    user.onEnd(() => {
+      hasEnded = true;
+      disk?.release();
+    });
+    return {
+      submit: (request, done) => {
+        if (hasEnded) return;
+        if (disk === undefined) {
+          disk = disks.get(user.service) ?? new DirectoryDisk(join(stateDir, diskDirectoryOf(user.service)));
+          disks.set(user.service, disk);
+        }
+        const port = ports.open(user, 'a disk request', done);
+        disk.submit(request, (result) => {
+          if (!hasEnded) port.emit(result);
+          port.close();
+        });
+      },
+    };
+  };
+}
+
+/** The capability `disk` of a replayed node: the recording has each result, with the bytes that were read. */
+export function replayedDisk(user: CapabilityUser, ports: EventPorts): ServiceDisk {
+  return {
+    submit: (_request, done) => {
+      const port = ports.open<DiskResult>(user, 'a disk request', (result) => {
+        port.close();
+        done(result);
+      });
+    },
+  };
+}

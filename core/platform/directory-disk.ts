@@ -1,0 +1,155 @@
+import { close, constants, open, writev } from 'node:fs';
+import { mkdir, open as openHandle, readdir, rename, rm, stat } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { messageOf } from '../base/errors.js';
+import type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../base/service-disk.js';
+import { checkMounted, deviceOf, using } from './file-disk.js';
+
+const { O_CREAT, O_DSYNC, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
+/** Neither a symbolic link nor a pipe in the directory may redirect or block a request. */
+const REGULAR = O_NOFOLLOW | O_NONBLOCK;
+const FILE_NAME = /^[a-z0-9][a-z0-9.-]*$/;
+/** The files that stay open for writing: a log segment, a snapshot and a new segment. */
+const OPEN_FILES = 3;
+const OK: DiskResult = {};
+
+type Write = Extract<DiskRequest, { op: 'write' }>;
+type Done = (result: DiskResult) => void;
+
+interface OpenFile {
+  readonly fd: number;
+  isBusy: boolean;
+}
+
+/**
+ * A ServiceDisk on a real directory, which is created with its first file and is readable only by its owner. The thread pool does the
+ * I/O. Files are opened with O_DSYNC, so that a durable write is one round trip to the pool.
+ */
+export class DirectoryDisk implements ServiceDisk {
+  private readonly directory: string;
+  private readonly device: number | undefined;
+  private readonly files = new Map<string, OpenFile>();
+  private running = 0;
+  private readonly whenIdle: (() => void)[] = [];
+
+  constructor(directory: string) {
+    this.directory = resolve(directory);
+    this.device = deviceOf(dirname(this.directory));
+  }
+
+  submit(request: DiskRequest, done: Done): void {
+    if (request.op === 'list' && this.running > 0) return void this.whenIdle.push(() => this.submit(request, done));
+    this.running++;
+    const finish: Done = (result) => {
+      if (--this.running === 0 && this.whenIdle.length > 0) for (const next of this.whenIdle.splice(0)) next();
+      done(result);
+    };
+    if (request.op === 'write' && this.files.has(request.name)) return this.write(request, finish);
+    // Outside the promise chain, an exception of `done` is not mistaken for an error of the disk.
+    const later: Done = (result) => process.nextTick(finish, result);
+    this.perform(request).then(later, (error) => later({ error: messageOf(error) }));
+  }
+
+  /** Closes the open files once no request is in progress. The disk remains usable. */
+  release(): void {
+    if (this.running > 0) this.whenIdle.push(() => this.release());
+    else for (const name of this.files.keys()) this.close(name);
+  }
+
+  private async perform(request: DiskRequest): Promise<DiskResult> {
+    if (request.op === 'list') return { files: await this.list() };
+    const path = this.path(request.name);
+    if (request.op === 'read') {
+      return { bytes: await using(await openHandle(path, O_RDONLY | REGULAR), (file) => read(file, request)) };
+    }
+    await checkMounted(dirname(this.directory), this.device);
+    if (request.op === 'write') {
+      await this.open(request.name, request.offset === 0);
+      return new Promise((resolve) => this.write(request, resolve));
+    }
+    this.close(request.name);
+    if (request.op === 'remove') await rm(path, { force: true });
+    else if (request.op === 'rename') {
+      this.close(request.to);
+      await rename(path, this.path(request.to));
+    } else {
+      await using(await openHandle(path, O_WRONLY | REGULAR), async (file) => {
+        await file.truncate(request.length);
+        await file.sync();
+      });
+    }
+    await syncDirectory(this.directory);
+    return OK;
+  }
+
+  private async list(): Promise<DiskFile[]> {
+    const names = await readdir(this.directory).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return [];
+      throw error;
+    });
+    const ours = names.filter((name) => FILE_NAME.test(name)).sort();
+    return Promise.all(ours.map(async (name) => ({ name, size: (await stat(this.path(name))).size })));
+  }
+
+  private async open(name: string, mayCreate: boolean): Promise<void> {
+    if (mayCreate) {
+      await mkdir(this.directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'EEXIST') throw error;
+      });
+      await syncDirectory(dirname(this.directory));
+    }
+    const fd = await promisify(open)(this.path(name), O_WRONLY | O_DSYNC | REGULAR | (mayCreate ? O_CREAT : 0), 0o600);
+    try {
+      if (mayCreate) await syncDirectory(this.directory);
+    } catch (error) {
+      close(fd, () => undefined);
+      throw error;
+    }
+    for (const [other, { isBusy }] of this.files) if (this.files.size >= OPEN_FILES && !isBusy) this.close(other);
+    this.files.set(name, { fd, isBusy: true });
+  }
+
+  private write({ name, offset, parts }: Write, done: Done): void {
+    const file = this.files.get(name)!;
+    file.isBusy = true;
+    let length = 0;
+    for (const part of parts) length += part.length;
+    writev(file.fd, parts, offset, (error, written) => {
+      file.isBusy = false;
+      if (error === null && written === length) return done(OK);
+      // The next attempt opens the file again, in case its file system was remounted.
+      this.close(name);
+      const cause = error?.message ?? `only ${written} of ${length} bytes were written; the disk may be full`;
+      done({ error: `${cause} (${this.path(name)})` });
+    });
+  }
+
+  private close(name: string): void {
+    const file = this.files.get(name);
+    this.files.delete(name);
+    if (file !== undefined) close(file.fd, () => undefined);
+  }
+
+  private path(name: string): string {
+    if (!FILE_NAME.test(name))
+      throw new Error(`${JSON.stringify(name)} is not a valid file name: use a-z, 0-9, - and .`);
+    return join(this.directory, name);
+  }
+}
+
+async function read(file: FileHandle, { offset, length }: { offset: number; length: number }): Promise<Uint8Array> {
+  const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+  let filled = 0;
+  while (filled < length) {
+    const { bytesRead } = await file.read(bytes, filled, length - filled, offset + filled);
+    if (bytesRead === 0) return bytes.slice(0, filled);
+    filled += bytesRead;
+  }
+  return bytes;
+}
+
+export async function syncDirectory(directory: string): Promise<void> {
+  await using(await openHandle(directory, O_RDONLY), (handle) => handle.sync());
+}

@@ -1,0 +1,327 @@
+import type { Clock, Timer } from '../../base/clock.js';
+import type { Logger } from '../../base/logger.js';
+import type { ServiceDisk } from '../../base/service-disk.js';
+import { Entries } from './entries.js';
+import { Kind, NO_SNAPSHOT, RECORD_HEADER_BYTES, encodeSnapshotRecord, snapshotName } from './format.js';
+import type { Position, SnapshotFile } from './format.js';
+import { LogWriter } from './log-writer.js';
+import type { DiskHealth } from './monitored-disk.js';
+import { Recovery } from './recovery.js';
+import { SnapshotCursor, writeSnapshot } from './snapshot-file.js';
+import { runSteps } from './steps.js';
+
+export type { DiskHealth, Position };
+
+const MIB = 1024 * 1024;
+const SNAPSHOT_RETRY_MS = 2000;
+const NOTHING = new Uint8Array(0);
+
+export const DEFAULT_LOG_LIMITS = {
+  /** A segment is closed at this size. */
+  segmentBytes: 4 * MIB,
+  /** A snapshot is due when the entries after the last one have this size, and half of its size. */
+  snapshotAfterBytes: 16 * MIB,
+  /** Entries of this size stay in memory after a snapshot, for members that are a little behind. */
+  retainedBytes: 4 * MIB,
+  /** A disk that is further behind needs a snapshot to catch up. */
+  backlogBytes: 64 * MIB,
+};
+export type LogLimits = typeof DEFAULT_LOG_LIMITS;
+
+export interface DurableLogOptions {
+  readonly disk: ServiceDisk;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** `durableIndex` has grown. */
+  readonly onDurable: () => void;
+  /** `health` has changed, or `wantsSnapshot` has become true without a call to the log. */
+  readonly onHealth?: () => void;
+  readonly limits?: Partial<LogLimits>;
+}
+
+export interface OpenedLog {
+  /** `damaged`: data that was durable may be missing. A torn tail is no damage. */
+  readonly state: 'empty' | 'intact' | 'damaged';
+  readonly problem?: string;
+}
+
+export interface SnapshotReader {
+  readonly position: Position;
+  /** The next records, or undefined at the end and after an error. At the end, `done` is called at once. */
+  next(done: (records: Uint8Array[] | undefined, error?: string) => void): void;
+  /** The file is kept until then. */
+  close(): void;
+}
+
+/**
+ * A write-ahead log with a snapshot and its owner's metadata. Every call takes effect in memory at once. The disk follows with group
+ * commit and in the order of the calls, so a crash leaves the result of a prefix of them.
+ */
+export class DurableLog {
+  private entries = new Entries();
+  private snapshotFile = NO_SNAPSHOT;
+  private ownerMetadata: Uint8Array = NOTHING;
+  private committedIndex = 0;
+  private readonly limits: LogLimits;
+  private readonly writer: LogWriter;
+  private readonly snapshotRetry: Timer;
+  /** `closed`: nothing may be written, before `open` has ended and after damage. `stale`: the files need a new snapshot. */
+  private files: 'closed' | 'stale' | 'current' = 'closed';
+  private save: { isCancelled: boolean } | undefined;
+  private lastSnapshotFile = 0;
+  /** The size of the entries up to the snapshot. */
+  private retainedBytes = 0;
+
+  constructor(private readonly options: DurableLogOptions) {
+    this.limits = { ...DEFAULT_LOG_LIMITS, ...options.limits };
+    this.snapshotRetry = options.clock.timer(() => options.onHealth?.());
+    this.writer = new LogWriter(options, this.limits.segmentBytes, {
+      checkpoint: () => ({ last: this.last, snapshot: this.snapshotFile, metadata: this.ownerMetadata }),
+      committed: () => this.committedIndex,
+    });
+  }
+
+  /**
+   * Reads the files, and gives the snapshot's records to `load`, a block in each turn. If `snapshot` is at index 0 afterwards, discard
+   * what was loaded. A damaged log has what precedes the damage, and writes nothing until `reset` or `repair`.
+   */
+  open(load: (record: Uint8Array) => void, done: (opened: OpenedLog) => void): void {
+    const found = new Recovery();
+    runSteps(this.options.disk, found.run(load), () => {
+      const { problem } = found;
+      this.entries = found.entries;
+      this.snapshotFile = found.snapshot;
+      this.ownerMetadata = found.metadata;
+      this.committedIndex = found.committed;
+      this.lastSnapshotFile = found.lastFile;
+      this.compact();
+      if (problem === undefined) this.files = 'current';
+      this.writer.open(found, () => {
+        if (problem !== undefined) done({ state: 'damaged', problem });
+        else done({ state: found.segments.length === 0 ? 'empty' : 'intact' });
+      });
+    });
+  }
+
+  /** The position before the first entry in memory. It is after `snapshot` only while the disk cannot keep up. */
+  get base(): Position {
+    return this.entries.base;
+  }
+
+  get last(): Position {
+    return this.entries.last;
+  }
+
+  get lastIndex(): number {
+    return this.entries.lastIndex;
+  }
+
+  get snapshot(): Position {
+    return this.snapshotFile;
+  }
+
+  get metadata(): Uint8Array {
+    return this.ownerMetadata;
+  }
+
+  get committed(): number {
+    return this.committedIndex;
+  }
+
+  /** The entries up to this index survive a power loss. */
+  get durableIndex(): number {
+    return this.writer.durableIndex;
+  }
+
+  get health(): DiskHealth {
+    return this.writer.health;
+  }
+
+  /** The size of the entries in memory, of those that wait for the disk, and of the snapshot. */
+  get sizes(): { readonly entries: number; readonly backlog: number; readonly snapshot: number } {
+    return { entries: this.entries.bytes, backlog: this.writer.queue.bytes, snapshot: this.snapshotFile.size };
+  }
+
+  /** For the indices from `base` to `last`. */
+  epochAt(index: number): number {
+    return this.entries.epochAt(index);
+  }
+
+  /** A view of memory that never changes. Keeping it keeps the neighbouring entries in memory too. */
+  entry(index: number): Uint8Array {
+    return this.entries.bytesAt(index);
+  }
+
+  /** Copies the bytes, and returns the index of the new entry. */
+  append(epoch: number, bytes: Uint8Array, offset = 0, length = bytes.length - offset): number {
+    const { queue } = this.writer;
+    const index = this.entries.lastIndex + 1;
+    const at = queue.add(Kind.ENTRY, epoch, index, bytes, offset, length);
+    this.entries.push(queue.slab, at);
+    this.writer.added();
+    if (queue.bytes > this.limits.backlogBytes) this.detach();
+    return index;
+  }
+
+  /** Drops the entries after `index`, which must not be committed. */
+  truncate(index: number): void {
+    if (index >= this.entries.lastIndex) return;
+    if (index < this.committedIndex) {
+      throw new RangeError(`the log cannot be truncated to ${index}: it is committed up to ${this.committedIndex}`);
+    }
+    this.entries.truncate(index);
+    this.writer.queue.add(Kind.TRUNCATE, this.epochAt(index), index, NOTHING);
+    this.writer.truncated(index);
+    this.writer.added();
+  }
+
+  setMetadata(bytes: Uint8Array): void {
+    this.ownerMetadata = new Uint8Array(bytes);
+    this.writer.queue.add(Kind.METADATA, 0, 0, bytes);
+    this.writer.added();
+  }
+
+  /**
+   * The entries up to `index` are committed. That is stored with the next write, or soon. Apply earlier commits first: while the disk
+   * cannot keep up, this call drops their entries.
+   */
+  commit(index: number): void {
+    const before = this.committedIndex;
+    if (index <= before) return;
+    if (index > this.entries.lastIndex) throw new RangeError(`the log ends at ${this.lastIndex}, before ${index}`);
+    this.committedIndex = index;
+    this.writer.commitChanged();
+    if (this.files === 'current' && this.health.state === 'ok') return;
+    // A snapshot in progress is useless without the entries after it.
+    const maxBytes = (this.saving ? 2 : 1) * this.limits.backlogBytes + this.snapshotFile.size;
+    if (this.entries.bytes <= maxBytes) return;
+    const drop = this.indexBefore(before, this.limits.retainedBytes);
+    // Dropping copies the list of entries, so it waits until it frees half of them.
+    if (2 * (drop - this.base.index) < this.lastIndex - this.base.index) return;
+    this.detach();
+    this.entries.dropThrough(drop);
+  }
+
+  /** Calls `done` in a later turn, when all earlier calls but `commit` are durable. It waits while the disk fails. */
+  sync(done: () => void): void {
+    this.writer.sync(done);
+  }
+
+  /** Starts the next write now, and not in the next turn. */
+  flush(): void {
+    this.writer.flush();
+  }
+
+  /**
+   * Empties the log at a committed position, for a state that came from elsewhere. The files keep the old state, and nothing is durable,
+   * until a snapshot has replaced them atomically, together with the later entries and the metadata.
+   */
+  reset(position: Position): void {
+    this.cancelSnapshot();
+    this.entries.reset(position);
+    this.committedIndex = position.index;
+    this.repair();
+  }
+
+  /** Accepts the readable part of a damaged log. As after `reset`, a snapshot then replaces the files. */
+  repair(): void {
+    this.files = 'stale';
+    this.writer.detach();
+    this.writer.truncated(0);
+  }
+
+  /** The records of a snapshot are still being read. */
+  get saving(): boolean {
+    return this.save !== undefined;
+  }
+
+  get wantsSnapshot(): boolean {
+    if (this.files === 'closed' || this.save !== undefined || this.snapshotRetry.running) return false;
+    if (this.files === 'stale') return true;
+    const dueBytes = Math.max(this.limits.snapshotAfterBytes, this.snapshotFile.size / 2);
+    return this.entries.bytes - this.retainedBytes >= dueBytes && this.committedIndex > this.snapshotFile.index;
+  }
+
+  /**
+   * Stores the state after the committed entry `index`, and then compacts the log. The records are read over many turns, and must not
+   * show later changes. After an error, `wantsSnapshot` becomes true again.
+   */
+  saveSnapshot(index: number, records: Iterable<Uint8Array>, done?: (error?: string) => void): void {
+    if (this.files === 'closed') throw new Error('the log is not open, or is damaged: reset or repair it first');
+    const position = this.entries.positionAt(index);
+    this.cancelSnapshot();
+    if (index > this.committedIndex) this.committedIndex = index;
+    const saving = (this.save = { isCancelled: false });
+    const file = ++this.lastSnapshotFile;
+    const steps = writeSnapshot(file, records, () => saving.isCancelled);
+    runSteps(this.options.disk, steps, (result) => {
+      if (!saving.isCancelled) this.save = undefined;
+      const error = 'error' in result ? result.error : index < this.base.index ? 'the disk is too slow' : undefined;
+      if (error !== undefined) {
+        this.writer.obsolete.remove([snapshotName(file)]);
+        if (!saving.isCancelled) this.snapshotRetry.start(SNAPSHOT_RETRY_MS);
+      } else if ('size' in result) this.useSnapshot({ ...position, file, size: result.size });
+      if (!saving.isCancelled) this.writer.snapshotEnded(error);
+      if (error !== undefined) done?.(error);
+      else if (done !== undefined) this.sync(done);
+    });
+  }
+
+  /** Reads the file of `snapshot`. */
+  readSnapshot(): SnapshotReader {
+    const position = this.snapshotFile;
+    const cursor = new SnapshotCursor(position);
+    return {
+      position,
+      next: (done) => {
+        if (cursor.isAtEnd) return done(undefined);
+        runSteps(this.options.disk, cursor.next(), (block) =>
+          'error' in block ? done(undefined, block.error) : done(block.records),
+        );
+      },
+      close: this.writer.obsolete.keep(snapshotName(position.file)),
+    };
+  }
+
+  private useSnapshot(snapshot: SnapshotFile): void {
+    this.snapshotFile = snapshot;
+    this.writer.snapshots.add(snapshot.file);
+    if (this.files === 'stale') {
+      this.files = 'current';
+      const records = [];
+      for (let index = snapshot.index + 1; index <= this.lastIndex; index++)
+        records.push(this.entries.bytesAt(index, 0));
+      this.writer.rewrite(records);
+    } else {
+      const payload = encodeSnapshotRecord(snapshot).subarray(RECORD_HEADER_BYTES);
+      this.writer.queue.add(Kind.SNAPSHOT, snapshot.epoch, snapshot.index, payload);
+      this.writer.added();
+    }
+    this.compact();
+  }
+
+  private compact(): void {
+    const { entries, snapshotFile } = this;
+    entries.dropThrough(this.indexBefore(snapshotFile.index, this.limits.retainedBytes));
+    this.retainedBytes = 0;
+    for (let index = snapshotFile.index; index > entries.base.index; index--)
+      this.retainedBytes += entries.sizeAt(index);
+  }
+
+  /** The index after which the entries up to `index` have at most `bytes`. */
+  private indexBefore(index: number, bytes: number): number {
+    while (index > this.base.index && (bytes -= this.entries.sizeAt(index)) >= 0) index--;
+    return index;
+  }
+
+  private detach(): void {
+    if (this.files === 'current') this.files = 'stale';
+    this.writer.detach();
+  }
+
+  private cancelSnapshot(): void {
+    if (this.save !== undefined) this.save.isCancelled = true;
+    this.save = undefined;
+    this.snapshotRetry.stop();
+  }
+}

@@ -1,0 +1,91 @@
+import { viewOf } from './blocks.js';
+import { ORIGIN, RECORD_HEADER_BYTES } from './format.js';
+import type { Position } from './format.js';
+
+/** Memory that holds encoded records, which never change. */
+export interface Slab {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+}
+
+export function slabOf(bytes: Uint8Array): Slab {
+  return { bytes, view: viewOf(bytes) };
+}
+
+/** The entries of a log in memory: references to their records, without an object for each. */
+export class Entries {
+  /** The position before the first entry. */
+  base: Position = ORIGIN;
+  /** The size of all records. */
+  bytes = 0;
+  private slabs: Slab[] = [];
+  private offsets: number[] = [];
+
+  get lastIndex(): number {
+    return this.base.index + this.slabs.length;
+  }
+
+  get last(): Position {
+    return this.positionAt(this.lastIndex);
+  }
+
+  positionAt(index: number): Position {
+    return { epoch: this.epochAt(index), index };
+  }
+
+  epochAt(index: number): number {
+    if (index === this.base.index) return this.base.epoch;
+    const place = this.placeOf(index);
+    return this.slabs[place]!.view.getFloat64(this.offsets[place]! + 8, true);
+  }
+
+  /** The entry's payload, or with `skip` 0 its whole record. */
+  bytesAt(index: number, skip = RECORD_HEADER_BYTES): Uint8Array {
+    const place = this.placeOf(index);
+    const at = this.offsets[place]!;
+    return this.slabs[place]!.bytes.subarray(at + skip, at + this.sizeOf(place));
+  }
+
+  sizeAt(index: number): number {
+    return this.sizeOf(this.placeOf(index));
+  }
+
+  push(slab: Slab, offset: number): void {
+    this.offsets.push(offset);
+    this.bytes += this.sizeOf(this.slabs.push(slab) - 1);
+  }
+
+  /** Drops the entries after `index`. */
+  truncate(index: number): void {
+    const count = index - this.base.index;
+    for (let place = count; place < this.slabs.length; place++) this.bytes -= this.sizeOf(place);
+    this.slabs.length = this.offsets.length = count;
+  }
+
+  /** Drops the entries up to `index`. */
+  dropThrough(index: number): void {
+    const count = index - this.base.index;
+    if (count <= 0) return;
+    this.base = this.positionAt(index);
+    for (let place = 0; place < count; place++) this.bytes -= this.sizeOf(place);
+    this.slabs = this.slabs.slice(count);
+    this.offsets = this.offsets.slice(count);
+  }
+
+  reset({ epoch, index }: Position): void {
+    this.base = { epoch, index };
+    this.bytes = 0;
+    this.slabs = [];
+    this.offsets = [];
+  }
+
+  private sizeOf(place: number): number {
+    return RECORD_HEADER_BYTES + this.slabs[place]!.view.getUint32(this.offsets[place]! + 4, true);
+  }
+
+  private placeOf(index: number): number {
+    const place = index - this.base.index - 1;
+    if (place >= 0 && place < this.slabs.length) return place;
+    throw new RangeError(`the log has the entries ${this.base.index + 1} to ${this.lastIndex}, not ${index}`);
+  }
+}

@@ -1,0 +1,104 @@
+import { blockSize, encodeBlock } from './blocks.js';
+import { Kind, ORIGIN, TEMPORARY, encodeCheckpoint, encodeRecord, segmentName } from './format.js';
+import type { Checkpoint, SegmentId } from './format.js';
+import type { Segment } from './recovery.js';
+import type { Steps } from './steps.js';
+
+/** A segment is extended by as many zeros as it has bytes, within these limits. */
+const MIN_EXTENSION_BYTES = 2048;
+const MAX_EXTENSION_BYTES = 256 * 1024;
+let zeros: Uint8Array | undefined;
+
+/** Encoded records for one block. */
+export interface Body {
+  readonly parts: Uint8Array[];
+  length: number;
+}
+
+export function bodyOf(parts: Uint8Array[]): Body {
+  return { parts, length: parts.reduce((sum, { length }) => sum + length, 0) };
+}
+
+/** Writes the segments of one generation. Each procedure returns false if a request has failed, which ends the generation. */
+export class SegmentWriter {
+  /** The size of the last segment, with the zeros after its blocks. */
+  private allocated: number;
+
+  /** @param end the size of the blocks in the last segment */
+  constructor(
+    readonly segments: Segment[] = [],
+    public end = 0,
+  ) {
+    this.allocated = end;
+  }
+
+  /** Drops a torn tail. It also syncs what a killed process has left in the page cache. */
+  *resume(): Steps<boolean> {
+    return (yield { op: 'truncate', name: segmentName(this.segments.at(-1)!), length: this.end }).error === undefined;
+  }
+
+  *append({ parts: body, length }: Body, committed: number): Steps<boolean> {
+    const segment = this.segments.at(-1)!;
+    const offset = this.end;
+    const parts = encodeBlock(segment.file, offset, body, committed);
+    this.end += blockSize(length);
+    if (this.end > this.allocated) {
+      // Overwriting zeros changes no metadata, so that later syncs need not wait for the file system's journal.
+      const wanted = Math.min(Math.max(this.end, MIN_EXTENSION_BYTES), MAX_EXTENSION_BYTES);
+      const extension = 4 * length > MAX_EXTENSION_BYTES ? 0 : wanted;
+      parts.push((zeros ??= new Uint8Array(MAX_EXTENSION_BYTES)).subarray(0, extension));
+      this.allocated = this.end + extension;
+    }
+    return (yield { op: 'write', name: segmentName(segment), offset, parts }).error === undefined;
+  }
+
+  /** Begins the generation with a segment that appears atomically. */
+  *begin(id: SegmentId, checkpoint: Checkpoint, bodies: Iterable<Body>, committed: number): Steps<boolean> {
+    const size = yield* create(id, checkpoint, bodies, committed);
+    if (size === undefined) return false;
+    this.use({ ...id, after: checkpoint.last.index }, size);
+    return true;
+  }
+
+  /** Continues in a new segment. The old one refers to it, so that recovery notices if it is missing. */
+  *roll(checkpoint: Checkpoint, committed: number): Steps<boolean> {
+    const { generation, file } = this.segments.at(-1)!;
+    const id = { generation, file: file + 1 };
+    const size = yield* create(id, checkpoint, [], committed);
+    this.allocated = Infinity;
+    if (size === undefined || !(yield* this.append(bodyOf([encodeRecord(Kind.END, ORIGIN)]), committed))) return false;
+    this.use({ ...id, after: checkpoint.last.index }, size);
+    return true;
+  }
+
+  /** Gives up the segments that have no entry after `index`, and returns their names, oldest first. */
+  release(index: number): string[] {
+    const { segments } = this;
+    let count = 0;
+    while (count + 1 < segments.length && segments[count + 1]!.after <= index) count++;
+    return segments.splice(0, count).map(segmentName);
+  }
+
+  private use(segment: Segment, size: number): void {
+    this.segments.push(segment);
+    this.end = this.allocated = size;
+  }
+}
+
+/** Returns the size of the file. */
+function* create(
+  id: SegmentId,
+  checkpoint: Checkpoint,
+  bodies: Iterable<Body>,
+  committed: number,
+): Steps<number | undefined> {
+  const to = segmentName(id);
+  const name = to + TEMPORARY;
+  let offset = 0;
+  for (const { parts, length } of [bodyOf(encodeCheckpoint(checkpoint)), ...bodies]) {
+    const { error } = yield { op: 'write', name, offset, parts: encodeBlock(id.file, offset, parts, committed) };
+    if (error !== undefined) return undefined;
+    offset += blockSize(length);
+  }
+  return (yield { op: 'rename', name, to }).error === undefined ? offset : undefined;
+}
