@@ -1,5 +1,5 @@
 import { concat } from '../base/bytes.js';
-import type { Clock } from '../base/clock.js';
+import type { Clock, Timer } from '../base/clock.js';
 import { SECTOR_BYTES } from '../base/service-disk.js';
 import type { DiskRequest, DiskResult, ServiceDisk } from '../base/service-disk.js';
 import type { CapabilityUser } from '../host/capabilities.js';
@@ -13,7 +13,7 @@ interface Pending {
   readonly directory: string;
   readonly request: DiskRequest;
   readonly done: (result: DiskResult) => void;
-  readonly clock: Clock;
+  readonly later: (delayMs: number, action: () => void) => void;
   isHeld: boolean;
 }
 
@@ -84,10 +84,11 @@ export class SimVolume {
 
   /** The capability `disk` of one engine. */
   diskOf(user: Pick<CapabilityUser, 'service' | 'run'>, clock: Clock): ServiceDisk {
+    const later = delays(clock);
     return {
       submit: (request, done) => {
         const finish = (result: DiskResult): void => user.run('a disk request', () => done(result));
-        const pending = { directory: `${user.service}/`, request, done: finish, clock, isHeld: false };
+        const pending = { directory: `${user.service}/`, request, done: finish, later, isHeld: false };
         this.pending.push(pending);
         this.schedule(pending);
       },
@@ -145,7 +146,7 @@ export class SimVolume {
     const delayMs =
       this.trouble() === 'slow' ? random.logUniform(0.2, SLOWEST_MS) : latencyMs * random.uniform(0.5, 1.5);
     pending.isHeld = false;
-    pending.clock.timer(() => this.complete(pending)).start(delayMs);
+    pending.later(delayMs, () => this.complete(pending));
   }
 
   private complete(pending: Pending): void {
@@ -205,4 +206,22 @@ export class SimVolume {
 
 function missing(path: string): DiskResult {
   return { error: `ENOENT: no such file: ${path}` };
+}
+
+/** Runs actions after a delay. It reuses timers, because a virtual clock keeps each one. */
+function delays(clock: Clock): Pending['later'] {
+  const idle: { readonly timer: Timer; action: () => void }[] = [];
+  const create = (action: () => void): (typeof idle)[number] => {
+    const timer = clock.timer(() => {
+      idle.push(slot);
+      slot.action();
+    });
+    const slot = { timer, action };
+    return slot;
+  };
+  return (delayMs, action) => {
+    const slot = idle.pop() ?? create(action);
+    slot.action = action;
+    slot.timer.start(delayMs);
+  };
 }

@@ -95,10 +95,11 @@ export class DurableLog {
       this.committedIndex = found.committed;
       this.lastSnapshotFile = found.lastFile;
       this.compact();
+      const isEmpty = this.lastIndex === 0 && found.metadata.length === 0;
       if (problem === undefined) this.files = 'current';
       this.writer.open(found, () => {
         if (problem !== undefined) done({ state: 'damaged', problem });
-        else done({ state: found.segments.length === 0 ? 'empty' : 'intact' });
+        else done({ state: isEmpty ? 'empty' : 'intact' });
       });
     });
   }

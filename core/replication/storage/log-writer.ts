@@ -89,7 +89,7 @@ export class LogWriter {
     }
     if (found.snapshot.file > 0) this.snapshots.add(found.snapshot.file);
     this.opened = done;
-    this.preparation = this.resume(generation, found.obsolete);
+    this.preparation = this.resume(generation, found);
     this.queue.closeBatch(this.state.checkpoint(), (this.storedCommit = found.committed));
     this.flush();
   }
@@ -186,8 +186,8 @@ export class LogWriter {
     if (generation.end >= this.segmentBytes) yield* generation.roll(batch.checkpoint, batch.committed);
   }
 
-  private *resume(generation: SegmentWriter, obsolete: readonly string[]): Steps<boolean> {
-    if (!(yield* generation.resume())) return false;
+  private *resume(generation: SegmentWriter, { previousEnd, obsolete }: Recovery): Steps<boolean> {
+    if (!(yield* generation.resume(previousEnd))) return false;
     // The next segment may get the name of one of these, so they go first.
     for (const name of obsolete) if ((yield { op: 'remove', name }).error !== undefined) return false;
     return true;

@@ -21,9 +21,10 @@ export class Recovery {
   snapshot: SnapshotFile = NO_SNAPSHOT;
   metadata: Uint8Array = new Uint8Array(0);
   committed = 0;
-  /** The valid segments, and the size of the valid part of the last one. */
+  /** The valid segments, and the size of the valid part of the last two. */
   readonly segments: Segment[] = [];
   end = 0;
+  previousEnd = 0;
   /** All files of the log, and the largest number in their names. */
   names: string[] = [];
   lastFile = 0;
@@ -83,6 +84,7 @@ export class Recovery {
   private readSegment(id: SegmentId, contents: Uint8Array): boolean {
     const slab = slabOf(contents);
     this.isSealed = false;
+    this.previousEnd = this.end;
     for (this.end = 0; !this.isSealed;) {
       const start = this.end + BLOCK_HEADER_BYTES;
       const header = decodeHeader(contents.subarray(this.end), id.file, this.end);

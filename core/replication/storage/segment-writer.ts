@@ -32,9 +32,15 @@ export class SegmentWriter {
     this.allocated = end;
   }
 
-  /** Drops a torn tail. It also syncs what a killed process has left in the page cache. */
-  *resume(): Steps<boolean> {
-    return (yield { op: 'truncate', name: segmentName(this.segments.at(-1)!), length: this.end }).error === undefined;
+  /** Drops a torn tail. It also syncs what a killed process has left in the page cache, which may be the previous segment's end. */
+  *resume(previousEnd: number): Steps<boolean> {
+    for (const [segment, length] of [
+      [this.segments.at(-2), previousEnd],
+      [this.segments.at(-1), this.end],
+    ] as const) {
+      if (segment && (yield { op: 'truncate', name: segmentName(segment), length }).error !== undefined) return false;
+    }
+    return true;
   }
 
   *append({ parts: body, length }: Body, committed: number): Steps<boolean> {
