@@ -18,6 +18,7 @@ import type { SimDisk } from './sim-disk.js';
 import { SimNode } from './sim-node.js';
 import { turn } from './turn.js';
 import { VirtualClock } from './virtual-clock.js';
+import { VirtualHosts } from './virtual-hosts.js';
 import { VirtualStreams } from './virtual-streams.js';
 
 export interface SimulatedClusterOptions {
@@ -32,7 +33,7 @@ export interface SimulatedClusterOptions {
   readonly coreServices?: boolean;
   /** The same seed gives the same run; 1 if not given. */
   readonly seed?: number;
-  /** Missing: Corosync's defaults for three nodes. */
+  /** Missing: Corosync's defaults for three nodes. With `hostTimeoutMs` the ring has leases, and notices a killed node at once. */
   readonly parameters?: RingParameters;
   /** The capabilities that a node provides to its plugins, such as SimulatedProcesses; called at each start. */
   readonly capabilities?: (nodeId: number) => Capabilities;
@@ -98,9 +99,11 @@ export class SimulatedCluster {
       const wanted = options.coreServices ?? (options.plugins === undefined || undefined);
       return withCoreServices(own, nodeId, options.nodes, wanted);
     };
+    const hosts = new VirtualHosts([network], this.positions);
     for (const [nodeId, position] of this.positions) {
       const dependencies = {
         network,
+        hosts,
         recorder: this.recorder,
         random: random.split(`node ${nodeId}`),
         positionOf: this.positions,
@@ -157,6 +160,15 @@ export class SimulatedCluster {
     this.simulated(nodeId).crash();
   }
 
+  /** Stops a node's daemon as SIGSTOP does. Its programs keep running, and get no answer. */
+  pause(nodeId: number): void {
+    this.simulated(nodeId).pause(true);
+  }
+
+  resume(nodeId: number): void {
+    this.simulated(nodeId).resume(true);
+  }
+
   /** Makes a node leave gracefully; resolves when it is down. */
   leave(nodeId: number): Promise<void> {
     return this.settled(this.simulated(nodeId).leave());
@@ -174,6 +186,15 @@ export class SimulatedCluster {
         if (a !== b && (groupOf(a) < 0 || groupOf(a) !== groupOf(b))) links.push([from, to]);
       }
     }
+    this.cut = { kind: 'cut', links };
+    this.conditions.begin(this.cut);
+  }
+
+  /** From now on nothing passes from the nodes `from` to the nodes `to`. It replaces a partition, and `partition()` heals it. */
+  block(from: readonly number[], to: readonly number[]): void {
+    this.partition();
+    const position = (nodeId: number): number => this.simulated(nodeId).position;
+    const links = from.flatMap((a) => to.filter((b) => a !== b).map((b) => [position(a), position(b)] as const));
     this.cut = { kind: 'cut', links };
     this.conditions.begin(this.cut);
   }
