@@ -1,13 +1,11 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { getSystemErrorName } from 'node:util';
 import type { ProcessCommand, ProcessEnd } from '../../base/processes.js';
-import { packageFolder } from '../../platform/package-folder.js';
+import { subreaperPath, subreaperRequest } from '../../platform/subreaper.js';
 import { killCgroup } from './cgroups.js';
 import type { ProgramEvent } from './messages.js';
 import { OutputLimit } from './output-limit.js';
@@ -60,7 +58,7 @@ export class Subreaper {
     const request = encode(launch);
     const out = launch.command.output ? 'pipe' : 'ignore';
     const env = launch.mark === undefined ? {} : { [SUBREAPER_MARK]: launch.mark };
-    this.child = spawn(executable(), {
+    this.child = spawn(subreaperPath(), {
       argv0: 'chorale-subreaper',
       env,
       stdio: ['ignore', out, out, 'pipe'],
@@ -150,33 +148,17 @@ function afterNextPoll(callback: () => void): void {
   setImmediate(() => setImmediate(callback));
 }
 
-/** As for the addon, the one built on this machine takes precedence over the one from the package. */
-function executable(): string {
-  const built = join(packageFolder(), 'native/build/Release/chorale-subreaper');
-  return existsSync(built) ? built : join(packageFolder(), `native/prebuilt/linux-${process.arch}.subreaper`);
-}
-
-/** The format that read_command in native/src/subreaper/main.c reads. */
-function encode(launch: Launch): Buffer {
-  const { program, directory = '', user = '', openFiles = '' } = launch.command;
-  const words = [program, ...(launch.command.arguments ?? [])];
-  const fields = [
-    launch.cgroup ?? '',
+function encode(launch: Launch): Uint8Array {
+  const { program, directory, user = '', openFiles } = launch.command;
+  return subreaperRequest({
+    cgroup: launch.cgroup,
     directory,
-    typeof user === 'string' ? user : `${user.uid}:${user.gid}`,
-    `${openFiles}`,
-    launch.mark === undefined ? 'outlives' : '',
-    `${words.length}`,
-    ...words,
-    ...Object.entries(environmentOf(launch)).flatMap(([name, value]) =>
-      value === undefined ? [] : `${name}=${value}`,
-    ),
-  ];
-  if (fields.some((field) => field.includes('\0')))
-    throw new Error('a command and its variables cannot contain null bytes');
-  const request = Buffer.from(`\0\0\0\0${fields.join('\0')}\0`);
-  request.writeUInt32LE(request.length - 4);
-  return request;
+    user: typeof user === 'string' ? user : `${user.uid}:${user.gid}`,
+    openFiles,
+    mode: launch.mark === undefined ? 'outlives' : undefined,
+    words: [program, ...(launch.command.arguments ?? [])],
+    environment: environmentOf(launch),
+  });
 }
 
 function environmentOf({ command, socket, mark }: Launch): NodeJS.ProcessEnv {

@@ -94,10 +94,10 @@ static void become_user(char* user) {
 void launch(const struct command* command, int errors, int subreaper) {
   error_pipe = errors;
   environ = command->environment;
-  setsid();
+  if (!command->foreground) setsid();
   // Without the cgroup the subreaper still tracks everything.
   if (*command->cgroup != '\0') write_setting(command->cgroup, "cgroup.procs", "0");
-  drop_daemon_settings();
+  if (!command->foreground) drop_daemon_settings();
   if (*command->open_files != '\0') {
     const rlim_t max = strtoull(command->open_files, NULL, 10);
     if (setrlimit(RLIMIT_NOFILE, &(struct rlimit){max, max}) != 0) fail(errno, "limit open files to", command->open_files);

@@ -2,7 +2,7 @@
  * chorale-subreaper: the parent of one program. As a child subreaper it inherits every orphan below it, so no process of the program
  * can leave its tree, whatever it does to its session, title or environment. It exits when that tree is empty.
  *
- * File descriptor 3 is a socket to the process helper (core/daemon/process-helper/subreaper.ts). The command arrives there, and not in
+ * File descriptor 3 is a socket to the process helper, or to `chorale lock` (core/platform/subreaper.ts). The command arrives there, and not in
  * arguments or variables, so that ps and pkill do not take this process for the program, and LD_PRELOAD does not apply to it as root.
  *
  *   in:  a 32-bit length, then NUL-terminated fields (read_command); after that any byte, or the end of the stream, means "kill all"
@@ -42,7 +42,7 @@ static bool read_exactly(void* into, size_t length) {
   return true;
 }
 
-/** Fields: cgroup, directory, user, open files, outlives, number of arguments, the arguments, the environment. */
+/** Fields: cgroup, directory, user, open files, mode, number of arguments, the arguments, the environment. */
 static bool read_command(struct command* command) {
   uint32_t length;
   if (!read_exactly(&length, sizeof length)) return false;
@@ -58,7 +58,8 @@ static bool read_command(struct command* command) {
   char** end = fields + SETTINGS + arguments;
   memmove(end + 1, end, (count - SETTINGS - arguments) * sizeof *fields);
   *end = NULL;
-  *command = (struct command){fields[0], fields[1], fields[2], fields[3], *fields[4] != '\0', fields + SETTINGS, end + 1};
+  const bool outlives = strcmp(fields[4], "outlives") == 0, foreground = strcmp(fields[4], "foreground") == 0;
+  *command = (struct command){fields[0], fields[1], fields[2], fields[3], outlives, foreground, fields + SETTINGS, end + 1};
   return true;
 }
 
@@ -124,7 +125,7 @@ int main(void) {
   sigprocmask(SIG_SETMASK, &set, NULL);
   struct command command;
   if (fcntl(HELPER, F_SETFD, FD_CLOEXEC) != 0 || fcntl(HELPER, F_SETFL, 0) != 0 || !read_command(&command)) {
-    fputs("chorale-subreaper is started by choraled only\n", stderr);
+    fputs("chorale-subreaper is started by Chorale only\n", stderr);
     return 2;
   }
   if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) return fail("prctl(PR_SET_CHILD_SUBREAPER)");
@@ -137,6 +138,8 @@ int main(void) {
   const pid_t self = getpid(), program = fork();
   if (program < 0) return fail("fork");
   if (program == 0) launch(&command, errors[1], self);
+  // A signal to the caller's process group must not end this process with it.
+  if (command.foreground) setpgid(0, 0);
   close(errors[1]);
   close(STDOUT_FILENO);
   close(STDERR_FILENO);

@@ -11,6 +11,8 @@ struct command {
   const char* open_files;
   /** The program keeps running when the helper is gone. */
   bool outlives;
+  /** The program stays in its caller's process group, with the caller's terminal and limits, as `chorale lock` needs. */
+  bool foreground;
   char** arguments;
   char** environment;
 };
