@@ -45,6 +45,8 @@ export interface Credentials {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
+  /** See `Client.satellite`. */
+  readonly satellite?: number;
 }
 
 /** A channel's queue statistics, as in libqb's connection statistics. */
@@ -76,8 +78,8 @@ export interface ClientPort {
   readonly pid: number;
   /** See `ClientSession.request`. */
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared?: boolean): boolean;
-  /** The client is gone. */
-  close(): void;
+  /** The client is gone. For `dropped` see `Client.dropped`. */
+  close(dropped?: boolean): void;
 }
 
 /** The entry point through which transports connect clients. */
@@ -243,6 +245,7 @@ export class ClientSession implements Client, ClientPort {
   /** Counts of requests that flow control held or refused, and of malformed ones. */
   delayed = 0;
   invalid = 0;
+  dropped = false;
   private open = true;
 
   constructor(
@@ -263,6 +266,10 @@ export class ClientSession implements Client, ClientPort {
 
   get gid(): number {
     return this.credentials.gid;
+  }
+
+  get satellite(): number | undefined {
+    return this.credentials.satellite;
   }
 
   get load(): ChannelLoad | undefined {
@@ -328,13 +335,15 @@ export class ClientSession implements Client, ClientPort {
   /** The host disconnects the client. */
   end(reason: CsError): void {
     if (!this.open) return;
+    this.dropped = true;
     this.channel.end(reason);
     this.close();
   }
 
   /** The client is gone. */
-  close(): void {
+  close(dropped = false): void {
     if (!this.open) return;
+    this.dropped ||= dropped;
     this.open = false;
     this.waiting = false;
     this.hub.remove(this);

@@ -103,6 +103,10 @@ export interface Client {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
+  /** The node id of the satellite on which the program runs. Missing for a program on this node. */
+  readonly satellite?: number | undefined;
+  /** In `clientDisconnected`: the node closed the connection or lost the satellite, so the program may still be running. */
+  readonly dropped?: boolean;
   /**
    * Responds to the current request or an earlier one. `parts` form one message, including its 24-byte header, and are copied before
    * the call returns.

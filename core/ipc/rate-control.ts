@@ -6,6 +6,9 @@ export type QueueLevel = 'low' | 'good' | 'high' | 'critical';
 /** Served even during synchronization, because a quorum device must be able to vote then. */
 const SERVED_IN_SYNCHRONIZATION = 'votequorum';
 
+/** Its clients limit themselves, and must be able to renew their locks however busy the ring is. */
+const NEVER_LIMITED = 'coordination';
+
 /** Requests per client and round, by level. */
 const BUDGET: Readonly<Record<QueueLevel, number>> = { low: 50, good: 5, high: 1, critical: 1 };
 
@@ -27,6 +30,7 @@ export class RateControl {
 
   /** The flow control value for a service's clients. Requests are read only while it is OPEN. */
   valueFor(service: string): number {
+    if (service === NEVER_LIMITED) return FlowControl.OPEN;
     if (this.level === 'critical') return FlowControl.LIMITED;
     return this.synchronizing && service !== SERVED_IN_SYNCHRONIZATION ? FlowControl.LIMITED : FlowControl.OPEN;
   }

@@ -326,6 +326,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return this.clients.has(owner);
   }
 
+  /** The client, if it is connected to this node. */
+  protected clientOf(owner: OwnerId): Client | undefined {
+    return this.clients.get(owner);
+  }
+
   // Methods that the host calls
 
   clientConnected(client: Client): void {

@@ -4,6 +4,7 @@ import type { Plugin } from '../host/plugin.js';
 import { clusterMapPlugin } from '../services/clustermap/index.js';
 import { Icmap, StatisticsMap, cmapPlugin } from '../services/cmap/index.js';
 import type { ConfigurationEntry } from '../services/cmap/index.js';
+import { coordinationPlugin } from '../services/coordination/index.js';
 import { cpgPlugin } from '../services/cpg/index.js';
 import { quorumPlugin } from '../services/quorum/index.js';
 import { votequorumPlugin } from '../services/votequorum/index.js';
@@ -50,6 +51,7 @@ function coreServices(nodeId: number, nodeIds: readonly number[]): Plugin[] {
     cpgPlugin(),
     quorumPlugin(true),
     votequorumPlugin(),
+    coordinationPlugin(),
     clusterMapPlugin({ clusterName: CLUSTER_NAME, listedNodes: () => 0, isConfigured: () => false }),
   ];
 }

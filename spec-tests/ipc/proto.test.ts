@@ -17,7 +17,9 @@ describe('codecs from .proto files', () => {
   for (const file of [
     'core/protocol/control.proto',
     'core/protocol/satellites.proto',
+    'core/protocol/sessions.proto',
     'core/replication/messages.proto',
+    'core/replication/sessions/messages.proto',
     'core/services/clustermap/messages.proto',
     'examples/counter/messages.proto',
     ...['amf', 'ckpt', 'clm', 'evt', 'lck', 'msg'].map((plugin) => `plugins/${plugin}/messages.proto`),

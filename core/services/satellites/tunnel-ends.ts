@@ -45,7 +45,7 @@ export class TunnelEnds {
 
   /** Closes a satellite's connections, which releases what its programs held. */
   linkLost(nodeId: number): void {
-    for (const end of this.links.get(nodeId)?.ends.values() ?? []) end.close();
+    for (const end of this.links.get(nodeId)?.ends.values() ?? []) end.close(true);
     this.links.delete(nodeId);
   }
 
@@ -81,7 +81,7 @@ export class TunnelEnds {
     );
     try {
       if (!allowed.has(service)) throw new CsError('ERR_NOT_SUPPORTED', 'satellites cannot use this service');
-      end.port = this.gate().open(service, { pid, uid, gid }, end);
+      end.port = this.gate().open(service, { pid, uid, gid, satellite: link.nodeId }, end);
       ends.set(stream, end);
     } catch (error) {
       if (!(error instanceof CsError)) throw error;
@@ -106,8 +106,8 @@ class TunnelEnd implements ClientChannel {
     if (this.requests.length === 1) this.resume();
   }
 
-  close(): void {
-    this.port?.close();
+  close(dropped = false): void {
+    this.port?.close(dropped);
     this.forgetRequests();
   }
 

@@ -8,7 +8,7 @@ import { TunnelOp } from '../../satellites/link/tunnel-entries.js';
 import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
 
 /** The parent's services that programs on satellites may use. Services that act on the client's machine are excluded. */
-export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr'] as const;
+export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr', 'coordination'] as const;
 
 /** Programs wait while the parent has not acknowledged this many bytes of requests. */
 const MAX_UNHANDLED_BYTES = 256 << 10;

@@ -1,0 +1,49 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+
+import { EventEmitter } from 'node:events';
+import type { SessionClient } from '../session/session-client.js';
+
+export interface ClusterEvents {
+  /** The client has its daemon again. */
+  connected: [];
+  /** The client has lost its daemon, and tries to reconnect. */
+  disconnected: [reason: string];
+  /** Calls can complete again. */
+  available: [];
+  /** The client has lost its daemon, or the node has lost quorum. Calls wait. */
+  unavailable: [reason: string];
+  /** The client was away for longer than its `sessionTimeoutMs`, so its session keys were deleted. It works on in a new session. */
+  expired: [];
+}
+
+/** A program's client of the cluster; see `connect`. */
+export class Cluster extends EventEmitter<ClusterEvents> implements AsyncDisposable {
+  readonly #link: SessionClient;
+
+  /** @internal */
+  constructor(link: SessionClient) {
+    super();
+    this.#link = link;
+    // Deferred, so that a listener that throws cannot interrupt the client.
+    for (const event of ['connected', 'available', 'expired'] as const) {
+      link.on(event, () => queueMicrotask(() => this.emit(event)));
+    }
+    for (const event of ['disconnected', 'unavailable'] as const) {
+      link.on(event, (reason) => queueMicrotask(() => this.emit(event, reason)));
+    }
+  }
+
+  /** Whether the client has its daemon, and the node can serve. */
+  get available(): boolean {
+    return this.#link.isAvailable;
+  }
+
+  /** Releases everything that the client holds, ends its watches, and disconnects. Closing twice is harmless. */
+  close(): Promise<void> {
+    return this.#link.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

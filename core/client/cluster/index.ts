@@ -1,0 +1,13 @@
+/**
+ * The client for applications: `import { connect } from 'chorale'`.
+ *
+ * @packageDocumentation
+ */
+export { ClusterError } from '../../protocol/cluster-error.js';
+export type { ClusterErrorCode } from '../../protocol/cluster-error.js';
+export type { SessionBindings, SessionOptions } from '../session/session-client.js';
+export type { Cluster, ClusterEvents } from './cluster.js';
+export { connect } from './connect.js';
+export type { ConnectOptions } from './connect.js';
+export type { WaitOptions } from './options.js';
+export type { JsonValue, Value } from '../../protocol/coordination/values.js';

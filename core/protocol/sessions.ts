@@ -1,0 +1,89 @@
+import { Nothing, local, notice } from './operations.js';
+import type { Codec } from './operations.js';
+import { AttachRequest, Attached, CallBatch, Count, Detached, NodeState } from './sessions.proto.js';
+
+export { ClusterError } from './cluster-error.js';
+export type { ClusterErrorCode } from './cluster-error.js';
+export { Nothing, notice } from './operations.js';
+export type { Codec, Notice } from './operations.js';
+
+/** An operation of a service with sessions. Its id is unique in the service, and `FIRST_PART_ID` or higher. */
+export interface SessionOperation<Q, R, Kind extends CallKind = CallKind> {
+  readonly id: number;
+  readonly kind: Kind;
+  readonly request: Codec<Q>;
+  readonly reply: Codec<R>;
+}
+
+export type CallKind = 'change' | 'read' | 'query';
+
+/** Lower ids of operations and notices belong to the session protocol. */
+export const FIRST_PART_ID = 8;
+
+/** An operation that is logged and then applied by every node. It takes effect once, however often the client sends it. */
+export function change<Q, R>(id: number, request: Codec<Q>, reply: Codec<R>): SessionOperation<Q, R, 'change'> {
+  return { id, kind: 'change', request, reply };
+}
+
+/** An operation that the client's node answers once it has applied every change that completed before the call. */
+export function read<Q, R>(id: number, request: Codec<Q>, reply: Codec<R>): SessionOperation<Q, R, 'read'> {
+  return { id, kind: 'read', request, reply };
+}
+
+/** An operation that the client's node answers at once from what it knows, also without quorum. */
+export function query<Q, R>(id: number, request: Codec<Q>, reply: Codec<R>): SessionOperation<Q, R, 'query'> {
+  return { id, kind: 'query', request, reply };
+}
+
+/** The largest encoded request of a change. */
+export const MAX_CHANGE_BYTES = 4 * 1024 * 1024;
+/** The largest encoded request of a read or a query, and the size at which changes and output are split. */
+export const FRAGMENT_BYTES = 256 * 1024;
+/** A client has at most this many changes without a result, and as many reads. */
+export const WINDOW_CALLS = 4096;
+/** A client sends no further change while this many bytes of changes have no result. */
+export const WINDOW_BYTES = 1024 * 1024;
+/** The node sends no further output while the client has not acknowledged this many bytes. */
+export const OUTPUT_WINDOW_BYTES = 4 * FRAGMENT_BYTES;
+
+/** Bytes as they are. */
+export const Raw: Codec<Uint8Array> = {
+  encode: (bytes) => bytes,
+  decode: (bytes) => bytes.slice(),
+  view: (bytes) => bytes,
+};
+
+/** Changes that the engine itself applies. */
+export const SessionChange = {
+  /** Takes the place of a change that its caller has given up, and discards the fragments before it. */
+  SKIP: 0,
+  /** The first bytes of the next change's request. */
+  FRAGMENT: 1,
+  /** Ends the session. */
+  END: 2,
+} as const;
+
+/** The client's requests. None has a completion: all results are in the output. */
+export const Requests = {
+  /** The first request. The node answers with its state. */
+  hello: local(0, Nothing, Nothing),
+  attach: local(1, AttachRequest, Nothing),
+  /** An encoded ChangeBatch, which the node forwards as it is. */
+  changes: local(2, Raw, Nothing),
+  reads: local(3, CallBatch, Nothing),
+  queries: local(4, CallBatch, Nothing),
+  /** The caller has given up the read or query with this number. */
+  cancel: local(5, Count, Nothing),
+  /** The client has received this many more bytes of output. */
+  received: local(6, Count, Nothing),
+} as const;
+
+/** The node's events. An encoded Output is any number of `fragment`s and one `last`. */
+export const Events = { fragment: notice(1, Raw), last: notice(2, Raw) } as const;
+
+/** The notices of the session protocol, in the output. */
+export const Notices = {
+  state: notice(1, NodeState),
+  attached: notice(2, Attached),
+  detached: notice(3, Detached),
+} as const;

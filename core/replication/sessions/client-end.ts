@@ -1,0 +1,171 @@
+import type { Client } from '../../host/service-engine.js';
+import { EventWriter } from '../../protocol/operations.js';
+import type { Codec, Notice } from '../../protocol/operations.js';
+import { ClusterError, Events, FRAGMENT_BYTES, OUTPUT_WINDOW_BYTES } from '../../protocol/sessions.js';
+import { EntryKind, Output } from '../../protocol/sessions.proto.js';
+import type { Call, OutputEntry } from '../../protocol/sessions.proto.js';
+import type { OwnerId } from '../owner.js';
+import type { Result } from './messages.proto.js';
+import type { Connection, OpenCall, Session } from './part.js';
+
+const encoder = new TextEncoder();
+const events = new EventWriter();
+/** The estimated size of an entry without its body. */
+const ENTRY_BYTES = 8;
+
+/** The result of a call whose handler has thrown. Anything but a refusal is a bug, and is thrown again. */
+export function failureOf(thrown: unknown): Result {
+  if (thrown instanceof ClusterError) return { error: thrown.code, body: encoder.encode(thrown.message) };
+  if (!(thrown instanceof Error) || thrown.name !== 'MalformedMessage') throw thrown;
+  const message = `the node cannot read the request (${thrown.message}): use matching versions of client and daemon`;
+  return { error: 'INVALID_ARGUMENT', body: encoder.encode(message) };
+}
+
+export function unknownOperation(id: number): ClusterError {
+  return new ClusterError('NOT_SUPPORTED', `the node does not know operation ${id}: upgrade the daemon`);
+}
+
+/** The engine as a client's end sees it. */
+export interface EndHost {
+  sessionOf(owner: OwnerId): Session | undefined;
+  /** The end has output, and wants a call of `flush`. */
+  wrote(end: ClientEnd): void;
+}
+
+/** The node's end of a client's connection: its open calls, and its output with flow control. */
+export class ClientEnd implements Connection {
+  /** Reads and queries that may run, but wait for the client to read its output. Queries go first. */
+  readonly queries: Call[] = [];
+  readonly reads: Call[] = [];
+  /** The bytes of its requests that wait in this node. */
+  queuedBytes = 0;
+  isOpen = true;
+  /** The client has asked to attach a session. */
+  hasAttached = false;
+  private readonly calls = new Map<number, PendingCall<unknown>>();
+  private entries: OutputEntry[] = [];
+  private entryBytes = 0;
+  private readonly fragments: { readonly what: Notice<Uint8Array>; readonly bytes: Uint8Array }[] = [];
+  private fragmentBytes = 0;
+  private unacknowledged = 0;
+
+  constructor(
+    readonly owner: OwnerId,
+    readonly client: Client,
+    private readonly host: EndHost,
+  ) {}
+
+  get pid(): number {
+    return this.client.pid;
+  }
+
+  get uid(): number {
+    return this.client.uid;
+  }
+
+  get satellite(): number {
+    return this.client.satellite ?? 0;
+  }
+
+  get backlog(): number {
+    return this.entryBytes + this.fragmentBytes;
+  }
+
+  get session(): Session | undefined {
+    return this.host.sessionOf(this.owner);
+  }
+
+  /** Replaces an open call of the same number. */
+  open<R>(number: number, codec: Codec<R>): PendingCall<R> {
+    this.cancel(number);
+    const call = new PendingCall(this, number, codec);
+    this.calls.set(number, call);
+    return call;
+  }
+
+  cancel(number: number): void {
+    const call = this.calls.get(number);
+    if (call === undefined) return;
+    this.calls.delete(number);
+    call.onCancel?.();
+  }
+
+  isPending(call: PendingCall<unknown>): boolean {
+    return this.calls.get(call.number) === call;
+  }
+
+  callResult(number: number, { error, body }: Result): void {
+    this.calls.delete(number);
+    this.write({ kind: EntryKind.CALL_RESULT, id: number, error, body });
+  }
+
+  changeResult(number: number, { error, body }: Result): void {
+    this.write({ kind: EntryKind.CHANGE_RESULT, id: number, error, body });
+  }
+
+  notify<B>(what: Notice<B>, body: B): void {
+    this.write({ kind: EntryKind.NOTICE, id: what.id, error: '', body: what.body.encode(body) });
+  }
+
+  acknowledged(bytes: number): void {
+    this.unacknowledged = Math.max(0, this.unacknowledged - bytes);
+    this.flush();
+  }
+
+  flush(): void {
+    if (!this.isOpen) return;
+    this.encodeEntries();
+    let sent = 0;
+    while (sent < this.fragments.length && this.unacknowledged < OUTPUT_WINDOW_BYTES) {
+      const { what, bytes } = this.fragments[sent++]!;
+      this.fragmentBytes -= bytes.length;
+      this.unacknowledged += bytes.length;
+      this.client.event(events.notice(what, bytes));
+    }
+    this.fragments.splice(0, sent);
+  }
+
+  close(): void {
+    this.isOpen = false;
+    for (const number of [...this.calls.keys()]) this.cancel(number);
+  }
+
+  private write(entry: OutputEntry): void {
+    if (!this.isOpen) return;
+    this.entries.push(entry);
+    this.entryBytes += entry.body.length + ENTRY_BYTES;
+    if (this.entryBytes >= FRAGMENT_BYTES) this.encodeEntries();
+    this.host.wrote(this);
+  }
+
+  private encodeEntries(): void {
+    if (this.entries.length === 0) return;
+    const bytes = Output.encode({ entries: this.entries });
+    this.entries = [];
+    this.entryBytes = 0;
+    this.fragmentBytes += bytes.length;
+    for (let at = 0; at < bytes.length; at += FRAGMENT_BYTES) {
+      const what = at + FRAGMENT_BYTES < bytes.length ? Events.fragment : Events.last;
+      this.fragments.push({ what, bytes: bytes.subarray(at, at + FRAGMENT_BYTES) });
+    }
+  }
+}
+
+class PendingCall<R> implements OpenCall<R> {
+  onCancel: (() => void) | undefined;
+
+  constructor(
+    readonly connection: ClientEnd,
+    readonly number: number,
+    private readonly codec: Codec<R>,
+  ) {}
+
+  reply(reply: R): void {
+    const { connection } = this;
+    if (connection.isPending(this)) connection.callResult(this.number, { error: '', body: this.codec.encode(reply) });
+  }
+
+  fail(error: ClusterError): void {
+    if (this.connection.isPending(this)) this.connection.callResult(this.number, failureOf(error));
+  }
+}

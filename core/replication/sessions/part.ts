@@ -1,0 +1,147 @@
+import type { Clock } from '../../base/clock.js';
+import type { Logger } from '../../base/logger.js';
+import type { Configuration } from '../../base/ring.js';
+import type { PluginContext } from '../../host/plugin.js';
+import type { ClusterError, Notice, SessionOperation } from '../../protocol/sessions.js';
+import type { LATER } from '../replicated-engine.js';
+
+export interface Availability {
+  readonly state: 'serving' | 'recovering' | 'unavailable';
+  readonly reason?: string | undefined;
+  readonly text: string;
+}
+
+/** One client program as the replicated state knows it. Keep its `id`, not the object: a snapshot replaces all objects. */
+export interface Session {
+  readonly id: string;
+  /** The ring node to which it is attached, or was last. */
+  readonly node: number;
+  /** The node id of the satellite on which the program runs; 0 on a ring node. */
+  readonly satellite: number;
+  readonly pid: number;
+  readonly program: string;
+  /** Higher for each attachment. */
+  readonly attachment: number;
+  readonly isAttached: boolean;
+}
+
+/**
+ * Why an attachment ended.
+ * - `exited`: the program has ended, or has closed the client.
+ * - `disconnected`: the node has closed the connection, or the client has attached again.
+ * - `unreachable`: the node or the link to the satellite is lost. The program may run and not know of it yet.
+ */
+export type DetachCause = 'exited' | 'disconnected' | 'unreachable';
+
+/** A client's connection to this node. It is not replicated, and need not have a session. */
+export interface Connection {
+  readonly pid: number;
+  readonly uid: number;
+  /** The node id of the satellite on which the program runs; 0 on this node. */
+  readonly satellite: number;
+  /** The bytes of output that wait for the client to read. */
+  readonly backlog: number;
+  /** The session that is attached to this connection, as far as this node has applied the changes. */
+  readonly session: Session | undefined;
+}
+
+/** The context of a command, the same on every node. */
+export interface CommandContext {
+  /** The node that sent it. */
+  readonly node: number;
+  /** The send time on that node's clock, in nanoseconds since 1970. */
+  readonly time: bigint;
+}
+
+/** The context of a change, the same on every node. */
+export interface ChangeContext extends CommandContext {
+  readonly session: Session;
+}
+
+/** A read or query, for a handler that returns LATER. Answering a call that is over does nothing. */
+export interface OpenCall<R> {
+  readonly connection: Connection;
+  /** Called if the call ends without an answer: the client has cancelled it, has sent it again, or is gone. */
+  onCancel: (() => void) | undefined;
+  reply(reply: R): void;
+  fail(error: ClusterError): void;
+}
+
+export type ChangeHandler<Q, R> = (request: Q, context: ChangeContext) => R;
+export type CallHandler<Q, R> = (request: Q, call: OpenCall<R>) => R | typeof LATER;
+
+/**
+ * The engine as one part sees it. A handler may throw a ClusterError, but only before it changes anything. The byte fields of a request
+ * are valid until the handler returns. Only changes, commands and the replicated hooks may change `state`.
+ */
+export interface PartHost<S> {
+  readonly context: PluginContext;
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** The part's replicated state. It is not available in the part's constructor, and a snapshot replaces the object. */
+  readonly state: S;
+  /** The last revision that any part has taken. */
+  readonly revision: number;
+  /** False from the moment that this node cannot serve, until it has caught up. It stays true through a ring change that keeps quorum. */
+  readonly available: boolean;
+  readonly status: Availability;
+  nextRevision(): number;
+  /** The reply is kept in the replicated state until the client has it, so it should be small. */
+  serveChange<Q, R>(operation: SessionOperation<Q, R, 'change'>, handle: ChangeHandler<Q, R>): void;
+  serveRead<Q, R>(operation: SessionOperation<Q, R, 'read'>, handle: CallHandler<Q, R>): void;
+  serveQuery<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: CallHandler<Q, R>): void;
+  /** Serves a change that only nodes can make, with `command`. */
+  serveCommand<Q>(
+    operation: SessionOperation<Q, unknown, 'change'>,
+    handle: (request: Q, context: CommandContext) => void,
+  ): void;
+  /** Makes a change on this node's own behalf. A membership change may drop it: repeat it in `statusChanged` if it matters. */
+  command<Q>(operation: SessionOperation<Q, unknown, 'change'>, request: Q): void;
+  /** Sends a notice, in order with the results. It does nothing unless the session is attached to this node. */
+  notify<B>(to: Session | Connection, what: Notice<B>, body: B): void;
+  /** Undefined once the session has ended. */
+  session(id: string): Session | undefined;
+  /** Sets or moves a replicated timer. All nodes call `expired` at the same revision, no sooner than after `delayMs`. */
+  startTimer(key: string, delayMs: number): void;
+  stopTimer(key: string): void;
+  /** This node's estimate of the time until the timer expires; undefined if there is none. */
+  timerRemaining(key: string): number | undefined;
+}
+
+/** One feature of a service with sessions, with the replicated state `S`. */
+export interface Part<S> {
+  /** From 1 to 254. It marks the part's records and timers on disk, so it never changes. */
+  readonly id: number;
+  /** The part's key in dumps. */
+  readonly name?: string;
+  /** See `ReplicatedEngine`. */
+  stage(): S;
+  snapshot(state: S): Iterable<Uint8Array>;
+  load(stage: S, record: Uint8Array): void;
+
+  // Replicated hooks: every node calls them at the same revision.
+
+  attached?(session: Session): void;
+  /** Follows each `attached`, before the next. */
+  detached?(session: Session, cause: DetachCause): void;
+  /** The program has exited, or the session was detached for longer than its timeout. A client that returns attaches the same id again. */
+  sessionEnded?(session: Session): void;
+  expired?(key: string): void;
+
+  // Local hooks: they must not change the state.
+
+  /** A snapshot has replaced the state, so anything derived from it must be rebuilt. */
+  replaced?(): void;
+  /** `status` has changed. */
+  statusChanged?(): void;
+  connectionClosed?(connection: Connection): void;
+  /** See `ServiceEngine`. */
+  configurationChanged?(configuration: Configuration): void;
+  ringLeft?(survivors: readonly number[]): void;
+  stop?(): void;
+  dump?(maxEntries: number): unknown;
+}
+
+/** Creates a part. The state's type is the part's own business. */
+export type PartFactory = (host: PartHost<never>) => Part<unknown>;

@@ -1,0 +1,131 @@
+import { MalformedMessage } from '../../base/message-view.js';
+import { viewed } from '../../protocol/operations.js';
+import type { Codec } from '../../protocol/operations.js';
+import { FIRST_PART_ID } from '../../protocol/sessions.js';
+import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
+import type { Call } from '../../protocol/sessions.proto.js';
+import { LATER } from '../replicated-engine.js';
+import { failureOf, unknownOperation } from './client-end.js';
+import type { ClientEnd } from './client-end.js';
+import { Counters } from './messages.proto.js';
+import type { CallHandler, ChangeContext, ChangeHandler, CommandContext, Part } from './part.js';
+import { Sessions } from './table.js';
+
+/** The replicated state of a service with sessions. */
+export interface SessionState {
+  counters: Counters;
+  readonly sessions: Sessions;
+  /** By the part's place in the list. */
+  readonly parts: readonly unknown[];
+}
+
+/** The first byte of a snapshot record is the id of its part, or one of these. */
+const Tag = { COUNTERS: 0, SESSION: 255 } as const;
+
+interface Served<H> {
+  readonly kind: CallKind | 'command';
+  readonly request: Codec<unknown>;
+  readonly reply: Codec<unknown>;
+  readonly handle: H;
+}
+
+/** The parts of a service: their handlers, and their share of the snapshot. */
+export class Parts {
+  readonly all: Part<unknown>[] = [];
+  private readonly served = new Map<number, Served<unknown>>();
+
+  add(part: Part<unknown>): void {
+    const { id } = part;
+    if (!Number.isInteger(id) || id <= Tag.COUNTERS || id >= Tag.SESSION || this.byId(id) !== undefined) {
+      throw new Error(`a part has the id ${id}: give each part its own, from 1 to 254`);
+    }
+    this.all.push(part);
+  }
+
+  byId(id: number): Part<unknown> | undefined {
+    return this.all.find((part) => part.id === id);
+  }
+
+  serve(
+    kind: Served<unknown>['kind'],
+    { id, request, reply }: SessionOperation<unknown, unknown>,
+    handle: unknown,
+  ): void {
+    if (id < FIRST_PART_ID || this.served.has(id)) {
+      throw new Error(`operation ${id} is taken: give each operation its own id, from ${FIRST_PART_ID}`);
+    }
+    this.served.set(id, { kind, request, reply, handle });
+  }
+
+  /** Returns the encoded reply. Throws a ClusterError if the change is refused. */
+  change(operation: number, body: Uint8Array, context: ChangeContext): Uint8Array {
+    const { request, reply, handle } = this.find<ChangeHandler<unknown, unknown>>('change', operation);
+    return reply.encode(handle(viewed(request, body), context));
+  }
+
+  command(operation: number, body: Uint8Array, context: CommandContext): void {
+    try {
+      const { request, handle } = this.find<(request: unknown, context: CommandContext) => void>('command', operation);
+      handle(viewed(request, body), context);
+    } catch (thrown) {
+      // No one waits for a command, so a refusal has no receiver.
+      failureOf(thrown);
+    }
+  }
+
+  answer(kind: 'read' | 'query', end: ClientEnd, { operation, number, body }: Call): void {
+    try {
+      const { request, reply, handle } = this.find<CallHandler<unknown, unknown>>(kind, operation);
+      const call = end.open(number, reply);
+      const result = handle(viewed(request, body), call);
+      if (result !== LATER) call.reply(result);
+    } catch (thrown) {
+      end.callResult(number, failureOf(thrown));
+    }
+  }
+
+  stage(): SessionState {
+    return emptyState(this.all.map((part) => part.stage()));
+  }
+
+  /** Every part is asked at once, so that all records show the same revision. */
+  snapshot({ counters, sessions, parts }: SessionState): Iterable<Uint8Array> {
+    return tagged([
+      [Tag.COUNTERS, [Counters.encode(counters)]],
+      [Tag.SESSION, sessions.snapshot()],
+      ...this.all.map((part, at) => [part.id, part.snapshot(parts[at])] as const),
+    ]);
+  }
+
+  load(stage: SessionState, record: Uint8Array): void {
+    const [tag, body] = [record[0], record.subarray(1)];
+    if (tag === Tag.COUNTERS) stage.counters = Counters.decode(body);
+    else if (tag === Tag.SESSION) stage.sessions.load(body);
+    else {
+      const at = this.all.findIndex((part) => part.id === tag);
+      if (at < 0) throw new MalformedMessage(`a snapshot has a record of part ${tag}, which this version lacks`);
+      this.all[at]!.load(stage.parts[at], body);
+    }
+  }
+
+  private find<H>(kind: Served<H>['kind'], operation: number): Served<H> {
+    const served = this.served.get(operation);
+    if (served?.kind !== kind) throw unknownOperation(operation);
+    return served as Served<H>;
+  }
+}
+
+export function emptyState(parts: readonly unknown[]): SessionState {
+  return { counters: { revision: 0, timers: 0 }, sessions: new Sessions(), parts };
+}
+
+function* tagged(sources: readonly (readonly [tag: number, records: Iterable<Uint8Array>])[]): Iterable<Uint8Array> {
+  for (const [tag, records] of sources) {
+    for (const record of records) {
+      const whole = new Uint8Array(1 + record.length);
+      whole[0] = tag;
+      whole.set(record, 1);
+      yield whole;
+    }
+  }
+}

@@ -1,0 +1,215 @@
+import { concat } from '../../base/bytes.js';
+import type { Notice } from '../../protocol/operations.js';
+import { ClusterError, MAX_CHANGE_BYTES, Notices, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
+import type { AttachRequest, Call, ChangeBatch } from '../../protocol/sessions.proto.js';
+import type { OwnerId } from '../owner.js';
+import { failureOf } from './client-end.js';
+import { SessionRecord } from './messages.proto.js';
+import type { Result } from './messages.proto.js';
+import type { ChangeContext, CommandContext, DetachCause, Session } from './part.js';
+
+/** How long the results of an ended session are kept for a client that returns. */
+export const RESULT_RETENTION_MS = 10 * 60_000;
+
+const DONE: Result = { error: '', body: new Uint8Array(0) };
+
+export interface SessionEntry extends SessionRecord, Session {
+  id: string;
+  node: number;
+  satellite: number;
+  pid: number;
+  program: string;
+  attachment: number;
+  isAttached: boolean;
+}
+
+/** The replicated state of all sessions. */
+export class Sessions {
+  readonly byId = new Map<string, SessionEntry>();
+  readonly byOwner = new Map<OwnerId, SessionEntry>();
+
+  /** The sessions as they are now, whenever the records are read. */
+  snapshot(): Iterable<Uint8Array> {
+    const copies = [...this.byId.values()].map((one) => ({
+      ...one,
+      results: one.results.slice(),
+      fragments: one.fragments.slice(),
+    }));
+    return (function* () {
+      for (const copy of copies) yield SessionRecord.encode(copy);
+    })();
+  }
+
+  load(record: Uint8Array): void {
+    const decoded = SessionRecord.decode(record);
+    const session = { ...decoded, isAttached: decoded.owner !== undefined };
+    this.byId.set(session.id, session);
+    if (session.owner !== undefined) this.byOwner.set(session.owner, session);
+  }
+}
+
+/** The engine as the rules of sessions see it. Output for a client of another node is dropped. */
+export interface SessionEffects {
+  sessions(): Sessions;
+  /** Applies a change and returns its encoded reply. */
+  apply(operation: number, body: Uint8Array, context: ChangeContext): Uint8Array;
+  attached(session: Session): void;
+  detached(session: Session, cause: DetachCause): void;
+  ended(session: Session): void;
+  startTimer(session: string, delayMs: number): void;
+  stopTimer(session: string): void;
+  result(owner: OwnerId, number: number, result: Result): void;
+  notify<B>(owner: OwnerId, what: Notice<B>, body: B): void;
+  /** Asks the client to send its unanswered changes again. */
+  resend(owner: OwnerId): void;
+}
+
+/**
+ * The rules of sessions. A client numbers its changes, and the cluster applies them strictly in that order. It keeps each result until
+ * the client acknowledges it, and answers a repeated change with that result.
+ */
+export class SessionTable {
+  constructor(private readonly effects: SessionEffects) {}
+
+  attach(request: AttachRequest, owner: OwnerId, node: number): void {
+    const { effects } = this;
+    const { byId, byOwner } = effects.sessions();
+    let session = byId.get(request.session);
+    if (session !== undefined && request.attachment <= session.attachment) {
+      if (request.attachment === session.attachment && session.owner === owner) this.confirm(session, owner);
+      else effects.notify(owner, Notices.detached, { attachment: request.attachment });
+      return;
+    }
+    for (const earlier of [session, byOwner.get(owner)])
+      if (earlier !== undefined) this.detach(earlier, 'disconnected');
+    // The cluster was restored to a time before results that the client has.
+    if (session !== undefined && lastNumber(session) < request.acknowledged) {
+      this.end(session);
+      session = undefined;
+    }
+    const { attachment, satellite, pid, program, timeoutMs } = request;
+    const next: SessionEntry = {
+      ...{ id: request.session, owner, node, satellite, pid, program, timeoutMs, attachment },
+      incarnation: session === undefined || session.ended ? attachment : session.incarnation,
+      ended: false,
+      isAttached: true,
+      forgotten: session?.forgotten ?? request.sent,
+      results: session?.results ?? [],
+      fragments: session?.fragments ?? [],
+    };
+    byId.set(next.id, next);
+    byOwner.set(owner, next);
+    effects.stopTimer(next.id);
+    this.confirm(next, owner);
+    effects.attached(next);
+  }
+
+  changes(batch: ChangeBatch, owner: OwnerId, { node, time }: CommandContext): void {
+    const { effects } = this;
+    const session = effects.sessions().byOwner.get(owner);
+    if (session?.attachment !== batch.attachment) {
+      effects.notify(owner, Notices.detached, { attachment: batch.attachment });
+      return;
+    }
+    // A membership change has dropped an earlier batch.
+    if (batch.first > lastNumber(session) + 1) return effects.resend(owner);
+    this.forget(session, batch.acknowledged);
+    const context = { session, node, time };
+    let number = batch.first;
+    for (const call of batch.calls) {
+      if (number > lastNumber(session)) {
+        if (call.operation === SessionChange.END) {
+          this.exited(owner);
+          effects.result(owner, number, DONE);
+          return;
+        }
+        session.results.push(this.apply(call, context));
+      }
+      if (number > session.forgotten) effects.result(owner, number, session.results[number - session.forgotten - 1]!);
+      number++;
+    }
+    // Only a client that ignores the window gets here.
+    this.forget(session, lastNumber(session) - WINDOW_CALLS);
+  }
+
+  exited(owner: OwnerId): void {
+    const session = this.effects.sessions().byOwner.get(owner);
+    if (session === undefined) return;
+    this.detach(session, 'exited');
+    this.end(session);
+    this.remove(session);
+  }
+
+  ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
+    for (const [owner, session] of [...this.effects.sessions().byOwner]) {
+      if (!isGone(owner)) continue;
+      this.detach(session, outOfReach || session.satellite !== 0 ? 'unreachable' : 'disconnected');
+      this.effects.notify(owner, Notices.detached, { attachment: session.attachment });
+    }
+  }
+
+  /** The timer of a detached session has expired: first the session ends, and later its results go. */
+  expired(id: string): void {
+    const session = this.effects.sessions().byId.get(id);
+    if (session === undefined || session.isAttached) return;
+    if (session.ended) return this.remove(session);
+    this.end(session);
+    this.effects.startTimer(id, RESULT_RETENTION_MS);
+  }
+
+  private apply({ operation, body }: Call, context: ChangeContext & { session: SessionEntry }): Result {
+    const { session } = context;
+    const { fragments } = session;
+    const isTooLong = fragments.reduce((sum, { length }) => sum + length, body.length) > MAX_CHANGE_BYTES;
+    if (operation === SessionChange.FRAGMENT && !isTooLong) {
+      fragments.push(body.slice());
+      return DONE;
+    }
+    if (fragments.length > 0) session.fragments = [];
+    if (operation === SessionChange.SKIP) return DONE;
+    try {
+      if (isTooLong) throw new ClusterError('LIMIT_EXCEEDED', `a change may have ${MAX_CHANGE_BYTES} bytes`);
+      const request = fragments.length === 0 ? body : concat([...fragments, body]);
+      const reply = this.effects.apply(operation, request, context);
+      return reply.length === 0 ? DONE : { error: '', body: reply };
+    } catch (thrown) {
+      return failureOf(thrown);
+    }
+  }
+
+  private confirm({ attachment, incarnation, forgotten }: SessionEntry, owner: OwnerId): void {
+    this.effects.notify(owner, Notices.attached, { attachment, incarnation, forgotten });
+  }
+
+  private forget(session: SessionEntry, upTo: number): void {
+    const count = Math.min(upTo - session.forgotten, session.results.length);
+    if (count <= 0) return;
+    session.results.splice(0, count);
+    session.forgotten += count;
+  }
+
+  private detach(session: SessionEntry, cause: DetachCause): void {
+    if (session.owner === undefined) return;
+    this.effects.sessions().byOwner.delete(session.owner);
+    delete session.owner;
+    session.isAttached = false;
+    this.effects.startTimer(session.id, session.timeoutMs);
+    this.effects.detached(session, cause);
+  }
+
+  private end(session: SessionEntry): void {
+    if (session.ended) return;
+    session.ended = true;
+    this.effects.ended(session);
+  }
+
+  private remove({ id }: SessionEntry): void {
+    this.effects.stopTimer(id);
+    this.effects.sessions().byId.delete(id);
+  }
+}
+
+/** The number of the last change that the cluster has applied. */
+function lastNumber({ forgotten, results }: SessionEntry): number {
+  return forgotten + results.length;
+}

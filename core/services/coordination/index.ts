@@ -1,0 +1,19 @@
+import { definePlugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/plugin.js';
+import { COORDINATION_SERVICE } from '../../protocol/coordination/service.js';
+import type { PartFactory } from '../../replication/sessions/part.js';
+import { SessionEngine } from '../../replication/sessions/session-engine.js';
+
+/** The plugin that serves `connect()`. */
+export function coordinationPlugin(): Plugin {
+  const parts: PartFactory[] = [
+    // Part ids: 1 map, 2 locks, 3 queues, 4 members, 5 topics.
+  ];
+  return definePlugin({
+    name: COORDINATION_SERVICE.name,
+    version: '1.0.0',
+    sdk: 1,
+    service: COORDINATION_SERVICE,
+    create: (context) => new SessionEngine(context, COORDINATION_SERVICE, parts),
+  });
+}
