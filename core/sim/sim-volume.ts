@@ -21,7 +21,7 @@ interface Pending {
 class SimFile {
   bytes = new Uint8Array(0);
   size = 0;
-  /** What the disk has, if the page cache has more: the size, and the sectors that differ. */
+  /** The stored size, and the stored sectors that differ from the page cache. */
   private stored: { readonly size: number; readonly sectors: Map<number, Uint8Array> } | undefined;
 
   /** Changes the page cache only. */

@@ -22,7 +22,7 @@ export interface SnapshotFile extends Position {
 
 export const NO_SNAPSHOT: SnapshotFile = { ...ORIGIN, file: 0, size: 0 };
 
-/** What the first block of a segment repeats, so that earlier segments can be removed. */
+/** The state that the first block of a segment repeats, so that earlier segments can be removed. */
 export interface Checkpoint {
   readonly last: Position;
   readonly snapshot: SnapshotFile;
