@@ -8,6 +8,7 @@ import type { ConnectOptions } from './connect.js';
 import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
 import {
   DumpReply,
+  ListsRequest,
   LoadRequest,
   LogReply,
   LogRequest,
@@ -16,6 +17,7 @@ import {
   StatusReply,
   TextReply,
 } from '../protocol/control.proto.js';
+import type { ListQuery, ListView } from '../protocol/lists.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
 /**
@@ -51,6 +53,11 @@ export class ControlClient {
   /** The node's complete state as plain data. */
   async dump(): Promise<unknown> {
     return JSON.parse(DumpReply.decode(await this.ask(ControlRequest.DUMP)).json);
+  }
+
+  /** A page of the services' lists. With a limit above 0, name one list, or the response may be too long. */
+  async lists(query: ListQuery): Promise<ListView[]> {
+    return JSON.parse(await this.command(ControlRequest.LISTS, ListsRequest.encode(query))) as ListView[];
   }
 
   reload(): Promise<string> {

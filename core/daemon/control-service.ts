@@ -10,6 +10,7 @@ import type { NodeStatus } from '../protocol/node-status.js';
 import type { Client } from '../host/service-engine.js';
 import {
   DumpReply,
+  ListsRequest,
   LoadRequest,
   LogReply,
   LogRequest,
@@ -18,6 +19,7 @@ import {
   StatusReply,
   TextReply,
 } from '../protocol/control.proto.js';
+import type { ListQuery, ListView } from '../protocol/lists.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
 /** Operator commands. The asynchronous ones resolve to a message for the operator, or reject with the reason. */
@@ -28,6 +30,7 @@ export interface ControlActions {
   dump(): unknown;
   /** The latest log records numbered above `after`, oldest first, as many as fit in one response. */
   log(after: number): LogPage;
+  lists(query: ListQuery): Promise<readonly ListView[]>;
   reload(): Promise<string>;
   /** Loads a plugin into the running node; `typedIn` is the operator's working directory. */
   load(specifier: string, typedIn?: string): Promise<string>;
@@ -72,6 +75,8 @@ export class ControlService extends LocalService {
         return client.respond([
           responseMessage(id, LogReply.encode(this.actions.log(decode(LogRequest, request).after))),
         ]);
+      case ControlRequest.LISTS:
+        return this.answer(client, id, this.actions.lists(decode(ListsRequest, request)).then(JSON.stringify));
       case ControlRequest.LEAVE:
         return this.answer(client, id, this.actions.leave());
       default:

@@ -18,6 +18,8 @@ export interface PluginMachine {
   epochNs(): bigint;
   /** When the machine started, on the same clock. */
   readonly bootNs: bigint;
+  /** The name of a process on this machine, up to 15 characters; empty if it is unknown. */
+  processName?(pid: number): string;
 }
 
 const NS_IN_MS = 1_000_000;
@@ -58,6 +60,10 @@ export class StoredPluginMachine implements PluginMachine {
 
   get bootNs(): bigint {
     return (this.boot ??= this.readBoot());
+  }
+
+  processName(pid: number): string {
+    return this.reading(`machine.process.${pid}`) ?? '';
   }
 
   private readBoot(): bigint {

@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
+import type { ListedProcess } from '../protocol/lists.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { ServiceEngine } from './service-engine.js';
 
@@ -10,6 +11,7 @@ import type { ServiceEngine } from './service-engine.js';
 export interface PluginMonitoring<Engine = ServiceEngine> {
   status?(engine: Engine): StatusSection;
   readonly metrics?: readonly PluginMetric<Engine>[];
+  readonly lists?: readonly PluginList<Engine>[];
   /** By operation name. They are served at `POST /SERVICE` and need the admin token. A rejection is answered with status 409. */
   readonly operations?: Readonly<Record<string, HttpOperation>>;
   /** A browser module in one file, served to everyone as `/SERVICE.js`. Its default export draws the engine's `dump()`. */
@@ -30,6 +32,20 @@ export interface PluginMetric<Engine = ServiceEngine> {
   readonly help: string;
   samples(engine: Engine): readonly (number | readonly [labels: Readonly<Record<string, string>>, value: number])[];
 }
+
+/** A searchable table for `chorale list` and the web page. */
+export interface PluginList<Engine = ServiceEngine> {
+  /** The argument of `chorale list`. Lists of several services may share it. */
+  readonly name: string;
+  readonly title: string;
+  /** The first column has the entry's name. */
+  readonly columns: readonly string[];
+  size(engine: Engine): number;
+  /** The iteration pauses for other work, during which the state may change. `cells` is called only for an entry that is shown. */
+  entries(engine: Engine): Iterable<readonly [name: string, cells: () => readonly ListCell[]]>;
+}
+
+export type ListCell = string | number | readonly ListedProcess[];
 
 /** The JSON body of an operation. Further members are passed on unchecked. */
 export interface OperationRequest {

@@ -224,13 +224,15 @@ function checkCommands(commands: unknown, bad: Bad): void {
 }
 
 function checkMonitoring(monitoring: unknown, bad: Bad): void {
-  const { status, metrics = [], operations, page, ...rest } = recordOf('monitoring', monitoring, bad);
-  if (Object.keys(rest).length > 0) throw bad('monitoring', monitoring, 'only status, metrics, operations and page');
+  const { status, metrics = [], lists = [], operations, page, ...rest } = recordOf('monitoring', monitoring, bad);
+  if (Object.keys(rest).length > 0)
+    throw bad('monitoring', monitoring, 'only status, metrics, lists, operations and page');
   if (status !== undefined && typeof status !== 'function') throw bad('monitoring.status', status, 'a function');
   if (page !== undefined && !isFileUrl(page)) throw bad('monitoring.page', page, FILE_URL);
   for (const [name, operation] of Object.entries(recordOf('monitoring.operations', operations, bad))) {
     if (typeof operation !== 'function') throw bad(`monitoring.operations.${name}`, operation, 'a function');
   }
+  checkLists(lists, bad);
   if (!Array.isArray(metrics)) throw bad('monitoring.metrics', metrics, 'an array');
   const names = new Set<string>();
   metrics.forEach((metric: unknown, index) => {
@@ -243,6 +245,25 @@ function checkMonitoring(monitoring: unknown, bad: Bad): void {
     if (type !== 'counter' && type !== 'gauge') throw bad(`${field}.type`, type, '"counter" or "gauge"');
     if (typeof help !== 'string') throw bad(`${field}.help`, help, 'a text');
     if (typeof samples !== 'function') throw bad(`${field}.samples`, samples, 'a function');
+  });
+}
+
+function checkLists(lists: unknown, bad: Bad): void {
+  if (!Array.isArray(lists)) throw bad('monitoring.lists', lists, 'an array');
+  const names = new Set<string>();
+  lists.forEach((list: unknown, index) => {
+    const field = `monitoring.lists[${index}]`;
+    const { name, title, columns, size, entries } = recordOf(field, list, bad);
+    if (typeof name !== 'string' || !METRIC_NAME.test(name) || names.has(name)) {
+      throw bad(`${field}.name`, name, 'a unique name of a-z, 0-9 and _, a letter first');
+    }
+    names.add(name);
+    if (typeof title !== 'string') throw bad(`${field}.title`, title, 'a text');
+    if (!Array.isArray(columns) || columns.length === 0 || columns.some((column) => typeof column !== 'string')) {
+      throw bad(`${field}.columns`, columns, 'an array of texts');
+    }
+    if (typeof size !== 'function') throw bad(`${field}.size`, size, 'a function');
+    if (typeof entries !== 'function') throw bad(`${field}.entries`, entries, 'a function');
   });
 }
 

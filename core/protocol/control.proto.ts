@@ -1600,6 +1600,58 @@ function readLogRequest(reader: protobuf.Reader, length: number): LogRequest {
   return message;
 }
 
+/** See ListQuery. */
+export interface ListsRequest {
+  service?: string;
+  name?: string;
+  search: string;
+  skip: number;
+  limit: number;
+}
+
+export const ListsRequest = codec('ListsRequest', writeListsRequest, readListsRequest, false);
+
+function writeListsRequest(writer: protobuf.Writer, message: ListsRequest): void {
+  if (message.service !== undefined) writer.uint32(10).string(message.service);
+  if (message.name !== undefined) writer.uint32(18).string(message.name);
+  if (message.search !== '') writer.uint32(26).string(message.search);
+  if (message.skip !== 0) writer.uint32(32).uint32(message.skip);
+  if (message.limit !== 0) writer.uint32(40).uint32(message.limit);
+}
+
+function readListsRequest(reader: protobuf.Reader, length: number): ListsRequest {
+  const end = reader.pos + length;
+  const message: ListsRequest = {
+    search: '',
+    skip: 0,
+    limit: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.service = reader.string();
+        break;
+      case 18:
+        message.name = reader.string();
+        break;
+      case 26:
+        message.search = reader.string();
+        break;
+      case 32:
+        message.skip = reader.uint32();
+        break;
+      case 40:
+        message.limit = reader.uint32();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 export interface PluginView {
   service: string;
   fields: NamedText[];

@@ -20,4 +20,6 @@ export const ControlRequest = {
   OVERVIEW: 7,
   /** LogRequest; LogReply. */
   LOG: 8,
+  /** ListsRequest; a TextReply with the JSON of the ListViews. */
+  LISTS: 9,
 } as const;

@@ -1,3 +1,4 @@
+import { concat } from '../base/bytes.js';
 import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import { MalformedMessage } from '../base/message-view.js';
@@ -241,6 +242,9 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** Throws an SaError if a local client may not request the operation with this id. */
   protected allow?(client: Client, operation: number): void;
 
+  /** Returns bytes that this node appends to a local client's ordered request, such as Protobuf fields that only the node knows. */
+  protected orderedRequestSuffix?(client: Client, operation: number): Uint8Array | undefined;
+
   /** A local client has disconnected: drop its node-local data. `ownersGone` follows for its replicated data. */
   protected clientGone?(owner: OwnerId): void;
 
@@ -266,7 +270,9 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       // A malformed request is refused here, so that it is never multicast.
       viewed(request, body);
       this.known.add(owner);
-      if (!this.send(operation, call, this.clients.get(owner)!.id, body)) {
+      const client = this.clients.get(owner)!;
+      const suffix = this.orderedRequestSuffix?.(client, operation.id);
+      if (!this.send(operation, call, client.id, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
       }
     });

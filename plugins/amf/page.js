@@ -42,7 +42,7 @@ export default function draw(amf, page) {
               group,
               [el('small', {}, `SG, ${group.model} `), ...adminOf(group)],
               ...group.units.map((unit) =>
-                item(unit, unitOf(unit), ...unit.components.map((component) => item(component, presenceOf(component)))),
+                item(unit, unitOf(unit), ...unit.components.map((one) => item(one, presenceOf(one, unit)))),
               ),
             ),
           ),
@@ -83,16 +83,22 @@ function workOf({ assignment, active, standby, admin }) {
 
 function unitOf(unit) {
   const isFailed = unit.operational === 'DISABLED' || unit.presence.endsWith('FAILED');
-  const kind = isFailed ? 'bad' : unit.readiness === 'IN_SERVICE' ? 'good' : 'warning';
-  const text = isFailed ? plain(unit.presence) : plain(unit.readiness);
-  return [el('small', {}, `SU on ${shortOf(unit.node)} `), state(kind, text), ' ', ...adminOf(unit)];
+  const roles = [...new Set(unit.assignments.map(({ ha }) => plain(ha)))];
+  const badge = isFailed
+    ? state('bad', unit.presence.endsWith('FAILED') ? plain(unit.presence) : 'disabled')
+    : unit.readiness === 'IN_SERVICE'
+      ? state('good', roles.join(', ') || 'in service')
+      : state('warning', plain(unit.readiness));
+  return [el('small', {}, `SU on ${shortOf(unit.node)} `), badge, ' ', ...adminOf(unit)];
 }
 
-function presenceOf({ presence }) {
-  return [
-    el('small', {}, 'component '),
-    state(presence === 'INSTANTIATED' ? 'good' : presence.endsWith('FAILED') ? 'bad' : 'warning', plain(presence)),
-  ];
+function presenceOf({ presence }, unit) {
+  // In an SU that is in service, a component that does not run is one that AMF starts when it gets an active assignment.
+  const badge =
+    presence === 'UNINSTANTIATED' && unit.readiness === 'IN_SERVICE'
+      ? state('plain', 'starts when active')
+      : state(presence === 'INSTANTIATED' ? 'good' : presence.endsWith('FAILED') ? 'bad' : 'warning', plain(presence));
+  return [el('small', {}, 'component '), badge];
 }
 
 function operations(name) {
@@ -108,7 +114,7 @@ function operations(name) {
   return el(
     'details',
     { class: 'operations' },
-    el('summary', { 'aria-label': `change ${shortOf(name)}` }, 'change'),
+    el('summary', { 'aria-label': `change ${shortOf(name)}`, title: 'operations' }, '⋯'),
     ...buttons,
   );
 }

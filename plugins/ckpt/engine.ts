@@ -61,6 +61,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     });
   }
 
+  get checkpoints(): CheckpointSpace['checkpoints'] {
+    return this.state.checkpoints;
+  }
+
   /** The open count and size of each checkpoint, by name; an unlinked one also shows its id. */
   dump(limit = Infinity): unknown {
     const { checkpoints } = this.state;

@@ -1,10 +1,11 @@
 import { LATER, ReplicatedEngine, first, nodeOfOwner } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
-import type { Activation, Branch, OwnerId, PluginContext } from 'chorale/sdk/engine';
+import type { Activation, Branch, Client, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
 import type { LockEffects } from './lock-space.js';
 import { mergeSpaces, mergeSpacesInSteps } from './merge.js';
 import type { MergedSpace } from './merge.js';
+import { OpenerField } from './messages.proto.js';
 import { Operations, PATIENT_REQUESTS, SERVICE, stripped, waiter } from './operations.js';
 import { Resource } from './resource.js';
 import type { Lock } from './resource.js';
@@ -56,6 +57,10 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     });
   }
 
+  get resources(): ReadonlyMap<string, Resource> {
+    return this.state.resources;
+  }
+
   /** Per resource: the open count, the holders and the waiters, as `NODE.RUN.CONNECTION#LOCK MODE`. */
   dump(limit = Infinity): unknown {
     const text = ({ owner, lock, mode, orphan }: Lock): string =>
@@ -66,6 +71,12 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
         { open: opens.size, granted: [...granted].map(text), waiting: [...queue].map(text) },
       ]),
     );
+  }
+
+  protected override orderedRequestSuffix({ pid, satellite = 0 }: Client, operation: number): Uint8Array | undefined {
+    if (operation !== Operations.open.id) return undefined;
+    const program = satellite === 0 ? (this.machine.processName?.(pid) ?? '') : '';
+    return OpenerField.encode({ opener: { pid, program, satellite } });
   }
 
   protected override stage(): LockSpace {

@@ -1,5 +1,6 @@
 import { definePlugin } from 'chorale/sdk/engine';
 import { LckEngine } from './engine.js';
+import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
 
 export * from './client.js';
@@ -11,4 +12,5 @@ export default definePlugin({
   sdk: 1,
   service: SERVICE,
   create: (context) => new LckEngine(context),
+  monitoring,
 });

@@ -5,7 +5,7 @@ import { closesCycle } from './deadlock.js';
 import type { LockRequest, OpenRequest } from './messages.proto.js';
 import { LockFlags, LockMode, LockStatus } from './operations.js';
 import { Resource, conflict, lockKey, mayBeOrphan, openKey } from './resource.js';
-import type { Lock, Place } from './resource.js';
+import type { Lock, Open, Place } from './resource.js';
 
 /** Maximum locks and pending requests per resource; more are refused with NO_MORE. */
 export const MAX_LOCKS = 4096;
@@ -41,7 +41,7 @@ export class LockSpace {
   constructor(public effects: LockEffects = NO_EFFECTS) {}
 
   /** Throws ERR_NOT_EXIST if the resource does not exist and `create` is false. */
-  open(owner: OwnerId, { resource: handle, name, create, process }: OpenRequest): void {
+  open(owner: OwnerId, { resource: handle, name, create, process, opener }: OpenRequest): void {
     const key = nameKey(name);
     if (this.opens.has(openKey(owner, handle)) || process.length > MAX_PROCESS_LENGTH) {
       throw new SaError('ERR_INVALID_PARAM', 'the handle is open already');
@@ -51,7 +51,7 @@ export class LockSpace {
       throw new SaError('ERR_NOT_EXIST', 'there is no lock resource of this name; create it with RESOURCE_CREATE');
     const resource = found ?? new Resource(key);
     this.resources.set(key, resource);
-    this.addOpen(resource, owner, handle, process);
+    this.addOpen(resource, { owner, resource: handle, process, ...(opener && { opener }) });
   }
 
   /** Releases the locks acquired through the handle. Throws ERR_BAD_HANDLE. */
@@ -171,9 +171,9 @@ export class LockSpace {
     return resource;
   }
 
-  private addOpen(resource: Resource, owner: OwnerId, handle: number, process: string): void {
-    const key = openKey(owner, handle);
-    resource.opens.set(key, { owner, resource: handle, process });
+  private addOpen(resource: Resource, open: Open): void {
+    const key = openKey(open.owner, open.resource);
+    resource.opens.set(key, open);
     this.opens.set(key, resource);
   }
 

@@ -8,6 +8,8 @@ export interface OpenRequest {
   create: boolean;
   /** The client's process, for per-process rules such as deadlock detection. */
   process: string;
+  /** The client's node adds it. Earlier releases neither send nor store it. */
+  opener?: Opener;
 }
 
 export const OpenRequest = codec('OpenRequest', writeOpenRequest, readOpenRequest, true);
@@ -17,6 +19,7 @@ function writeOpenRequest(writer: protobuf.Writer, message: OpenRequest): void {
   unlessEmpty(writer, 18, toBytes(message.name, 'OpenRequest.name'));
   if (message.create !== false) writer.uint32(24).bool(message.create);
   if (message.process !== '') writer.uint32(34).string(message.process);
+  if (message.opener !== undefined) nested(writer.uint32(42), message.opener, writeOpener);
 }
 
 function readOpenRequest(reader: protobuf.Reader, length: number): OpenRequest {
@@ -41,6 +44,80 @@ function readOpenRequest(reader: protobuf.Reader, length: number): OpenRequest {
         break;
       case 34:
         message.process = reader.string();
+        break;
+      case 42:
+        message.opener = readOpener(reader, reader.uint32());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** The program that opened a resource, for operators. */
+export interface Opener {
+  pid: number;
+  program: string;
+  /** The node id of the satellite that runs the program, or 0. */
+  satellite: number;
+}
+
+export const Opener = codec('Opener', writeOpener, readOpener, false);
+
+function writeOpener(writer: protobuf.Writer, message: Opener): void {
+  if (message.pid !== 0) writer.uint32(8).uint32(message.pid);
+  if (message.program !== '') writer.uint32(18).string(message.program);
+  if (message.satellite !== 0) writer.uint32(24).uint32(message.satellite);
+}
+
+function readOpener(reader: protobuf.Reader, length: number): Opener {
+  const end = reader.pos + length;
+  const message: Opener = {
+    pid: 0,
+    program: '',
+    satellite: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.pid = reader.uint32();
+        break;
+      case 18:
+        message.program = reader.string();
+        break;
+      case 24:
+        message.satellite = reader.uint32();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** Appended to an encoded OpenRequest, it sets that field. */
+export interface OpenerField {
+  opener?: Opener;
+}
+
+export const OpenerField = codec('OpenerField', writeOpenerField, readOpenerField, false);
+
+function writeOpenerField(writer: protobuf.Writer, message: OpenerField): void {
+  if (message.opener !== undefined) nested(writer.uint32(42), message.opener, writeOpener);
+}
+
+function readOpenerField(reader: protobuf.Reader, length: number): OpenerField {
+  const end = reader.pos + length;
+  const message: OpenerField = {};
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 42:
+        message.opener = readOpener(reader, reader.uint32());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -335,6 +412,7 @@ export interface OpenRecord {
   owner: string;
   resource: number;
   process: string;
+  opener?: Opener;
 }
 
 export const OpenRecord = codec('OpenRecord', writeOpenRecord, readOpenRecord, false);
@@ -343,6 +421,7 @@ function writeOpenRecord(writer: protobuf.Writer, message: OpenRecord): void {
   if (message.owner !== '') writer.uint32(10).string(message.owner);
   if (message.resource !== 0) writer.uint32(16).uint32(message.resource);
   if (message.process !== '') writer.uint32(26).string(message.process);
+  if (message.opener !== undefined) nested(writer.uint32(34), message.opener, writeOpener);
 }
 
 function readOpenRecord(reader: protobuf.Reader, length: number): OpenRecord {
@@ -363,6 +442,9 @@ function readOpenRecord(reader: protobuf.Reader, length: number): OpenRecord {
         break;
       case 26:
         message.process = reader.string();
+        break;
+      case 34:
+        message.opener = readOpener(reader, reader.uint32());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -1,18 +1,14 @@
 import { keyBytes, nameKey } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 import { ResourceRecord } from './messages.proto.js';
-import type { LockRecord } from './messages.proto.js';
+import type { LockRecord, OpenRecord } from './messages.proto.js';
 import { LockFlags, LockMode } from './operations.js';
 
 /** A granted lock, an orphan or a pending request. The client assigns its number. */
 export type Lock = LockRecord;
 
 /** An open handle of a resource. */
-export interface Open {
-  readonly owner: OwnerId;
-  readonly resource: number;
-  readonly process: string;
-}
+export type Open = OpenRecord;
 
 const nothing: ReadonlySet<Lock> = new Set();
 

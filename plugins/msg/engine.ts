@@ -160,6 +160,10 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     throw new SaError('ERR_NOT_SUPPORTED', 'not all nodes of the ring support this operation; upgrade them');
   }
 
+  get queues(): MsgSpace['queues'] {
+    return this.state.queues;
+  }
+
   /** Lists each queue by name, with its owner (`NODE.RUN.CONNECTION`) and its messages by priority as `OWNER/CALL`, and the groups. */
   dump(): unknown {
     const { queues, groups, requests } = this.state;

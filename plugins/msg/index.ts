@@ -1,5 +1,6 @@
 import { definePlugin } from 'chorale/sdk/engine';
 import { MsgEngine } from './engine.js';
+import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
 
 export * from './client.js';
@@ -12,4 +13,5 @@ export default definePlugin({
   service: SERVICE,
   ringExtensions: ['safeDelivery'],
   create: (context) => new MsgEngine(context),
+  monitoring,
 });

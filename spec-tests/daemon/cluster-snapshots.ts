@@ -1,3 +1,4 @@
+import type { ListView, ShownCell } from '../../core/protocol/lists.js';
 import type { ClusterSnapshot } from '../../core/monitoring/http/queries.js';
 import type { RingChange } from '../../core/monitoring/overview/ring-history.js';
 import { client, overview } from '../cli/overviews.js';
@@ -76,6 +77,12 @@ export function clusterPicture(changes: Partial<ClusterSnapshot['overview']> = {
       { nodeId: 3, link: 1, isUp: false, timeMs: START + 62 * MINUTE - 4000 },
     ],
     warnings: ['not on this ring: node 3 (berlin-3); check whether choraled or corosync runs there'],
+    rates: [120, 4500, 800].map((delivered, at) => ({
+      timeMs: START + (68 + at) * MINUTE,
+      sent: delivered / 3,
+      delivered,
+      rotationMs: 0.3 + at,
+    })),
     plainMembers: [4],
     locks: { entries: { printer: { open: 2, granted: ['1.1.4#7 EX'], waiting: ['2.1.9#8 EX'] } }, more: false },
     checkpoints: { entries: { tickets: { open: 3, sections: 12, bytes: 48_000 } }, more: false },
@@ -84,6 +91,35 @@ export function clusterPicture(changes: Partial<ClusterSnapshot['overview']> = {
     costMs: 1,
   };
 }
+
+const held = (nodeId: number, program: string, pid: number): ShownCell => ({
+  processes: [{ nodeId, program, pid, note: 'exclusive' }],
+  count: 1,
+});
+
+export const LISTS: readonly ListView[] = [
+  {
+    service: 'lck',
+    name: 'locks',
+    title: 'Locks (LCK)',
+    columns: ['Resource', 'Held by', 'Waiting'],
+    size: 2,
+    rows: [
+      ['printer', held(1, 'spooler', 4242), held(2, 'spooler', 77)],
+      ['scanner', held(2, 'scan', 78), { processes: [], count: 0 }],
+    ],
+    more: false,
+  },
+  {
+    service: 'ckpt',
+    name: 'checkpoints',
+    title: 'Checkpoints',
+    columns: ['Checkpoint', 'Handles', 'Sections', 'Bytes'],
+    size: 1,
+    rows: [['tickets', 3, 12, 48_000]],
+    more: false,
+  },
+];
 
 function amfTree(): unknown {
   const group = 'safSg=web,safApp=shop';
@@ -95,7 +131,9 @@ function amfTree(): unknown {
     presence: 'INSTANTIATED',
     readiness: 'IN_SERVICE',
     assignments: [{ instance: 'safSi=site,safApp=shop', ha }],
-    components: [{ name: `safComp=server,safSu=${name},${group}`, presence: 'INSTANTIATED' }],
+    components: [
+      { name: `safComp=server,safSu=${name},${group}`, presence: ha === 'ACTIVE' ? 'INSTANTIATED' : 'UNINSTANTIATED' },
+    ],
   });
   const nodes = ['berlin-1', 'berlin-2'].map((host) => ({
     name: `safAmfNode=${host}`,

@@ -9,7 +9,8 @@ import { freePort } from '../../core/platform/loopback-layout.js';
 import { monitoring } from '../../plugins/amf/monitoring.js';
 import { Lines } from '../cli/lines.js';
 import { overview } from '../cli/overviews.js';
-import { clusterPicture } from './cluster-snapshots.js';
+import type { ListView } from '../../core/protocol/lists.js';
+import { LISTS, clusterPicture } from './cluster-snapshots.js';
 
 /** A daemon that answers what a test wants, and keeps what it was asked. */
 export class FakeDaemon implements Daemon {
@@ -18,6 +19,7 @@ export class FakeDaemon implements Daemon {
   /** Why it answers nothing. */
   failure: string | undefined;
   picture: ClusterSnapshot = clusterPicture();
+  lists: readonly ListView[] = LISTS;
   plugins: PluginRoutes[] = [{ service: 'amf', page: monitoring.page!.href, hasOperations: true }];
 
   async ask(name: QueryName, question: unknown): Promise<never> {
@@ -29,6 +31,7 @@ export class FakeDaemon implements Daemon {
       ready: this.notReady,
       node: { overview: overview(), durations, linkFailures: [], pluginMetrics: [], costMs: 0 },
       cluster: this.picture,
+      lists: { lists: searched(this.lists, String(question)), costMs: 0 },
       plugins: this.plugins,
       operate: null,
     };
@@ -38,6 +41,10 @@ export class FakeDaemon implements Daemon {
   count(name: QueryName): number {
     return this.asked.filter(([one]) => one === name).length;
   }
+}
+
+function searched(lists: readonly ListView[], search: string): ListView[] {
+  return lists.map((list) => ({ ...list, rows: list.rows.filter(([name]) => (name as string).includes(search)) }));
 }
 
 export interface Served {

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import type { HttpConfig } from '../../core/config/model.js';
 import { chromiumPath, startBrowser } from '../support/browser.js';
-import { clusterPicture } from './cluster-snapshots.js';
+import { LISTS, clusterPicture } from './cluster-snapshots.js';
 import { serve } from './http-server.js';
 import type { Served } from './http-server.js';
 
@@ -55,7 +55,7 @@ describe('daemon: the page (needs chromium)', () => {
   it('shows the cluster: nodes, quorum, links, history, services, groups, locks, checkpoints, applications', async () => {
     await open();
     await page.getByRole('heading', { level: 1, name: 'home' }).waitFor();
-    const rowOf = (name: string): Promise<string> => page.getByRole('row', { name }).first().innerText();
+    const rowOf = (name: string): Promise<string> => page.locator('#nodes').getByRole('row', { name }).innerText();
     expect(await rowOf('berlin-3')).to.match(/offline\s+for 8 min: its host has been silent for 350 ms/);
     expect(await rowOf('berlin-4')).to.contain('Corosync, or an older version');
     const text = await page.locator('main').innerText();
@@ -79,16 +79,42 @@ describe('daemon: the page (needs chromium)', () => {
   it("keeps users' text as text", async () => {
     await open();
     const picture = clusterPicture({ clusterName: EVIL, groups: [{ name: EVIL, processes: 1, nodes: [1] }] });
-    served.daemon.picture = {
-      ...picture,
-      warnings: [EVIL],
-      locks: { entries: { [EVIL]: { granted: [EVIL], waiting: [] } }, more: true },
-    };
+    served.daemon.picture = { ...picture, warnings: [EVIL] };
+    const holder = { processes: [{ nodeId: 1, program: EVIL, note: EVIL }], count: 1 };
+    served.daemon.lists = [{ ...LISTS[0]!, title: EVIL, rows: [[EVIL, holder, EVIL]] }];
+    await page.getByRole('heading', { level: 3, name: EVIL }).waitFor();
     await page.getByRole('heading', { level: 1, name: EVIL }).waitFor();
     expect(await page.locator('img, main script').count()).to.equal(0);
     expect(await page.evaluate('window.harmed')).to.equal(undefined);
     served.daemon.picture = clusterPicture({ clusterName: 'Größe\u202e' });
     await page.getByRole('heading', { level: 1, name: 'Größe\\xe2\\x80\\xae' }).waitFor();
+  });
+
+  it('has warnings and applications first, and the services last and folded', async () => {
+    await open();
+    await page.getByRole('heading', { name: 'Applications' }).waitFor();
+    const text = await page.locator('main').innerText();
+    const order = ['not on this ring', 'Applications', 'Locks', 'Nodes', 'Traffic', 'History', 'Services'];
+    expect(order.toSorted((a, b) => text.indexOf(a) - text.indexOf(b))).to.deep.equal(order);
+    expect(text).to.match(/Services \d+ running$/);
+    expect(text).to.contain('standby').and.contain('starts when active');
+    expect(await page.locator('#plugins .warning').count(), 'a healthy standby is no warning').to.equal(0);
+    expect(await page.getByRole('row', { name: 'printer' }).innerText()).to.contain('berlin-1 spooler pid 4242');
+    await page.getByRole('img', { name: 'Messages per second, at most 4500' }).waitFor();
+    await page.getByRole('img', { name: 'Token rotation, at most 2.30 ms' }).waitFor();
+  });
+
+  it('searches the lists, and keeps a list folded while others come and go', async () => {
+    await open();
+    await page.locator('summary', { hasText: 'Checkpoints' }).click();
+    await page.getByRole('searchbox').fill('ticket');
+    await page.getByText('printer').waitFor({ state: 'detached' });
+    expect(await page.locator('#lists').innerText()).to.equal('Checkpoints 1');
+    await page.getByRole('searchbox').fill('er');
+    await page.getByText('scanner').waitFor();
+    await page.getByRole('searchbox').fill('a&b');
+    await page.getByText('No name matches.').waitFor();
+    expect(served.daemon.asked).to.deep.include(['lists', 'a&b']);
   });
 
   it('is live, and leaves alone what the reader does', async () => {
@@ -99,7 +125,7 @@ describe('daemon: the page (needs chromium)', () => {
     served.daemon.picture = clusterPicture({ clusterName: 'another' });
     await page.getByRole('heading', { level: 1, name: 'another' }).waitFor();
     expect(await page.locator('summary:focus').innerText()).to.contain('Services');
-    expect(await page.locator('details[open]', { has: services }).count(), 'closed by the reader').to.equal(0);
+    expect(await page.locator('details[open]', { has: services }).count(), 'opened by the reader').to.equal(1);
   });
 
   it('says that the node does not answer, and goes on when it does', async () => {
@@ -134,8 +160,15 @@ describe('daemon: the page (needs chromium)', () => {
     await page.setViewportSize({ width: 320, height: 640 });
     await page.emulateMedia({ colorScheme: 'dark' });
     await open();
-    await page.getByRole('heading', { level: 1, name: 'home' }).waitFor();
+    const long = `${'ünïcödé_日本語_'.repeat(3)}${'x'.repeat(150)}`;
+    const [locks] = LISTS;
+    served.daemon.lists = [{ ...locks!, rows: [[long, ...locks!.rows[0]!.slice(1)]] }];
+    served.daemon.picture = { ...clusterPicture({ clusterName: long }), warnings: [long] };
+    await page.getByRole('row', { name: long }).waitFor();
+    await page.getByRole('heading', { level: 1, name: long }).waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).to.equal(320);
+    const lastColumn = await page.getByRole('columnheader', { name: 'Waiting' }).boundingBox();
+    expect(lastColumn!.x + lastColumn!.width, 'a long name pushes no column out of sight').to.be.below(320);
     expect(await page.evaluate('getComputedStyle(document.body).backgroundColor')).to.equal('rgb(18, 21, 27)');
   });
 

@@ -110,6 +110,7 @@ describe('control service', () => {
     const actions: ControlActions = {
       status: () => current,
       dump: () => ({ big: 12n, map: new Map([['a', 1]]), set: new Set([2]) }),
+      lists: () => Promise.resolve([]),
       reload: refuse,
       load: async (specifier) => `${calls.push(['load', specifier])} loaded`,
       unload: async (service) => `${calls.push(['unload', service])} unloaded`,

@@ -28,6 +28,7 @@ const family = (heading: string, commands: string, load: Family['load']): Family
 /** In the order of the help text. */
 const FAMILIES: readonly Family[] = [
   family(NODE, 'status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
+  family(NODE, 'list', async () => (await import('./list.js')).listFamily),
   family(NODE, 'satellites', async () => (await import('./satellites.js')).satellitesFamily),
   family(NODE, 'log', async () => (await import('./log.js')).logFamily),
   family(NODE, 'plugin', async () => (await import('./plugin.js')).pluginFamily),

@@ -3,6 +3,8 @@ import { logPage } from '../../log/log-page.js';
 import type { HttpService } from '../../monitoring/http/http-service.js';
 import { NodeOverview } from '../../monitoring/overview/node-overview.js';
 import type { OverviewDependencies } from '../../monitoring/overview/node-overview.js';
+import { searchLists } from '../../monitoring/overview/plugin-lists.js';
+import type { RateHistory } from '../../monitoring/overview/rate-history.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { ControlService } from '../control-service.js';
@@ -55,6 +57,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
         overview: () => overview.now,
         dump: () => node.dump(),
         log: (after) => logPage(daemon.config.logging.blackbox ? recent : undefined, after),
+        lists: async (query) => (await searchLists(node.host.services, query)).lists,
         reload: () => daemon.get(reloadPart).request(),
         load: (specifier, typedIn) => plugins.load(specifier, typedIn),
         unload: async (name) => plugins.unload(name),
@@ -73,16 +76,21 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
 /** Metrics and the status page. Their code is loaded only if `system.http` is set. */
 export const httpPart = definePart('http', (daemon): Part => {
   let service: HttpService | undefined;
+  let rates: RateHistory | undefined;
   return {
     start: async () => {
       const { node, log, config } = daemon;
       if (config.system.http === undefined) return;
-      const { HttpService, httpAnswers } = await import('../../monitoring/http/index.js');
+      const { HttpService, RateHistory, httpAnswers } = await import('../../monitoring/http/index.js');
       const overview = daemon.get(controlPart).overview();
-      const answers = httpAnswers({ node, overview, log, quorumConfig: () => daemon.config.quorum });
+      rates = new RateHistory(node, new LocalMachine(), nodeClock);
+      const answers = httpAnswers({ node, overview, rates, log, quorumConfig: () => daemon.config.quorum });
       service = new HttpService(config.system.http, answers, loadNative(), log);
       service.start();
     },
-    stop: () => service?.close(),
+    stop: () => {
+      rates?.stop();
+      service?.close();
+    },
   };
 });

@@ -2,7 +2,9 @@ import type { Logger } from '../../base/logger.js';
 import type { ChoraleNode } from '../../node/node.js';
 import { warningsOf } from '../../protocol/node-warnings.js';
 import type { NodeOverview } from '../overview/node-overview.js';
+import { searchLists } from '../overview/plugin-lists.js';
 import { quorumView } from '../overview/quorum-view.js';
+import type { RateHistory } from '../overview/rate-history.js';
 import type { QuorumConfig } from '../../config/model.js';
 import type { HttpAnswers } from './http-service.js';
 import { operate, pageStates, pluginMetrics, pluginRoutes } from './plugin-answers.js';
@@ -17,12 +19,13 @@ const MAX_NAME_LOOKUPS = 50;
 export interface AnswerSources {
   readonly node: ChoraleNode;
   readonly overview: NodeOverview;
+  readonly rates: RateHistory;
   readonly log: Logger;
   quorumConfig(): QuorumConfig;
 }
 
 /** Answers the HTTP thread's queries from local state. None of them uses the ring. */
-export function httpAnswers({ node, overview, log, quorumConfig }: AnswerSources): HttpAnswers {
+export function httpAnswers({ node, overview, rates, log, quorumConfig }: AnswerSources): HttpAnswers {
   return {
     alive: () => null,
     ready: () => notReady(node, quorumConfig()),
@@ -33,7 +36,8 @@ export function httpAnswers({ node, overview, log, quorumConfig }: AnswerSources
         linkFailures: overview.linkHistory.failures,
         pluginMetrics: pluginMetrics(node.host.services),
       })),
-    cluster: () => timed(() => clusterSnapshot(node, overview)),
+    cluster: () => timed(() => ({ ...clusterSnapshot(node, overview), rates: rates.samples })),
+    lists: (search) => searchLists(node.host.services, { search, skip: 0, limit: MAX_SHOWN }),
     plugins: () => pluginRoutes(node.host.services),
     operate: (command) => operate(node, command, log),
   };
@@ -49,7 +53,7 @@ function notReady(node: ChoraleNode, config: QuorumConfig): string | undefined {
   return provider === 'corosync_votequorum' ? `not quorate: ${totalVotes} of ${needed} votes needed` : 'not quorate';
 }
 
-function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<ClusterSnapshot, 'costMs'> {
+function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<ClusterSnapshot, 'costMs' | 'rates'> {
   const now = overview.snapshot(MAX_NAME_LOOKUPS);
   const locks = partOf(node, 'lck');
   const checkpoints = partOf(node, 'ckpt');

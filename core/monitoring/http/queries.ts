@@ -1,6 +1,8 @@
 import type { OperationRequest } from '../../host/plugin-monitoring.js';
 import type { Overview } from '../../protocol/overview.js';
 import type { LinkFailures, TimedLinkChange } from '../overview/link-history.js';
+import type { Lists } from '../overview/plugin-lists.js';
+import type { RateSample } from '../overview/rate-history.js';
 import type { ChangeDurations, RingChange } from '../overview/ring-history.js';
 import type { Metric, Sample } from './metrics/exposition.js';
 
@@ -12,6 +14,8 @@ export interface Queries {
   readonly ready: { readonly query: null; readonly answer: string | undefined };
   readonly node: { readonly query: null; readonly answer: NodeSnapshot };
   readonly cluster: { readonly query: null; readonly answer: ClusterSnapshot };
+  /** The query is the search text. */
+  readonly lists: { readonly query: string; readonly answer: Lists };
   readonly plugins: { readonly query: null; readonly answer: readonly PluginRoutes[] };
   readonly operate: { readonly query: Operation; readonly answer: null };
 }
@@ -36,10 +40,11 @@ export interface ClusterSnapshot {
   readonly counts: { readonly clients: number; readonly groups: number };
   readonly history: readonly RingChange[];
   readonly linkChanges: readonly TimedLinkChange[];
+  readonly rates: readonly RateSample[];
   readonly warnings: readonly string[];
   /** Members without Chorale's protocol extensions: Corosync nodes and older versions. */
   readonly plainMembers: readonly number[];
-  /** By name; absent if the service is not loaded. */
+  /** By name; absent if the service is not loaded. These are for released clients: the page reads /lists.json. */
   readonly locks?: Part;
   readonly checkpoints?: Part;
   /** The services that have a section on the page. The state of each is a further member, under the service's name. */

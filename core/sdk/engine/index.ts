@@ -31,12 +31,15 @@ export type { SyncParticipant } from '../../sync/participant.js';
 export type { PluginMachine } from '../../host/plugin-machine.js';
 export type {
   HttpOperation,
+  ListCell,
   OperationContext,
   OperationRequest,
+  PluginList,
   PluginMetric,
   PluginMonitoring,
   StatusSection,
 } from '../../host/plugin-monitoring.js';
+export type { ListedProcess } from '../../protocol/lists.js';
 
 // Replicated state
 export { LATER, ReplicatedEngine, mayLive, speaksFor } from '../../replication/replicated-engine.js';

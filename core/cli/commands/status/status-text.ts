@@ -41,14 +41,18 @@ export function statusData(overview: Overview): unknown {
 export function statusText(overview: Overview, style: Style, { all }: StatusOptions = {}): string {
   const warnings = warningsOf(overview);
   const limit = all ? Infinity : MAX_ROWS;
+  const [heading, ...fields] = fieldLines(fieldsOf(overview, style), style);
+  const first = [
+    warnings.map((text) => `${style.yellow('!')} ${text}`),
+    ...overview.plugins.map((plugin) => pluginSection(plugin, style)),
+  ].filter((block) => block.length > 0);
   const blocks = [
-    fieldLines(fieldsOf(overview, style), style),
+    ...(first.length === 0 ? [[heading!, ...fields]] : [[heading!], ...first, fields]),
     nodeTable(overview, style),
     linkTable(overview, style),
     clientTable(overview, style, limit),
     groupTable(overview, style, limit),
-    ...overview.plugins.map((plugin) => pluginSection(plugin, style)),
-    warnings.map((text) => `${style.yellow('!')} ${text}`),
+    fieldLines([['services', servicesText(overview, style)]], style),
   ];
   return blocks
     .filter((block) => block.length > 0)
@@ -76,7 +80,6 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
       ['quorum', quorumText(overview, style)],
       ['ring', status.ringId ?? 'none yet'],
       ['members', status.members.length > 0 ? status.members.join(' ') : 'none'],
-      ['services', servicesText(overview, style)],
       ['clients', clientsText(overview)],
     ];
   }
@@ -113,7 +116,6 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
         `${short(totals.dropped)} dropped, ${short(totals.sendErrors)} not sent`,
     ],
     ...rejectedField(overview, style),
-    ['services', servicesText(overview, style)],
     ['clients', clientsText(overview)],
   ];
 }

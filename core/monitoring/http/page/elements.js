@@ -36,8 +36,9 @@ export function show(element, ...children) {
 }
 
 function patchChildren(old, wanted) {
-  const kept = [...old.childNodes];
   const next = [...wanted.childNodes];
+  alignKeyed(old, next);
+  const kept = [...old.childNodes];
   next.forEach((node, at) => {
     const one = kept[at];
     if (one === undefined) old.append(node);
@@ -46,6 +47,18 @@ function patchChildren(old, wanted) {
     else if (one.data !== node.data) one.data = node.data;
   });
   for (const one of kept.slice(next.length)) one.remove();
+}
+
+/** Children with a `data-key` keep their identity, and thus their open state, when others appear or disappear before them. */
+function alignKeyed(old, next) {
+  const keyOf = (node) => node?.dataset?.key;
+  if (!next.some(keyOf)) return;
+  const keys = new Set(next.map(keyOf));
+  for (const child of [...old.childNodes]) if (!keys.has(keyOf(child))) child.remove();
+  next.forEach((node, at) => {
+    if (keyOf(node) === keyOf(old.childNodes[at])) return;
+    old.insertBefore(node.cloneNode(false), old.childNodes[at] ?? null);
+  });
 }
 
 function patch(old, wanted) {
@@ -61,7 +74,7 @@ function patch(old, wanted) {
 
 /** Creates a table. The first cell of each row is its header. */
 export function table(heads, rows) {
-  const cell = (content, at) => (at === 0 ? el('th', { scope: 'row' }, content) : el('td', {}, content));
+  const cell = (content, at) => el(at === 0 ? 'th' : 'td', { scope: at === 0 && 'row' }, el('div', {}, content));
   return el(
     'div',
     { class: 'wide', tabindex: '0', role: 'group', 'aria-label': heads.join(', ') },
@@ -72,6 +85,12 @@ export function table(heads, rows) {
       el('tbody', {}, ...rows.map((cells) => el('tr', {}, ...cells.map(cell)))),
     ),
   );
+}
+
+/** Creates a collapsible section. */
+export function folder(title, note, isOpen, ...content) {
+  const summary = el('summary', {}, el('h3', {}, title), ' ', el('small', {}, note));
+  return el('details', { class: 'folder', open: isOpen, 'data-key': title }, summary, ...content);
 }
 
 /** Creates a status badge. `kind` is `good`, `warning`, `bad` or `plain`. */

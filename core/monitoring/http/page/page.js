@@ -1,4 +1,6 @@
 import { show } from './elements.js';
+import { graphsPart } from './graphs.js';
+import { listParts } from './lists.js';
 import { detailParts, freshnessText, nodesPart, ringPart, summary, warningsPart } from './parts.js';
 import { loadSections, pluginParts } from './plugins.js';
 import { historyPart } from './timeline.js';
@@ -8,11 +10,15 @@ import { plain } from './words.js';
 const PAUSE_MS = 1000;
 const PAUSE_AFTER_FAILURE_MS = 3000;
 const TIMEOUT_MS = 8000;
+/** Delay from the last keystroke to the search. */
+const TYPING_MS = 200;
 const TOKEN = 'chorale-token';
 
 const at = (id) => document.getElementById(id);
 const main = document.querySelector('main');
 let snapshot;
+let found = { search: '', lists: [] };
+let typing;
 let token = sessionStorage.getItem(TOKEN) ?? '';
 
 function ask(path, options = {}) {
@@ -36,13 +42,27 @@ async function poll() {
     return PAUSE_AFTER_FAILURE_MS;
   }
   try {
-    await loadSections(snapshot);
+    await Promise.all([loadSections(snapshot), search()]);
     draw();
   } catch (error) {
     // A bug in one section must not stop the polling.
     reportError(error);
   }
   return PAUSE_MS;
+}
+
+/** Fetches the lists for the text in the search field. On failure the previous ones stay. */
+async function search() {
+  const text = at('search').value;
+  try {
+    const answer = await ask(`lists.json?${new URLSearchParams({ search: text })}`);
+    if (!answer.ok) throw new Error((await answer.text()).trimEnd());
+    const { lists } = await answer.json();
+    if (text === at('search').value) found = { search: text, lists };
+    show(at('search-state'));
+  } catch (error) {
+    show(at('search-state'), `not up to date: ${error.message}`);
+  }
 }
 
 function draw() {
@@ -58,6 +78,8 @@ function draw() {
   show(at('nodes'), ...nodesPart(snapshot));
   show(at('ring'), ...ringPart(snapshot));
   show(at('history'), ...historyPart(snapshot));
+  show(at('graphs'), ...graphsPart(snapshot));
+  show(at('lists'), ...listParts(snapshot, found));
   show(at('details'), ...detailParts(snapshot));
   show(at('plugins'), ...pluginParts(snapshot, token !== ''));
 }
@@ -87,6 +109,11 @@ at('entrance').addEventListener('submit', (event) => {
   token = at('token').value.trim();
   sessionStorage.setItem(TOKEN, token);
   void run();
+});
+
+at('search').addEventListener('input', () => {
+  clearTimeout(typing);
+  typing = setTimeout(() => search().then(() => show(at('lists'), ...listParts(snapshot, found))), TYPING_MS);
 });
 
 at('plugins').addEventListener('click', async ({ target }) => {

@@ -1,5 +1,5 @@
-import { el, state, table } from './elements.js';
-import { count, duration, nameOf, namesOf, shortTime, timeOfDay } from './words.js';
+import { el, folder, state, table } from './elements.js';
+import { count, duration, nameOf, shortTime, timeOfDay } from './words.js';
 
 /** The badge of each node state. */
 const STATES = {
@@ -86,48 +86,28 @@ function linkText(overview, { address, transport, reached, hosts, sealing }) {
   ];
 }
 
-/** The lists that can be long, as collapsible sections. */
-export function detailParts(snapshot) {
-  const { overview, counts, locks, checkpoints } = snapshot;
-  const { status, groups, clients } = overview;
-  return [
-    part('Services', status.services.length, ['Service', 'State', 'Clients'], () =>
-      status.services.map(({ service, state: how, clients: programs, failure }) => [
-        service,
-        [state(how === 'running' ? 'good' : 'bad', how), failure === undefined ? '' : ` ${failure}`],
-        programs,
-      ]),
-    ),
-    part('Groups', counts.groups, ['Group', 'Members', 'On'], () =>
-      groups.map(({ name, processes, nodes }) => [name, processes, namesOf(snapshot, nodes)]),
-    ),
-    part('Local clients', counts.clients, ['Program', 'Service', 'Requests', 'Events'], () =>
-      clients.map(({ program, pid, service, requests, events }) => [
-        [program, el('small', {}, ` ${pid}`)],
-        service,
-        count(requests),
-        count(events),
-      ]),
-    ),
-    ...(locks === undefined ? [] : [entries('Locks', locks, ['Resource', 'Held by', 'Waiting'], lockCells)]),
-    ...(checkpoints === undefined
-      ? []
-      : [entries('Checkpoints', checkpoints, ['Checkpoint', 'Open', 'Sections', 'Bytes'], checkpointCells)]),
+/** The node's internals, folded. A service that does not run is named in the summary. */
+export function detailParts({ overview: { status, clients }, counts }) {
+  const stopped = status.services.filter(({ state: how }) => how !== 'running');
+  const clientRows = clients.map(({ program, pid, service, requests, events }) => [
+    [program, el('small', {}, ` ${pid}`)],
+    service,
+    count(requests),
+    count(events),
+  ]);
+  const serviceRows = status.services.map(({ service, state: how, clients: programs, failure }) => [
+    service,
+    [state(how === 'running' ? 'good' : 'bad', how), failure === undefined ? '' : ` ${failure}`],
+    programs,
+  ]);
+  const servicesNote = [
+    `${status.services.length - stopped.length} running`,
+    ...stopped.map(({ service, state: how }) => [' ', state('bad', `${service} ${how}`)]),
   ];
-}
-
-const lockCells = ({ granted, waiting }) => [granted.join(', '), waiting.join(', ')];
-const checkpointCells = ({ open, sections, bytes }) => [open, sections, count(bytes)];
-
-function entries(title, { entries: all, more }, heads, cells) {
-  const rows = Object.entries(all);
-  const number = more ? `more than ${rows.length}` : rows.length;
-  return part(title, number, heads, () => rows.map(([name, one]) => [name, ...cells(one)]));
-}
-
-function part(title, number, heads, rows) {
-  if (number === 0) return el('div', {}, el('h2', {}, title), ' none');
-  return el('details', { open: true }, el('summary', {}, el('h2', {}, title), ` ${number}`), table(heads, rows()));
+  return [
+    folder('Local clients', counts.clients, false, table(['Program', 'Service', 'Requests', 'Events'], clientRows)),
+    folder('Services', servicesNote, false, table(['Service', 'State', 'Clients'], serviceRows)),
+  ];
 }
 
 export function freshnessText({ overview }, isStale) {

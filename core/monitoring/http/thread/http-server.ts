@@ -157,7 +157,7 @@ export class HttpServer {
     const body = method === 'POST' ? await bodyOf(request) : '';
     return body === undefined
       ? textReply(413, `the request body exceeds ${MAX_BODY_BYTES} bytes`)
-      : route.reply(body, from);
+      : route.reply(body, from, new URLSearchParams(request.url!.slice(path.length)));
   }
 
   private refusalOf(request: IncomingMessage, from: string): Reply | undefined {

@@ -7,7 +7,7 @@ import { EXPORTER_METRICS } from '../metrics/exporter-metrics.js';
 import { NODE_METRICS } from '../metrics/node-metrics.js';
 import { PROCESS_METRICS } from '../metrics/process-metrics.js';
 import type { Daemon } from './daemon-port.js';
-import { SharedAnswer } from './shared-answer.js';
+import { SharedAnswer, SharedSearches } from './shared-answer.js';
 
 /** Minimum intervals between queries to the daemon, however many clients there are. */
 const METRICS_MS = 250;
@@ -26,7 +26,7 @@ export interface Route {
   /** Exempt from authorization and rate limits, because it reveals next to nothing about the cluster. */
   readonly isOpen: boolean;
   /** Rejects if the daemon does not answer. */
-  reply(body: string, from: string): Promise<Reply>;
+  reply(body: string, from: string, query: URLSearchParams): Promise<Reply>;
 }
 
 const PAGE = new URL('../page/', import.meta.url);
@@ -39,6 +39,8 @@ const FILES = [
   ['/icon.svg', 'icon.svg', 'image/svg+xml'],
   ['/page.js', 'page.js', SCRIPT],
   ['/elements.js', 'elements.js', SCRIPT],
+  ['/graphs.js', 'graphs.js', SCRIPT],
+  ['/lists.js', 'lists.js', SCRIPT],
   ['/link-faults.js', 'link-faults.js', SCRIPT],
   ['/parts.js', 'parts.js', SCRIPT],
   ['/plugins.js', 'plugins.js', SCRIPT],
@@ -63,6 +65,10 @@ export function routesTo(daemon: Daemon): RouteOf {
     const snapshot = await daemon.ask('cluster', null);
     return { answer: reply(200, 'application/json', plainJson(snapshot)), costMs: snapshot.costMs };
   });
+  const lists = new SharedSearches(CLUSTER_MS, async (search) => {
+    const found = await daemon.ask('lists', search);
+    return { answer: reply(200, 'application/json', plainJson({ search, lists: found.lists })), costMs: found.costMs };
+  });
   const alive = new SharedAnswer(HEALTH_MS, async () => {
     await daemon.ask('alive', null);
     return { answer: textReply(200, 'the daemon is running') };
@@ -77,6 +83,7 @@ export function routesTo(daemon: Daemon): RouteOf {
   const own = new Map<string, Route>([
     ['/metrics', get(false, () => metrics.get())],
     ['/cluster.json', get(false, () => cluster.get())],
+    ['/lists.json', get(false, (_body, _from, query) => lists.get(query.get('search') ?? ''))],
     ['/healthz', get(true, () => alive.get())],
     ['/readyz', get(true, () => ready.get())],
     ...FILES.map(([path, file, type]): [string, Route] => {
@@ -110,7 +117,7 @@ async function pluginRoutes(daemon: Daemon): Promise<ReadonlyMap<string, Route>>
   return routes;
 }
 
-function get(isOpen: boolean, answer: () => Promise<Reply>): Route {
+function get(isOpen: boolean, answer: Route['reply']): Route {
   return { method: 'GET', isOpen, reply: answer };
 }
 

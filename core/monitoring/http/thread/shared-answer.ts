@@ -1,3 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
 /** Snapshots take at most this fraction of the daemon's event loop. */
 const MAX_LOOP_SHARE = 0.01;
 const AFTER_FAILURE_MS = 250;
@@ -33,5 +35,38 @@ export class SharedAnswer<T> {
     } finally {
       this.until = performance.now() + keepMs;
     }
+  }
+}
+
+/** Searches take at most this fraction of the daemon's event loop. It is higher than that of snapshots, because a user waits for them. */
+const MAX_SEARCH_SHARE = 0.05;
+const MAX_CACHED_SEARCHES = 8;
+
+/** Caches the answers to the last searches. Only one search runs at a time, and a pause that depends on its cost follows it. */
+export class SharedSearches<T> {
+  private readonly answers = new Map<string, SharedAnswer<T>>();
+  private free: Promise<unknown> = Promise.resolve();
+  private waiting = 0;
+
+  constructor(
+    private readonly keepMs: number,
+    private readonly search: (text: string) => Promise<{ readonly answer: T; readonly costMs: number }>,
+  ) {}
+
+  get(text: string): Promise<T> {
+    const { answers } = this;
+    const answer = answers.get(text) ?? new SharedAnswer(this.keepMs, () => this.inTurn(text));
+    answers.delete(text);
+    answers.set(text, answer);
+    if (answers.size > MAX_CACHED_SEARCHES) answers.delete(answers.keys().next().value!);
+    return answer.get();
+  }
+
+  private async inTurn(text: string): Promise<{ readonly answer: T }> {
+    if (this.waiting >= MAX_CACHED_SEARCHES) throw new Error('too many searches are waiting: retry in a second');
+    this.waiting++;
+    const result = this.free.then(() => this.search(text)).finally(() => this.waiting--);
+    this.free = result.then(({ costMs }) => delay(costMs / MAX_SEARCH_SHARE)).catch(() => undefined);
+    return { answer: (await result).answer };
   }
 }

@@ -1,0 +1,19 @@
+import type { PluginMonitoring } from 'chorale/sdk/engine';
+import { printableName } from 'chorale/sdk/library';
+import type { CkptEngine } from './engine.js';
+
+export const monitoring: PluginMonitoring<CkptEngine> = {
+  lists: [
+    {
+      name: 'checkpoints',
+      title: 'Checkpoints',
+      columns: ['Checkpoint', 'Handles', 'Sections', 'Bytes'],
+      size: ({ checkpoints }) => checkpoints.size,
+      *entries({ checkpoints }) {
+        for (const { name, unlinked, opens, sections, bytes } of checkpoints.values()) {
+          yield [printableName(name) + (unlinked ? ' (unlinked)' : ''), () => [opens.size, sections.size, bytes]];
+        }
+      },
+    },
+  ],
+};
