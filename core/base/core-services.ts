@@ -1,4 +1,4 @@
-/** The names of Chorale's built-in services. votequorum is loaded only as the quorum provider, satellites only if they are configured. */
+/** The names of Chorale's built-in services. votequorum is loaded only as the quorum provider, satellites and management only if configured. */
 export const CORE_SERVICE_NAMES = [
   'cmap',
   'cfg',
@@ -12,4 +12,5 @@ export const CORE_SERVICE_NAMES = [
   'tuning',
   'clustermap',
   'satellites',
+  'management',
 ] as const;

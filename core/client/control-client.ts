@@ -18,6 +18,7 @@ import {
   TextReply,
 } from '../protocol/control.proto.js';
 import type { ListQuery, ListView } from '../protocol/lists.js';
+import type { ManageReplies, ManageRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
 /**
@@ -82,6 +83,11 @@ export class ControlClient {
 
   leave(): Promise<string> {
     return this.command(ControlRequest.LEAVE);
+  }
+
+  /** Changes the nodes or the configuration of a managed cluster. */
+  async manage<Request extends ManageRequest>(request: Request): Promise<ManageReplies[Request['kind']]> {
+    return JSON.parse(await this.command(ControlRequest.MANAGE, TextReply.encode({ text: JSON.stringify(request) })));
   }
 
   close(): void {

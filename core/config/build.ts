@@ -5,6 +5,7 @@ import { encryptionOf } from './encryption.js';
 import { interfaceOf } from './interface.js';
 import { linksOf, warnOfLinkKeys } from './links.js';
 import { loggingOf } from './logging.js';
+import { checkManaged } from './managed.js';
 import { nodeListOf } from './nodes.js';
 import { quorumOf, withProvider } from './quorum.js';
 import { NameResolver } from './resolve.js';
@@ -66,6 +67,7 @@ export async function buildConfig(
   const links = list && transport === 'knet' ? linksOf(store, list, report) : undefined;
   const link = list && (links?.[0] ?? (await interfaceOf(store, transport, ipVersion, list, resolver, report)));
   const encryption = encryptionOf(store, transport, report);
+  if (satellite === undefined) checkManaged(store, encryption.keySource !== undefined, whole, report);
   warnOfLinkKeys(store, transport, report);
   const services = withProvider(
     store,

@@ -20,6 +20,7 @@ import {
   TextReply,
 } from '../protocol/control.proto.js';
 import type { ListQuery, ListView } from '../protocol/lists.js';
+import type { ManageRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
 /** Operator commands. The asynchronous ones resolve to a message for the operator, or reject with the reason. */
@@ -37,6 +38,8 @@ export interface ControlActions {
   unload(service: string): Promise<string>;
   /** Recreates the service's engine; `fresh` also rereads the plugin's file. */
   restart(service: string, fresh: boolean): Promise<string>;
+  /** Changes the cluster's nodes or configuration. Resolves to the reply. */
+  manage(request: ManageRequest): Promise<unknown>;
   /** Leaves the ring gracefully and exits. Resolves before the shutdown begins. */
   leave(): Promise<string>;
 }
@@ -79,6 +82,8 @@ export class ControlService extends LocalService {
         return this.answer(client, id, this.actions.lists(decode(ListsRequest, request)).then(JSON.stringify));
       case ControlRequest.LEAVE:
         return this.answer(client, id, this.actions.leave());
+      case ControlRequest.MANAGE:
+        return this.answer(client, id, this.manage(decode(TextReply, request).text));
       default:
         throw new CsError(
           'ERR_INVALID_PARAM',
@@ -86,6 +91,10 @@ export class ControlService extends LocalService {
         );
     }
   };
+
+  private async manage(json: string): Promise<string> {
+    return JSON.stringify(await this.actions.manage(JSON.parse(json) as ManageRequest));
+  }
 
   private answer(client: Client, id: number, work: Promise<string>): void {
     work.then(

@@ -22,4 +22,6 @@ export const ControlRequest = {
   LOG: 8,
   /** ListsRequest; a TextReply with the JSON of the ListViews. */
   LISTS: 9,
+  /** A `ManageRequest` (management.ts) as JSON in a TextReply, and its reply likewise. */
+  MANAGE: 12,
 } as const;

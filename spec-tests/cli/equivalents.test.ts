@@ -49,6 +49,7 @@ function checkLine(text: string): void {
 }
 
 const HOW_TOS = [
+  'by-hand',
   'changing-a-cluster',
   'first-cluster',
   'installing',

@@ -17,6 +17,8 @@ const SYSTEM: SystemConfig = {
   schedRr: true,
   busyPoll: 0,
   clusterMap: true,
+  manageConfig: false,
+  joinPort: 5421,
   moveToRootCgroup: 'auto',
 };
 

@@ -112,6 +112,7 @@ describe('control service', () => {
       dump: () => ({ big: 12n, map: new Map([['a', 1]]), set: new Set([2]) }),
       lists: () => Promise.resolve([]),
       reload: refuse,
+      manage: refuse,
       load: async (specifier) => `${calls.push(['load', specifier])} loaded`,
       unload: async (service) => `${calls.push(['unload', service])} unloaded`,
       restart: async (service, fresh) => `${calls.push(['restart', service, fresh])} restarted`,

@@ -79,11 +79,11 @@ describe('how-tos, by the commands of their pages', function () {
   });
 
   it('a node is removed, and added again', async () => {
-    const [leave, fewer] = blocksOf('changing-a-cluster.md', 'Removing a node');
+    const [leave, fewer] = blocksOf('by-hand.md', 'Removing a node');
     await hosts.follow(3, leave!);
     await configure(2, [1, 2]);
     await hosts.follow(1, fewer!);
-    const [, more, join] = blocksOf('changing-a-cluster.md', 'Adding a node');
+    const [, more, join] = blocksOf('by-hand.md', 'Adding a node');
     await configure(3);
     await hosts.follow(1, more!);
     await hosts.follow(3, join!);
@@ -94,7 +94,7 @@ describe('how-tos, by the commands of their pages', function () {
     await hosts.boot(3);
     await prepare(3);
     await configure(3, [3]);
-    const [commands] = blocksOf('changing-a-cluster.md', 'Replacing a failed node');
+    const [commands] = blocksOf('by-hand.md', 'Replacing a failed node');
     await hosts.follow(3, commands!);
   });
 

@@ -10,6 +10,9 @@ export interface ClusterNode {
   readonly name: string | undefined;
   /** By link, as configured. */
   readonly addresses: readonly string[];
+  readonly votes: number;
+  /** `joining` or `leaving`, in a managed cluster. */
+  readonly state: string | undefined;
 }
 
 /** The nodelist of the daemon's configuration, by node id. */
@@ -31,7 +34,7 @@ export async function nodeIdOf(choice: DaemonChoice, text: string): Promise<numb
   throw new CommandError(CommandExit.USAGE, `no node is named ${text}: the nodelist has ${known}`);
 }
 
-async function nodesOf(cmap: CmapClient): Promise<Map<number, ClusterNode>> {
+export async function nodesOf(cmap: CmapClient): Promise<Map<number, ClusterNode>> {
   const sections = new Map<string, Map<string, string>>();
   for await (const [key, { value }] of cmap.entries('nodelist.node.')) {
     const [, position, field] = /^nodelist\.node\.(\d+)\.(\w+)$/.exec(key) ?? [];
@@ -44,7 +47,8 @@ async function nodesOf(cmap: CmapClient): Promise<Map<number, ClusterNode>> {
     const nodeId = Number(section.get('nodeid'));
     const links = [...section.keys()].filter((field) => /^ring\d_addr$/.test(field)).sort();
     const addresses = links.map((link) => section.get(link)!);
-    if (nodeId > 0) nodes.set(nodeId, { nodeId, name: section.get('name'), addresses });
+    const [name, state, votes] = [section.get('name'), section.get('state'), Number(section.get('quorum_votes') ?? 1)];
+    if (nodeId > 0) nodes.set(nodeId, { nodeId, name, addresses, votes, state });
   }
   return nodes;
 }

@@ -1,3 +1,4 @@
+import type { Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { CommandError } from './context.js';
 import { CommandExit } from './exit-codes.js';
@@ -5,7 +6,7 @@ import { withJson } from './options.js';
 import type { JsonOption } from './options.js';
 import type { CommandFamily } from './command-io.js';
 
-/** `chorale config` needs no daemon, and the file may belong to another host. */
+/** `chorale config` needs no daemon except to push, and the file may belong to another host. */
 export const configFamily: CommandFamily = (program, context) => {
   const config = withJson(
     program
@@ -25,6 +26,19 @@ export const configFamily: CommandFamily = (program, context) => {
     if (other === undefined) await printSettings(file, options, context);
     else await compareSettings(file, other, options, context);
   });
+  withJson(
+    config
+      .command('push')
+      .summary('check a file on all nodes, and apply it on all or none')
+      .description(
+        'Sends an edited corosync.conf to the running daemon. Every node checks it and writes it beside its own; only if all ' +
+          'succeed do they replace their files and reload. The cluster must have "system.manage_config: yes".',
+      )
+      .argument('[file]', "the edited file (default: the daemon's own)")
+      .option('--allow-down', 'push although nodes are down; they take over the file when they return'),
+  ).action(async (file: string | undefined, _options, command: Command) =>
+    (await import('./setup/manage.js')).pushConfig(file, command.optsWithGlobals(), context),
+  );
   config
     .command('convert')
     .summary('convert between cluster.conf and corosync.conf')

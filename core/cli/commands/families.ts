@@ -14,6 +14,7 @@ interface Family {
   load(): Promise<CommandFamily>;
 }
 
+const CLUSTER = 'Cluster:';
 const NODE = 'Node:';
 const TOOLS = 'Equivalents of the Corosync tools:';
 const SERVICES = 'Services:';
@@ -27,6 +28,7 @@ const family = (heading: string, commands: string, load: Family['load']): Family
 
 /** In the order of the help text. */
 const FAMILIES: readonly Family[] = [
+  family(CLUSTER, 'init join node', async () => (await import('./setup.js')).setupFamily),
   family(NODE, 'status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
   family(NODE, 'list', async () => (await import('./list.js')).listFamily),
   family(NODE, 'satellites', async () => (await import('./satellites.js')).satellitesFamily),

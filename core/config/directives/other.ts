@@ -51,6 +51,15 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
     ...supported,
   },
   {
+    path: 'nodelist.node.state',
+    type: 'str',
+    values: ['joining', 'leaving'],
+    default: 'none',
+    meaning: 'Written by the cluster while `chorale join` or `chorale node remove` runs. Do not edit it.',
+    own: true,
+    ...supported,
+  },
+  {
     path: 'quorum.provider',
     type: 'str',
     values: ['corosync_votequorum', 'quorum_cman', 'corosync_ykd'],

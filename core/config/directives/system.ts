@@ -127,6 +127,28 @@ export const SYSTEM_DIRECTIVES = [
     ...supported,
   },
   {
+    path: 'system.manage_config',
+    type: 'str',
+    values: YES_NO,
+    field: 'manageConfig',
+    value: false,
+    meaning:
+      'Let `chorale join`, `chorale node` and `chorale config push` rewrite this file. Must be the same on every node. See docs/operating/changing-a-cluster.md.',
+    own: true,
+    ...supported,
+  },
+  {
+    path: 'system.join_port',
+    type: 'u32',
+    min: 1,
+    max: 65535,
+    field: 'joinPort',
+    value: 5421,
+    meaning: 'TCP port for `chorale join`. It is open only while this node has a join token outstanding.',
+    own: true,
+    ...supported,
+  },
+  {
     path: 'system.flight_recorder',
     type: 'str',
     default: 'no',

@@ -64,7 +64,8 @@ export const TOTEM_DIRECTIVES = [
     field: 'configVersion',
     type: 'u64',
     default: '0',
-    meaning: 'Version of this file. A joining node exits if another member has a higher one; 0 disables the check.',
+    meaning:
+      'Version of this file. A joining node exits if another member has a higher one; 0 disables the check. With `system.manage_config` it takes over the newer file instead.',
     ...supported,
   },
   {

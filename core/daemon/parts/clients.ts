@@ -11,6 +11,7 @@ import { ControlService } from '../control-service.js';
 import { openLibqbServer } from '../libqb-server.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { dependencies } from './dependencies.js';
+import { NOT_MANAGED, managementPart } from './management.js';
 import { definePart } from './part.js';
 import type { Part } from './part.js';
 import { pluginsPart, reloadPart } from './reload.js';
@@ -62,6 +63,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
         load: (specifier, typedIn) => plugins.load(specifier, typedIn),
         unload: async (name) => plugins.unload(name),
         restart: (name, fresh) => plugins.restart(name, fresh),
+        manage: (request) => daemon.find(managementPart)?.manage(request) ?? Promise.reject(new Error(NOT_MANAGED)),
         leave: async () => {
           // Delayed so that the response is sent before the sockets close.
           setTimeout(() => daemon.get(dependencies.shutdown)(0, 'requested'), 50);

@@ -14,8 +14,8 @@ export interface DaemonOptions {
   readonly recent?: RecentLines;
   /** Missing: the default path for the configuration's instance. */
   readonly socketPath?: string;
-  /** Reads the configuration again for a reload; missing: the file of `config`. */
-  readonly readConfig?: () => Promise<ClusterConfig>;
+  /** Reads the configuration again for a reload, or another `file` in the same way; missing: the file of `config`. */
+  readonly readConfig?: (file?: string) => Promise<ClusterConfig>;
   readonly transport?: TransportExtras;
   /** Missing: the state directory. */
   readonly disk?: Disk;

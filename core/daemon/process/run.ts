@@ -103,9 +103,9 @@ class DaemonProcess {
       logging,
       recent: this.recent,
       socketPath: socket,
-      readConfig: async () => {
-        const next = await loadConfig(this.options.config, runningHost(environment, daemon.config));
-        for (const warning of next.warnings) log.log('warning', warning);
+      readConfig: async (file) => {
+        const next = await loadConfig(file ?? this.options.config, runningHost(environment, daemon.config));
+        if (file === undefined) for (const warning of next.warnings) log.log('warning', warning);
         return next.config;
       },
     });

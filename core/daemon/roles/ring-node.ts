@@ -17,6 +17,7 @@ import { ZeroCopyFiles } from '../machine/zero-copy-files.js';
 import { openNodeTransport } from '../node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../parts/clients.js';
 import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../parts/machine.js';
+import { managementPart } from '../parts/management.js';
 import { failureDetectorPart, networkPart, peersPart } from '../parts/network.js';
 import { definePart } from '../parts/part.js';
 import type { Composition, Part } from '../parts/part.js';
@@ -53,7 +54,7 @@ const encryptionNoticePart = definePart('encryption notice', ({ config, log }): 
 export const ringNode: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, failureDetectorPart, reloadPart, peersPart],
-    ...[effectsPart, portsPart, cmapPart, servicesPart, satelliteServerPart, capabilitiesPart],
+    ...[effectsPart, portsPart, cmapPart, servicesPart, satelliteServerPart, managementPart, capabilitiesPart],
     ...[controlPart, ipcPart, nodePart, encryptionNoticePart, httpPart],
   ],
   openTransport: openNodeTransport,

@@ -1,3 +1,4 @@
+import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
@@ -167,7 +168,11 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     const reason = message.u8(16);
     const version = findVersion(message);
     if (reason !== SYNCHRONIZATION && reason !== NEW_CONFIG_VERSION) return;
-    if (sender !== this.ring.nodeId && version > this.highestVersion) this.highestVersion = version;
+    // The management service fetches a newer file from a member that has it too.
+    const isFetched = [sender, this.ring.nodeId].every((node) =>
+      this.ring.servicesOf?.(node)?.has(SERVICE_IDS.management),
+    );
+    if (sender !== this.ring.nodeId && version > this.highestVersion && !isFetched) this.highestVersion = version;
     this.map.setNumber(`runtime.members.${sender}.config_version`, ValueType.U64, version);
   }
 }

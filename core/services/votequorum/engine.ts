@@ -260,6 +260,12 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     return this.reported.quorate;
   }
 
+  /** Counts the votes of a changed nodelist. All members must call it at the same point in the total order. */
+  useVotes(votes: ReadonlyMap<number, number>, expectedVotes: number): void {
+    for (const node of this.electorate.nodes) node.votes = votes.get(node.nodeId) ?? 0;
+    this.counting.expectVotes(expectedVotes);
+  }
+
   setMasterWins(allow: boolean): void {
     this.qdevice.setMasterWins(allow);
     this.counting.setMasterWins(allow);

@@ -1,0 +1,121 @@
+import { InvalidArgumentError, Option } from 'commander';
+import type { Command } from 'commander';
+import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
+import { DEFAULT_JOIN_PORT } from '../../protocol/join-channel.js';
+import { MAX_TOKENS } from '../../protocol/management.js';
+import type { CommandFamily } from './command-io.js';
+import { seconds, withExamples, withJson } from './options.js';
+import type { JsonOption } from './options.js';
+import type { InitOptions } from './setup/init.js';
+import type { JoinOptions } from './setup/join.js';
+import type { TokenOptions } from './setup/manage.js';
+
+const TOKEN_LIFETIME_S = 900;
+
+const collect = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
+const manage = () => import('./setup/manage.js');
+
+/** `chorale init`, `chorale join` and `chorale node`. */
+export const setupFamily: CommandFamily = (program, context) => {
+  const init = program
+    .command('init')
+    .summary('create a cluster with this host as its first node')
+    .description(
+      'Writes the configuration and the key of a new encrypted cluster, starts the daemon, and prints the commands with which ' +
+        'other hosts join. Under systemd it enables and starts the unit; with --config or --instance, or without systemd, it ' +
+        'starts choraled in the background.',
+    )
+    .argument('[cluster]', 'the name of the cluster', 'chorale')
+    .option('--link <address>', "this host's address; repeat it for each further link (default: its only one)", collect)
+    .addOption(new Option('--tokens <count>', 'the number of join commands to print').argParser(count(0)).default(2))
+    .addOption(lifetimeOption())
+    .option('--set <key=value>', 'a further directive, such as totem.token=5000; may be repeated', collect);
+  withHostOptions(init)
+    .option('--no-start', 'only write the files')
+    .action(async (name: string, options: InitOptions) =>
+      (await import('./setup/init.js')).init(name, options, context),
+    );
+  withExamples(init, [
+    ['Create a cluster with two links:', ['chorale init shop --link 192.0.2.1 --link 198.51.100.1']],
+  ]);
+
+  const join = program
+    .command('join')
+    .summary('add this host to a cluster')
+    .description(
+      'Gets the configuration and the key from the node that issued the token, has this host added to the nodelist of all ' +
+        'nodes, and starts the daemon as "chorale init" does. The node gets its vote only once it is on the ring; if it does ' +
+        'not get there, the join is undone.',
+    )
+    .argument('<host>', `that node's address, optionally with :PORT (default: ${DEFAULT_JOIN_PORT})`)
+    .requiredOption('--token <token>', 'from "chorale init" or "chorale node token"; "-" reads it from standard input')
+    .option(
+      '--link <address>',
+      "this host's address, once for each link (default: the one that reaches the node)",
+      collect,
+    )
+    .addOption(
+      new Option('--wait <seconds>', 'the time to get on the ring, at most 60').argParser(seconds).default(45),
+    );
+  withHostOptions(join)
+    .option('--no-start', 'leave it to a supervisor to start the daemon within that time')
+    .action(async (host: string, options: JoinOptions) =>
+      (await import('./setup/join.js')).join(host, options, context),
+    );
+  withExamples(join, [['Keep the token out of the process list:', ['chorale join 192.0.2.1 --token - <token.txt']]]);
+
+  const node = program
+    .command('node')
+    .summary('list and remove nodes, and issue join tokens')
+    .description('Manages the nodelist. Except for "list", the cluster must have "system.manage_config: yes".');
+  withExamples(node, [['Replace a failed host:', ['chorale node remove n3', 'chorale node token']]]);
+  withJson(
+    node
+      .command('list')
+      .summary('list the nodes')
+      .description(
+        'Lists the nodes with their state, votes and addresses, and the version of the file that each runs.',
+      ),
+  ).action(async (options: JsonOption) => (await manage()).listNodes(options, context));
+  withJson(
+    node
+      .command('remove')
+      .summary('remove a node from the cluster')
+      .description(
+        'Removes a node from the nodelist of all nodes. A running node gives up its vote, renames its configuration to ' +
+          'corosync.conf.removed and stops. The command refuses if the cluster would lose quorum.',
+      )
+      .argument('<node>', 'its name, id or address'),
+  ).action(async (name: string, options: JsonOption) => (await manage()).removeNode(name, options, context));
+  withJson(
+    node
+      .command('token')
+      .summary('print a join command with a new token')
+      .description(
+        'Issues a token with which one host can join through this node. The join port is open until all tokens are used, ' +
+          'expired or revoked. A restart of the daemon revokes them.',
+      )
+      .addOption(new Option('-n, --count <count>', 'the number of tokens').argParser(count(1)).default(1))
+      .addOption(lifetimeOption())
+      .addOption(new Option('--revoke', 'revoke all tokens of this node instead').conflicts(['count', 'ttl'])),
+  ).action(async (options: TokenOptions) => (await manage()).issueTokens(options, context));
+};
+
+function withHostOptions(command: Command): Command {
+  return withJson(command)
+    .option('--name <name>', 'the name of this node (default: the instance, or the host name)')
+    .option('-c, --config <file>', 'the file to write; the key goes beside it', DEFAULT_CONFIG_FILE)
+    .option('--state-dir <directory>', 'the state directory (default with --config: "state" beside the file)')
+    .option('-f, --force', 'replace an existing configuration, and keep a backup of it');
+}
+
+function lifetimeOption(): Option {
+  return new Option('--ttl <seconds>', 'the lifetime of each token').argParser(seconds).default(TOKEN_LIFETIME_S);
+}
+
+function count(min: number): (text: string) => number {
+  return (text) => {
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= MAX_TOKENS) return Number(text);
+    throw new InvalidArgumentError(`It must be a number from ${min} to ${MAX_TOKENS}.`);
+  };
+}

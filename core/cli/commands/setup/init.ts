@@ -1,0 +1,100 @@
+import { randomBytes } from 'node:crypto';
+import { messageOf } from '../../../base/errors.js';
+import { ConfigText } from '../../../config/config-text.js';
+import { findDirective } from '../../../config/directives/index.js';
+import { HOST_DIRECTIVES } from '../../../config/managed.js';
+import type { CommandContext } from '../command-io.js';
+import { CommandError, withControl, withService } from '../context.js';
+import { CommandExit } from '../exit-codes.js';
+import { done } from '../options.js';
+import { openQuorum } from '../../../client/quorum/index.js';
+import { localAddressOf, onlyAddress } from './addresses.js';
+import { LocalNode, checkName, failed } from './local-node.js';
+import type { HostOptions } from './local-node.js';
+import { invitationOf, invitationText } from './manage.js';
+
+const KEY_BYTES = 256;
+const MAX_LINKS = 8;
+
+export interface InitOptions extends HostOptions {
+  readonly tokens: number;
+  readonly ttl: number;
+  readonly set?: readonly string[];
+}
+
+export async function init(cluster: string, options: InitOptions, context: CommandContext): Promise<void> {
+  checkName(cluster, "the cluster's name");
+  const node = new LocalNode(options, context);
+  const links = options.link === undefined ? [onlyAddress()] : await Promise.all(options.link.map(localAddressOf));
+  if (links.length > MAX_LINKS) throw new CommandError(CommandExit.USAGE, `a cluster has at most ${MAX_LINKS} links`);
+  const text = new ConfigText(Buffer.from(template(cluster, node.name, links)), node.file);
+  for (const setting of options.set ?? []) text.set(...directiveOf(setting));
+  await node.check();
+  try {
+    await node.write(text, randomBytes(KEY_BYTES), 1);
+    await node.start();
+    const invitation = options.start ? await invite(node, options) : undefined;
+    const created = `Created the cluster ${cluster}, with ${node.name} (${links.join(', ')}) as node 1.`;
+    const next = invitation === undefined ? '"chorale node token" prints a join command.' : invitationText(invitation);
+    done(context.io, options, `${created}\n${next}`, { cluster, nodeId: 1, name: node.name, links, ...invitation });
+  } catch (error) {
+    await node.undo();
+    throw failed(`${messageOf(error)}\nNo cluster was created.`);
+  }
+}
+
+async function invite({ daemon }: LocalNode, { tokens: count, ttl }: InitOptions) {
+  // The services accept clients once the node is on its ring.
+  await withService(daemon, openQuorum, async () => undefined);
+  if (count === 0) return undefined;
+  const reply = await withControl(daemon, (control) =>
+    control.manage({ kind: 'tokens', count, lifetimeMs: ttl * 1000 }),
+  );
+  return invitationOf(reply, ttl);
+}
+
+function directiveOf(setting: string): [path: string, value: string] {
+  const [, path, value] = /^([\w.]+)=([^\n\r{]+)$/.exec(setting) ?? [];
+  const isOwn = path?.startsWith('nodelist.') || path === 'totem.key' || HOST_DIRECTIVES.some((one) => one === path);
+  if (path !== undefined && !isOwn && findDirective(path) !== undefined) return [path, value!];
+  const problem = isOwn ? 'is set by this command' : 'is not KEY=VALUE with a directive of choraled.conf(5)';
+  throw new CommandError(CommandExit.USAGE, `--set ${setting.split('=')[0]!} ${problem}`);
+}
+
+function template(cluster: string, name: string, links: readonly string[]): string {
+  return `# To change a setting, edit this file on one node and run "chorale config push" there. See choraled.conf(5).
+
+totem {
+  version: 2
+  cluster_name: ${cluster}
+  # The cluster raises this with each change.
+  config_version: 1
+  transport: knet
+  secauth: on
+  # A node that is silent for this many milliseconds has failed.
+  host_timeout: 500
+}
+
+# "chorale join" and "chorale node remove" maintain this list.
+nodelist {
+  node {
+    name: ${name}
+    nodeid: 1
+${links.map((address, link) => `    ring${link}_addr: ${address}`).join('\n')}
+  }
+}
+
+quorum {
+  provider: corosync_votequorum
+}
+
+logging {
+  to_syslog: yes
+  to_stderr: no
+}
+
+system {
+  manage_config: yes
+}
+`;
+}

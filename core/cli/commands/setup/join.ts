@@ -1,0 +1,129 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { messageOf } from '../../../base/errors.js';
+import { ConfigText } from '../../../config/config-text.js';
+import type { ClusterConfig } from '../../../config/model.js';
+import { parseToken } from '../../../protocol/join-channel.js';
+import type { JoinToken } from '../../../protocol/join-channel.js';
+import type { CommandContext, StandardInput } from '../command-io.js';
+import { CommandError, timeoutOf } from '../context.js';
+import { CommandExit } from '../exit-codes.js';
+import { done } from '../options.js';
+import { addressesFor, localAddressOf } from './addresses.js';
+import { LocalNode, POLL_MS, failed } from './local-node.js';
+import type { HostOptions } from './local-node.js';
+import { readNodeRows } from './node-rows.js';
+import type { NodeRow } from './node-rows.js';
+import { SponsorLink, endpointOf } from './sponsor-link.js';
+
+/** Longer than the node takes to give up: it may wait for another join, and then for each step of the change. */
+const ANSWER_MS = 150_000;
+const CANCEL_MS = 30_000;
+/** After this time without an answer the command says what it waits for. */
+const PROGRESS_MS = 3000;
+const MAX_TOKEN_INPUT = 1024;
+
+export interface JoinOptions extends HostOptions {
+  readonly token: string;
+  readonly wait: number;
+}
+
+export async function join(target: string, options: JoinOptions, context: CommandContext): Promise<void> {
+  const { host, port } = endpointOf(target);
+  const token = await tokenOf(options.token, context.io.stdin);
+  if (options.wait > 60)
+    throw new CommandError(CommandExit.USAGE, '--wait is at most 60: the cluster then undoes the join');
+  const node = new LocalNode(options, context);
+  const given = await Promise.all((options.link ?? []).map(localAddressOf));
+  await node.check();
+  const link = await SponsorLink.open(host, port, token, timeoutOf(node.daemon));
+  const interrupted = context.io.untilInterrupted();
+  const within = (ms: number): AbortSignal => {
+    const either = new AbortController();
+    setTimeout(() => either.abort(), ms).unref();
+    interrupted.addEventListener('abort', () => either.abort());
+    return interrupted.aborted ? interrupted : either.signal;
+  };
+  try {
+    const { clusterName, addresses: theirs } = await link.next('offer', within(timeoutOf(node.daemon)));
+    const addresses = await addressesFor(theirs, given);
+    const links = addresses.filter(Boolean);
+    node.say(`Joining the cluster ${clusterName} as ${node.name} (${links.join(', ')}).`);
+    link.send({ kind: 'request', name: node.name, addresses });
+    const progress = setTimeout(
+      () => node.say('Waiting for the cluster, which may be busy with another join.'),
+      PROGRESS_MS,
+    );
+    const { nodeId, text, key } = await link.next('accepted', within(ANSWER_MS)).finally(() => clearTimeout(progress));
+    const until = within(options.wait * 1000);
+    try {
+      const file = new ConfigText(Buffer.from(text, 'base64'), node.file);
+      const config = await node.write(file, key === undefined ? undefined : Buffer.from(key, 'base64'), nodeId);
+      await node.start();
+      await untilJoined(node, config, until);
+    } catch (error) {
+      await cancel(link, node, nodeId, interrupted.aborted ? 'interrupted' : messageOf(error));
+    }
+    const nodes = (await readNodeRows(node.daemon)).filter(({ votes }) => votes > 0).length;
+    const joined = `${node.name} has joined the cluster ${clusterName} as node ${nodeId}. The cluster has ${nodes} nodes.`;
+    const hint = nodes === 2 ? '\nTwo nodes need each other for quorum: add a third to tolerate a failure.' : '';
+    done(context.io, options, `${joined}${hint}`, { cluster: clusterName, nodeId, name: node.name, links, nodes });
+  } catch (error) {
+    throw interrupted.aborted && !/\n/.test(messageOf(error))
+      ? failed('interrupted; the cluster undoes the join')
+      : error;
+  } finally {
+    link.close();
+  }
+}
+
+/** The error never repeats the text, which may be a valid token with a typing error. */
+async function tokenOf(option: string, stdin: StandardInput): Promise<JoinToken> {
+  let text = option === '-' ? '' : option;
+  for await (const chunk of option === '-' ? stdin : []) {
+    text += Buffer.from(chunk).toString();
+    if (text.includes('\n') || text.length > MAX_TOKEN_INPUT) break;
+  }
+  const token = parseToken(text);
+  if (token !== undefined) return token;
+  throw new CommandError(
+    CommandExit.USAGE,
+    'that is not a token: copy all of it, 8 hexadecimal digits, a dot and 32 more',
+  );
+}
+
+/** Resolves when this node has its vote, and all members run the file that says so. */
+async function untilJoined(node: LocalNode, { localNode, totem }: ClusterConfig, until: AbortSignal): Promise<void> {
+  node.say('Waiting for the node to get on the ring.');
+  let rows: NodeRow[] = [];
+  while (!until.aborted) {
+    rows = await readNodeRows(node.daemon).catch(() => []);
+    const own = rows.find(({ nodeId }) => nodeId === localNode.nodeId);
+    const isBehind = ({ state, version = 0 }: NodeRow): boolean => state === 'up' && version < own!.version!;
+    if (own?.state === 'up' && !rows.some(isBehind)) return;
+    await delay(POLL_MS);
+  }
+  if (rows.length === 0) throw failed('the daemon is not running: see its log');
+  if (rows.some(({ state }) => state === 'up'))
+    throw failed('the node has not got its vote: see the log of the other nodes');
+  const ports = (totem.links ?? [totem.interface]).map(({ mcastPort }) => mcastPort).join(' and ');
+  throw failed(`the node did not get on the ring: open UDP port ${ports} between all hosts, in both directions`);
+}
+
+/** Undoes the join on both sides and rejects. Resolves instead if the node has joined after all. */
+async function cancel(link: SponsorLink, node: LocalNode, nodeId: number, cause: string): Promise<void> {
+  link.send({ kind: 'cancel' });
+  const answer = await link.next('cancelled', AbortSignal.timeout(CANCEL_MS)).catch(() => undefined);
+  const own = (await readNodeRows(node.daemon).catch(() => [])).find((row) => row.nodeId === nodeId);
+  if (own?.state === 'up' || (answer?.hasJoined && own !== undefined)) return;
+  if (answer?.hasJoined) {
+    throw failed(
+      `${cause}\nThe node had already joined: start its daemon again, or run "chorale node remove ${node.name}" on another node.`,
+    );
+  }
+  await node.undo();
+  const cluster =
+    answer === undefined
+      ? 'The join is undone here. The cluster removes the node within a minute; check that with "chorale node list".'
+      : 'The join is undone, here and in the cluster.';
+  throw failed(`${cause}\n${cluster} Another attempt needs a new token from "chorale node token".`);
+}

@@ -1,0 +1,213 @@
+import { execFile } from 'node:child_process';
+import { accessSync, constants, existsSync, readFileSync, readdirSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { messageOf } from '../../../base/errors.js';
+import { ControlClient } from '../../../client/control-client.js';
+import type { ConfigText } from '../../../config/config-text.js';
+import { DEFAULT_CONFIG_FILE } from '../../../config/default-file.js';
+import { thisHost } from '../../../config/host.js';
+import { loadConfig } from '../../../config/load.js';
+import { isPlainName, useHostSettings } from '../../../config/managed.js';
+import type { ClusterConfig } from '../../../config/model.js';
+import { packageFolder } from '../../../platform/package-folder.js';
+import { runningCorosync } from '../../../platform/running-corosync.js';
+import { socketPath } from '../../../protocol/socket-path.js';
+import { disableAndStopNode, enableAndStartNode, isSystemdRunning } from '../../systemd/node-unit.js';
+import type { CommandContext } from '../command-io.js';
+import { CommandError } from '../context.js';
+import type { DaemonChoice } from '../context.js';
+import { CommandExit } from '../exit-codes.js';
+import type { JsonOption } from '../options.js';
+import { NewFiles } from './new-files.js';
+
+/** What an earlier cluster has left in the state directory, which must not be merged into the state of this one. */
+const CLUSTER_STATE = /^(?!.*\.bak$)(.*\.durable|ev_tracking|clustermap\..*)$/;
+const STOP_MS = 15_000;
+export const POLL_MS = 100;
+
+export interface HostOptions extends JsonOption {
+  readonly name?: string;
+  readonly link?: readonly string[];
+  readonly config: string;
+  readonly stateDir?: string;
+  readonly force?: true;
+  readonly start: boolean;
+}
+
+export const failed = (text: string): CommandError => new CommandError(CommandExit.FAILED, text);
+
+export function checkName(name: string, what: string): void {
+  if (isPlainName(name)) return;
+  const text = `${what} must be 1 to 63 letters, digits, dots, dashes or underscores, the first a letter or digit`;
+  throw new CommandError(CommandExit.USAGE, text);
+}
+
+/** Whether the daemon that these options select is the one that systemd's unit runs. */
+export function isUnitOf({ instance, socket }: DaemonChoice): boolean {
+  const isDefault = instance === undefined && socket === undefined && !process.env['CHORALE_RUN_DIR'];
+  return isDefault && process.getuid?.() === 0 && isSystemdRunning();
+}
+
+/** The files and the daemon of the node that `init` or `join` sets up on this host. */
+export class LocalNode {
+  readonly name: string;
+  readonly file: string;
+  readonly daemon: DaemonChoice;
+  /** Reports progress, on standard error if standard output is for JSON. */
+  readonly say: (line: string) => void;
+  private readonly keyFile: string;
+  private readonly stateDir: string | undefined;
+  private readonly isUnit: boolean;
+  private readonly files: NewFiles;
+  private wasStarted = false;
+
+  constructor(
+    private readonly options: HostOptions,
+    { io, daemon }: CommandContext,
+  ) {
+    const { instance, socket } = daemon();
+    if (socket !== undefined) {
+      throw new CommandError(CommandExit.USAGE, 'a new daemon has no --socket: use --instance, or set CHORALE_RUN_DIR');
+    }
+    this.daemon = { ...daemon(), socket: socketPath(instance === undefined ? 'choraled' : `choraled-${instance}`) };
+    this.name = options.name ?? instance ?? hostname();
+    checkName(this.name, `the node's name "${this.name}" (--name)`);
+    this.file = resolve(options.config);
+    this.keyFile = join(dirname(this.file), 'authkey');
+    const isDefault = this.file === DEFAULT_CONFIG_FILE;
+    const stateDir = options.stateDir ?? (isDefault ? undefined : join(dirname(this.file), 'state'));
+    this.stateDir = stateDir && resolve(stateDir);
+    if (/[\n\r{]/.test(`${this.file}${this.stateDir}`))
+      throw failed('corosync.conf cannot name a path with "{" or a line break');
+    this.isUnit = isDefault && isUnitOf(daemon());
+    this.say = (line) => (options.json ? io.err(line) : io.out(line));
+    this.files = new NewFiles(this.say);
+  }
+
+  /** Rejects unless the host is free for a new node. It changes nothing, but stops the daemon of an interrupted join. */
+  async check(): Promise<void> {
+    const { file, options } = this;
+    const corosync = this.daemon.instance === undefined && file === DEFAULT_CONFIG_FILE ? runningCorosync() : undefined;
+    if (corosync !== undefined) {
+      throw failed(
+        `Corosync is running here (pid ${corosync}). If this host is in no cluster, stop it ("systemctl stop corosync") and ` +
+          'repeat the command with --force. To move a running cluster to Chorale, see docs/operating/migrating.md',
+      );
+    }
+    const isLeftOver = await this.isLeftOver();
+    if (isLeftOver) await this.stop();
+    if (await this.isRunning()) {
+      throw failed(
+        'a daemon is already running here: remove this node from its cluster ("chorale node remove") or stop it',
+      );
+    }
+    if (existsSync(file) && !options.force && !isLeftOver) {
+      throw failed(`${file} exists: if this host is in no cluster, replace it with --force, which keeps a backup`);
+    }
+    const keyUser = this.otherUserOfKey();
+    if (keyUser !== undefined)
+      throw failed(`${keyUser} uses ${this.keyFile} too: give each node a directory of its own`);
+    for (const directory of [dirname(file), this.stateDir ?? dirname(file)]) checkWritable(directory);
+  }
+
+  /** Writes the key, and the file with this host's own paths. Rejects if the host could not run it as node `nodeId`. */
+  async write(text: ConfigText, key: Uint8Array | undefined, nodeId: number): Promise<ClusterConfig> {
+    const { file, files, keyFile, stateDir } = this;
+    const own = {
+      'totem.keyfile': file === DEFAULT_CONFIG_FILE || key === undefined ? undefined : keyFile,
+      'system.state_dir': stateDir,
+      'system.instance': this.daemon.instance,
+    };
+    useHostSettings(text, (path) => own[path]);
+    files.directory(dirname(file));
+    if (stateDir !== undefined) files.directory(stateDir);
+    if (key !== undefined) files.write(keyFile, key, 0o400);
+    files.write(file, text.bytes, 0o644);
+    const { config, warnings } = await loadConfig(file, thisHost());
+    if (config.localNode.nodeId !== nodeId) {
+      throw failed(
+        `this host would take itself for node ${config.localNode.nodeId}: give each node on one host an --instance NAME`,
+      );
+    }
+    for (const warning of warnings) this.say(`Warning: ${warning}`);
+    const state = config.system.stateDir;
+    for (const name of existsSync(state) ? readdirSync(state) : [])
+      if (CLUSTER_STATE.test(name)) files.setAside(join(state, name));
+    this.say(`Wrote ${file}${key === undefined ? '' : ` and ${keyFile}`}.`);
+    return config;
+  }
+
+  async start(): Promise<void> {
+    const command = `choraled${this.file === DEFAULT_CONFIG_FILE ? '' : ` -c ${this.file}`}`;
+    if (!this.options.start) return this.say(`Start the daemon with: ${command}`);
+    this.wasStarted = true;
+    if (this.isUnit) return enableAndStartNode(this.say);
+    const program = join(packageFolder(), 'dist/core/cli/choraled.js');
+    await promisify(execFile)(process.execPath, [program, '-c', this.file]).catch(
+      (error: Error & { stderr?: string }) => {
+        throw failed(`the daemon did not start:\n${error.stderr?.trim() || error.message}`);
+      },
+    );
+    this.say(`Started "${command}" in the background. It does not start at boot.`);
+  }
+
+  /** Stops the daemon, and restores the files that were there. */
+  async undo(): Promise<void> {
+    if (this.wasStarted)
+      await this.stop().catch((error: unknown) => this.say(`Cannot stop the daemon: ${messageOf(error)}`));
+    this.files.undo();
+  }
+
+  private async stop(): Promise<void> {
+    if (this.isUnit) await disableAndStopNode(this.say);
+    await this.ask((control) => control.leave());
+    for (const end = Date.now() + STOP_MS; Date.now() < end && (await this.isRunning());) await delay(POLL_MS);
+  }
+
+  private async isRunning(): Promise<boolean> {
+    return (await this.ask(async () => true)) === true;
+  }
+
+  /** Undefined if no daemon answers. */
+  async ask<Result>(work: (control: ControlClient) => Promise<Result>): Promise<Result | undefined> {
+    const control = await ControlClient.connect({ path: this.daemon.socket! }).catch(() => undefined);
+    return (
+      control &&
+      work(control)
+        .catch(() => undefined)
+        .finally(() => control.close())
+    );
+  }
+
+  /** The file is that of a join that was killed before the node got on the ring. */
+  private async isLeftOver(): Promise<boolean> {
+    const { config } = await loadConfig(this.file, thisHost()).catch(() => ({ config: undefined }));
+    const state = config?.entries.find(({ path }) => path === `nodelist.node.${config.localNode.position}.state`);
+    if (state?.value !== 'joining') return false;
+    return ((await this.ask((control) => control.status()))?.members.length ?? 0) <= 1;
+  }
+
+  private otherUserOfKey(): string | undefined {
+    if (this.file === DEFAULT_CONFIG_FILE || !existsSync(this.keyFile)) return undefined;
+    const directory = dirname(this.file);
+    const others = readdirSync(directory, { withFileTypes: true })
+      .filter((entry) => entry.isFile() && entry.name.endsWith('.conf'))
+      .map(({ name }) => join(directory, name))
+      .filter((path) => path !== this.file);
+    return others.find((path) => path === DEFAULT_CONFIG_FILE || readFileSync(path, 'utf8').includes(this.keyFile));
+  }
+}
+
+function checkWritable(directory: string): void {
+  if (!existsSync(directory)) return checkWritable(dirname(directory));
+  try {
+    accessSync(directory, constants.W_OK);
+  } catch (error) {
+    throw failed(
+      `${directory} is not writable (${messageOf(error)}): run as root, or name a file of your own with --config`,
+    );
+  }
+}

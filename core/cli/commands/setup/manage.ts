@@ -1,0 +1,123 @@
+import { createReadStream, existsSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
+import { messageOf } from '../../../base/errors.js';
+import { printable } from '../../../base/printable.js';
+import { DEFAULT_CONFIG_FILE } from '../../../config/default-file.js';
+import { MAX_MANAGED_BYTES } from '../../../config/managed.js';
+import { DEFAULT_JOIN_PORT } from '../../../protocol/join-channel.js';
+import type { ManageReplies, ManageRequest } from '../../../protocol/management.js';
+import { disableAndStopNode } from '../../systemd/node-unit.js';
+import { nodeIdOf } from '../cluster-nodes.js';
+import type { CommandContext } from '../command-io.js';
+import { withControl } from '../context.js';
+import { done, show } from '../options.js';
+import type { JsonOption } from '../options.js';
+import { tableLines } from '../table.js';
+import { failed, isUnitOf } from './local-node.js';
+import { readNodeRows } from './node-rows.js';
+
+/** Longer than the daemon takes to give up, so that the command reports a definite result. */
+const CHANGE_TIMEOUT_S = 90;
+const PROGRESS_MS = 3000;
+
+export interface TokenOptions extends JsonOption {
+  readonly count: number;
+  readonly ttl: number;
+  readonly revoke?: true;
+}
+
+interface Invitation {
+  readonly tokens: readonly string[];
+  readonly commands: readonly string[];
+  readonly host: string;
+  readonly ttl: number;
+}
+
+export async function listNodes(options: JsonOption, { io, daemon }: CommandContext): Promise<void> {
+  const rows = await readNodeRows(daemon());
+  const columns = ['ID', 'NAME', 'STATE', 'VOTES', 'VERSION', 'ADDRESSES'].map((title) => ({ title }));
+  const cells = rows.map(({ nodeId, name = '-', local, state, votes, version, addresses }) =>
+    [nodeId, local ? `${name} (local)` : name, state, votes, version ?? '-', addresses.join(' ')].map((cell) =>
+      printable(`${cell}`),
+    ),
+  );
+  show(io, options, rows, () => tableLines(columns, cells, io.style).join('\n'));
+}
+
+export async function removeNode(name: string, options: JsonOption, context: CommandContext): Promise<void> {
+  const { io, daemon } = context;
+  const nodeId = await nodeIdOf(daemon(), name);
+  const { version, isLocal } = await ask({ kind: 'remove', nodeId }, context);
+  if (isLocal && isUnitOf(daemon()) && (await isRetired())) await disableAndStopNode(io.err);
+  const rest = isLocal ? '' : ' On that host, keep the daemon from starting at boot.';
+  const text = `Removed node ${nodeId} from the cluster.${rest}\nThe host still has the key: see "Key rotation" in docs/operating/encryption.md.`;
+  done(io, options, text, { nodeId, version });
+}
+
+/** Stopping the unit at once could end the daemon before it has renamed its file. */
+async function isRetired(): Promise<boolean> {
+  for (let tries = 0; tries < 50 && existsSync(DEFAULT_CONFIG_FILE); tries++)
+    await new Promise((wake) => setTimeout(wake, 100));
+  return !existsSync(DEFAULT_CONFIG_FILE);
+}
+
+export async function issueTokens(options: TokenOptions, context: CommandContext): Promise<void> {
+  const { count, ttl } = options;
+  if (options.revoke) {
+    const revoked = await ask({ kind: 'revoke' }, context);
+    return done(
+      context.io,
+      options,
+      `Tokens revoked: ${revoked.count}. The join port of this node is closed.`,
+      revoked,
+    );
+  }
+  const invitation = invitationOf(await ask({ kind: 'tokens', count, lifetimeMs: ttl * 1000 }, context), ttl);
+  show(context.io, options, invitation, () => invitationText(invitation));
+}
+
+export function invitationOf({ tokens, address, port }: ManageReplies['tokens'], ttl: number): Invitation {
+  const host = port === DEFAULT_JOIN_PORT ? address : isIPv6(address) ? `[${address}]:${port}` : `${address}:${port}`;
+  // A shell would expand the brackets.
+  const word = host.startsWith('[') ? `'${host}'` : host;
+  return { tokens, commands: tokens.map((token) => `chorale join ${word} --token ${token}`), host, ttl };
+}
+
+export function invitationText({ commands, ttl }: Invitation): string {
+  const time = ttl % 60 === 0 && ttl > 60 ? `${ttl / 60} minutes` : `${ttl} s`;
+  const head =
+    commands.length === 1
+      ? `To add a host, run this there within ${time}. The token works once:`
+      : `To add hosts, run one of these on each within ${time}. Each token works once:`;
+  return [head, '', ...commands.map((command) => `  ${command}`)].join('\n');
+}
+
+export async function pushConfig(
+  file: string | undefined,
+  options: JsonOption & { readonly allowDown?: true },
+  context: CommandContext,
+): Promise<void> {
+  const sent = file === undefined ? {} : { name: file, text: (await readEdited(file)).toString('base64') };
+  const { version, notes } = await ask({ kind: 'push', allowDown: options.allowDown === true, ...sent }, context);
+  const lines = [`All ${options.allowDown ? 'running ' : ''}nodes use version ${version} of the configuration.`];
+  done(context.io, options, [...lines, ...notes.map((note) => `Note: ${note}`)].join('\n'), { version, notes });
+}
+
+async function readEdited(file: string): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  try {
+    for await (const chunk of createReadStream(file, { end: MAX_MANAGED_BYTES })) chunks.push(chunk as Buffer);
+  } catch (error) {
+    throw failed(`${file} cannot be read: ${messageOf(error)}`);
+  }
+  const bytes = Buffer.concat(chunks);
+  if (bytes.length > MAX_MANAGED_BYTES)
+    throw failed(`${file} has more than the ${MAX_MANAGED_BYTES} bytes of a managed file: shorten it`);
+  return bytes;
+}
+
+async function ask<Request extends ManageRequest>(request: Request, { io, daemon }: CommandContext) {
+  const progress = setTimeout(() => io.err('Waiting for the other nodes.'), PROGRESS_MS);
+  const choice = { timeout: CHANGE_TIMEOUT_S, ...daemon() };
+  return withControl(choice, (control) => control.manage(request)).finally(() => clearTimeout(progress));
+}

@@ -1,0 +1,62 @@
+import { closeSync, existsSync, fchmodSync, fsyncSync, lstatSync, mkdirSync, openSync } from 'node:fs';
+import { renameSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+
+/** The files that a command writes and replaces, so that a failure can restore what was there. */
+export class NewFiles {
+  private readonly undoSteps: (() => void)[] = [];
+  private readonly suffix = `.${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.${process.pid}.bak`;
+
+  constructor(private readonly say: (line: string) => void) {}
+
+  directory(path: string): void {
+    if (existsSync(path)) return;
+    this.directory(dirname(path));
+    mkdirSync(path, { mode: 0o755 });
+    this.undoSteps.push(() => rmdirSync(path));
+  }
+
+  /** Renames a file or directory, if it exists. */
+  setAside(path: string): void {
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
+    const backup = `${path}${this.suffix}`;
+    renameSync(path, backup);
+    this.say(`Moved ${path} to ${backup}.`);
+    this.undoSteps.push(() => {
+      rmSync(path, { recursive: true, force: true });
+      renameSync(backup, path);
+    });
+  }
+
+  /** Writes durably: the other nodes are about to count on this one. */
+  write(path: string, bytes: Uint8Array, mode: number): void {
+    this.setAside(path);
+    const file = openSync(path, 'wx', mode);
+    this.undoSteps.push(() => rmSync(path, { force: true }));
+    try {
+      fchmodSync(file, mode);
+      writeFileSync(file, bytes);
+      fsyncSync(file);
+    } finally {
+      closeSync(file);
+    }
+    const directory = openSync(dirname(path), 'r');
+    try {
+      fsyncSync(directory);
+    } finally {
+      closeSync(directory);
+    }
+  }
+
+  undo(): void {
+    for (const step of this.undoSteps.splice(0).reverse()) {
+      try {
+        step();
+      } catch (error) {
+        // A directory stays if the daemon has written to it.
+        if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY')
+          this.say(`Cannot clean up: ${(error as Error).message}`);
+      }
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import type { CapabilityUser } from '../../host/capabilities.js';
+import type { ConfigEvent, ManagedConfig, Outcome, Prepared } from '../../services/management/contract.js';
+import type { Change } from '../../services/management/messages.proto.js';
+import type { EventPort, EventPorts } from '../capabilities/event-ports.js';
+
+/** `ManagedConfig` with promises, none of which rejects. */
+export interface ConfigWork {
+  follow(events: EventPort<ConfigEvent>): void;
+  answer(id: number, outcome: Outcome): void;
+  prepare(version: number, change: Change): Promise<Prepared>;
+  install(version: number): Promise<string | undefined>;
+  discard(version: number): void;
+  read(): Promise<string | undefined>;
+  retire(): void;
+}
+
+/** The engine's capability. Results pass through ports, so a replay, which has no `work`, gets them from the recording. */
+export function managedConfigOf(user: CapabilityUser, ports: EventPorts, work?: ConfigWork): ManagedConfig {
+  const call = <Result>(what: string, result: Promise<Result> | undefined, done: (result: Result) => void): void => {
+    const port = ports.open<{ value: Result }>(user, what, ({ value }) => done(value));
+    void result?.then((value) => {
+      port.emit({ value });
+      port.close();
+    });
+  };
+  return {
+    follow: (listener) => {
+      const port = ports.open(user, 'an event of the configuration', listener);
+      work?.follow(port);
+    },
+    answer: (id, outcome) => work?.answer(id, outcome),
+    prepare: (version, change, done) => call('a prepared configuration', work?.prepare(version, change), done),
+    install: (version, done) => call('an installed configuration', work?.install(version), done),
+    discard: (version) => work?.discard(version),
+    read: (done) => call('the configuration file', work?.read(), done),
+    retire: () => work?.retire(),
+  };
+}

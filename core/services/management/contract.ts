@@ -1,0 +1,50 @@
+import type { Change, Summary } from './messages.proto.js';
+
+/** The name of the capability `ManagedConfig`. */
+export const MANAGED_CONFIG = 'managed configuration';
+
+/** A change that an operator or a joining host asks for. */
+export type Request =
+  | {
+      readonly kind: 'push';
+      /** The file in base64. */
+      readonly text: string;
+      /** The `config_version` in the text; 0 if it has none. */
+      readonly version: number;
+      readonly allowDown: boolean;
+    }
+  | { readonly kind: 'add'; readonly name: string; readonly addresses: readonly string[] }
+  | { readonly kind: 'promote'; readonly nodeId: number }
+  | { readonly kind: 'remove'; readonly nodeId: number }
+  /** Removes a node unless it has got its vote. */
+  | { readonly kind: 'abandon'; readonly nodeId: number };
+
+export type Outcome =
+  /** Every member runs `version`. */
+  | { readonly kind: 'applied'; readonly version: number; readonly nodeId: number; readonly notes: readonly string[] }
+  /** The change was not committed, and never will be. */
+  | { readonly kind: 'refused'; readonly reason: string }
+  /** The change was committed, but not every member has confirmed it. */
+  | { readonly kind: 'unconfirmed'; readonly reason: string; readonly nodeId: number };
+
+export type Prepared = { readonly summary: Summary; readonly notes: readonly string[] } | { readonly problem: string };
+
+export type ConfigEvent =
+  /** The node runs this configuration, and has prepared no version above `promised`. The first event, and one after each reload. */
+  | { readonly kind: 'running'; readonly summary: Summary; readonly promised: number }
+  | { readonly kind: 'request'; readonly id: number; readonly request: Request };
+
+/** This node's configuration file. Calls take effect in order, and each callback comes in a later turn. */
+export interface ManagedConfig {
+  follow(listener: (event: ConfigEvent) => void): void;
+  answer(id: number, outcome: Outcome): void;
+  /** Writes the changed file durably beside the one in use, and checks it as a reload would. */
+  prepare(version: number, change: Change, done: (prepared: Prepared) => void): void;
+  /** Replaces the file with a prepared version and reloads. On success a `running` event precedes `done`. */
+  install(version: number, done: (problem: string | undefined) => void): void;
+  discard(version: number): void;
+  /** The file in base64, or undefined if it differs from the running configuration. */
+  read(done: (text: string | undefined) => void): void;
+  /** Sets the file aside and stops the daemon. */
+  retire(): void;
+}

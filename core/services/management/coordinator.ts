@@ -1,0 +1,175 @@
+import type { Clock } from '../../base/clock.js';
+import type { Outcome, Request } from './contract.js';
+import { ChangeKind, Step } from './messages.proto.js';
+import type { Change, Message } from './messages.proto.js';
+import type { RingView } from './ring-view.js';
+import { objectionTo, participantsOf, planOf, sameNodes } from './rules.js';
+import type { Situation } from './rules.js';
+
+/** The time that members have to prepare a change, and again to install it. */
+export const STEP_TIMEOUT_MS = 15_000;
+/** A joining node that has not got its vote by then is removed. */
+export const JOIN_TIMEOUT_MS = 60_000;
+/** The time that a request waits for a ring and for other changes. */
+export const WAIT_TIMEOUT_MS = 20_000;
+
+export type Send = (step: Step, fields?: Partial<Message>) => void;
+
+interface Job {
+  readonly request: Request;
+  readonly deadline: number;
+  done(outcome: Outcome): void;
+}
+
+interface Proposal {
+  readonly job: Job;
+  readonly number: number;
+  readonly version: number;
+  readonly change: Change;
+  readonly participants: readonly number[];
+  /** The votes, and after the commit the reports of installation. */
+  readonly replies: Map<number, Message>;
+  deadline: number;
+  notes: readonly string[];
+  isCommitted: boolean;
+}
+
+/** Carries this node's requests through a two-phase commit, one at a time. */
+export class Coordinator {
+  private jobs: Job[] = [];
+  private proposal: Proposal | undefined;
+  private proposed = 0;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly send: Send,
+  ) {}
+
+  get isIdle(): boolean {
+    return this.jobs.length === 0;
+  }
+
+  add(request: Request, done: Job['done']): void {
+    const waitMs = WAIT_TIMEOUT_MS + (request.kind === 'add' ? JOIN_TIMEOUT_MS : 0);
+    this.jobs.push({ request, deadline: this.clock.now() + waitMs, done });
+  }
+
+  /**
+   * Takes the next step of the requests.
+   * @param situation undefined while the ring or its view is incomplete
+   * @param isBusy a proposal has been delivered and is not decided
+   */
+  advance(situation: Situation | undefined, isBusy: boolean): void {
+    if (this.proposal !== undefined && situation !== undefined) this.review(this.proposal, situation);
+    for (const job of this.jobs) {
+      if (job === this.proposal?.job) continue;
+      const plan = situation && planOf(job.request, situation);
+      const mayPropose = !isBusy && this.proposal === undefined;
+      if (plan?.kind === 'done') this.finish(job, applied(situation!.view, 0, []));
+      else if (plan?.kind === 'refuse') this.finish(job, { kind: 'refused', reason: plan.reason });
+      else if (plan?.kind === 'propose' && mayPropose) this.propose(job, plan.change, situation!.view);
+      else if (this.clock.now() >= job.deadline) {
+        const other = plan === undefined ? 'the ring is still forming' : 'another change is still running';
+        this.finish(job, { kind: 'refused', reason: (plan?.kind === 'wait' && plan.reason) || `${other}: try again` });
+      }
+    }
+  }
+
+  /** A vote on this node's proposal, or a report of its installation. */
+  replied(message: Message, sender: number): void {
+    const { proposal } = this;
+    if (message.proposal !== proposal?.number || !proposal.participants.includes(sender)) return;
+    if (proposal.isCommitted === (message.step === Step.INSTALLED)) proposal.replies.set(sender, message);
+  }
+
+  /** Another proposal came first. The request is planned again afterwards. */
+  overtaken(number: number): void {
+    if (this.proposal?.number === number) this.proposal = undefined;
+  }
+
+  /** A proposal ends with its ring. If it was not committed, its request is planned again. */
+  ringEnded(): void {
+    const { proposal } = this;
+    if (proposal?.isCommitted !== true) this.proposal = undefined;
+    else this.unconfirmed(proposal, 'the membership changed before all nodes had confirmed it');
+  }
+
+  close(): void {
+    this.ringEnded();
+    for (const job of this.jobs) this.finish(job, { kind: 'refused', reason: 'the service has stopped' });
+  }
+
+  private propose(job: Job, change: Change, view: RingView): void {
+    const number = ++this.proposed;
+    const version = Math.max(view.nextVersion, job.request.kind === 'push' ? job.request.version : 0);
+    const participants = participantsOf(change, view);
+    const deadline = this.clock.now() + STEP_TIMEOUT_MS;
+    const replies = new Map<number, Message>();
+    this.proposal = { job, number, version, change, participants, replies, deadline, notes: [], isCommitted: false };
+    this.send(Step.PROPOSE, { proposal: number, version, base: view.latest.version, change });
+  }
+
+  private review(proposal: Proposal, { view, quorate, nodeId }: Situation): void {
+    const { job, change, replies } = proposal;
+    const silent = proposal.participants.filter((node) => !replies.has(node));
+    if (silent.length > 0 && this.clock.now() < proposal.deadline) return;
+    const problems = byNode(
+      [...replies].flatMap(([node, { problem }]) => (problem ? [[node, problem] as const] : [])),
+      view,
+    );
+    if (silent.length > 0) problems.push(`${view.names(silent)}: no answer; check the disk and the log there`);
+    if (!proposal.isCommitted) {
+      const reason = problems.join('\n') || objectionOf(proposal, view) || (quorate ? '' : 'this node has lost quorum');
+      if (reason === '') return this.commit(proposal, view);
+      this.send(Step.ABORT, { proposal: proposal.number });
+      this.finish(job, { kind: 'refused', reason });
+    } else if (problems.length > 0) this.unconfirmed(proposal, problems.join('\n'));
+    // The request goes on: the node leaves, and its section is deleted.
+    else if (change.kind === ChangeKind.DEMOTE && change.nodeId !== nodeId) this.proposal = undefined;
+    else this.finish(job, applied(view, change.nodeId, proposal.notes));
+  }
+
+  private commit(proposal: Proposal, view: RingView): void {
+    const votes = [...proposal.replies];
+    proposal.notes = byNode(
+      votes.flatMap(([node, { notes }]) => notes.map((note) => [node, note] as const)),
+      view,
+    );
+    proposal.isCommitted = true;
+    proposal.deadline = this.clock.now() + STEP_TIMEOUT_MS;
+    proposal.replies.clear();
+    this.send(Step.COMMIT, { proposal: proposal.number, summary: votes[0]![1].summary! });
+  }
+
+  private unconfirmed({ job, version, change }: Proposal, cause: string): void {
+    const reason =
+      `version ${version} of the file was committed, but ${cause.includes(':') ? `not all nodes have applied it:\n${cause}` : cause}.\n` +
+      'Nodes take over the latest version by themselves; "chorale node list" shows the version of each';
+    this.finish(job, { kind: 'unconfirmed', reason, nodeId: change.nodeId });
+  }
+
+  private finish(job: Job, outcome: Outcome): void {
+    if (this.proposal?.job === job) this.proposal = undefined;
+    this.jobs = this.jobs.filter((other) => other !== job);
+    job.done(outcome);
+  }
+}
+
+function applied(view: RingView, nodeId: number, notes: readonly string[]): Outcome {
+  return { kind: 'applied', version: view.latest.version, nodeId, notes };
+}
+
+function objectionOf({ change, replies }: Proposal, view: RingView): string | undefined {
+  const votes = [...replies];
+  const [first, { summary }] = votes[0]!;
+  const others = votes.filter(([, vote]) => !sameNodes(vote.summary!, summary!)).map(([node]) => node);
+  if (others.length === 0) return objectionTo(change, summary!, view);
+  return `the nodelist of ${view.names(others)} differs from that of ${view.names([first])}: push the right file with "chorale config push"`;
+}
+
+/** One line for each text, with the nodes that reported it. */
+function byNode(texts: readonly (readonly [node: number, text: string])[], view: RingView): string[] {
+  const nodes = new Map<string, number[]>();
+  for (const [node, text] of texts) nodes.set(text, [...(nodes.get(text) ?? []), node]);
+  return [...nodes].map(([text, ids]) => `${view.names(ids.sort((a, b) => a - b))}: ${text}`);
+}

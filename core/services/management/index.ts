@@ -1,0 +1,32 @@
+import { SERVICE_IDS } from '../../base/service-table.js';
+import { definePlugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/plugin.js';
+import type { QuorumEngine } from '../quorum/index.js';
+import type { VotequorumEngine } from '../votequorum/index.js';
+import { MANAGED_CONFIG } from './contract.js';
+import type { ManagedConfig } from './contract.js';
+import { ManagementEngine } from './engine.js';
+
+/** The plugin that changes the configuration file of all nodes together. */
+export function managementPlugin(isChorale: (member: number) => boolean): Plugin {
+  return definePlugin({
+    name: 'management',
+    version: '1.0.0',
+    sdk: 1,
+    service: { id: SERVICE_IDS.management, name: 'management' },
+    requires: ['quorum', 'votequorum', MANAGED_CONFIG],
+    ringExtensions: ['safeDelivery'],
+    create: ({ ring, clock, log, capability }) => {
+      const votequorum = capability<VotequorumEngine>('votequorum');
+      return new ManagementEngine({
+        ring,
+        clock,
+        logger: log,
+        config: capability<ManagedConfig>(MANAGED_CONFIG),
+        quorum: capability<QuorumEngine>('quorum'),
+        useVotes: (votes, expectedVotes) => votequorum.useVotes(votes, expectedVotes),
+        isChorale,
+      });
+    },
+  });
+}

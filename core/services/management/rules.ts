@@ -1,0 +1,146 @@
+import type { Request } from './contract.js';
+import { ChangeKind, NodeState } from './messages.proto.js';
+import type { Change, ListedNode, Summary } from './messages.proto.js';
+import type { RingView } from './ring-view.js';
+
+/** The next step towards a request. */
+export type Plan =
+  | { readonly kind: 'propose'; readonly change: Change }
+  | { readonly kind: 'done' }
+  | { readonly kind: 'wait' | 'refuse'; readonly reason: string };
+
+export interface Situation {
+  readonly view: RingView;
+  readonly nodeId: number;
+  readonly quorate: boolean;
+  isChorale(member: number): boolean;
+}
+
+const NO_CHANGE: Change = { kind: ChangeKind.REPLACE, text: '', nodeId: 0, name: '', addresses: [] };
+
+export const changeOf = (fields: Partial<Change>): Change => ({ ...NO_CHANGE, ...fields });
+const propose = (fields: Partial<Change>): Plan => ({ kind: 'propose', change: changeOf(fields) });
+const refuse = (reason: string): Plan => ({ kind: 'refuse', reason });
+const wait = (reason: string): Plan => ({ kind: 'wait', reason });
+const idsOf = (nodes: readonly ListedNode[]): number[] => nodes.map(({ nodeId }) => nodeId);
+
+export function planOf(request: Request, situation: Situation): Plan {
+  const { view, nodeId } = situation;
+  const plan = stepOf(request, view);
+  if (plan.kind === 'done') return plan;
+  const obstacle = obstacleOf(situation);
+  if (obstacle !== undefined) return refuse(obstacle);
+  if (view.installing.size > 0) return wait(`${view.names([...view.installing])} is still applying the last change`);
+  if (plan.kind !== 'propose') return plan;
+  // A pushed file replaces any version. An edit of the nodelist needs the latest.
+  const { change } = plan;
+  const needed = change.kind === ChangeKind.REPLACE ? [nodeId] : [nodeId, ...participantsOf(change, view)];
+  const behind = view.behind.filter((node) => needed.includes(node));
+  if (behind.length === 0) return plan;
+  return wait(`${view.names(behind)} has not taken over version ${view.latest.version} of the file: see the log there`);
+}
+
+/** The members that prepare and install a change. */
+export function participantsOf({ kind, nodeId }: Change, view: RingView): number[] {
+  return view.staying.filter((node) => kind !== ChangeKind.DEMOTE || node !== nodeId);
+}
+
+function obstacleOf({ view, quorate, isChorale }: Situation): string | undefined {
+  const other = view.members.find((node) => !view.managed.includes(node));
+  if (other !== undefined) {
+    const name = view.names([other]);
+    return isChorale(other)
+      ? `${name} runs an earlier release of Chorale, or was started without "system.manage_config: yes": upgrade or restart it, or edit the files by hand`
+      : `${name} runs Corosync, which cannot take part: move it to Chorale, or edit the files by hand`;
+  }
+  if (quorate) return undefined;
+  return `this node is not quorate: start ${view.names(idsOf(view.absent)) || 'the other nodes'}, or see docs/operating/lost-quorum.md`;
+}
+
+function stepOf(request: Request, view: RingView): Plan {
+  if (request.kind === 'push') return pushOf(request, view);
+  if (request.kind === 'add') return additionOf(request, view);
+  const { nodeId } = request;
+  const node = view.listed(nodeId);
+  if (request.kind === 'promote') {
+    const isReady = node?.state === NodeState.JOINING && view.members.includes(nodeId);
+    return isReady ? propose({ kind: ChangeKind.PROMOTE, nodeId }) : { kind: 'done' };
+  }
+  if (node === undefined) return view.installing.size > 0 ? wait('') : { kind: 'done' };
+  if (request.kind === 'abandon' && node.state === NodeState.ACTIVE)
+    return refuse(`${view.names([nodeId])} has joined`);
+  if (!view.members.includes(nodeId)) return propose({ kind: ChangeKind.DELETE, nodeId });
+  if (node.state === NodeState.LEAVING) return wait(`${view.names([nodeId])} has not left the ring: stop its daemon`);
+  if (!view.latest.nodes.some((other) => other !== node && other.votes > 0)) {
+    return refuse(`${view.names([nodeId])} is the last node: stop its daemon and delete its configuration instead`);
+  }
+  return propose({ kind: ChangeKind.DEMOTE, nodeId });
+}
+
+function pushOf({ text, version, allowDown }: Request & { kind: 'push' }, view: RingView): Plan {
+  const latest = view.latest.version;
+  if (version !== 0 && version < latest) {
+    return refuse(
+      `the file has config_version ${version}, and the cluster has moved on to ${latest}: make your edit in a copy of the current file`,
+    );
+  }
+  const down = idsOf(view.absent.filter(({ state }) => state === NodeState.ACTIVE));
+  if (down.length > 0 && !allowDown) {
+    return refuse(
+      `${view.names(down)} is down and cannot check the file: start it, or push with --allow-down to update it when it returns`,
+    );
+  }
+  return propose({ kind: ChangeKind.REPLACE, text });
+}
+
+function additionOf({ name, addresses }: Request & { kind: 'add' }, view: RingView): Plan {
+  const { nodes } = view.latest;
+  const changing = idsOf(nodes.filter(({ state }) => state !== NodeState.ACTIVE));
+  if (changing.length > 0) return wait(`${view.names(changing)} is still joining or leaving: try again afterwards`);
+  if (nodes.some((node) => node.name === name)) {
+    return refuse(`the cluster has a node ${name}: choose another with --name, or run "chorale node remove ${name}"`);
+  }
+  if (view.absent.length > 0) return refuse(downDuringAddition(view));
+  return propose({ kind: ChangeKind.ADD, nodeId: Math.max(...idsOf(nodes)) + 1, name, addresses: [...addresses] });
+}
+
+/** A node that returns with the old nodelist would drop the new node's packets, and could not share a ring with it. */
+function downDuringAddition(view: RingView): string {
+  return `${view.names(idsOf(view.absent))} is down, and every node must learn of a new one: start it, or remove it with "chorale node remove"`;
+}
+
+/** The reason not to commit a change with this result, if there is one. */
+export function objectionTo(change: Change, next: Summary, view: RingView): string | undefined {
+  const { latest, members } = view;
+  const after = new Map(next.nodes.map((node) => [node.nodeId, node]));
+  if (change.kind === ChangeKind.REPLACE) {
+    const missing = idsOf(latest.nodes).filter((nodeId) => !after.has(nodeId));
+    if (missing.length > 0) return `the file lacks ${view.names(missing)}: remove nodes with "chorale node remove"`;
+    const added = next.nodes.filter(({ nodeId }) => view.listed(nodeId) === undefined);
+    if (added.length > 0 && view.absent.length > 0) return downDuringAddition(view);
+    if (next.nodes.some(({ nodeId, state }) => state !== (view.listed(nodeId)?.state ?? NodeState.ACTIVE))) {
+      return 'the file changes the "state" of a node, which only the cluster sets: restore that line';
+    }
+    // Majorities of two versions overlap only if they differ by one vote.
+    const moved = sum(next.nodes.map(({ nodeId, votes }) => Math.abs(votes - (view.listed(nodeId)?.votes ?? 0))));
+    if (moved > 1) return `the file adds or removes ${moved} votes: change one vote with each push`;
+  }
+  if (change.kind === ChangeKind.DELETE || sameVotes(latest, next)) return undefined;
+  const present = sum(members.map((nodeId) => after.get(nodeId)?.votes ?? 0));
+  if (2 * present > next.expectedVotes) return undefined;
+  const remedy =
+    view.absent.length > 0 ? `start or remove ${view.names(idsOf(view.absent))} first` : 'use "chorale join"';
+  return `the cluster would lose quorum, with ${present} of ${next.expectedVotes} votes: ${remedy}`;
+}
+
+export function sameVotes(a: Summary, b: Summary): boolean {
+  const votesOf = ({ nodes, expectedVotes }: Summary): string =>
+    [expectedVotes, ...nodes.filter(({ votes }) => votes > 0).map(({ nodeId, votes }) => `${nodeId}:${votes}`)].join();
+  return votesOf(a) === votesOf(b);
+}
+
+export function sameNodes(a: Summary, b: Summary): boolean {
+  return sameVotes(a, b) && idsOf(a.nodes).join() === idsOf(b.nodes).join();
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
