@@ -52,6 +52,6 @@ function coreServices(nodeId: number, nodeIds: readonly number[]): Plugin[] {
     quorumPlugin(true),
     votequorumPlugin(),
     coordinationPlugin(),
-    clusterMapPlugin({ clusterName: CLUSTER_NAME, listedNodes: () => 0, isConfigured: () => false }),
+    clusterMapPlugin({ clusterName: CLUSTER_NAME, listedNodes: () => 0, isConfigured: () => false, isDurable: true }),
   ];
 }

@@ -38,6 +38,7 @@ const FAMILIES: readonly Family[] = [
   family(TOOLS, 'cmap', async () => (await import('./cmap.js')).cmapFamily),
   family(TOOLS, 'cfg', async () => (await import('./cfg.js')).cfgFamily),
   family(TOOLS, 'cpg', async () => (await import('./cpg.js')).cpgFamily),
+  family(SERVICES, 'map', async () => (await import('./map.js')).mapFamily),
   ...BUNDLED_COMMANDS.map(([command, plugin]) => family(SERVICES, command, () => bundledFamily(plugin, command))),
   family(TOOLS, 'keygen', async () => (await import('./keygen.js')).keygenFamily),
   family(TOOLS, 'notify', async () => (await import('./notify.js')).notifyFamily),

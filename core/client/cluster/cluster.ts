@@ -2,6 +2,7 @@
 
 import { EventEmitter } from 'node:events';
 import type { SessionClient } from '../session/session-client.js';
+import { DurableMap } from './map.js';
 
 export interface ClusterEvents {
   /** The client has its daemon again. */
@@ -18,12 +19,15 @@ export interface ClusterEvents {
 
 /** A program's client of the cluster; see `connect`. */
 export class Cluster extends EventEmitter<ClusterEvents> implements AsyncDisposable {
+  /** The durable key-value store. */
+  readonly map: DurableMap;
   readonly #link: SessionClient;
 
   /** @internal */
   constructor(link: SessionClient) {
     super();
     this.#link = link;
+    this.map = new DurableMap(link);
     // Deferred, so that a listener that throws cannot interrupt the client.
     for (const event of ['connected', 'available', 'expired'] as const) {
       link.on(event, () => queueMicrotask(() => this.emit(event)));

@@ -9,5 +9,14 @@ export type { SessionBindings, SessionOptions } from '../session/session-client.
 export type { Cluster, ClusterEvents } from './cluster.js';
 export { connect } from './connect.js';
 export type { ConnectOptions } from './connect.js';
+export type {
+  DurableMap,
+  MapCondition,
+  MapEntry,
+  MapLifetime,
+  MapReadOptions,
+  MapStep,
+  MapWatchOptions,
+} from './map.js';
 export type { WaitOptions } from './options.js';
 export type { JsonValue, Value } from '../../protocol/coordination/values.js';

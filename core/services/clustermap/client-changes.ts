@@ -11,12 +11,10 @@ import { Refusals } from '../handlers.js';
 import { Change, Order } from './messages.proto.js';
 import type { MapUpdate } from './shared-map.js';
 
-const { ERR_FAILED_OPERATION, ERR_INTERRUPT, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG, ERR_NOT_EXIST, ERR_TRY_AGAIN } =
-  CsErrorCode;
+const { ERR_FAILED_OPERATION, ERR_INTERRUPT, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG, ERR_NOT_EXIST } = CsErrorCode;
 
-const ORDER = 0;
-/** The maximum of pending changes. Each client has at most one. */
-const MAX_PENDING = 1000;
+/** The message function number. */
+export const ORDER = 0;
 
 export interface Readiness {
   /** This node is allowed to change the map. */
@@ -33,7 +31,7 @@ interface Waiting {
   result: CsErrorNumber | undefined;
 }
 
-/** The pending changes of local clients. Each gets exactly one response. */
+/** The pending changes of local clients in the in-memory copy. Each gets exactly one response. */
 export class ClientChanges {
   private readonly waiting = new Map<number, Waiting>();
   /** The numbers of the changes still to be sent, in order. */
@@ -56,11 +54,9 @@ export class ClientChanges {
     return this.waiting.size;
   }
 
-  add(wanted: KeyUpdate, done: (error: CsErrorNumber) => void): void {
-    const refusal = refusalOf(wanted) ?? (this.waiting.size >= MAX_PENDING ? ERR_TRY_AGAIN : undefined);
-    if (refusal !== undefined) return done(refusal);
+  add(update: MapUpdate, done: (error: CsErrorNumber) => void): void {
     this.last = (this.last + 1) >>> 0;
-    this.waiting.set(this.last, { update: toMapUpdate(wanted), done, result: undefined });
+    this.waiting.set(this.last, { update, done, result: undefined });
     this.unsent.push(this.last);
     this.send();
   }
@@ -136,18 +132,18 @@ export class ClientChanges {
 }
 
 /** The error for a change that is invalid whatever the map contains. */
-function refusalOf(wanted: KeyUpdate): CsErrorNumber | undefined {
+export function refusalOf(wanted: KeyUpdate): CsErrorNumber | undefined {
   if (!isCmapKey(wanted.key)) return wanted.kind === 'set' ? ERR_NAME_TOO_LONG : ERR_NOT_EXIST;
   if (wanted.kind === 'set' && checkValue(wanted, VALUE_LIMIT) === undefined) return ERR_INVALID_PARAM;
   return undefined;
 }
 
 /** Converts a change to its wire form, copying the value. */
-function toMapUpdate(wanted: KeyUpdate): MapUpdate {
+export function toMapUpdate(wanted: KeyUpdate): MapUpdate {
   const { kind, key } = wanted;
   if (kind === 'delete') return { ...CONFIRMATION, change: Change.DELETE, key };
   if (kind === 'adjust') return { ...CONFIRMATION, change: Change.ADJUST, key, step: wanted.step };
   return { ...CONFIRMATION, change: Change.SET, key, type: wanted.type, value: wanted.bytes.slice() };
 }
 
-const CONFIRMATION: MapUpdate = { change: Change.CONFIRM, key: '', type: 0, value: new Uint8Array(0), step: 0 };
+export const CONFIRMATION: MapUpdate = { change: Change.CONFIRM, key: '', type: 0, value: new Uint8Array(0), step: 0 };

@@ -12,15 +12,21 @@ import { bodyOf } from '../../protocol/packet.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { Icmap } from '../cmap/icmap.js';
 import type { KeyUpdate, SharedKeys } from '../cmap/shared-keys.js';
-import { ClientChanges } from './client-changes.js';
+import type { DurableKeys } from '../coordination/map/cluster-keys.js';
+import { Bridge } from './bridge.js';
+import { ClientChanges, refusalOf, toMapUpdate } from './client-changes.js';
 import { Exchange } from './exchange.js';
+import type { Offer } from './exchange.js';
 import { Order } from './messages.proto.js';
 import { PublishedKeys } from './published-keys.js';
-import { SharedMap } from './shared-map.js';
+import { MARKER, SharedMap } from './shared-map.js';
 import { StoredMap } from './stored-map.js';
 
 /** Corosync and older Chorale releases have no service with this id, and ignore its messages. */
 export const CLUSTER_MAP_SERVICE_ID = SERVICE_IDS.clustermap;
+
+/** The maximum of pending changes. Each client has at most one. */
+const MAX_PENDING = 1000;
 
 export interface ClusterMapDependencies {
   readonly ring: ServiceRing;
@@ -34,6 +40,8 @@ export interface ClusterMapDependencies {
   /** Clients read and change the keys through cmap. */
   readonly cmap: { readonly map: Icmap; share(keys: SharedKeys): void };
   readonly quorum: { readonly quorate: boolean; onReport(listener: () => void): void };
+  /** The same keys in the durable map. Without it the node behaves like one of release 4eb924b. */
+  readonly durable?: DurableKeys | undefined;
   /** The size of the nodelist if there is no quorum provider, otherwise 0. */
   listedNodes(): number;
   /** This node's configuration sets the key, so it is not shared. */
@@ -41,9 +49,13 @@ export interface ClusterMapDependencies {
 }
 
 /** A ring whose members have agreed on the map. */
-interface Agreement {
+export interface Agreement {
   readonly ringId: RingId;
   readonly members: readonly number[];
+  /** One for each member that runs this service. */
+  readonly offers: readonly Offer[];
+  /** All of these have the durable map. */
+  readonly isUpgraded: boolean;
   /** The ring number: higher than that of any ring on which the map was changed. */
   readonly number: number;
   /** A member's map was already visible to its clients before this ring. */
@@ -51,7 +63,7 @@ interface Agreement {
 }
 
 /**
- * Replicates the `cluster.` keys. A change is a safe message, so on delivery all members have it in memory. Each node applies it at
+ * Replicates an in-memory copy of the `cluster.` keys, which `Bridge` ties to the durable map. A change of the copy is a safe message, so on delivery all members have it in memory. Each node applies it at
  * the same point in the total order, and the client's node then responds. A change is valid only on the ring for which it was sent: on
  * any other, all nodes ignore it and the sender retries.
  */
@@ -67,6 +79,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   private readonly exchange: Exchange;
   private readonly published: PublishedKeys;
   private readonly stored: StoredMap;
+  private readonly bridge: Bridge | undefined;
   private map = new SharedMap();
   private forming: Pick<Agreement, 'ringId' | 'members'> | undefined;
   /** Undefined from the next ring's configuration until its members have agreed. */
@@ -82,20 +95,31 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   private stopped = false;
 
   constructor(private readonly dependencies: ClusterMapDependencies) {
-    const { ring, logger, cmap, clock, store, clusterName, run } = dependencies;
+    const { ring, logger, cmap, clock, store, clusterName, run, durable } = dependencies;
     this.logger = logger;
     this.changes = new ClientChanges(ring, run, logger, () => ({
-      mayChange: this.isCurrent,
+      mayChange: this.mayChange,
       ringId: this.ending ? undefined : this.agreement?.ringId,
     }));
     this.exchange = new Exchange(ring);
     this.published = new PublishedKeys(
       cmap.map,
       (key) => this.owns(key),
+      (key) => (this.bridge === undefined ? this.map.entries.get(key)?.value : this.bridge.valueOf(key)),
       clock,
       () => this.mark(),
     );
     this.stored = new StoredMap(store, clock, logger, clusterName, ring.nodeId);
+    this.bridge =
+      durable &&
+      new Bridge(dependencies, durable, {
+        map: () => this.map,
+        agreement: () => (this.ending ? undefined : this.agreement),
+        mayChange: () => this.mayChange,
+        change: (update, done) => this.changes.add(update, done),
+        publish: (key) => this.publish(key),
+        mark: () => this.mark(),
+      });
     this.messages = [
       (message, sender) => this.ordered(Order.decode(bodyOf(message)), sender),
       (message, sender) => this.exchange.offered(message, sender),
@@ -105,7 +129,8 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
 
   start(): void {
     this.map = this.stored.load();
-    this.published.mark(false, () => this.map.version.revision);
+    this.bridge?.start();
+    this.published.mark(false, () => this.bridge?.revision ?? this.map.version.revision);
     this.dependencies.cmap.share(this);
     this.dependencies.quorum.onReport(() => this.quorumChanged());
   }
@@ -120,6 +145,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     this.stopped = true;
     this.published.mark(false);
     this.changes.close();
+    this.bridge?.close();
   }
 
   owns(key: string): boolean {
@@ -127,8 +153,10 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   }
 
   change(update: KeyUpdate, done: (error: CsErrorNumber) => void): void {
-    if (this.stopped) done(CsErrorCode.ERR_FAILED_OPERATION);
-    else this.changes.add(update, done);
+    const refusal = this.stopped ? CsErrorCode.ERR_FAILED_OPERATION : refusalOf(update);
+    if (refusal !== undefined) done(refusal);
+    else if (this.pending >= MAX_PENDING) done(CsErrorCode.ERR_TRY_AGAIN);
+    else (this.bridge?.writes ?? this.changes).add(toMapUpdate(update), done);
   }
 
   configurationChanged({ kind }: Configuration): void {
@@ -138,7 +166,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
 
   syncInit(_transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.forming = { ringId, members };
-    this.exchange.begin(ringId, this.map, this.open);
+    this.exchange.begin(ringId, this.map, this.open, this.dependencies.durable?.keys.count);
   }
 
   syncProcess(): boolean {
@@ -146,7 +174,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   }
 
   syncActivate(): void {
-    const { winner, taken, wasOpen } = this.exchange.end(this.map);
+    const { offers, winner, taken, wasOpen } = this.exchange.end(this.map);
     this.isBehind = taken === 'incomplete';
     if (taken === 'incomplete') {
       this.logger.log(
@@ -160,12 +188,14 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       if (this.open) this.logLostChanges(taken, winner!.node);
       this.map = taken;
       this.stored.keep(taken);
-      if (this.open) this.published.show(taken);
+      this.bridge?.compareAll();
+      this.publish();
     }
     const { ringId, members } = this.forming!;
     // Must increase even if the nodes have lost their stored ring sequence numbers.
     const number = Math.max(ringId.seq, this.map.version.ring + 1);
-    this.agreement = { ringId, members, number, wasOpen };
+    const isUpgraded = offers.every(({ durable }) => durable !== undefined);
+    this.agreement = { ringId, members, offers, isUpgraded, number, wasOpen };
     this.ending = false;
     for (const node of members) this.met.set(node, number);
     this.changes.agreed(taken !== undefined);
@@ -181,23 +211,39 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
 
   dump(): unknown {
     const { version, size } = this.map;
-    return { open: this.open, current: this.isCurrent, ...version, ...size, waiting: this.changes.count };
+    return {
+      open: this.open,
+      current: this.isCurrent,
+      ...version,
+      ...size,
+      waiting: this.pending,
+      ...this.bridge?.dump(),
+    };
+  }
+
+  private get pending(): number {
+    return this.changes.count + (this.bridge?.writes.count ?? 0);
   }
 
   /** Clients may change the map, and do not read stale values from a minority partition. */
   private get isCurrent(): boolean {
+    return this.mayChange && this.bridge?.isCurrent !== false;
+  }
+
+  private get mayChange(): boolean {
     return this.open && !this.isBehind && this.dependencies.quorum.quorate;
   }
 
   private quorumChanged(): void {
     if (this.stopped) return;
     if (!this.open && this.mayOpen) this.show();
+    this.bridge?.statusChanged();
     this.mark();
     this.changes.send();
   }
 
   private mark(): void {
-    this.published.mark(this.isCurrent && this.published.isWhole);
+    this.published.mark(!this.stopped && this.isCurrent && this.published.isWhole);
   }
 
   /** Without a quorum provider, a stored map may be stale until a majority of the listed nodes have compared theirs. */
@@ -209,7 +255,14 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
 
   private show(): void {
     this.open = true;
-    this.published.show(this.map);
+    this.publish();
+  }
+
+  /** Publishes one key, or all. */
+  private publish(key?: string): void {
+    if (!this.open) return;
+    if (key !== undefined) this.published.changed(key);
+    else this.published.show(new Set([...this.map.entries.keys(), ...(this.bridge?.differing ?? [])]));
   }
 
   /** Applies a delivered change. */
@@ -220,10 +273,11 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       return;
     }
     const before = map.version;
-    const result = map.apply(order, agreement.number);
+    const result = map.apply(order, agreement.number, agreement.isUpgraded);
     if (map.version !== before) this.stored.keep(map);
+    this.bridge?.copyChanged(order, sender, result);
     // The sender was allowed to change the map on this ring, so this node may publish it too.
-    if (this.open) this.published.changed(order.key);
+    if (this.open) this.publish(order.key);
     else this.show();
     changes.made(order, sender, result, !this.ending);
   }
@@ -233,6 +287,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     const parted = this.met.get(winner) ?? 0;
     let lost = 0;
     for (const [key, { ring, value }] of this.map.entries) {
+      if (key === MARKER || this.dependencies.durable?.keys.isNewer(key, taken.marker) === true) continue;
       const now = taken.entries.get(key);
       if (ring > parted && (now === undefined || !sameValue(now.value, value))) lost++;
     }

@@ -21,9 +21,12 @@ export interface Offer {
   readonly version: Version;
   /** The map is visible to the member's clients. */
   readonly open: boolean;
+  /** The number of changes in its durable map; missing if it has none. */
+  readonly durable?: number | undefined;
 }
 
 export interface Outcome {
+  readonly offers: readonly Offer[];
   /** The member whose map was chosen; undefined if no member has one. */
   readonly winner: Offer | undefined;
   /** A member's map was already visible to its clients. */
@@ -66,18 +69,18 @@ export class Exchange {
   constructor(private readonly ring: ServiceRing) {}
 
   /** Announces this node's version on a new ring. Throws if even that message cannot be queued. */
-  begin(ringId: RingId, { version }: SharedMap, open: boolean): void {
+  begin(ringId: RingId, { version }: SharedMap, open: boolean, durable: number | undefined): void {
     this.abort();
     this.ringId = ringId;
     const { representative, seq } = ringId;
-    const hello = Hello.encode({ representative, seq, version, open });
+    const hello = Hello.encode({ representative, seq, version, open, ...(durable !== undefined && { durable }) });
     if (this.ring.multicast(HELLO, [hello])) return;
     throw new Error('cannot announce the cluster map: the ring is out of frame memory');
   }
 
   offered(message: MessageView, sender: number): void {
-    const { representative, seq, version = NO_VERSION, open } = Hello.decode(bodyOf(message));
-    if (this.isOfRing(representative, seq)) this.offers.set(sender, { node: sender, version, open });
+    const { representative, seq, version = NO_VERSION, open, durable } = Hello.decode(bodyOf(message));
+    if (this.isOfRing(representative, seq)) this.offers.set(sender, { node: sender, version, open, durable });
   }
 
   /** Sends this node's map if other members need it. Returns false while chunks remain. */
@@ -111,11 +114,12 @@ export class Exchange {
   /** Called after the barrier, when all chunks have been delivered. */
   end(map: SharedMap): Outcome {
     const { winner } = this.choice;
-    const wasOpen = [...this.offers.values()].some(({ open }) => open);
+    const offers = [...this.offers.values()];
+    const wasOpen = offers.some(({ open }) => open);
     const isOther = winner !== undefined && !sameVersion(winner.version, map.version);
     const taken = isOther ? (this.complete ? new SharedMap(winner.version, this.taking) : 'incomplete') : undefined;
     this.abort();
-    return { winner, wasOpen, taken };
+    return { offers, winner, wasOpen, taken };
   }
 
   abort(): void {

@@ -1,6 +1,9 @@
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
+import { COORDINATION_SERVICE } from '../../protocol/coordination/service.js';
+import type { SessionEngine } from '../../replication/sessions/session-engine.js';
 import type { CmapEngine } from '../cmap/index.js';
+import { MapPart } from '../coordination/map/part.js';
 import type { QuorumEngine } from '../quorum/index.js';
 import { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
 import type { ClusterMapDependencies } from './engine.js';
@@ -8,22 +11,31 @@ import type { ClusterMapDependencies } from './engine.js';
 export { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
 export { MAX_BYTES, MAX_KEYS } from './shared-map.js';
 
-export type ClusterMapOptions = Pick<ClusterMapDependencies, 'clusterName' | 'listedNodes' | 'isConfigured'>;
+export interface ClusterMapOptions extends Pick<
+  ClusterMapDependencies,
+  'clusterName' | 'listedNodes' | 'isConfigured'
+> {
+  /** The node runs the coordination service, whose map then holds the keys. */
+  readonly isDurable?: boolean;
+}
 
 /** The plugin that replicates the cmap keys beginning with `cluster.` to all members. */
-export function clusterMapPlugin(options: ClusterMapOptions): Plugin {
+export function clusterMapPlugin({ isDurable = false, ...options }: ClusterMapOptions): Plugin {
   return definePlugin({
     name: 'clustermap',
     version: '1.0.0',
     sdk: 1,
     service: { id: CLUSTER_MAP_SERVICE_ID, name: 'clustermap' },
-    requires: ['cmap', 'quorum'],
+    requires: ['cmap', 'quorum', ...(isDurable ? [COORDINATION_SERVICE.name] : [])],
     ringExtensions: ['safeDelivery'],
     create: ({ ring, clock, store, log, entropy, capability }) => {
       const cmap = capability<CmapEngine>('cmap');
       const quorum = capability<QuorumEngine>('quorum');
       const run = 1 + entropy.below(2 ** 32 - 1);
-      return new ClusterMapEngine({ ...options, ring, clock, store, logger: log, run, cmap, quorum });
+      const durable = isDurable
+        ? capability<SessionEngine>(COORDINATION_SERVICE.name).part(MapPart).clusterKeys
+        : undefined;
+      return new ClusterMapEngine({ ...options, ring, clock, store, logger: log, run, cmap, quorum, durable });
     },
   });
 }

@@ -68,7 +68,7 @@ export interface Order {
   /** The ring for which it was sent. On any other ring all nodes ignore it. */
   representative: number;
   seq: number;
-  /** The instance of the sender's engine, and the number of the change within it. */
+  /** The instance of the sender's engine, and the number of the change within it. Both are 0 for an export of the durable map. */
   run: number;
   number: number;
   change: Change;
@@ -150,6 +150,8 @@ export interface Hello {
   version?: Version;
   /** The map is visible to the sender's clients. Otherwise it was loaded from disk and may be stale. */
   open: boolean;
+  /** The number of changes of these keys in the sender's durable map. Missing if it has no durable map, as in release 4eb924b. */
+  durable?: number;
 }
 
 export const Hello = codec('Hello', writeHello, readHello, false);
@@ -159,6 +161,7 @@ function writeHello(writer: protobuf.Writer, message: Hello): void {
   if (message.seq !== 0) writer.uint32(16).uint64(whole(message.seq));
   if (message.version !== undefined) nested(writer.uint32(26), message.version, writeVersion);
   if (message.open !== false) writer.uint32(32).bool(message.open);
+  if (message.durable !== undefined) writer.uint32(40).uint64(whole(message.durable));
 }
 
 function readHello(reader: protobuf.Reader, length: number): Hello {
@@ -182,6 +185,9 @@ function readHello(reader: protobuf.Reader, length: number): Hello {
         break;
       case 32:
         message.open = reader.bool();
+        break;
+      case 40:
+        message.durable = whole(reader.uint64());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { sameValue, ValueType } from '../../protocol/cmap.js';
+import type { CmapValue } from '../../protocol/cmap.js';
 import type { Icmap } from '../cmap/icmap.js';
-import { SharedMap } from './shared-map.js';
 
 const STATE = 'runtime.cluster_map.';
 const CURRENT = `${STATE}current`;
@@ -12,7 +12,6 @@ const KEYS_PER_TURN = 500;
 
 /** Publishes the cluster's keys in this node's cmap, where clients read and track them. */
 export class PublishedKeys {
-  private map = new SharedMap();
   /** The keys still to be published. */
   private rest: string[] = [];
   private shown: Set<string> | undefined;
@@ -25,6 +24,7 @@ export class PublishedKeys {
   constructor(
     private readonly icmap: Icmap,
     private readonly owns: (key: string) => boolean,
+    private readonly valueOf: (key: string) => CmapValue | undefined,
     clock: Clock,
     whole: () => void,
   ) {
@@ -39,19 +39,18 @@ export class PublishedKeys {
     return this.rest.length === 0;
   }
 
-  /** Publishes `map`, in batches if it is large. Trackers are notified only of differences. */
-  show(map: SharedMap): void {
-    this.map = map;
+  /** Publishes these keys and removes all others, in batches if there are many. Trackers are notified only of differences. */
+  show(keys: ReadonlySet<string>): void {
     // A previous engine may have left keys behind.
     this.shown ??= new Set([...this.icmap.keys('cluster.')].filter((key) => this.owns(key)));
-    this.rest = [...map.entries.keys(), ...[...this.shown].filter((key) => !map.entries.has(key))].reverse();
+    this.rest = [...keys, ...[...this.shown].filter((key) => !keys.has(key))].reverse();
     this.showMore();
   }
 
   /** Publishes the current value of one key. */
   changed(key: string): void {
     if (!this.owns(key)) return;
-    const value = this.map.entries.get(key)?.value;
+    const value = this.valueOf(key);
     const before = this.icmap.get(key);
     if (value === undefined) {
       this.icmap.delete(key);

@@ -2,8 +2,8 @@ import { isCmapKey } from '../../base/cmap-key.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
 import { MalformedMessage } from '../../base/message-view.js';
-import { adjustedValue, checkValue, sameValue, VALUE_LIMIT } from '../../protocol/cmap.js';
-import type { CmapValue, ValueType } from '../../protocol/cmap.js';
+import { adjustedValue, checkValue, readNumber, sameValue, VALUE_LIMIT, ValueType } from '../../protocol/cmap.js';
+import type { CmapValue } from '../../protocol/cmap.js';
 import { digestOf } from './digest.js';
 import { Change, Entry } from './messages.proto.js';
 import type { Order, Version } from './messages.proto.js';
@@ -13,6 +13,13 @@ const { OK, ERR_NOT_EXIST, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG, ERR_NO_SPACE } 
 /** These limits bound the transfer to a joining node. The byte limit covers all keys and values together. */
 export const MAX_KEYS = 5000;
 export const MAX_BYTES = 4 * 1024 * 1024;
+
+/**
+ * The map has all changes of the durable map up to the number in this key. It is an entry, because that is the only data that nodes of
+ * earlier releases store and pass on. They do not publish it, since it lacks the prefix.
+ */
+export const MARKER = 'durable';
+const MARKER_BYTES = MARKER.length + 8;
 
 /** Of a map that has never been changed. */
 export const NO_VERSION: Version = { ring: 0, revision: 0, digest: 0, history: 0 };
@@ -54,8 +61,16 @@ export class SharedMap {
     return { keys: this.entries.size, bytes: this.bytes };
   }
 
-  /** Applies a change on ring number `ring`, and returns the result for the client. */
-  apply(update: MapUpdate, ring: number): CsErrorNumber {
+  get marker(): number {
+    const value = this.entries.get(MARKER)?.value;
+    return value?.type === ValueType.U64 ? Number(readNumber(value)) : 0;
+  }
+
+  /**
+   * Applies a change on ring number `ring`, and returns the result for the client. With `isMarkerFree` the marker does not count
+   * towards the limits; in earlier releases it does.
+   */
+  apply(update: MapUpdate, ring: number, isMarkerFree = false): CsErrorNumber {
     const { change, key } = update;
     if (change === Change.CONFIRM) return this.changed(update, ring);
     const old = this.entries.get(key);
@@ -63,12 +78,12 @@ export class SharedMap {
       const value = checkValue({ type: update.type as ValueType, bytes: update.value }, VALUE_LIMIT);
       if (value === undefined) return ERR_INVALID_PARAM;
       if (!isCmapKey(key)) return ERR_NAME_TOO_LONG;
-      return this.put(update, value, ring);
+      return this.put(update, value, ring, isMarkerFree);
     }
     if (old === undefined) return ERR_NOT_EXIST;
     if (change === Change.ADJUST) {
       const value = adjustedValue(old.value, update.step);
-      return value === undefined ? ERR_INVALID_PARAM : this.put(update, value, ring);
+      return value === undefined ? ERR_INVALID_PARAM : this.put(update, value, ring, isMarkerFree);
     }
     // Later releases must not send new kinds of change to a ring with older members.
     if (change !== Change.DELETE) return ERR_INVALID_PARAM;
@@ -77,12 +92,14 @@ export class SharedMap {
     return this.changed(update, ring);
   }
 
-  private put(update: MapUpdate, value: CmapValue, ring: number): CsErrorNumber {
+  private put(update: MapUpdate, value: CmapValue, ring: number, isMarkerFree: boolean): CsErrorNumber {
     const { key } = update;
     const old = this.entries.get(key);
     if (old !== undefined && sameValue(old.value, value)) return OK;
     const more = value.bytes.length - (old === undefined ? -key.length : old.value.bytes.length);
-    if (this.bytes + more > MAX_BYTES || (old === undefined && this.entries.size >= MAX_KEYS)) return ERR_NO_SPACE;
+    const spare = Number(isMarkerFree && (key === MARKER || this.entries.has(MARKER)));
+    if (this.bytes + more > MAX_BYTES + spare * MARKER_BYTES) return ERR_NO_SPACE;
+    if (old === undefined && this.entries.size >= MAX_KEYS + spare) return ERR_NO_SPACE;
     this.bytes += more;
     const record = Entry.encode({ key, type: value.type, value: value.bytes, ring });
     this.entries.set(key, { value, ring, record });

@@ -3,11 +3,14 @@ import type { Plugin } from '../../host/plugin.js';
 import { COORDINATION_SERVICE } from '../../protocol/coordination/service.js';
 import type { PartFactory } from '../../replication/sessions/part.js';
 import { SessionEngine } from '../../replication/sessions/session-engine.js';
+import { mapList } from './map/list.js';
+import { MapPart } from './map/part.js';
 
 /** The plugin that serves `connect()`. */
 export function coordinationPlugin(): Plugin {
   const parts: PartFactory[] = [
     // Part ids: 1 map, 2 locks, 3 queues, 4 members, 5 topics.
+    (host) => new MapPart(host),
   ];
   return definePlugin({
     name: COORDINATION_SERVICE.name,
@@ -15,5 +18,6 @@ export function coordinationPlugin(): Plugin {
     sdk: 1,
     service: COORDINATION_SERVICE,
     create: (context) => new SessionEngine(context, COORDINATION_SERVICE, parts),
+    monitoring: { lists: [mapList] },
   });
 }

@@ -1,0 +1,226 @@
+import type { Timer } from '../../base/clock.js';
+import type { CsErrorNumber } from '../../base/errors.js';
+import { sameValue } from '../../protocol/cmap.js';
+import type { CmapValue } from '../../protocol/cmap.js';
+import type { CmapChange, CmapKey } from '../../protocol/coordination/map.proto.js';
+import { cmapKey, cmapSize } from '../coordination/map/cluster-keys.js';
+import type { DurableKeys, DurableListener } from '../coordination/map/cluster-keys.js';
+import { DurableWrites } from './durable-writes.js';
+import type { Route } from './durable-writes.js';
+import type { Agreement, ClusterMapDependencies } from './engine.js';
+import { Exporter } from './exporter.js';
+import type { Order } from './messages.proto.js';
+import { MARKER } from './shared-map.js';
+import type { MapUpdate, SharedMap } from './shared-map.js';
+
+/** A larger import is split, so that it does not delay the ring. */
+const IMPORT_BYTES = 128 * 1024;
+
+/** The in-memory copy, as the engine offers it to the bridge. */
+export interface Copy {
+  map(): SharedMap;
+  /** Undefined while a ring ends or forms. */
+  agreement(): Agreement | undefined;
+  mayChange(): boolean;
+  change(update: MapUpdate, done: (error: CsErrorNumber) => void): void;
+  /** Publishes one key in cmap, or all. */
+  publish(key?: string): void;
+  /** Publishes whether the keys are current. */
+  mark(): void;
+}
+
+/** Keeps the in-memory copy and the durable map equal, and routes each write of a cmap client to one of them. See README.md. */
+export class Bridge implements DurableListener {
+  readonly writes: DurableWrites;
+  /** The keys whose values differ between the two. */
+  readonly differing = new Set<string>();
+  /** This node has all acknowledged changes, apart from those of a membership change in progress. */
+  isCurrent = false;
+  private readonly exporter: Exporter;
+  private readonly timer: Timer;
+  private isImporting = false;
+
+  constructor(
+    private readonly dependencies: ClusterMapDependencies,
+    private readonly durable: DurableKeys,
+    private readonly copy: Copy,
+  ) {
+    this.writes = new DurableWrites(dependencies, durable, copy, (key) => this.route(key));
+    this.exporter = new Exporter(
+      dependencies,
+      (key) => durable.keys.get(key),
+      () => this.schedule(),
+    );
+    this.timer = dependencies.clock.timer(() => this.reconcile());
+  }
+
+  /** The number of changes, for `runtime.cluster_map.revision`. */
+  get revision(): number {
+    const { count, shared } = this.durable.keys;
+    const isDirect = this.durable.status !== 'unavailable' && !shared && count > 0;
+    return isDirect ? count : Math.max(count, this.copy.map().version.revision);
+  }
+
+  start(): void {
+    this.durable.listener = this;
+    this.compareAll();
+  }
+
+  close(): void {
+    this.durable.listener = undefined;
+    this.timer.stop();
+    this.exporter.reset();
+    this.writes.close();
+  }
+
+  /** The later of the two values of a key. */
+  valueOf(key: string): CmapValue | undefined {
+    return this.isNewer(key) ? this.durable.keys.get(key) : this.copied(key);
+  }
+
+  /** The copy or the durable map was replaced. */
+  compareAll(): void {
+    this.differing.clear();
+    for (const key of this.copy.map().entries.keys()) this.compare(key);
+    for (const key of this.durable.keys.names()) this.compare(key);
+  }
+
+  copyChanged(order: Order, sender: number, result: CsErrorNumber): void {
+    this.compare(order.key);
+    if (order.key === MARKER) this.publishDiffering();
+    this.exporter.delivered(order, sender, result);
+    this.schedule();
+  }
+
+  keyChanged(key: string): void {
+    this.compare(key);
+    this.copy.publish(key);
+    this.schedule();
+  }
+
+  applied(change: CmapChange, node: number, result: CsErrorNumber | undefined): void {
+    this.writes.applied(change, node, result);
+    this.schedule();
+  }
+
+  imported(node: number): void {
+    if (node === this.dependencies.ring.nodeId) this.isImporting = false;
+    this.publishDiffering();
+    this.schedule();
+  }
+
+  replaced(): void {
+    this.writes.interrupt();
+    this.isImporting = false;
+    this.compareAll();
+    this.copy.publish();
+    this.schedule();
+  }
+
+  /** The ring, its quorum or the status of the durable map has changed. */
+  statusChanged(): void {
+    const { status } = this.durable;
+    if (!this.copy.mayChange()) this.isCurrent = false;
+    else if (status === 'serving') this.isCurrent = true;
+    else if (status === 'unavailable' && this.copy.agreement() !== undefined) this.isCurrent = this.mayFallBack;
+    this.isImporting = false;
+    this.writes.statusChanged();
+    this.copy.mark();
+    this.schedule();
+  }
+
+  dump(): object {
+    const { count, shared } = this.durable.keys;
+    const { marker } = this.copy.map();
+    return { durable: { status: this.durable.status, count, marker, shared, differing: this.differing.size } };
+  }
+
+  private route(key: string): Route {
+    const { status, keys } = this.durable;
+    const agreement = this.copy.agreement();
+    if (!this.copy.mayChange()) return 'refuse';
+    if (agreement === undefined || status === 'recovering') return 'wait';
+    if (status === 'unavailable' && !this.mayFallBack) return 'refuse';
+    // The import that switches `shared` separates the writes of the two routes, so that no increment is based on a stale value.
+    if (status === 'serving' && keys.shared === agreement.isUpgraded) return 'wait';
+    if (status === 'serving' && agreement.isUpgraded) return this.needsImport(key) ? 'wait' : 'durable';
+    return this.isNewer(key) ? 'wait' : 'copy';
+  }
+
+  /**
+   * Whether clients may change the copy while the durable map is unavailable. They may where earlier releases accepted writes and the
+   * durable map cannot, but not on a ring that only lacks the disks that have the last changes.
+   */
+  private get mayFallBack(): boolean {
+    const { isUpgraded, offers, members } = this.copy.agreement()!;
+    const isUnused = this.durable.keys.count === 0 && this.copy.map().marker === 0;
+    return !isUpgraded || offers.length < members.length || this.dependencies.listedNodes() > 0 || isUnused;
+  }
+
+  private schedule(): void {
+    if (!this.timer.running) this.timer.start(0);
+  }
+
+  private reconcile(): void {
+    const agreement = this.copy.agreement();
+    this.writes.send();
+    if (agreement === undefined || !this.copy.mayChange() || leaderOf(agreement) !== this.dependencies.ring.nodeId)
+      return;
+    const { count } = this.durable.keys;
+    if (this.copy.map().marker < count) this.exporter.run(agreement.ringId, count, () => this.exports());
+    if (this.durable.status === 'serving' && !this.isImporting) this.import(!agreement.isUpgraded);
+  }
+
+  /** Those that make room come first. */
+  private exports(): string[] {
+    const growth = (key: string): number => cmapSize(key, this.durable.keys.get(key)) - cmapSize(key, this.copied(key));
+    return [...this.differing].filter((key) => this.isNewer(key)).sort((a, b) => growth(a) - growth(b));
+  }
+
+  private import(shared: boolean): void {
+    const { marker, version } = this.copy.map();
+    const { count, confirmed, lastImport } = this.durable.keys;
+    const keys: CmapKey[] = [];
+    let bytes = 0;
+    for (const key of this.differing) {
+      if (this.isNewer(key)) continue;
+      keys.push(cmapKey(key, this.copied(key)));
+      bytes += key.length + cmapSize(key, this.copied(key));
+      if (bytes >= IMPORT_BYTES) break;
+    }
+    const needsConfirmation = marker > count || (marker > confirmed && (confirmed === 0 || lastImport > confirmed));
+    if (keys.length === 0 && !needsConfirmation && shared === this.durable.keys.shared) return;
+    this.isImporting = true;
+    this.durable.import({ keys, marker, shared, revision: version.revision });
+  }
+
+  private needsImport(key: string): boolean {
+    return (this.differing.has(key) && !this.isNewer(key)) || this.copy.map().marker > this.durable.keys.count;
+  }
+
+  private isNewer(key: string): boolean {
+    return this.durable.keys.isNewer(key, this.copy.map().marker);
+  }
+
+  private copied(key: string): CmapValue | undefined {
+    return this.copy.map().entries.get(key)?.value;
+  }
+
+  private compare(key: string): void {
+    const [one, other] = [this.copied(key), this.durable.keys.get(key)];
+    const isSame = one === undefined || other === undefined ? one === other : sameValue(one, other);
+    if (isSame || !key.startsWith('cluster.')) this.differing.delete(key);
+    else this.differing.add(key);
+  }
+
+  /** The markers decide which value of a differing key is the later one. */
+  private publishDiffering(): void {
+    for (const key of this.differing) this.copy.publish(key);
+  }
+}
+
+/** The member that imports and exports on a ring: the one whose durable map is the most advanced. */
+function leaderOf({ offers }: Agreement): number | undefined {
+  const durable = offers.filter((offer) => offer.durable !== undefined);
+  return durable.sort((a, b) => b.durable! - a.durable! || a.node - b.node)[0]?.node;
+}

@@ -1,0 +1,44 @@
+import type { Item } from '../../../protocol/coordination/map.proto.js';
+import { firstWhere } from './sorted-keys.js';
+
+/** Watches can resume within the latest changes, up to these limits. */
+export const MAX_HISTORY_CHANGES = 100_000;
+export const MAX_HISTORY_BYTES = 32 * 1024 * 1024;
+
+/** The latest changes of the map, oldest first. */
+export class History {
+  /** Changes up to this revision may have been dropped. */
+  compacted = 0;
+  private changes: (Item | undefined)[] = [];
+  private first = 0;
+  private bytes = 0;
+
+  add(change: Item): void {
+    this.changes.push(change);
+    this.bytes += sizeOf(change);
+    while (this.changes.length - this.first > MAX_HISTORY_CHANGES || this.bytes > MAX_HISTORY_BYTES) {
+      const oldest = this.changes[this.first]!;
+      this.changes[this.first++] = undefined;
+      this.bytes -= sizeOf(oldest);
+      this.compacted = oldest.revision;
+    }
+    if (this.first < MAX_HISTORY_CHANGES) return;
+    this.changes = this.all();
+    this.first = 0;
+  }
+
+  /** The changes after a revision. None may be added meanwhile. */
+  *after(revision: number): Iterable<Item> {
+    const { changes } = this;
+    const start = firstWhere(changes.length, (at) => changes[at]!.revision > revision, this.first);
+    for (let at = start; at < changes.length; at++) yield changes[at]!;
+  }
+
+  all(): Item[] {
+    return this.changes.slice(this.first) as Item[];
+  }
+}
+
+export function sizeOf({ key, value }: Item): number {
+  return key.length + value.length;
+}

@@ -1,0 +1,70 @@
+import { exists, valueSize } from '../../../protocol/coordination/map.js';
+import { MapRecord } from '../../../protocol/coordination/map.proto.js';
+import type { CmapKey, Item } from '../../../protocol/coordination/map.proto.js';
+import { ClusterKeys } from './cluster-keys.js';
+import { History } from './history.js';
+import { SortedKeys } from './sorted-keys.js';
+
+/** A key's value. It is never modified, so the history and a snapshot in progress can share it. */
+export interface Entry extends Item {
+  /** The session with which the key ends; empty if there is none. */
+  readonly session: string;
+}
+
+/** The replicated state of the map. */
+export class MapState {
+  readonly entries = new Map<string, Entry>();
+  readonly sorted = new SortedKeys();
+  readonly history = new History();
+  readonly cluster = new ClusterKeys();
+  /** The keys that end with each session. */
+  readonly sessionKeys = new Map<string, Set<string>>();
+  /** The size of all values. */
+  bytes = 0;
+
+  /** Sets the key, or deletes it if the value is empty. */
+  put(entry: Entry): void {
+    const { key, session } = entry;
+    const old = this.entries.get(key);
+    this.bytes += valueSize(entry.value) - valueSize(old?.value);
+    if (old !== undefined && old.session !== '') {
+      const keys = this.sessionKeys.get(old.session)!;
+      keys.delete(key);
+      if (keys.size === 0) this.sessionKeys.delete(old.session);
+    }
+    if (!exists(entry)) {
+      if (this.entries.delete(key)) this.sorted.delete(key);
+      return;
+    }
+    if (old === undefined) this.sorted.add(key);
+    this.entries.set(key, entry);
+    if (session !== '') this.sessionKeys.set(session, (this.sessionKeys.get(session) ?? new Set<string>()).add(key));
+  }
+
+  /** The state as it is now. It may change while the result is read. */
+  snapshot(): Iterable<Uint8Array> {
+    const { count, confirmed, forgotten, lastImport, shared } = this.cluster;
+    const head = { compacted: this.history.compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
+    return records({ ...head, session: '' }, [...this.entries.values()], this.history.all(), this.cluster.records());
+  }
+
+  load(bytes: Uint8Array): void {
+    const { entry, session, change, compacted, counters, cmapKey } = MapRecord.view(bytes);
+    if (entry !== undefined)
+      this.put({ key: entry.key, value: entry.value.slice(), revision: entry.revision, session });
+    if (change !== undefined) {
+      const present = this.entries.get(change.key);
+      this.history.add(present?.revision === change.revision ? present : { ...change, value: change.value.slice() });
+    }
+    if (compacted !== undefined) this.history.compacted = compacted;
+    if (counters !== undefined) Object.assign(this.cluster, counters);
+    if (cmapKey !== undefined) this.cluster.load(cmapKey);
+  }
+}
+
+function* records(head: MapRecord, entries: Entry[], changes: Item[], cmapKeys: CmapKey[]): Iterable<Uint8Array> {
+  yield MapRecord.encode(head);
+  for (const entry of entries) yield MapRecord.encode({ entry, session: entry.session });
+  for (const change of changes) yield MapRecord.encode({ change, session: '' });
+  for (const cmapKey of cmapKeys) yield MapRecord.encode({ cmapKey, session: '' });
+}

@@ -1,0 +1,237 @@
+import { expect } from 'chai';
+import { connect } from '../../core/client/cluster/index.js';
+import type { Cluster, ClusterError, MapEntry, SessionOptions } from '../../core/client/cluster/index.js';
+import { Action } from '../../core/protocol/coordination/map.proto.js';
+import { encodeValue } from '../../core/protocol/coordination/values.js';
+import { SortedKeys } from '../../core/services/coordination/map/sorted-keys.js';
+import { MapState } from '../../core/services/coordination/map/state.js';
+import { checkTransaction } from '../../core/services/coordination/map/transaction.js';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { seededRandom } from '../support/ring-fake.js';
+
+const MIB = 1024 * 1024;
+
+describe('the map', () => {
+  let cluster: SimulatedCluster;
+  const client = (node: number, options?: SessionOptions): Promise<Cluster> => connect(cluster.program(node), options);
+  const failure = (call: Promise<unknown>): Promise<string> =>
+    call.then(
+      () => 'none',
+      ({ code, message }: ClusterError) => `${code}: ${message}`,
+    );
+  const sleep = (ms: number): Promise<void> =>
+    new Promise((resolve) => cluster.program(2).clock.timer(resolve).start(ms));
+  const take = async <T>(watch: AsyncIterator<T>, count: number): Promise<T[]> => {
+    const items: T[] = [];
+    while (items.length < count) items.push((await watch.next()).value as T);
+    return items;
+  };
+  const pairs = (entries: readonly MapEntry<unknown>[]): unknown[] => entries.map(({ key, value }) => [key, value]);
+  /** A test with a client on node 1 and one on node 2, in virtual time. */
+  const test = (title: string, body: (one: Cluster, two: Cluster) => Promise<void>): unknown =>
+    it(title, async () => {
+      cluster = new SimulatedCluster({ nodes: [1, 2, 3] });
+      try {
+        cluster.start();
+        await cluster.formed(1, 2, 3);
+        await cluster.settled((async () => body(await client(1), await client(2)))());
+      } finally {
+        cluster.close();
+      }
+    });
+
+  test('returns each value with its type and revision, on any node', async ({ map }, other) => {
+    expect(await map.get('key')).to.deep.equal({ key: 'key', value: undefined, revision: 0 });
+    for (const value of ['', 'text', '7', 7, null, false, { a: [1] }, new Uint8Array(0), new Uint8Array([0, 255])]) {
+      const { revision } = await map.set('key', value);
+      expect(await other.map.get('key')).to.deep.equal({ key: 'key', value, revision });
+    }
+    expect([await map.delete('key'), await map.delete('key')]).to.deep.equal([true, false]);
+    expect((await other.map.get('key')).revision).to.equal(0);
+  });
+
+  test('applies a conditional write only at the given revision', async ({ map }, other) => {
+    const { revision } = await map.set('key', 1, { ifRevision: 0 });
+    expect(await failure(other.map.set('key', 2, { ifRevision: 0 }))).to.match(/^CONFLICT: "key" has revision \d+/);
+    await other.map.set('key', 2, { ifRevision: revision });
+    expect(await failure(map.delete('key', { ifRevision: revision }))).to.match(/^CONFLICT/);
+    await Promise.all([map, map, other.map].map((one) => one.update<number>('key', (value) => value! + 1)));
+    expect((await map.get('key')).value).to.equal(5);
+  });
+
+  test('applies all steps of a transaction at one revision, or none', async ({ map }) => {
+    await map.set('old', 1);
+    const steps = [{ set: 'a', value: 1 }, { delete: 'old' }, { set: 'b', value: 2 }];
+    expect(await failure(map.transaction([...steps, { check: 'old', ifRevision: 0 }]))).to.match(/^CONFLICT/);
+    expect(await failure(map.transaction([...steps, { delete: 'a' }]))).to.match(/^INVALID_ARGUMENT: .*"a" twice/);
+    expect(pairs(await map.list())).to.deep.equal([['old', 1]]);
+    const { revision } = await map.transaction([...steps, { check: 'b', ifRevision: 0 }]);
+    expect(await map.list()).to.deep.equal([
+      { key: 'a', value: 1, revision },
+      { key: 'b', value: 2, revision },
+    ]);
+  });
+
+  test('lists many pages as they were at one revision', async ({ map }, other) => {
+    const keys = Array.from({ length: 12 }, (_, at) => `big/${at + 10}`);
+    const setAll = (round: number): Promise<unknown> =>
+      other.map.transaction(['big/0', 'big/z'].map((key) => ({ set: key, value: round })));
+    await Promise.all([...['big', 'bih', ...keys].map((key) => map.set(key, new Uint8Array(100_000))), setAll(0)]);
+    let isListing = true;
+    const writing = (async () => {
+      for (let round = 1; isListing; round++) await Promise.all([setAll(round), setAll(round)]);
+    })();
+    for (let round = 0; round < 5; round++) {
+      const listed = await map.list('big/');
+      expect(listed.map(({ key }) => key)).to.deep.equal(['big/0', ...keys, 'big/z']);
+      expect(listed[0]!.revision).to.equal(listed.at(-1)!.revision);
+    }
+    isListing = false;
+    await writing;
+  });
+
+  test('deletes a key after its time, unless it is set again', async ({ map }, other) => {
+    await Promise.all(['ends', 'extended', 'kept'].map((key) => map.set(key, 1, { ttlMs: 1000 })));
+    await sleep(900);
+    await Promise.all([map.set('extended', 1, { ttlMs: 1000 }), map.set('kept', 1)]);
+    expect(await other.map.list()).to.have.length(3);
+    await sleep(200);
+    expect((await other.map.list()).map(({ key }) => key)).to.deep.equal(['extended', 'kept']);
+    await sleep(1000);
+    expect((await other.map.list()).map(({ key }) => key)).to.deep.equal(['kept']);
+  });
+
+  test('deletes session keys with their client, but not with a restart of its daemon', async (one, two) => {
+    const three = await client(3, { sessionTimeoutMs: 2000 });
+    await Promise.all([one.map.set('1', 1, { session: true }), three.map.set('3', 3, { session: true })]);
+    await one.map.set('taken', 1, { session: true });
+    await two.map.set('taken', 2);
+    cluster.crash(1);
+    cluster.start(1);
+    await one.map.set('back', 1, { session: true });
+    const watch = two.map.watch('', { prefix: true });
+    expect(await take(watch, 4)).to.have.length(4);
+    await one.close();
+    cluster.partition([1, 2], [3]);
+    expect(pairs(await take(watch, 3))).to.deep.equal(['1', 'back', '3'].map((key) => [key, undefined]));
+    expect(pairs(await two.map.list())).to.deep.equal([['taken', 2]]);
+  });
+
+  test('watches from the present value, and without a gap through a restart and a partition', async (one, { map }) => {
+    const watch = one.map.watch<number>('key');
+    expect(await take(watch, 1)).to.deep.equal([{ key: 'key', value: undefined, revision: 0 }]);
+    const seen = take(watch, 7);
+    const { revision } = await map.set('key', 1);
+    cluster.crash(1);
+    await Promise.all([map.set('key', 2), map.set('key2', 0), map.delete('key'), map.set('key', 3)]);
+    cluster.start(1);
+    await one.map.set('key', 4);
+    cluster.partition([1], [2, 3]);
+    await Promise.all([map.set('key', 5), map.set('key', 6)]);
+    expect((await one.map.get('key', { stale: true })).value).to.equal(4);
+    expect(await failure(one.map.get('key', { timeoutMs: 100 }))).to.match(/^UNAVAILABLE/);
+    cluster.partition();
+    const changes = await seen;
+    expect(changes.map(({ value }) => value)).to.deep.equal([1, 2, undefined, 3, 4, 5, 6]);
+    expect(await take(map.watch('key', { afterRevision: revision }), 6)).to.deep.equal(changes.slice(1));
+  });
+
+  test('ends a waiting watch at its signal, its return and the close of the client', async (one) => {
+    const stop = new AbortController();
+    const watches = [{ signal: stop.signal }, {}, {}].map((options) => one.map.watch('', { prefix: true, ...options }));
+    const [first, second, third] = watches.map((watch) => watch.next());
+    await sleep(100);
+    stop.abort();
+    await watches[1]!.return!();
+    expect([(await first!).done, (await second!).done]).to.deep.equal([true, true]);
+    await sleep(100);
+    expect(cluster.node(1).host.service('coordination')!.dump()).to.have.nested.property('map.watches', 1);
+    await one.close();
+    expect((await third!).done).to.equal(true);
+  });
+
+  test('ends a watch that has missed changes with an error, and keeps one that has not', async ({ map }) => {
+    await Promise.all([map.set('changed', 1), map.set('unchanged', 1)]);
+    const watches = [map.watch('changed'), map.watch('unchanged'), map.watch('quiet/', { prefix: true })];
+    await Promise.all(watches.slice(0, 2).map((watch) => watch.next()));
+    const quiet = watches[2]!.next();
+    await map.set('changed', 2);
+    for (let count = 0; count < 33; count++) await map.set('large', new Uint8Array(MIB));
+    expect(await failure(watches[0]!.next())).to.match(/^COMPACTED: .*32 MiB/);
+    const unchanged = watches[1]!.next();
+    await sleep(10);
+    await Promise.all([map.set('unchanged', 2), map.set('quiet/key', 3)]);
+    expect([(await unchanged).value, (await quiet).value].map(({ value }: MapEntry) => value)).to.deep.equal([2, 3]);
+    expect(await failure(map.watch('key', { afterRevision: 2 ** 52 }).next())).to.match(
+      /^COMPACTED: .*not from this cluster/,
+    );
+  });
+
+  test('refuses bad arguments, and names each limit', async ({ map }) => {
+    const calls: [Promise<unknown>, RegExp][] = [
+      [map.get(''), /^INVALID_ARGUMENT: .*empty/],
+      [map.set('key', undefined), /^INVALID_ARGUMENT/],
+      [map.set('key', 1, { ifrevision: 1 } as object), /^INVALID_ARGUMENT: .*no option "ifrevision"/],
+      [map.set('key', 1, { ttlMs: 0 }), /^INVALID_ARGUMENT: ttlMs/],
+      [map.transaction([{ check: 'key' } as never]), /^INVALID_ARGUMENT: .*ifRevision/],
+      [map.set('k'.repeat(1025), 1), /^LIMIT_EXCEEDED: .*1024/],
+      [map.set('key', new Uint8Array(MIB + 1)), /^LIMIT_EXCEEDED: .*1 MiB/],
+      [map.transaction(Array.from({ length: 1001 }, (_, at) => ({ delete: `${at}` }))), /^LIMIT_EXCEEDED: .*1000/],
+      [map.set('cluster.a b', 1), /^INVALID_ARGUMENT: .*cmap/],
+      [map.set('cluster.text', 'a\0'), /^INVALID_ARGUMENT: .*zero/],
+      [map.set('cluster.text', 'x'.repeat(16_385)), /^LIMIT_EXCEEDED: .*16 KiB/],
+    ];
+    const failures = await Promise.all(calls.map(([call]) => failure(call)));
+    calls.forEach(([, expected], at) => expect(failures[at]).to.match(expected));
+    expect(await map.list()).to.deep.equal([]);
+  });
+});
+
+describe("the map's state", () => {
+  const set = (state: MapState, key: string, value: Uint8Array) => (): unknown =>
+    checkTransaction(state, [{ action: Action.SET, key, value, ttlMs: 0, session: false }]);
+
+  it('holds 100,000 keys and 256 MiB, and accepts writes that take no more room', () => {
+    const [small, large] = [encodeValue(''), encodeValue(new Uint8Array(MIB))];
+    const state = new MapState();
+    for (let at = 0; at < 100_000; at++)
+      state.put({ key: `${at}`, value: at < 255 ? large : small, revision: 1, session: '' });
+    expect(set(state, 'new', small)).to.throw('limit of 100,000 keys');
+    expect(set(state, '255', large)).not.to.throw();
+    state.put({ key: '255', value: large, revision: 2, session: '' });
+    expect(set(state, '256', encodeValue('x'))).to.throw('limit of 256 MiB');
+    expect(set(state, '0', large)).not.to.throw();
+  });
+
+  it('is restored from a snapshot as it was when that began', () => {
+    const build = (): MapState => {
+      const state = new MapState();
+      for (const [revision, key] of ['a', 'cluster.b', 'a'].entries()) {
+        const entry = { key, value: new Uint8Array([1, 65 + revision]), revision, session: revision > 0 ? 'one' : '' };
+        state.put(entry);
+        state.history.add(revision > 0 ? entry : { key, value: entry.value, revision });
+      }
+      state.cluster.set('cluster.gone', undefined, true);
+      state.cluster.set('cluster.b', { type: 12, bytes: new Uint8Array([66]) }, false);
+      state.cluster.confirm(1);
+      return state;
+    };
+    const [state, loaded] = [build(), new MapState()];
+    const records = state.snapshot();
+    state.put({ key: 'a', value: new Uint8Array(0), revision: 9, session: '' });
+    state.cluster.set('cluster.b', undefined, false);
+    for (const record of records) loaded.load(record);
+    expect(loaded).to.deep.equal(build());
+  });
+
+  it('keeps its keys in order', () => {
+    const random = seededRandom(1);
+    const [keys, expected] = [new SortedKeys(), new Set<string>()];
+    for (let step = 0; step < 8000; step++) {
+      const key = `${random(3000)}`;
+      if (expected.delete(key)) keys.delete(key);
+      else if (expected.add(key)) keys.add(key);
+    }
+    expect([...keys.from('15')]).to.deep.equal([...expected].filter((key) => key >= '15').sort());
+  });
+});
