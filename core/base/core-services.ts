@@ -11,6 +11,7 @@ export const CORE_SERVICE_NAMES = [
   'evs',
   'tuning',
   'clustermap',
+  'coordination',
   'satellites',
   'management',
 ] as const;

@@ -19,6 +19,7 @@ export const SERVICE_IDS = {
   durableFirst: 43,
   durableLast: 46,
   // Core services
+  coordination: 43,
   management: 44,
   clustermap: 47,
   evs: 48,

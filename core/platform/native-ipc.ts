@@ -82,7 +82,8 @@ export interface NativeIpcPoller {
   readonly wakeups: Int32Array;
   /** The credentials of the peer, or of the sender of the last `receive`: 1 if known, pid, uid, gid (as signed numbers). */
   readonly credentials: Int32Array;
-  start(): void;
+  /** A poller in the background does not keep the process alive. */
+  start(background?: boolean): void;
   /** Closes all sockets. */
   close(): void;
   /** `mode` applies to the socket file. Accepted sockets have SO_PASSCRED set too. */

@@ -12,7 +12,7 @@ export type EntryKind = number;
 export interface Call {
   operation: number;
   body: Uint8Array;
-  /** Reads and queries only. A change has its number from its place in the batch. */
+  /** A change has its number from its place in the batch. */
   number: number;
 }
 
@@ -102,7 +102,7 @@ function readChangeBatch(reader: protobuf.Reader, length: number): ChangeBatch {
   return message;
 }
 
-/** Reads or queries. */
+/** Reads, queries or broadcasts. */
 export interface CallBatch {
   calls: Call[];
 }
@@ -285,6 +285,8 @@ export interface NodeState {
   /** Requests may have been lost: the client sends its unanswered changes and reads again. */
   resend: boolean;
   nodeId: number;
+  /** The node id of the satellite on which the client runs; 0 on a ring node. */
+  satellite: number;
 }
 
 export const NodeState = codec('NodeState', writeNodeState, readNodeState, false);
@@ -294,6 +296,7 @@ function writeNodeState(writer: protobuf.Writer, message: NodeState): void {
   if (message.reason !== '') writer.uint32(18).string(message.reason);
   if (message.resend !== false) writer.uint32(24).bool(message.resend);
   if (message.nodeId !== 0) writer.uint32(32).uint32(message.nodeId);
+  if (message.satellite !== 0) writer.uint32(40).uint32(message.satellite);
 }
 
 function readNodeState(reader: protobuf.Reader, length: number): NodeState {
@@ -303,6 +306,7 @@ function readNodeState(reader: protobuf.Reader, length: number): NodeState {
     reason: '',
     resend: false,
     nodeId: 0,
+    satellite: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -318,6 +322,9 @@ function readNodeState(reader: protobuf.Reader, length: number): NodeState {
         break;
       case 32:
         message.nodeId = reader.uint32();
+        break;
+      case 40:
+        message.satellite = reader.uint32();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

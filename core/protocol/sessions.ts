@@ -1,6 +1,6 @@
 import { Nothing, local, notice } from './operations.js';
 import type { Codec } from './operations.js';
-import { AttachRequest, Attached, CallBatch, Count, Detached, NodeState } from './sessions.proto.js';
+import { AttachRequest, Attached, Count, Detached, NodeState } from './sessions.proto.js';
 
 export { ClusterError } from './cluster-error.js';
 export type { ClusterErrorCode } from './cluster-error.js';
@@ -15,7 +15,7 @@ export interface SessionOperation<Q, R, Kind extends CallKind = CallKind> {
   readonly reply: Codec<R>;
 }
 
-export type CallKind = 'change' | 'read' | 'query';
+export type CallKind = 'change' | 'read' | 'query' | 'broadcast';
 
 /** Lower ids of operations and notices belong to the session protocol. */
 export const FIRST_PART_ID = 8;
@@ -35,13 +35,24 @@ export function query<Q, R>(id: number, request: Codec<Q>, reply: Codec<R>): Ses
   return { id, kind: 'query', request, reply };
 }
 
-/** The largest encoded request of a change. */
-export const MAX_CHANGE_BYTES = 4 * 1024 * 1024;
-/** The largest encoded request of a read or a query, and the size at which changes and output are split. */
+/** An operation that every member of the ring handles in the ring's order. It is neither logged nor repeated, and needs no quorum. */
+export function broadcast<Q>(id: number, request: Codec<Q>): SessionOperation<Q, Nothing, 'broadcast'> {
+  return { id, kind: 'broadcast', request, reply: Nothing };
+}
+
+/** The size at which requests and output are split. */
 export const FRAGMENT_BYTES = 256 * 1024;
-/** A client has at most this many changes without a result, and as many reads. */
+/** The largest encoded request. A broadcast has to fit one message of the ring. */
+export const MAX_REQUEST_BYTES = {
+  change: 4 * 1024 * 1024,
+  read: FRAGMENT_BYTES,
+  query: FRAGMENT_BYTES,
+  broadcast: 1024 * 1024 + 4096,
+} as const satisfies Record<CallKind, number>;
+export const MAX_CHANGE_BYTES = MAX_REQUEST_BYTES.change;
+/** A client has at most this many calls of a kind without a result. */
 export const WINDOW_CALLS = 4096;
-/** A client sends no further change while this many bytes of changes have no result. */
+/** A client sends no further call of a kind while this many bytes of them have no result. */
 export const WINDOW_BYTES = 1024 * 1024;
 /** The node sends no further output while the client has not acknowledged this many bytes. */
 export const OUTPUT_WINDOW_BYTES = 4 * FRAGMENT_BYTES;
@@ -70,8 +81,11 @@ export const Requests = {
   attach: local(1, AttachRequest, Nothing),
   /** An encoded ChangeBatch, which the node forwards as it is. */
   changes: local(2, Raw, Nothing),
-  reads: local(3, CallBatch, Nothing),
-  queries: local(4, CallBatch, Nothing),
+  /** These three are an encoded CallBatch, or its end after `fragment`s. */
+  read: local(3, Raw, Nothing),
+  query: local(4, Raw, Nothing),
+  broadcast: local(7, Raw, Nothing),
+  fragment: local(8, Raw, Nothing),
   /** The caller has given up the read or query with this number. */
   cancel: local(5, Count, Nothing),
   /** The client has received this many more bytes of output. */

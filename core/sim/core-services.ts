@@ -51,7 +51,7 @@ function coreServices(nodeId: number, nodeIds: readonly number[]): Plugin[] {
     cpgPlugin(),
     quorumPlugin(true),
     votequorumPlugin(),
-    coordinationPlugin(),
+    coordinationPlugin((id) => ({ name: `n${id}`, address: simulatedAddress(id) })),
     clusterMapPlugin({ clusterName: CLUSTER_NAME, listedNodes: () => 0, isConfigured: () => false, isDurable: true }),
   ];
 }

@@ -17,6 +17,7 @@ const SYSTEM: SystemConfig = {
   schedRr: true,
   busyPoll: 0,
   clusterMap: true,
+  coordination: true,
   manageConfig: false,
   joinPort: 5421,
   moveToRootCgroup: 'auto',

@@ -192,6 +192,7 @@ describe('the system section', () => {
       schedRr: true,
       busyPoll: 4000,
       clusterMap: true,
+      coordination: true,
       moveToRootCgroup: 'auto',
     });
   });

@@ -3,6 +3,10 @@
 import { EventEmitter } from 'node:events';
 import type { SessionClient } from '../session/session-client.js';
 import { DurableMap } from './map.js';
+import type { Value } from '../../protocol/coordination/values.js';
+import { Members } from './members.js';
+import { checkName } from './options.js';
+import { Subscriptions, Topic } from './topics.js';
 
 export interface ClusterEvents {
   /** The client has its daemon again. */
@@ -21,13 +25,17 @@ export interface ClusterEvents {
 export class Cluster extends EventEmitter<ClusterEvents> implements AsyncDisposable {
   /** The durable key-value store. */
   readonly map: DurableMap;
+  readonly members: Members;
   readonly #link: SessionClient;
+  readonly #subscriptions: Subscriptions;
 
   /** @internal */
   constructor(link: SessionClient) {
     super();
     this.#link = link;
     this.map = new DurableMap(link);
+    this.members = new Members(link);
+    this.#subscriptions = new Subscriptions(link);
     // Deferred, so that a listener that throws cannot interrupt the client.
     for (const event of ['connected', 'available', 'expired'] as const) {
       link.on(event, () => queueMicrotask(() => this.emit(event)));
@@ -40,6 +48,17 @@ export class Cluster extends EventEmitter<ClusterEvents> implements AsyncDisposa
   /** Whether the client has its daemon, and the node can serve. */
   get available(): boolean {
     return this.#link.isAvailable;
+  }
+
+  /** The id of the node on which the program runs. */
+  get nodeId(): number {
+    return this.#link.localNodeId;
+  }
+
+  /** A topic needs no creation. `T` is the type of its messages, which nothing checks. */
+  topic<T = Value>(name: string): Topic<T> {
+    checkName('the name of a topic', name);
+    return new Topic(name, this.#link, this.#subscriptions);
   }
 
   /** Releases everything that the client holds, ends its watches, and disconnects. Closing twice is harmless. */

@@ -32,9 +32,7 @@ export async function connect(first?: ConnectOptions | SessionBindings, second?:
   if ((session.sessionTimeoutMs ?? 0) > MAX_SESSION_TIMEOUT_MS) {
     throw invalid(`the option sessionTimeoutMs of connect may be ${MAX_SESSION_TIMEOUT_MS} (a day) at most`);
   }
-  const bindings =
-    given ??
-    sessionBindings({ ...(instance === undefined ? {} : { instance }), ...(path === undefined ? {} : { path }) });
+  const bindings = given ?? sessionBindings({ instance, path });
   // A simulated run must not depend on how its process was started.
   const name = session.name ?? (bindings.keepAlive ? basename(process.argv[1] ?? process.title) : 'program');
   const link = new SessionClient(COORDINATION_SERVICE.name, bindings, { ...session, name });

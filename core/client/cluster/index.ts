@@ -18,5 +18,7 @@ export type {
   MapStep,
   MapWatchOptions,
 } from './map.js';
+export type { Member, Members } from './members.js';
+export type { Message, Subscription, Topic } from './topics.js';
 export type { WaitOptions } from './options.js';
 export type { JsonValue, Value } from '../../protocol/coordination/values.js';

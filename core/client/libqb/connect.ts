@@ -22,15 +22,17 @@ export interface LibqbConnectOptions {
   /** The daemon's own socket. If it accepts connections and the service's does not, the daemon missingService the service. */
   readonly daemon?: string;
   readonly timeoutMs: number;
+  /** The connection does not keep the process alive. */
+  readonly background?: boolean;
 }
 
 /** Connects to a service of Corosync or Chorale on this host by libqb's protocol. Rejects with a CsError; see `connect`. */
 export function connectLibqb(
   service: string,
-  { name, daemon, timeoutMs }: LibqbConnectOptions,
+  { name, daemon, timeoutMs, background = false }: LibqbConnectOptions,
 ): Promise<ServiceConnection> {
   return new Promise((resolve, reject) => {
-    const poller = clientPoller();
+    const poller = clientPoller(background);
     let socket: number;
     try {
       socket = poller.native.connect(name);
@@ -64,6 +66,7 @@ export function connectLibqb(
         new CsError('ERR_TIMEOUT', `the daemon at ${name} did not answer within ${timeoutMs} ms; see its log`),
       );
     }, timeoutMs);
+    if (background) timer.unref();
     poller.watch(socket, (ready) => handshake.ready(ready));
     handshake.begin();
   });

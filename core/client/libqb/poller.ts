@@ -13,17 +13,20 @@ export type SocketListener = (ready: number) => void;
  */
 const ONCE_PER_TURN: WakeupTime = { soon: (flush) => process.nextTick(flush), maxBatch: 64 };
 
-/** The poller shared by all daemon connections of this process. It runs, and keeps the process alive, while a connection is open. */
+/** The poller shared by all daemon connections of this process. It runs while a connection is open. */
 class ClientPoller {
   readonly native: NativeIpcPoller;
   /** Batches the wake-ups of all connections: one for each turn of the event loop. */
   readonly wakeups: Wakeups;
   private readonly listeners = new Map<number, SocketListener>();
 
-  constructor(private readonly idle: () => void) {
+  constructor(
+    background: boolean,
+    private readonly idle: () => void,
+  ) {
     const addon = loadNative();
     this.native = new addon.IpcPoller((count) => this.wake(count));
-    this.native.start();
+    this.native.start(background);
     this.wakeups = new Wakeups(this.native, ONCE_PER_TURN);
   }
 
@@ -61,12 +64,14 @@ class ClientPoller {
   }
 }
 
-let shared: ClientPoller | undefined;
+const shared = new Map<boolean, ClientPoller>();
 
-/** The shared poller, created on demand. Throws if the native addon is not built. */
-export function clientPoller(): ClientPoller {
-  shared ??= new ClientPoller(() => (shared = undefined));
-  return shared;
+/** The shared poller, created on demand. It keeps the process alive, unless it is the one for the background. Throws if the native addon is not built. */
+export function clientPoller(background = false): ClientPoller {
+  let poller = shared.get(background);
+  if (poller === undefined)
+    shared.set(background, (poller = new ClientPoller(background, () => shared.delete(background))));
+  return poller;
 }
 export type { ClientPoller };
 

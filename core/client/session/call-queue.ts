@@ -1,15 +1,16 @@
-import { FRAGMENT_BYTES, WINDOW_CALLS } from '../../protocol/sessions.js';
+import { FRAGMENT_BYTES, WINDOW_BYTES, WINDOW_CALLS } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import type { PendingCall } from './call.js';
 
 const BATCH_CALLS = 512;
 
-/** The reads or the queries of a client. They have no effect, so they are simply sent again after a failure. */
+/** A client's reads, queries or broadcasts. */
 export class CallQueue {
   private unsent = new Set<PendingCall>();
   private readonly sent = new Map<number, PendingCall>();
   /** Sent calls that the node answers soon, unlike those that wait for an event. */
   private brief = 0;
+  private briefBytes = 0;
 
   add(call: PendingCall): void {
     this.unsent.add(call);
@@ -23,7 +24,7 @@ export class CallQueue {
   remove(call: PendingCall): boolean {
     this.unsent.delete(call);
     if (!this.sent.delete(call.number)) return false;
-    if (isBrief(call)) this.brief--;
+    this.count(call, -1);
     return true;
   }
 
@@ -39,18 +40,21 @@ export class CallQueue {
     const calls: Call[] = [];
     let bytes = 0;
     for (const call of this.unsent) {
-      if (bytes >= FRAGMENT_BYTES || calls.length >= BATCH_CALLS || this.brief >= WINDOW_CALLS) break;
+      if (this.brief >= WINDOW_CALLS || this.briefBytes >= WINDOW_BYTES || calls.length >= BATCH_CALLS) break;
+      if (calls.length > 0 && bytes + call.body.length > FRAGMENT_BYTES) break;
       this.unsent.delete(call);
       this.sent.set(call.number, call);
-      if (isBrief(call)) this.brief++;
+      this.count(call, 1);
       call.wasSent = true;
       calls.push({ operation: call.operation.id, number: call.number, body: call.body });
       bytes += call.body.length;
     }
     return calls;
   }
-}
 
-function isBrief({ options }: PendingCall): boolean {
-  return options.timeoutMs !== Infinity;
+  private count({ options, operation, body }: PendingCall, sign: 1 | -1): void {
+    if (options.timeoutMs === Infinity && operation.kind !== 'broadcast') return;
+    this.brief += sign;
+    this.briefBytes += sign * body.length;
+  }
 }

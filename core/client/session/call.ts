@@ -38,7 +38,7 @@ export class PendingCall<R = unknown> {
     private readonly resolve: (reply: R) => void,
     private readonly reject: (reason: unknown) => void,
     /** Called before the promise is settled. `isAnswered` is false if the caller has given up. */
-    private readonly settled: (call: PendingCall<R>, isAnswered: boolean) => void,
+    private readonly settled: (call: PendingCall, isAnswered: boolean) => void,
   ) {
     options.signal?.addEventListener('abort', this.aborted);
   }
@@ -53,6 +53,13 @@ export class PendingCall<R = unknown> {
     this.options.arrived?.(reply as R);
   }
 
+  /** Rejects with `code` if the call cannot have had an effect, and else with OUTCOME_UNKNOWN. */
+  giveUp(code: string, cause: string): void {
+    const { kind } = this.operation;
+    if (!this.wasSent || kind === 'read' || kind === 'query') this.fail(new ClusterError(code, cause));
+    else this.fail(new ClusterError('OUTCOME_UNKNOWN', `the call may have taken effect; ${cause}`));
+  }
+
   fail(reason: unknown): void {
     if (this.isSettled) return;
     this.settle(false);
@@ -62,7 +69,7 @@ export class PendingCall<R = unknown> {
   private settle(isAnswered: boolean): void {
     this.isSettled = true;
     this.options.signal?.removeEventListener('abort', this.aborted);
-    this.settled(this, isAnswered);
+    this.settled(this as PendingCall, isAnswered);
   }
 }
 
@@ -74,8 +81,8 @@ export class Deadlines {
   readonly calls = new Set<PendingCall>();
   private readonly timer: Timer;
   private due = Infinity;
-  /** When the last change and the last read were answered. A long queue that moves is no outage. */
-  private readonly progress = { change: -Infinity, read: -Infinity, query: -Infinity };
+  /** When the last call of each kind was answered. A long queue that moves is no outage. */
+  private readonly progress = { change: -Infinity, read: -Infinity, query: -Infinity, broadcast: -Infinity };
 
   constructor(
     private readonly clock: Clock,

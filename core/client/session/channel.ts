@@ -14,7 +14,7 @@ export interface ChannelListener {
   /** `isWritable` is true again. */
   writable(): void;
   /** Not called after `close`. */
-  lost(reason: Error): void;
+  lost(reason: unknown): void;
 }
 
 const writer = new RequestWriter();
@@ -48,6 +48,15 @@ export class Channel {
     const message = writer.encode(operation, 0, request);
     if (this.unsent.length === 0 && this.offer(message)) return;
     this.unsent.push(message.slice());
+  }
+
+  /** Sends a request that may be larger than a message of the connection. */
+  sendLarge(operation: Operation<Uint8Array, unknown>, bytes: Uint8Array): void {
+    let at = 0;
+    for (; bytes.length - at > 2 * FRAGMENT_BYTES; at += FRAGMENT_BYTES) {
+      this.send(Requests.fragment, bytes.subarray(at, at + FRAGMENT_BYTES));
+    }
+    this.send(operation, at === 0 ? bytes : bytes.subarray(at));
   }
 
   close(): void {

@@ -1,11 +1,14 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
-import type { SessionBindings } from './session-client.js';
+import { socketName } from '../../protocol/libqb/names.js';
+import { instancePath } from '../../protocol/socket-path.js';
+import { connectLibqb } from '../libqb/connect.js';
+import type { SessionBindings } from './bindings.js';
 
 /** The longest delay of Node's timers. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
+
+const HANDSHAKE_MS = 5000;
 
 /** A clock whose timers do not keep the process alive. */
 export const backgroundClock: Clock = {
@@ -39,10 +42,21 @@ class BackgroundTimer implements Timer {
 }
 
 /** The bindings for the daemon on this host. The process may exit while the client waits for nothing. */
-export function sessionBindings(daemon: Pick<ConnectOptions, 'path' | 'instance'> = {}): SessionBindings {
+export function sessionBindings(
+  daemon: { readonly instance?: string | undefined; readonly path?: string | undefined } = {},
+): SessionBindings {
   const anchor = setInterval(() => undefined, MAX_DELAY_MS).unref();
   return {
-    connect: (service) => connect(service, daemon),
+    connect: async (service) => {
+      const path = daemon.path ?? instancePath(daemon.instance);
+      const name = socketName(service, { path });
+      return connectLibqb(service, {
+        name,
+        timeoutMs: HANDSHAKE_MS,
+        background: true,
+        ...(name === path ? {} : { daemon: path }),
+      });
+    },
     clock: backgroundClock,
     entropy: new NodeEntropy(),
     keepAlive: (wanted) => void (wanted ? anchor.ref() : anchor.unref()),

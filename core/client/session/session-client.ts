@@ -1,44 +1,20 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { Nothing, viewed } from '../../protocol/operations.js';
 import type { Notice } from '../../protocol/operations.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
-import {
-  ClusterError,
-  FRAGMENT_BYTES,
-  MAX_CHANGE_BYTES,
-  Notices,
-  Requests,
-  SessionChange,
-  change,
-} from '../../protocol/sessions.js';
-import type { SessionOperation } from '../../protocol/sessions.js';
-import { ChangeBatch, EntryKind } from '../../protocol/sessions.proto.js';
+import { ClusterError, MAX_REQUEST_BYTES, Notices, Requests, SessionChange, change } from '../../protocol/sessions.js';
+import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
+import { CallBatch, ChangeBatch, EntryKind } from '../../protocol/sessions.proto.js';
 import type { Attached, NodeState, OutputEntry } from '../../protocol/sessions.proto.js';
-import type { LibraryBindings } from '../ais/library.js';
+import type { SessionBindings, SessionOptions } from './bindings.js';
 import { CallQueue } from './call-queue.js';
 import { Deadlines, PendingCall } from './call.js';
 import type { CallOptions } from './call.js';
 import { ChangeQueue } from './change-queue.js';
-import { Channel } from './channel.js';
-import { causeOf, closedError, connectError, isStarting } from './errors.js';
+import type { Channel } from './channel.js';
+import { Connector } from './connector.js';
+import { causeOf, closedError } from './errors.js';
 
-export interface SessionBindings extends LibraryBindings {
-  /** Called with true while the client waits for something. Nothing else of the bindings should keep the process alive. */
-  readonly keepAlive?: (wanted: boolean) => void;
-  /** Called when the client has been closed; `close` waits for it. */
-  readonly closed?: () => void | Promise<void>;
-}
-
-export interface SessionOptions {
-  /** The name under which commands such as `chorale lock` show the client. */
-  readonly name?: string | undefined;
-  /** How long a call waits for a node or a cluster that does not serve. Default: 15000. */
-  readonly timeoutMs?: number | undefined;
-  /** How long the session outlives its connection if the program has not exited. Default: 10000. */
-  readonly sessionTimeoutMs?: number | undefined;
-  /** Aborts connecting. */
-  readonly signal?: AbortSignal | undefined;
-}
+export type { SessionBindings, SessionOptions } from './bindings.js';
 
 /**
  * - `connected`, `disconnected`: the connection to the node.
@@ -51,7 +27,6 @@ export type SessionEvent =
 
 const DEFAULT_TIMEOUT_MS = 15_000;
 const DEFAULT_SESSION_TIMEOUT_MS = 10_000;
-const RECONNECT_MS = { first: 10, max: 250 };
 /** The delay before a refused request is sent again. */
 const RETRY_MS = 100;
 /** How long `close` waits for the cluster to end the session. */
@@ -66,32 +41,30 @@ export class SessionClient {
   readonly id: string;
   /** The ring node that serves the client, or did last. */
   nodeId = 0;
+  /** The node on which the program runs: a satellite, or the same. */
+  localNodeId = 0;
   isConnected = false;
   isAvailable = false;
   /** Why calls cannot complete at present. */
   private trouble = '';
-  private channel: Channel | undefined;
+  private readonly connector: Connector;
   private attachment = 0;
   private attaching: 'unused' | 'wanted' | 'sent' | 'attached' = 'unused';
   private incarnation: number | undefined;
   private readonly changes = new ChangeQueue();
-  private readonly reads = new CallQueue();
-  private readonly queries = new CallQueue();
+  private readonly calls = { read: new CallQueue(), query: new CallQueue(), broadcast: new CallQueue() };
   private readonly deadlines: Deadlines;
-  private readonly reconnectTimer: Timer;
   private readonly retryTimer: Timer;
-  private reconnectMs = RECONNECT_MS.first;
   private readonly listeners = new Map<SessionEvent, Set<(reason: string) => void>>();
   private readonly notices = new Map<number, (body: Uint8Array) => void>();
   private lastNumber = 0;
   private waits = 0;
   private isFlushDue = false;
-  private opening: ((thrown: unknown) => void) | undefined;
   private closing: Promise<void> | undefined;
   private isEnded = false;
 
   constructor(
-    private readonly service: string,
+    service: string,
     private readonly bindings: SessionBindings,
     private readonly options: SessionOptions = {},
   ) {
@@ -103,7 +76,15 @@ export class SessionClient {
         .padStart(8, '0');
     this.id = word() + word() + word();
     this.deadlines = new Deadlines(clock, this.timeoutMs, (call, afterMs) => this.timedOut(call, afterMs));
-    this.reconnectTimer = clock.timer(() => this.connect());
+    this.connector = new Connector(service, bindings, {
+      entries: (entries) => this.entriesCame(entries),
+      refused: (reason) => {
+        this.trouble = reason;
+        this.retryLater();
+      },
+      writable: () => this.flushSoon(),
+      lost: (reason) => this.lost(causeOf(reason)),
+    });
     this.retryTimer = clock.timer(() => this.resend());
     this.onNotice(Notices.state, (state) => this.stateCame(state));
     this.onNotice(Notices.attached, (attached) => this.attachedCame(attached));
@@ -126,29 +107,13 @@ export class SessionClient {
 
   /** Resolves when the node has answered, with or without quorum. If it rejects, the client is closed. */
   async open(): Promise<void> {
-    const { signal } = this.options;
     const release = this.keepAlive();
-    const aborted = (): void => this.opening?.(signal!.reason);
-    const timer = this.clock.timer(() => {
-      const cause = this.trouble || 'the node does not answer: see its log';
-      this.opening?.(new ClusterError('UNAVAILABLE', `no connection after ${this.timeoutMs} ms: ${cause}`));
-    });
     try {
-      signal?.throwIfAborted();
-      signal?.addEventListener('abort', aborted);
-      if (this.timeoutMs < Infinity) timer.start(this.timeoutMs);
-      await new Promise((resolve, reject) => {
-        this.opening = reject;
-        this.on('connected', resolve);
-        this.connect();
-      });
+      await this.connector.open(this.timeoutMs, this.options.signal);
     } catch (thrown) {
       await this.close();
       throw thrown;
     } finally {
-      this.opening = undefined;
-      signal?.removeEventListener('abort', aborted);
-      timer.stop();
       release();
     }
   }
@@ -159,22 +124,14 @@ export class SessionClient {
       if (this.isClosed) throw closedError();
       options.signal?.throwIfAborted();
       const body = operation.request.encode(request);
-      const limit = operation.kind === 'change' ? MAX_CHANGE_BYTES : FRAGMENT_BYTES;
+      const limit = MAX_REQUEST_BYTES[operation.kind];
       if (body.length > limit) {
         throw new ClusterError(
           'LIMIT_EXCEEDED',
           `the request has ${body.length} bytes, and the limit is ${limit}: split it`,
         );
       }
-      const call = new PendingCall<R>(
-        operation,
-        body,
-        options,
-        this.clock.now(),
-        resolve,
-        reject,
-        this.settled as never,
-      );
+      const call = new PendingCall<R>(operation, body, options, this.clock.now(), resolve, reject, this.settled);
       this.start(call as PendingCall);
     });
   }
@@ -209,7 +166,8 @@ export class SessionClient {
     const ended = canEnd ? this.call(END, {}, { timeoutMs: CLOSE_MS }).catch(() => undefined) : Promise.resolve();
     this.closing = ended.then(() => this.end());
     for (const call of this.deadlines.calls) {
-      if (call.operation.kind !== 'change' || call.options.perAttachment === true) call.fail(closedError());
+      if (call.options.perAttachment === true) call.fail(closedError());
+      else if (call.operation.kind !== 'change') call.giveUp('CLOSED', 'the client was closed');
     }
     if (wasAttached) this.emit('detached', 'the client was closed');
     this.emit('closed');
@@ -218,12 +176,10 @@ export class SessionClient {
 
   private async end(): Promise<void> {
     this.isEnded = true;
-    for (const call of this.deadlines.calls) {
-      const unknown = 'the client was closed before the change had its result: it may have taken effect';
-      call.fail(call.wasSent ? new ClusterError('OUTCOME_UNKNOWN', unknown) : closedError());
-    }
-    for (const timer of [this.deadlines, this.reconnectTimer, this.retryTimer]) timer.stop();
-    this.channel?.close();
+    for (const call of this.deadlines.calls) call.giveUp('CLOSED', 'the client was closed');
+    this.deadlines.stop();
+    this.retryTimer.stop();
+    this.connector.close();
     this.isConnected = this.isAvailable = false;
     this.bindings.keepAlive?.(false);
     await this.bindings.closed?.();
@@ -237,7 +193,7 @@ export class SessionClient {
       this.changes.add(call);
     } else {
       call.number = ++this.lastNumber;
-      this.queueOf(call).add(call);
+      this.calls[call.operation.kind].add(call);
     }
     this.flushSoon();
   }
@@ -246,16 +202,12 @@ export class SessionClient {
     this.deadlines.remove(call, isAnswered);
     if (call.operation.kind === 'change') {
       if (!call.wasSent) this.changes.abandoned();
-    } else if (this.queueOf(call).remove(call) && !isAnswered) {
-      this.channel?.send(Requests.cancel, { value: call.number });
+    } else if (this.calls[call.operation.kind].remove(call) && !isAnswered) {
+      this.connector.channel?.send(Requests.cancel, { value: call.number });
       this.flushSoon();
     }
     if (call.options.background !== true) this.wait(-1);
   };
-
-  private queueOf({ operation }: PendingCall): CallQueue {
-    return operation.kind === 'read' ? this.reads : this.queries;
-  }
 
   private wait(more: 1 | -1): void {
     this.waits += more;
@@ -263,9 +215,7 @@ export class SessionClient {
   }
 
   private timedOut(call: PendingCall, afterMs: number): void {
-    const text = `no result after ${afterMs} ms${this.trouble === '' ? '' : `: ${this.trouble}`}`;
-    if (call.operation.kind !== 'change' || !call.wasSent) call.fail(new ClusterError('UNAVAILABLE', text));
-    else call.fail(new ClusterError('OUTCOME_UNKNOWN', `the change may have taken effect, but has ${text}`));
+    call.giveUp('UNAVAILABLE', `no result after ${afterMs} ms${this.trouble === '' ? '' : `: ${this.trouble}`}`);
   }
 
   /** The calls that the program makes before its next `await` travel together. */
@@ -277,9 +227,10 @@ export class SessionClient {
 
   private readonly flush = (): void => {
     this.isFlushDue = false;
-    const { channel, changes } = this;
+    const { channel } = this.connector;
     if (channel === undefined || !this.isConnected) return;
-    this.sendCalls(channel, this.queries, Requests.queries);
+    this.sendCalls(channel, 'query');
+    this.sendCalls(channel, 'broadcast');
     if (!this.isAvailable) return;
     if (this.attaching === 'wanted') {
       this.attachment++;
@@ -287,18 +238,18 @@ export class SessionClient {
       this.sendAttach();
     }
     while (this.attaching === 'attached' && channel.isWritable) {
-      const batch = changes.take(this.attachment);
+      const batch = this.changes.take(this.attachment);
       if (batch === undefined) break;
       channel.send(Requests.changes, ChangeBatch.encode(batch));
     }
-    this.sendCalls(channel, this.reads, Requests.reads);
+    this.sendCalls(channel, 'read');
   };
 
-  private sendCalls(channel: Channel, queue: CallQueue, request: typeof Requests.reads): void {
+  private sendCalls(channel: Channel, kind: Exclude<CallKind, 'change'>): void {
     while (channel.isWritable) {
-      const calls = queue.take();
+      const calls = this.calls[kind].take();
       if (calls.length === 0) return;
-      channel.send(request, { calls });
+      channel.sendLarge(Requests[kind], CallBatch.encode({ calls }));
     }
   }
 
@@ -306,7 +257,7 @@ export class SessionClient {
     const { name: program = '', sessionTimeoutMs: timeoutMs = DEFAULT_SESSION_TIMEOUT_MS } = this.options;
     const { acknowledged, sent } = this.changes;
     const { id: session, attachment } = this;
-    this.channel?.send(Requests.attach, {
+    this.connector.channel?.send(Requests.attach, {
       session,
       attachment,
       acknowledged,
@@ -322,7 +273,7 @@ export class SessionClient {
     if (!this.isAvailable) return;
     if (this.attaching === 'sent') this.sendAttach();
     this.changes.rewind();
-    this.reads.rewind();
+    this.calls.read.rewind();
     this.flushSoon();
   }
 
@@ -330,66 +281,43 @@ export class SessionClient {
     if (!this.retryTimer.running) this.retryTimer.start(RETRY_MS);
   }
 
-  private connect(): void {
-    const connected = (connection: ServiceConnection): void => {
-      if (this.isEnded) return connection.close();
-      this.channel = new Channel(connection, {
-        entries: (entries) => this.entriesCame(entries),
-        refused: (reason) => {
-          this.trouble = reason;
-          this.retryLater();
-        },
-        writable: () => this.flushSoon(),
-        lost: (reason) => this.lost(reason),
-      });
-      this.channel.open();
-    };
-    new Promise<ServiceConnection>((resolve) => resolve(this.bindings.connect(this.service))).then(
-      connected,
-      (thrown) => this.lost(thrown),
-    );
-  }
-
-  private lost(thrown: unknown): void {
-    if (this.isEnded) return;
+  private lost(reason: string): void {
     const wasConnected = this.isConnected;
-    this.channel = undefined;
     this.isConnected = false;
-    this.unavailable(causeOf(thrown));
-    if (this.opening !== undefined && !isStarting(thrown)) this.opening(connectError(thrown));
-    if (wasConnected) {
-      for (const call of this.deadlines.calls) {
-        if (call.wasSent && call.options.perConnection === true) call.fail(new ClusterError('DETACHED', this.trouble));
-      }
-      this.queries.rewind();
-      this.emit('disconnected', this.trouble);
+    this.unavailable(reason);
+    if (!wasConnected) return;
+    for (const call of this.deadlines.calls) {
+      const isOnce = call.options.perConnection === true || call.operation.kind === 'broadcast';
+      if (isOnce && call.wasSent) call.giveUp('DETACHED', reason);
     }
-    this.reconnectTimer.start(this.reconnectMs);
-    this.reconnectMs = Math.min(RECONNECT_MS.max, 2 * this.reconnectMs);
+    this.calls.query.rewind();
+    this.emit('disconnected', reason);
   }
 
   private entriesCame(entries: readonly OutputEntry[]): void {
+    const { read, query, broadcast } = this.calls;
     for (const entry of entries) {
       if (entry.kind === EntryKind.NOTICE) this.notices.get(entry.id)?.(entry.body);
       else if (entry.kind === EntryKind.CALL_RESULT)
-        (this.reads.find(entry.id) ?? this.queries.find(entry.id))?.answer(entry);
+        (read.find(entry.id) ?? query.find(entry.id) ?? broadcast.find(entry.id))?.answer(entry);
       else if (this.changes.answer(entry) === 'gap') this.retryLater();
       else if (this.isAvailable) this.trouble = '';
     }
     this.flushSoon();
   }
 
-  private stateCame({ available, reason, resend, nodeId }: NodeState): void {
+  private stateCame({ available, reason, resend, nodeId, satellite }: NodeState): void {
     const [wasConnected, wasAvailable] = [this.isConnected, this.isAvailable];
     this.nodeId = nodeId;
     this.isConnected = true;
-    this.reconnectMs = RECONNECT_MS.first;
+    this.localNodeId = satellite || nodeId;
+    this.connector.established();
     if (available) this.isAvailable = true;
     else this.unavailable(reason);
     this.trouble = reason;
     if (!wasConnected) this.emit('connected');
     if (available && !wasAvailable) {
-      if (wasConnected) this.queries.rewind();
+      if (wasConnected) this.calls.query.rewind();
       this.emit('available');
     }
     if (resend || !wasAvailable) this.resend();

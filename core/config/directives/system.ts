@@ -127,6 +127,17 @@ export const SYSTEM_DIRECTIVES = [
     ...supported,
   },
   {
+    path: 'system.coordination',
+    type: 'str',
+    values: YES_NO,
+    field: 'coordination',
+    value: true,
+    meaning:
+      'Serve `connect()`: the durable map, locks, queues and topics. Must be the same on every node. See docs/programming/applications.md.',
+    own: true,
+    ...supported,
+  },
+  {
     path: 'system.manage_config',
     type: 'str',
     values: YES_NO,

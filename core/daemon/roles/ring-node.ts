@@ -4,6 +4,7 @@ import { loadNative } from '../../platform/native.js';
 import { cfgPlugin } from '../../services/cfg/index.js';
 import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../../services/clustermap/index.js';
 import { replaceEntries } from '../../services/cmap/index.js';
+import { coordinationPlugin } from '../../services/coordination/index.js';
 import { cpgPlugin } from '../../services/cpg/index.js';
 import type { ZeroCopyMemory } from '../../services/cpg/index.js';
 import { evsPlugin } from '../../services/evs/index.js';
@@ -87,6 +88,7 @@ function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
       wdPlugin(),
       evsPlugin(),
       tuningPlugin(() => daemon.node),
+      ...coordination(daemon),
       ...clusterMap(daemon),
     ],
     configChanged: (config) => {
@@ -94,6 +96,22 @@ function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
       publishRing(config);
     },
   };
+}
+
+/** Recordings of nodes from before this service do not have the setting. */
+function coordination(daemon: Composition): Plugin[] {
+  if (!daemon.config.system.coordination) return [];
+  const plugin = coordinationPlugin((id) => daemon.config.nodes.find(({ nodeId }) => nodeId === id));
+  const { id, name } = plugin.service;
+  const others = daemon.configured.map(({ request }) => request.plugin.service);
+  const other = others.find((service) => service.id === id || service.name === name);
+  if (other === undefined) return [plugin];
+  daemon.log.log(
+    'warning',
+    `service ${other.name} (id ${other.id}) takes the place of service ${name} (id ${id}), so connect() fails on this node. ` +
+      'Give it another id and name, or set system.coordination: no',
+  );
+  return [];
 }
 
 /** Recordings of nodes from before the cluster map do not have the setting. */

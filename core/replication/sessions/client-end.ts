@@ -1,7 +1,15 @@
+import { concat } from '../../base/bytes.js';
+import { MalformedMessage } from '../../base/message-view.js';
 import type { Client } from '../../host/service-engine.js';
 import { EventWriter } from '../../protocol/operations.js';
 import type { Codec, Notice } from '../../protocol/operations.js';
-import { ClusterError, Events, FRAGMENT_BYTES, OUTPUT_WINDOW_BYTES } from '../../protocol/sessions.js';
+import {
+  ClusterError,
+  Events,
+  FRAGMENT_BYTES,
+  MAX_REQUEST_BYTES,
+  OUTPUT_WINDOW_BYTES,
+} from '../../protocol/sessions.js';
 import { EntryKind, Output } from '../../protocol/sessions.proto.js';
 import type { Call, OutputEntry } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
@@ -12,6 +20,9 @@ const encoder = new TextEncoder();
 const events = new EventWriter();
 /** The estimated size of an entry without its body. */
 const ENTRY_BYTES = 8;
+
+/** The result of a call with an empty reply. */
+export const DONE: Result = { error: '', body: new Uint8Array(0) };
 
 /** The result of a call whose handler has thrown. Anything but a refusal is a bug, and is thrown again. */
 export function failureOf(thrown: unknown): Result {
@@ -43,6 +54,7 @@ export class ClientEnd implements Connection {
   /** The client has asked to attach a session. */
   hasAttached = false;
   private readonly calls = new Map<number, PendingCall<unknown>>();
+  private readonly requestFragments: Uint8Array[] = [];
   private entries: OutputEntry[] = [];
   private entryBytes = 0;
   private readonly fragments: { readonly what: Notice<Uint8Array>; readonly bytes: Uint8Array }[] = [];
@@ -73,6 +85,19 @@ export class ClientEnd implements Connection {
 
   get session(): Session | undefined {
     return this.host.sessionOf(this.owner);
+  }
+
+  /** Keeps the first bytes of the next request. Throws MalformedMessage if there are too many. */
+  addFragment(bytes: Uint8Array): void {
+    if (this.requestFragments.length * FRAGMENT_BYTES > MAX_REQUEST_BYTES.broadcast) {
+      throw new MalformedMessage('a request in too many fragments');
+    }
+    this.requestFragments.push(bytes);
+  }
+
+  /** The request that ends with these bytes. */
+  whole(last: Uint8Array): Uint8Array {
+    return this.requestFragments.length === 0 ? last : concat([...this.requestFragments.splice(0), last]);
   }
 
   /** Replaces an open call of the same number. */

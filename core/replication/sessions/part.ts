@@ -91,6 +91,8 @@ export interface PartHost<S> {
   serveChange<Q, R>(operation: SessionOperation<Q, R, 'change'>, handle: ChangeHandler<Q, R>): void;
   serveRead<Q, R>(operation: SessionOperation<Q, R, 'read'>, handle: CallHandler<Q, R>): void;
   serveQuery<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: CallHandler<Q, R>): void;
+  /** `handle` is called on every member of the ring, and must neither throw nor change `state`. */
+  serveBroadcast<Q>(operation: SessionOperation<Q, unknown, 'broadcast'>, handle: (request: Q) => void): void;
   /** Serves a change that only nodes can make, with `command`. */
   serveCommand<Q>(
     operation: SessionOperation<Q, unknown, 'change'>,
@@ -109,12 +111,26 @@ export interface PartHost<S> {
   timerRemaining(key: string): number | undefined;
 }
 
-/** One feature of a service with sessions, with the replicated state `S`. */
-export interface Part<S> {
-  /** From 1 to 254. It marks the part's records and timers on disk, so it never changes. */
-  readonly id: number;
+/** One feature of a service with sessions. These hooks are called on one node at a time, and must not change replicated state. */
+export interface LocalPart {
   /** The part's key in dumps. */
   readonly name?: string;
+  /** A snapshot has replaced the state, so anything derived from it must be rebuilt. */
+  replaced?(): void;
+  /** `status` has changed. */
+  statusChanged?(): void;
+  connectionClosed?(connection: Connection): void;
+  /** See `ServiceEngine`. */
+  configurationChanged?(configuration: Configuration): void;
+  ringLeft?(survivors: readonly number[]): void;
+  stop?(): void;
+  dump?(maxEntries: number): unknown;
+}
+
+/** A feature with the replicated state `S`. */
+export interface Part<S> extends LocalPart {
+  /** From 1 to 254. It marks the part's records and timers on disk, so it never changes. */
+  readonly id: number;
   /** See `ReplicatedEngine`. */
   stage(): S;
   snapshot(state: S): Iterable<Uint8Array>;
@@ -128,20 +144,7 @@ export interface Part<S> {
   /** The program has exited, or the session was detached for longer than its timeout. A client that returns attaches the same id again. */
   sessionEnded?(session: Session): void;
   expired?(key: string): void;
-
-  // Local hooks: they must not change the state.
-
-  /** A snapshot has replaced the state, so anything derived from it must be rebuilt. */
-  replaced?(): void;
-  /** `status` has changed. */
-  statusChanged?(): void;
-  connectionClosed?(connection: Connection): void;
-  /** See `ServiceEngine`. */
-  configurationChanged?(configuration: Configuration): void;
-  ringLeft?(survivors: readonly number[]): void;
-  stop?(): void;
-  dump?(maxEntries: number): unknown;
 }
 
 /** Creates a part. The state's type is the part's own business. */
-export type PartFactory = (host: PartHost<never>) => Part<unknown>;
+export type PartFactory = (host: PartHost<never>) => Part<unknown> | LocalPart;

@@ -5,10 +5,10 @@ import { FIRST_PART_ID } from '../../protocol/sessions.js';
 import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import { LATER } from '../replicated-engine.js';
-import { failureOf, unknownOperation } from './client-end.js';
+import { DONE, failureOf, unknownOperation } from './client-end.js';
 import type { ClientEnd } from './client-end.js';
 import { Counters } from './messages.proto.js';
-import type { CallHandler, ChangeContext, ChangeHandler, CommandContext, Part } from './part.js';
+import type { CallHandler, ChangeContext, ChangeHandler, CommandContext, LocalPart, Part } from './part.js';
 import { Sessions } from './table.js';
 
 /** The replicated state of a service with sessions. */
@@ -31,10 +31,11 @@ interface Served<H> {
 
 /** The parts of a service: their handlers, and their share of the snapshot. */
 export class Parts {
-  readonly all: Part<unknown>[] = [];
+  readonly all: Partial<Part<unknown>>[] = [];
   private readonly served = new Map<number, Served<unknown>>();
 
-  add(part: Part<unknown>): void {
+  add(part: Part<unknown> | LocalPart): void {
+    if (!('id' in part)) return void this.all.push(part);
     const { id } = part;
     if (!Number.isInteger(id) || id <= Tag.COUNTERS || id >= Tag.SESSION || this.byId(id) !== undefined) {
       throw new Error(`a part has the id ${id}: give each part its own, from 1 to 254`);
@@ -42,7 +43,7 @@ export class Parts {
     this.all.push(part);
   }
 
-  byId(id: number): Part<unknown> | undefined {
+  byId(id: number): Partial<Part<unknown>> | undefined {
     return this.all.find((part) => part.id === id);
   }
 
@@ -73,6 +74,18 @@ export class Parts {
     }
   }
 
+  /** `end` is the sender's, on its own node. */
+  broadcast({ operation, number, body }: Call, end: ClientEnd | undefined): void {
+    try {
+      const { request, handle } = this.find<(request: unknown) => void>('broadcast', operation);
+      handle(viewed(request, body));
+      end?.callResult(number, DONE);
+    } catch (thrown) {
+      const failure = failureOf(thrown);
+      end?.callResult(number, failure);
+    }
+  }
+
   answer(kind: 'read' | 'query', end: ClientEnd, { operation, number, body }: Call): void {
     try {
       const { request, reply, handle } = this.find<CallHandler<unknown, unknown>>(kind, operation);
@@ -85,7 +98,7 @@ export class Parts {
   }
 
   stage(): SessionState {
-    return emptyState(this.all.map((part) => part.stage()));
+    return emptyState(this.all.map((part) => part.stage?.()));
   }
 
   /** Every part is asked at once, so that all records show the same revision. */
@@ -93,7 +106,7 @@ export class Parts {
     return tagged([
       [Tag.COUNTERS, [Counters.encode(counters)]],
       [Tag.SESSION, sessions.snapshot()],
-      ...this.all.map((part, at) => [part.id, part.snapshot(parts[at])] as const),
+      ...this.all.map((part, at) => [part.id!, part.snapshot?.(parts[at]) ?? []] as const),
     ]);
   }
 
@@ -104,7 +117,7 @@ export class Parts {
     else {
       const at = this.all.findIndex((part) => part.id === tag);
       if (at < 0) throw new MalformedMessage(`a snapshot has a record of part ${tag}, which this version lacks`);
-      this.all[at]!.load(stage.parts[at], body);
+      this.all[at]!.load!(stage.parts[at], body);
     }
   }
 

@@ -6,7 +6,7 @@ import { SaError } from '../../protocol/ais/error.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
 import type { Operation } from '../../protocol/operations.js';
 import { FRAGMENT_BYTES, MAX_CHANGE_BYTES, Notices, Raw, Requests } from '../../protocol/sessions.js';
-import { AttachRequest, ChangeBatch } from '../../protocol/sessions.proto.js';
+import { AttachRequest, CallBatch, ChangeBatch } from '../../protocol/sessions.proto.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import { LATER, ReplicatedEngine } from '../replicated-engine.js';
@@ -29,6 +29,7 @@ const Logged = {
   exited: ordered(18, Exited, Nothing),
   command: ordered(19, Command, Nothing, { inPlace: true }),
   barrier: ordered(20, Nothing, Nothing),
+  broadcast: ordered(21, Raw, Nothing, { inPlace: true }),
 };
 
 /** The call of every forwarded request. Only a refusal completes it, and the client then sends its requests again. */
@@ -195,11 +196,18 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
       ChangeBatch.view(batch);
       this.forward(end, Logged.changes, batch, batch.length);
     });
-    serve(Requests.reads, ({ calls }, end) => {
+    serve(Requests.fragment, (bytes, end) => end.addFragment(bytes));
+    serve(Requests.broadcast, (last, end) => {
+      const batch = end.whole(last);
+      CallBatch.view(batch);
+      this.forward(end, Logged.broadcast, batch, batch.length);
+    });
+    serve(Requests.read, (last, end) => {
+      const { calls } = CallBatch.view(end.whole(last));
       this.barriers.set(end.owner, [...(this.barriers.get(end.owner) ?? []), calls]);
       this.forward(end, Logged.barrier, {}, 0);
     });
-    serve(Requests.queries, ({ calls }, end) => this.answerCalls(end, end.queries, calls));
+    serve(Requests.query, (last, end) => this.answerCalls(end, end.queries, CallBatch.view(end.whole(last)).calls));
     serve(Requests.cancel, ({ value }, end) => end.cancel(value));
     serve(Requests.received, ({ value }, end) => {
       end.acknowledged(value);
@@ -217,6 +225,9 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
     serve(Logged.changes, (batch, context) => this.table.changes(ChangeBatch.view(batch), context.owner, context));
     serve(Logged.exited, ({ owner }) => this.table.exited(owner));
     serve(Logged.command, ({ operation, body }, context) => this.parts.command(operation, body, context));
+    serve(Logged.broadcast, (batch, { owner }) => {
+      for (const call of CallBatch.view(batch).calls) this.parts.broadcast(call, this.ends.get(owner));
+    });
     serve(Logged.barrier, (_request, { owner }) => {
       const end = this.ends.get(owner);
       if (end !== undefined) this.answerCalls(end, end.reads, this.barriers.get(owner)?.shift() ?? []);
@@ -237,17 +248,21 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
 
   private forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, bytes: number): void {
     // The client learns that the node is unavailable, and sends the request again later.
-    if (!this.mayServe) return;
+    if (!this.mayForward(operation)) return;
     end.queuedBytes += bytes;
     this.forwarded.push({ end, operation, request, bytes });
     if (end.queuedBytes > MAX_QUEUED_BYTES) this.drop(end, 'it sent too many requests at once');
     else if (!this.isWaitingForRoom) this.sendForwarded();
   }
 
+  private mayForward(operation: { readonly id: number }): boolean {
+    return this.mayServe || operation.id === Logged.broadcast.id;
+  }
+
   private sendForwarded(): void {
     let sent = 0;
     for (const { end, operation, request, bytes } of this.forwarded) {
-      if (end.isOpen && this.mayServe && !this.askFor(operation, request, end.owner, FORWARDED)) break;
+      if (end.isOpen && this.mayForward(operation) && !this.askFor(operation, request, end.owner, FORWARDED)) break;
       end.queuedBytes -= bytes;
       sent++;
     }
@@ -258,7 +273,7 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
 
   private sendState(end: ClientEnd, resend: boolean): void {
     const { mayServe: available, nodeId } = this;
-    end.notify(Notices.state, { available, reason: this.availability.text, resend, nodeId });
+    end.notify(Notices.state, { available, reason: this.availability.text, resend, nodeId, satellite: end.satellite });
   }
 
   private flush(end: ClientEnd): void {
@@ -286,7 +301,7 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
     }
   }
 
-  private each(call: (part: Part<unknown>) => void): void {
+  private each(call: (part: Partial<Part<unknown>>) => void): void {
     this.batched(() => this.parts.all.forEach(call));
   }
 
@@ -338,6 +353,7 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
       serveChange: (operation, handle) => parts.serve('change', operation, handle),
       serveRead: (operation, handle) => parts.serve('read', operation, handle),
       serveQuery: (operation, handle) => parts.serve('query', operation, handle),
+      serveBroadcast: (operation, handle) => parts.serve('broadcast', operation, handle),
       serveCommand: (operation, handle) => parts.serve('command', operation, handle),
       command: ({ id, request }, body) => this.command(Logged.command, { operation: id, body: request.encode(body) }),
       notify: (to, what, body) => {

@@ -3,15 +3,13 @@ import type { Notice } from '../../protocol/operations.js';
 import { ClusterError, MAX_CHANGE_BYTES, Notices, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
 import type { AttachRequest, Call, ChangeBatch } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
-import { failureOf } from './client-end.js';
+import { DONE, failureOf } from './client-end.js';
 import { SessionRecord } from './messages.proto.js';
 import type { Result } from './messages.proto.js';
 import type { ChangeContext, CommandContext, DetachCause, Session } from './part.js';
 
 /** How long the results of an ended session are kept for a client that returns. */
 export const RESULT_RETENTION_MS = 10 * 60_000;
-
-const DONE: Result = { error: '', body: new Uint8Array(0) };
 
 export interface SessionEntry extends SessionRecord, Session {
   id: string;

@@ -5,13 +5,20 @@ import type { PartFactory } from '../../replication/sessions/part.js';
 import { SessionEngine } from '../../replication/sessions/session-engine.js';
 import { mapList } from './map/list.js';
 import { MapPart } from './map/part.js';
+import { MembersPart } from './members.js';
+import type { NodeLookup } from './members.js';
+import { TopicsPart } from './topics.js';
 
 /** The plugin that serves `connect()`. */
-export function coordinationPlugin(): Plugin {
+export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin {
   const parts: PartFactory[] = [
     // Part ids: 1 map, 2 locks, 3 queues, 4 members, 5 topics.
     (host) => new MapPart(host),
   ];
+  parts.push(
+    (host) => new MembersPart(host, nodes),
+    (host) => new TopicsPart(host),
+  );
   return definePlugin({
     name: COORDINATION_SERVICE.name,
     version: '1.0.0',

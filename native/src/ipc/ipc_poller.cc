@@ -203,6 +203,7 @@ void IpcPoller::Start(const Napi::CallbackInfo& info) {
     throw Napi::Error::New(env, "The environment is ending.");
   const int failed = uv_poll_start(&handle->poll, UV_READABLE, OnPoll);
   if (failed != 0) throw SystemError(env, -failed, "uv_poll_start", "of the clients' sockets");
+  if (info[0].ToBoolean()) uv_unref(reinterpret_cast<uv_handle_t*>(&handle->poll));
 }
 
 void IpcPoller::CleanUp(napi_async_cleanup_hook_handle, void* data) {

@@ -1,0 +1,19 @@
+import type { LibraryBindings } from '../ais/library.js';
+
+export interface SessionBindings extends LibraryBindings {
+  /** Called with true while the client waits for something. Nothing else of the bindings should keep the process alive. */
+  readonly keepAlive?: (wanted: boolean) => void;
+  /** Called when the client has been closed; `close` waits for it. */
+  readonly closed?: () => void | Promise<void>;
+}
+
+export interface SessionOptions {
+  /** The name under which commands such as `chorale lock` show the client. */
+  readonly name?: string | undefined;
+  /** How long a call waits for a node or a cluster that does not serve. Default: 15000. */
+  readonly timeoutMs?: number | undefined;
+  /** How long the session outlives its connection if the program has not exited. Default: 10000. */
+  readonly sessionTimeoutMs?: number | undefined;
+  /** Aborts connecting. */
+  readonly signal?: AbortSignal | undefined;
+}

@@ -1,0 +1,81 @@
+import type { Timer } from '../../base/clock.js';
+import { ClusterError } from '../../protocol/cluster-error.js';
+import type { LibraryBindings } from '../ais/library.js';
+import { Channel } from './channel.js';
+import type { ChannelListener } from './channel.js';
+import { causeOf, connectError, isStarting } from './errors.js';
+
+const FIRST_DELAY_MS = 10;
+const MAX_DELAY_MS = 250;
+
+/** Keeps a channel to a service open. The listener's `lost` is also called for each attempt that fails. */
+export class Connector {
+  channel: Channel | undefined;
+  private readonly timer: Timer;
+  private delayMs = FIRST_DELAY_MS;
+  private cause = 'the node does not answer: see its log';
+  private opening: { resolve(): void; reject(thrown: unknown): void } | undefined;
+  private isClosed = false;
+
+  constructor(
+    private readonly service: string,
+    private readonly bindings: LibraryBindings,
+    private readonly listener: ChannelListener,
+  ) {
+    this.timer = bindings.clock.timer(() => void this.connect());
+  }
+
+  /** Resolves at the first `established`. Until then only a node that is starting is waited for, so that a mistake shows at once. */
+  async open(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
+    signal?.throwIfAborted();
+    const aborted = (): void => this.opening?.reject(signal!.reason);
+    const timer = this.bindings.clock.timer(() =>
+      this.opening?.reject(new ClusterError('UNAVAILABLE', `no connection after ${timeoutMs} ms: ${this.cause}`)),
+    );
+    signal?.addEventListener('abort', aborted);
+    if (timeoutMs < Infinity) timer.start(timeoutMs);
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.opening = { resolve, reject };
+        void this.connect();
+      });
+    } finally {
+      this.opening = undefined;
+      signal?.removeEventListener('abort', aborted);
+      timer.stop();
+    }
+  }
+
+  /** The node has answered on the present channel. */
+  established(): void {
+    this.delayMs = FIRST_DELAY_MS;
+    this.opening?.resolve();
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.timer.stop();
+    this.channel?.close();
+  }
+
+  private async connect(): Promise<void> {
+    try {
+      const connection = await this.bindings.connect(this.service);
+      if (this.isClosed) return connection.close();
+      this.channel = new Channel(connection, { ...this.listener, lost: (reason) => this.lost(reason) });
+    } catch (thrown) {
+      return this.lost(thrown);
+    }
+    this.channel.open();
+  }
+
+  private lost(thrown: unknown): void {
+    if (this.isClosed) return;
+    this.channel = undefined;
+    this.cause = causeOf(thrown);
+    if (!isStarting(thrown)) this.opening?.reject(connectError(thrown));
+    this.timer.start(this.delayMs);
+    this.delayMs = Math.min(MAX_DELAY_MS, 2 * this.delayMs);
+    this.listener.lost(thrown);
+  }
+}
