@@ -9,6 +9,8 @@ import type { SyncParticipant } from '../sync/participant.js';
 import type { Configuration, RingId } from '../base/ring.js';
 import { RequestFailure } from './client-hub.js';
 import type { ClientService } from './client-hub.js';
+import { durabilityOf } from './durability.js';
+import type { Durability } from './durability.js';
 import type { Plugin } from './plugin.js';
 import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
@@ -38,6 +40,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   readonly id: number;
   readonly name: string;
   readonly functions: number;
+  /** Undefined unless the engine is durable. */
+  readonly durability: Durability | undefined;
   private readonly messages: ServiceEngine['messages'];
   private readonly requests: NonNullable<ServiceEngine['requests']>;
   private readonly flowControlled: ReadonlySet<number>;
@@ -65,6 +69,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   ) {
     this.id = engine.id;
     this.name = engine.name;
+    this.durability = durabilityOf(engine);
     this.messages = [...engine.messages];
     this.functions = engine.messages.length;
     this.counters = { rx: new Float64Array(this.functions), tx: new Float64Array(this.functions) };
@@ -112,6 +117,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.state = 'running';
     this.log.log('debug', `Service ${this.name} starts, plugin ${this.plugin.name} ${this.plugin.version}`);
     this.guarded('start', () => this.engine.start?.());
+    if (this.durability !== undefined) this.guarded('start', () => this.durability!.start());
   }
 
   stop(): void {
@@ -155,11 +161,17 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       configuration = { ...configuration, joined: configuration.members };
     }
     if (this.state !== 'running') return;
-    this.guarded('configurationChanged', () => this.engine.configurationChanged?.(configuration));
+    this.guarded('configurationChanged', () => {
+      this.durability?.configurationChanged(configuration);
+      this.engine.configurationChanged?.(configuration);
+    });
   }
 
   ringLeft(survivors: readonly number[]): void {
-    this.guarded('ringLeft', () => this.engine.ringLeft?.(survivors));
+    this.guarded('ringLeft', () => {
+      this.durability?.ringLeft(survivors);
+      this.engine.ringLeft?.(survivors);
+    });
   }
 
   membersHeard(heard: readonly number[]): void {

@@ -309,7 +309,7 @@ export class PluginHost {
   private remove(instance: PluginInstance, why: string): void {
     const { service } = instance;
     this.hub.unregister(service, new CsError('ERR_LIBRARY', why));
-    const isAwaited = service.running && service.engine.isTransferring === true;
+    const isAwaited = service.running && (service.engine.isTransferring === true || service.durability !== undefined);
     service.stop();
     this.router.detach(service.id);
     if (service.synchronizes) this.listener.participantRemoved(service);

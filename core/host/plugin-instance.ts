@@ -5,6 +5,7 @@ import { subsystemKey } from '../base/subsystems.js';
 import type { Timer } from '../base/clock.js';
 import { IDLE_DISK } from '../base/service-disk.js';
 import type { ServiceDisk } from '../base/service-disk.js';
+import type { ClusterView } from './durability.js';
 import { checkEngine } from './engine-check.js';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
@@ -17,7 +18,7 @@ import { ScopedStore } from './scoped-store.js';
 import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import type { ServiceEngine } from './service-engine.js';
 import { ServiceGate } from './service-gate.js';
-import { capability, hostDependencies, tokens } from './tokens.js';
+import { capability, hostDependencies, quorumRules, tokens } from './tokens.js';
 import { WorkWatch } from './work-watch.js';
 
 export interface LoadRequest {
@@ -78,7 +79,7 @@ export function createInstance(
     };
     bindCapabilities(node, container, plugin, user);
     const disk = node.get(hostDependencies).capabilities?.['disk']?.(user) as ServiceDisk | undefined;
-    container.bind(tokens.Context).toConstantValue(contextOf(container, plugin, disk));
+    container.bind(tokens.Context).toConstantValue({ ...contextOf(container, plugin, disk), cluster: clusterOf(node, user) });
     if (plugin.module !== undefined) container.load(plugin.module);
     else container.bind(tokens.ServiceEngine).toConstantValue(plugin.create!(container.get(tokens.Context)));
     const engine = container.get(tokens.ServiceEngine);
@@ -180,6 +181,18 @@ function contextOf(container: Container, plugin: Plugin, disk: ServiceDisk | und
         );
       }
       return container.get(capability<T>(name));
+    },
+  };
+}
+
+function clusterOf(node: Container, user: CapabilityUser): ClusterView {
+  const service = capability<{ onReport?(listener: () => void): void }>('quorum');
+  return {
+    rules: () => node.get(quorumRules)(),
+    followQuorum: (listener) => {
+      let current: (() => void) | undefined = listener;
+      user.onEnd(() => (current = undefined));
+      if (node.isBound(service)) node.get(service).onReport?.(() => current && user.run('a change of quorum', current));
     },
   };
 }

@@ -7,6 +7,7 @@ import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { ServiceDisk } from '../base/service-disk.js';
 import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import type { Store } from '../base/store.js';
+import type { ClusterView } from './durability.js';
 import { PluginError } from './errors.js';
 import type { PluginMachine } from './plugin-machine.js';
 import type { PluginMonitoring } from './plugin-monitoring.js';
@@ -45,6 +46,8 @@ export interface PluginContext {
   readonly ring: ServiceRing;
   readonly settings: PluginSettings;
   readonly quorum: QuorumView;
+  /** The votes of the nodes, for a durable engine. */
+  readonly cluster?: ClusterView;
   /** Returns a capability of the node or of another plugin. The manifest must list it in `requires`. */
   capability<T>(name: string): T;
 }

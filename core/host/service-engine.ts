@@ -3,6 +3,7 @@ import type { Ballot } from '../base/leases.js';
 import type { MessageView } from '../base/message-view.js';
 import type { MessageReceiver, Configuration, Position, RingContact } from '../base/ring.js';
 import type { SyncParticipant } from '../sync/participant.js';
+import type { QuorumRules } from './durability.js';
 
 /** Service ids 0 to 31 are Corosync's; Chorale's own and third parties' are 32 to 63. */
 export const FIRST_OWN_SERVICE_ID = 32;
@@ -86,6 +87,8 @@ export interface ServiceEngine {
   readonly asksOutside?: boolean;
   /** For quorum providers: the votes of these members. A ring has leases only if its provider has this method. */
   ballot?(members: readonly number[]): Ballot | undefined;
+  /** For quorum providers: the configured votes. Without them a durable change needs a majority of the cluster's nodes. */
+  quorumRules?(): QuorumRules;
   /**
    * The state as plain data, for `chorale status`, dumps and tests. Frequent callers pass `maxEntries`: return only that many entries
    * of each large collection.

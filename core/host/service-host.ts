@@ -8,15 +8,18 @@ import { SyncEngine } from '../sync/sync-engine.js';
 import type { Capabilities } from './capabilities.js';
 import { ClientHub } from './client-hub.js';
 import { Container } from './container.js';
+import type { QuorumRules } from './durability.js';
 import { PluginHost } from './plugin-host.js';
 import type { NodeIdentity } from './plugin-machine.js';
 import { Router } from './router.js';
-import { hostDependencies } from './tokens.js';
+import { hostDependencies, quorumRules } from './tokens.js';
 
 export interface ServiceHostDependencies {
   /** Not started yet. Its owner starts it, and then the host. */
   readonly ring: Ring;
   readonly identity: NodeIdentity;
+  /** The ids of all nodes of the cluster. Default: this node alone. */
+  readonly nodes?: () => readonly number[];
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly store: Store;
@@ -47,6 +50,7 @@ export class ServiceHost {
     const { ring, clock, loggerOf, littleEndian } = dependencies;
     const container = new Container();
     container.bind(hostDependencies).toConstantValue(dependencies);
+    container.bind(quorumRules).toConstantValue(() => this.quorumRules(dependencies.nodes?.() ?? [ring.nodeId]));
     this.router = new Router(ring, clock, loggerOf('SERV'), littleEndian);
     this.hub = new ClientHub(this.router, ring);
     this.plugins = new PluginHost(container, this.router, this.hub, loggerOf('SERV'), {
@@ -103,6 +107,12 @@ export class ServiceHost {
   /** Called each time that all services are synchronized. */
   onSynchronized(listener: () => void): void {
     this.synchronizedListeners.push(listener);
+  }
+
+  private quorumRules(nodes: readonly number[]): QuorumRules {
+    const provider = this.plugins.services.find(({ engine }) => engine.quorumRules !== undefined);
+    if (provider !== undefined) return provider.engine.quorumRules!();
+    return { votes: new Map(nodes.map((node) => [node, 1])), ownVotes: 1, expectedVotes: 0, disjoint: false };
   }
 
   /** Waits for a running membership change or synchronization to finish. */

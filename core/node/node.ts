@@ -87,6 +87,7 @@ export class ChoraleNode {
   private readonly rates: RateMeter;
   private life: 'new' | 'running' | 'leaving' | 'left' | 'crashed' = 'new';
   private configuration: Configuration | undefined;
+  private peers: readonly Peer[];
   /** Frames delivered before that configuration. */
   private deliveredBefore = 0;
 
@@ -125,7 +126,9 @@ export class ChoraleNode {
     });
     const { nodeId, name, peers } = options;
     const identity = { nodeId, name, address: peers.find((peer) => peer.nodeId === nodeId)?.address };
-    this.services = new ServiceHost({ ...bindings, ring: this.packing, identity, clock: this.clock, littleEndian });
+    this.peers = peers;
+    const nodes = (): number[] => this.peers.map((peer) => peer.nodeId);
+    this.services = new ServiceHost({ ...bindings, ring: this.packing, identity, nodes, clock: this.clock, littleEndian });
     this.host = this.services.plugins;
     this.hub = this.services.hub;
     this.rates = new RateMeter(this.clock, () => ({
@@ -177,6 +180,7 @@ export class ChoraleNode {
 
   /** New tunables and nodes of the cluster, after a reload of the configuration. */
   reconfigure(peers: readonly Peer[], parameters: RingParameters): void {
+    this.peers = peers;
     this.bindings.transport.setPeers(peers);
     this.ring.reconfigure(
       parameters,

@@ -89,6 +89,16 @@ export class Expiries {
     }
   }
 
+  /** @internal Like `records`, but unaffected by later changes. */
+  stableRecords(): Iterable<Uint8Array> {
+    const now = this.options.clock.now();
+    const deadlines = [...this.deadlines.values()];
+    return (function* () {
+      for (const { key, stamp, due } of deadlines)
+        yield DeadlineRecord.encode({ key, stamp, remaining: Math.max(0, due - now) });
+    })();
+  }
+
   /** @internal Decodes a record that has just arrived. Returns this node's own deadline if it is the same one. */
   read(record: Uint8Array): Deadline {
     const { key, stamp, remaining } = DeadlineRecord.decode(record);

@@ -3,6 +3,8 @@ import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import { MalformedMessage } from '../base/message-view.js';
 import type { Logger } from '../base/logger.js';
+import { DURABILITY } from '../host/durability.js';
+import type { Durability } from '../host/durability.js';
 import type { PluginContext, QuorumView } from '../host/plugin.js';
 import type { PluginMachine } from '../host/plugin-machine.js';
 import { RequestPostponed } from '../host/service-engine.js';
@@ -17,6 +19,11 @@ import { EventWriter, callOf, partsOf, requestBody, viewed } from '../protocol/o
 import type { Notice, Operation } from '../protocol/operations.js';
 import { bodyOf } from '../protocol/packet.js';
 import { CatchUp } from './catch-up.js';
+import { DURABLE, DurableMode, participantsOf } from './durable/mode.js';
+import type { EnginePort } from './durable/mode.js';
+import { EntryKind, u32At } from './durable/wire.js';
+import { refusalOf } from './engine-types.js';
+import type { Activation, EngineIdentity, OrderedContext, Refusal, ReplyTo } from './engine-types.js';
 import { Expiries } from './expiries.js';
 import { Expired, Gone } from './messages.proto.js';
 import { OwnerNames, nodeOfOwner, ownerId, runOfOwner } from './owner.js';
@@ -26,7 +33,9 @@ import type { SnapshotRecord } from './snapshot-blocks.js';
 import { StateTransfer } from './state-transfer.js';
 import type { Branch, Participant, TransferResult } from './state-transfer.js';
 
-/** Functions on the ring. */
+export type { Activation, EngineIdentity, OrderedContext, ReplyTo };
+
+/** Functions on the ring. Those of the durable mode follow. */
 const Fn = { OPERATION: 0, GONE: 1, EXPIRED: 2, HELLO: 3, CHUNK: 4 } as const;
 
 /** u32 operation, u32 call, u32 connection, u32 run, i64 time, all little-endian; the operation's request follows. */
@@ -40,52 +49,6 @@ const PROGRESS_INTERVAL_MS = 5000;
 
 /** Returned by a handler that will answer later with `reply` or `refuse`. */
 export const LATER = Symbol('later');
-
-/** Identifies one call of one client. It is plain data, so that it can be part of the replicated state. */
-export interface ReplyTo {
-  readonly owner: OwnerId;
-  readonly call: number;
-}
-
-/** The context of an ordered operation, the same on every node. */
-export interface OrderedContext extends ReplyTo {
-  /** The node the client is connected to. */
-  readonly node: number;
-  /** The send time on that node's clock, in nanoseconds since 1970. */
-  readonly time: bigint;
-  /** The number of this message: the same on all nodes, and higher than any before. */
-  readonly sequence: number;
-}
-
-/** The result of a synchronization. Except for `replaced`, it is the same on every node. */
-export interface Activation {
-  readonly ringId: RingId;
-  /** The members that have the service, by node id, ascending. */
-  readonly participants: ReadonlyMap<number, Participant>;
-  /** The state was merged from those of several branches. */
-  readonly merged: boolean;
-  /** This node's state was replaced, so anything derived from it locally must be rebuilt. */
-  readonly replaced: boolean;
-}
-
-export interface EngineIdentity {
-  readonly id: number;
-  readonly name: string;
-  /** Start order, lowest first. The default is 10. */
-  readonly priority?: number;
-  /** The required value of `ver` in the configuration. The default is 0. */
-  readonly version?: number;
-  /**
-   * The newest generation of the service's rules that this engine knows. Increment it whenever a release changes the effect of an
-   * operation or a merge on the state. The default is 0. See the engine's `generation`.
-   */
-  readonly generation?: number;
-  /**
-   * If false, the state is always transferred within synchronization, and every service of the ring waits for it. By default a large
-   * state is transferred afterwards, and only this service waits.
-   */
-  readonly catchUp?: boolean;
-}
 
 type OrderedHandler = (request: Uint8Array, context: OrderedContext) => void;
 
@@ -110,6 +73,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   readonly requests: (RequestHandler | undefined)[] = [];
   readonly flowControlled = new Set<number>();
   readonly unanswered = new Set<number>();
+  /** @internal */
+  readonly [DURABLE]: DurableMode<S> | undefined;
+  /** @internal */
+  readonly [DURABILITY]: Durability | undefined;
 
   protected readonly ring: ServiceRing;
   protected readonly clock: Clock;
@@ -173,7 +140,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.expiries = new Expiries({
       clock: this.clock,
       rank: () => [...this.participants.keys()].indexOf(this.nodeId),
-      announce: (key, stamp) => this.outbox.send(Fn.EXPIRED, Expired.encode({ key, stamp })),
+      announce: (key, stamp) => this.#originate('EXPIRED', Expired.encode({ key, stamp })),
     });
     this.transfer = new StateTransfer(this.transferSource(generation, catchUp));
     this.#catchUp = new CatchUp(context.ring, this.clock, this.transfer);
@@ -185,6 +152,15 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       (message, sender) => this.#chunkCame(bodyOf(message), sender),
     ];
     this.state = initial;
+    if (identity.durable !== true) return;
+    const mode = new DurableMode(context, this.#durablePort(generation), identity.logLimits);
+    this[DURABLE] = mode;
+    this[DURABILITY] = mode.replica;
+    const volatile: MessageReceiver = (message, sender) => {
+      const body = bodyOf(message);
+      if (body.length >= OPERATION_BYTES && mode.volatile.has(operationOf(body))) this.#execute(body, sender);
+    };
+    this.messages = [volatile, ...this.messages.slice(1).map(() => () => undefined), ...mode.replica.messages];
   }
 
   // Methods that a service implements
@@ -270,9 +246,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       // A malformed request is refused here, so that it is never multicast.
       viewed(request, body);
       this.known.add(owner);
-      const client = this.clients.get(owner)!;
-      const suffix = this.orderedRequestSuffix?.(client, operation.id);
-      if (!this.send(operation, call, client.id, suffix === undefined ? body : concat([body, suffix]))) {
+      const suffix = this.orderedRequestSuffix?.(this.clients.get(owner)!, operation.id);
+      if (!this.send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
       }
     });
@@ -313,7 +288,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.writeHeader(operation.id, 0, 0);
     message.set(this.header);
     message.set(body, OPERATION_BYTES);
-    this.outbox.send(Fn.OPERATION, message);
+    if (this[DURABLE]?.volatile.has(operation.id) === true) this.outbox.send(Fn.OPERATION, message);
+    else this.#originate('OPERATION', message);
   }
 
   /**
@@ -323,8 +299,9 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected askFor<Q>(operation: Operation<Q, unknown>, request: Q, owner: OwnerId, call = NO_CALL): boolean {
     const client = this.clients.get(owner);
     if (client === undefined || this.ring.synchronizing) return false;
+    if (this[DURABLE]?.replica.requests.takesChanges === false) return false;
     this.known.add(owner);
-    return this.send(operation, call, client.id, operation.request.encode(request));
+    return this.send(operation, call, owner, operation.request.encode(request));
   }
 
   /** Whether the client is connected to this node. */
@@ -351,29 +328,33 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.owners.delete(client);
     this.clients.delete(owner);
     this.clientGone?.(owner);
-    if (this.known.delete(owner)) this.outbox.send(Fn.GONE, Gone.encode({ run: this.run, connection: client.id }));
+    if (this.known.delete(owner)) this.#originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
   }
 
   stop(): void {
     this.outbox.close();
-    this.ring.multicast(Fn.GONE, [Gone.encode({ run: this.run })]);
+    const gone = Gone.encode({ run: this.run });
+    if (this[DURABLE] === undefined) this.ring.multicast(Fn.GONE, [gone]);
+    else this.#originate('GONE', gone);
   }
 
   get isTransferring(): boolean {
-    return this.#transferring;
+    return this[DURABLE]?.replica.isRecovering ?? this.#transferring;
   }
 
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
+    if (this[DURABLE] !== undefined) return this[DURABLE].replica.syncInit(members, ringId);
     this.stopped.clear();
     this.#transferring = true;
     this.transfer.init(transitional, members, ringId);
   }
 
   syncProcess(): boolean {
-    return this.transfer.process();
+    return this[DURABLE]?.replica.syncProcess() ?? this.transfer.process();
   }
 
   syncActivate(): void {
+    if (this[DURABLE] !== undefined) return this[DURABLE].replica.syncActivate();
     if (!this.transfer.needsCatchUp) return this.#activate();
     this.log.log(
       'notice',
@@ -384,7 +365,13 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   syncAbort(): void {
-    this.transfer.abort();
+    if (this[DURABLE] === undefined) this.transfer.abort();
+  }
+
+  /** Sends a message of the node itself, as soon as possible. */
+  #originate(kind: 'OPERATION' | 'GONE' | 'EXPIRED', body: Uint8Array): void {
+    if (this[DURABLE] === undefined) this.outbox.send(Fn[kind], body);
+    else this[DURABLE].propose(EntryKind[kind], body);
   }
 
   #chunkCame(message: Uint8Array, sender: number): void {
@@ -427,12 +414,17 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
           'see chorale status there',
       );
     }
+    this.#admit({ ringId, participants, merged: branches.length > 1, replaced });
+  }
+
+  #admit(activation: Activation): void {
+    const { participants } = activation;
     this.participants = participants;
     this.ownersGone(
       cached((owner) => participants.get(nodeOfOwner(owner))?.run !== runOfOwner(owner)),
       true,
     );
-    this.activated?.({ ringId, participants, merged: branches.length > 1, replaced });
+    this.activated?.(activation);
   }
 
   private answer(id: number, handle: (owner: OwnerId, call: number, body: Uint8Array) => void): void {
@@ -449,6 +441,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         this.allow?.(client, id);
         handle(owner, call, requestBody(request));
       } catch (thrown) {
+        if (thrown instanceof RequestPostponed) throw thrown;
         this.fail({ owner, call }, refusalOf(thrown));
       }
     };
@@ -456,27 +449,33 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   private operationCame(message: Uint8Array, sender: number): void {
     if (message.length < OPERATION_BYTES) throw new MalformedMessage('an operation without its header');
-    const data = new DataView(message.buffer, message.byteOffset, message.byteLength);
-    const handler = this.ordered[data.getUint32(0, true)];
-    if (handler === undefined) throw new MalformedMessage(`there is no operation ${data.getUint32(0, true)}`);
+    const id = operationOf(message);
+    if (this.ordered[id] === undefined) throw new MalformedMessage(`there is no operation ${id}`);
     if (this.#catchUp.frozen) {
-      const guarantee = this.#safe.has(data.getUint32(0, true)) ? Guarantee.SAFE : Guarantee.AGREED;
+      const guarantee = this.#safe.has(id) ? Guarantee.SAFE : Guarantee.AGREED;
       if (sender === this.nodeId) this.#catchUp.skip(Fn.OPERATION, message, guarantee);
       return;
     }
-    const call = data.getUint32(4, true);
-    const run = data.getUint32(12, true);
     // An engine that has stopped may have had messages in flight.
-    if (this.participants.get(sender)?.run !== run) return;
-    const owner = this.ownerNames.of(sender, run, data.getUint32(8, true));
-    const time = data.getBigInt64(16, true);
+    if (this.participants.get(sender)?.run !== u32At(message, 12)) return;
     this.touched = true;
     this.transfer.noteQuorum();
-    const context = { owner, call, node: sender, time, sequence: ++this.sequence };
+    this.sequence++;
+    this.#execute(message, sender);
+  }
+
+  #execute(message: Uint8Array, sender: number): void {
+    const data = new DataView(message.buffer, message.byteOffset, message.byteLength);
+    const handler = this.ordered[data.getUint32(0, true)]!;
+    const call = data.getUint32(4, true);
+    const owner = this.ownerNames.of(sender, data.getUint32(12, true), data.getUint32(8, true));
+    const { sequence } = this;
+    const context = { owner, call, node: sender, time: data.getBigInt64(16, true), sequence, revision: sequence };
     try {
       handler(message.subarray(OPERATION_BYTES), context);
     } catch (thrown) {
-      if (!(thrown instanceof SaError)) throw thrown;
+      // A committed entry cannot be dropped as malformed: it is refused, on all nodes alike.
+      if (!(thrown instanceof SaError) && this[DURABLE] === undefined) throw thrown;
       this.fail(context, refusalOf(thrown));
     }
   }
@@ -511,10 +510,14 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   private send(
     { id, safe = false }: { readonly id: number; readonly safe?: boolean | undefined },
     call: number,
-    connection: number,
+    owner: OwnerId,
     body: Uint8Array,
   ): boolean {
-    this.writeHeader(id, call, connection);
+    this.writeHeader(id, call, this.clients.get(owner)!.id);
+    if (this[DURABLE]?.volatile.has(id) === false) {
+      this[DURABLE].replica.requests.change([this.header, body], { owner, call });
+      return true;
+    }
     return this.ring.multicast(Fn.OPERATION, [this.header, body], safe ? Guarantee.SAFE : Guarantee.AGREED);
   }
 
@@ -534,6 +537,38 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   private get isUntouched(): boolean {
     return !this.touched && sameRecords(encoded(this.snapshot(this.state)), encoded(this.snapshot(this.stage())));
+  }
+
+  #durablePort(generation: number): EnginePort<S> {
+    return {
+      ...{ name: this.name, run: this.run, generation, expiries: this.expiries },
+      announcement: () => this.announcement(),
+      stage: () => this.stage(),
+      load: (stage, record) => this.load(stage, record),
+      snapshot: () => this.snapshot(this.state),
+      fail: (to, refusal) => this.fail(to, refusal),
+      replace: (state, start) => {
+        this.state = state;
+        this.generation = start?.generation ?? 0;
+        this.participants = participantsOf(start);
+      },
+      begin: (start, revision, replaced) => {
+        const ringId = { representative: start.representative, seq: start.seq };
+        this.generation = start.generation;
+        this.sequence = revision;
+        this.#admit({ ringId, participants: participantsOf(start), merged: false, replaced, revision });
+      },
+      apply: (kind, node, body, revision) => {
+        this.sequence = revision - 1;
+        if (kind === EntryKind.GONE) return this.gone(body, node);
+        if (kind === EntryKind.EXPIRED) return this.expiredCame(Expired.decode(body));
+        // Skipping it would make this node's state differ from the others' for good.
+        if (kind !== EntryKind.OPERATION || this.ordered[operationOf(body)] === undefined)
+          throw new Error(`revision ${revision} has an operation that this version does not know; upgrade this node`);
+        this.sequence++;
+        this.#execute(body, node);
+      },
+    };
   }
 
   private transferSource(generation: number, mayCatchUp: boolean): ConstructorParameters<typeof StateTransfer<S>>[0] {
@@ -593,10 +628,8 @@ const nothing = new Uint8Array(0);
 const encoder = new TextEncoder();
 const NS_IN_MS = 1_000_000n;
 
-/** A SaAisErrorT and a readable cause. */
-interface Refusal {
-  readonly code: number;
-  readonly cause: string;
+function operationOf(message: Uint8Array): number {
+  return u32At(message, 0);
 }
 
 function withSynchronizing(ring: ServiceRing, get: () => boolean): ServiceRing {
@@ -628,12 +661,3 @@ function newRun(entropy: Entropy): number {
   return 1 + entropy.below(2 ** 32 - 1);
 }
 
-/** Converts a handler's exception into a refusal. Any other exception is a bug and is rethrown. */
-function refusalOf(thrown: unknown): Refusal {
-  if (thrown instanceof SaError) return { code: thrown.code, cause: thrown.advice };
-  if (thrown instanceof Error && thrown.name === 'MalformedMessage') {
-    const cause = `the service cannot read the request (${thrown.message}); match library and daemon`;
-    return { code: SaErrorCode.ERR_INVALID_PARAM, cause };
-  }
-  throw thrown;
-}

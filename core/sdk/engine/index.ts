@@ -44,6 +44,9 @@ export type { ListedProcess } from '../../protocol/lists.js';
 // Replicated state
 export { LATER, ReplicatedEngine, mayLive, speaksFor } from '../../replication/replicated-engine.js';
 export type { Activation, EngineIdentity, OrderedContext, ReplyTo } from '../../replication/replicated-engine.js';
+export { DurableEngine } from '../../replication/durable/durable-engine.js';
+export type { Availability, UnavailableReason } from '../../replication/durable/availability.js';
+export type { ClusterView, QuorumRules } from '../../host/durability.js';
 export type { Branch, Participant } from '../../replication/state-transfer.js';
 export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-blocks.js';
 export { nodeOfOwner, runOfOwner } from '../../replication/owner.js';

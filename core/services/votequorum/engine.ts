@@ -12,6 +12,7 @@ import type { Icmap } from '../cmap/icmap.js';
 import type { Tracker } from '../cmap/key-trackers.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
 import { Refusals, ringHandlers } from '../handlers.js';
+import type { QuorumRules } from '../../host/durability.js';
 import { Outbox } from '../../host/outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
 import type { QuorumReport } from '../quorum/engine.js';
@@ -182,6 +183,17 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     const ballot = this.electorate.ballot(members, votesById);
     if (twoNode) return { ...ballot, obstacle: 'two_node is set' };
     return device.canOperate === undefined ? ballot : { ...ballot, obstacle: 'a quorum device is configured' };
+  }
+
+  quorumRules(): QuorumRules {
+    const { votesById, votes, expectedVotes, twoNode, tieBreaker, allowDownscale, device } = this.options;
+    const hasDevice = device.canOperate !== undefined || this.qdevice.registered;
+    return {
+      votes: votesById.has(this.us.nodeId) ? votesById : new Map(),
+      ownVotes: votes,
+      expectedVotes,
+      disjoint: twoNode || hasDevice || tieBreaker.kind !== 'none' || this.lastManStanding || allowDownscale,
+    };
   }
 
   syncInit(_transitional: readonly number[], members: readonly number[], ringId: RingId): void {

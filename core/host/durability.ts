@@ -1,0 +1,65 @@
+import type { Configuration } from '../base/ring.js';
+
+/** The votes that the configuration gives to the nodes, which decide when a durable change is committed. */
+export interface QuorumRules {
+  /** By node id. Empty if there is no nodelist. */
+  readonly votes: ReadonlyMap<number, number>;
+  readonly ownVotes: number;
+  /** The votes of the whole cluster. It matters only without a nodelist. */
+  readonly expectedVotes: number;
+  /** Two quorate rings need not share a node, as with `two_node`, a quorum device or a tie breaker. */
+  readonly disjoint: boolean;
+}
+
+/** What a durable engine needs to know about the cluster. */
+export interface ClusterView {
+  /** The quorum provider's rules. Without a provider, every node of the cluster has one vote. */
+  rules(): QuorumRules;
+  /** Calls `listener` at each report of the quorum provider, until the engine stops. */
+  followQuorum(listener: () => void): void;
+}
+
+export interface DurabilityStatus {
+  readonly state: 'serving' | 'recovering' | 'unavailable';
+  /** Why the service is not serving. */
+  readonly text: string;
+  /** Counts the elections. */
+  readonly epoch: number;
+  /** The revision of this node's state. */
+  readonly revision: number;
+  /** The entries of the log that are not on this node's disk yet. */
+  readonly unsynced: number;
+  readonly voters: readonly number[];
+  /** A commit needs all voters, not a majority. */
+  readonly unanimous: boolean;
+  /** This node's disk counts towards commits. */
+  readonly counts: boolean;
+  readonly disk: 'ok' | 'slow' | 'failing';
+  readonly logBytes: number;
+  readonly snapshotBytes: number;
+  readonly warnings: readonly string[];
+}
+
+/** The replica of a durable engine. The host calls it directly, so that no method of a subclass can hide an event from it. */
+export interface Durability {
+  readonly status: DurabilityStatus;
+  /** The log index of the last change that this node has applied. */
+  readonly applied: number;
+  /** The service serves, and its committed voters are those of this node's configuration. */
+  readonly isSettled: boolean;
+  /** Calls `done` when this node has applied every change that was committed before, or with the reason why it cannot tell. */
+  barrier(done: (error?: string) => void): void;
+  /** Lets a waiting ring go on with this node's state, or discards the state if the ring serves without it. */
+  acceptLoss(done: (error?: string) => void): void;
+  start(): void;
+  configurationChanged(configuration: Configuration): void;
+  ringLeft(survivors: readonly number[]): void;
+}
+
+/** The key of a durable engine's `Durability`. `Symbol.for`, so that two copies of the SDK agree. */
+export const DURABILITY = Symbol.for('chorale:durability');
+
+/** Undefined unless the engine is durable. */
+export function durabilityOf(engine: object): Durability | undefined {
+  return (engine as { readonly [DURABILITY]?: Durability })[DURABILITY];
+}

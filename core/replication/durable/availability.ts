@@ -1,0 +1,41 @@
+/** Why a durable service cannot serve on this ring. */
+export type UnavailableReason =
+  /** The node is not quorate, or the members that are left cannot commit. */
+  | 'no-quorum'
+  /** Too few members of the ring run the service. */
+  | 'too-few-members'
+  /** Nodes that are absent, or that have lost their disks, may have had the latest changes. */
+  | 'waiting'
+  /** The disks of too many members are full or failing to begin an epoch. */
+  | 'disks'
+  /** Members have states that do not descend from each other. */
+  | 'conflict';
+
+/** Whether a durable service answers requests on this node. */
+export interface Availability {
+  /**
+   * `recovering` passes by itself, and requests wait for that: the ring changes, or the node reads its disk or catches up. `unavailable`
+   * lasts until nodes return or the operator acts, and requests are refused.
+   */
+  readonly state: 'serving' | 'recovering' | 'unavailable';
+  /** Only if the service is unavailable. */
+  readonly reason?: UnavailableReason;
+  /** The cause and the remedy. Empty while the service is serving. */
+  readonly text: string;
+}
+
+export const SERVING: Availability = { state: 'serving', text: '' };
+
+export function recovering(text: string): Availability {
+  return { state: 'recovering', text };
+}
+
+export function unavailable(reason: UnavailableReason, text: string): Availability {
+  return { state: 'unavailable', reason, text };
+}
+
+export const NO_QUORUM = unavailable('no-quorum', 'this node has no quorum; start or reconnect the missing nodes');
+
+export function nodeList(nodes: readonly number[]): string {
+  return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`;
+}

@@ -1,0 +1,136 @@
+import { invariant } from '../../base/invariant.js';
+import type { DurableLog, Position } from '../storage/durable-log.js';
+import { logHas } from './catch-up-source.js';
+import type { Plan } from './election.js';
+import type { EpochContext } from './epoch.js';
+import { Fetch } from './messages.proto.js';
+import type { Part } from './messages.proto.js';
+import { StagedSnapshot } from './snapshots.js';
+import { Fn, PAIR_BYTES, doubleAt } from './wire.js';
+
+/** Beyond this, the oldest of the entries that were ordered during the catch-up are dropped, and fetched later. */
+const MAX_HELD_BYTES = 64 * 1024 * 1024;
+const PROGRESS_INTERVAL_MS = 5000;
+
+/** Brings this node's log up to that of an epoch, while the other members go on. */
+export class CatchUpTarget<S> {
+  /** Up to this index, the log is known to be the epoch's. */
+  matched = 0;
+  /** The epoch's latest entries, and the index of the first. */
+  private held: Uint8Array[] = [];
+  private heldFrom: number;
+  private heldBytes = 0;
+  private staged: StagedSnapshot<S> | undefined;
+  /** The beginning of a record that continues in the next part. */
+  private pieces: Uint8Array[] = [];
+  private bytes = 0;
+  private hadSnapshot = false;
+  private readonly began: number;
+  private progressLogged: number;
+
+  constructor(
+    private readonly context: EpochContext<S>,
+    private readonly plan: Plan,
+  ) {
+    this.heldFrom = plan.last.index + 1;
+    this.began = this.progressLogged = context.clock.now();
+    this.fetch();
+  }
+
+  /** Keeps a copy of the epoch's next entry. */
+  hold(entry: Uint8Array): void {
+    this.held.push(new Uint8Array(entry));
+    this.heldBytes += entry.length;
+    if (this.heldBytes <= MAX_HELD_BYTES) return;
+    const dropped = this.held.splice(0, Math.ceil(this.held.length / 4));
+    this.heldFrom += dropped.length;
+    for (const { length } of dropped) this.heldBytes -= length;
+  }
+
+  /** Returns true when the log has all entries of the epoch so far. */
+  receive({ snapshot, records, cut, last }: Part): boolean {
+    if (snapshot !== undefined) this.staged ??= new StagedSnapshot(this.context.service);
+    for (const [at, piece] of records.entries()) {
+      this.bytes += piece.length;
+      this.pieces.push(piece);
+      if (cut && at === records.length - 1) break;
+      const record = joined(this.pieces.splice(0));
+      if (snapshot === undefined) this.takeEntry(this.context.log, record);
+      else this.staged!.load(record);
+    }
+    if (!last) return this.report(false);
+    if (snapshot !== undefined) this.install(snapshot);
+    if (this.matched < this.heldFrom - 1) {
+      this.fetch();
+      return false;
+    }
+    const { log } = this.context;
+    log.truncate(this.matched);
+    for (const entry of this.held.slice(this.matched + 1 - this.heldFrom)) log.append(this.plan.epoch, entry);
+    return this.report(true);
+  }
+
+  private fetch(): void {
+    const { log, machine, service, outbox } = this.context;
+    const { epoch, loggedGeneration } = this.plan;
+    const committed = { epoch: log.epochAt(machine.committed), index: machine.committed };
+    const last = this.matched > 0 ? { epoch: log.epochAt(this.matched), index: this.matched } : log.last;
+    const needsSnapshot = service.generation < loggedGeneration && !this.hadSnapshot;
+    outbox.send(Fn.FETCH, Fetch.encode({ epoch, last, committed, through: this.heldFrom - 1, needsSnapshot }));
+  }
+
+  /** An entry is dropped only if it conflicts: an equal one may be committed on the strength of this node's disk. */
+  private takeEntry(log: DurableLog, record: Uint8Array): void {
+    const position = { epoch: doubleAt(record, 0), index: doubleAt(record, 8) };
+    const { epoch, index } = position;
+    this.matched = index;
+    if (index <= log.base.index || logHas(log, position)) return;
+    invariant(index > this.context.machine.committed, 'a committed entry is never replaced', index);
+    log.truncate(index - 1);
+    log.append(epoch, record, PAIR_BYTES);
+  }
+
+  private install(position: Position): void {
+    const { log, machine, logger, service } = this.context;
+    const staged = this.staged!;
+    this.staged = undefined;
+    this.hadSnapshot = true;
+    if (machine.divergesFrom(staged, position)) {
+      logger.log(
+        'error',
+        `Service ${service.name} discards the last changes that node ${this.context.nodeId} had committed: node ${this.plan.source} ` +
+          'went on without them, after a split brain or an accepted loss',
+      );
+    }
+    if (position.index >= machine.committed && logHas(log, position)) log.commit(position.index);
+    else log.reset(position);
+    this.matched = position.index;
+    this.context.replacing();
+    machine.install(staged, position.index);
+    machine.saveIfDue();
+  }
+
+  private report(isDone: boolean): boolean {
+    const { clock, logger, service } = this.context;
+    const now = clock.now();
+    if (!isDone && now - this.progressLogged < PROGRESS_INTERVAL_MS) return false;
+    this.progressLogged = now;
+    const amount = `${Math.round(this.bytes / 1024)} KiB in ${((now - this.began) / 1000).toFixed(1)} s`;
+    logger.log(
+      isDone && !this.hadSnapshot ? 'info' : 'notice',
+      `Service ${service.name} ${isDone ? 'has caught up' : 'is catching up'} with node ${this.plan.source}: ${amount}`,
+    );
+    return isDone;
+  }
+}
+
+function joined(pieces: readonly Uint8Array[]): Uint8Array {
+  if (pieces.length === 1) return pieces[0]!;
+  const record = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const piece of pieces) {
+    record.set(piece, at);
+    at += piece.length;
+  }
+  return record;
+}

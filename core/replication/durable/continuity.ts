@@ -1,0 +1,51 @@
+import type { Clock } from '../../base/clock.js';
+import type { Voters } from './messages.proto.js';
+
+/**
+ * Tracks whether this node has been quorate without a break since it became one of the unanimous voters. No other ring can have
+ * committed anything since then, so its log is complete.
+ */
+export class Continuity {
+  private unbroken = false;
+  /** The node has reported a failing disk, so the others may go on without it even if it does not see the round's end. */
+  private mayBeDropped = false;
+  private lastSeen = 0;
+
+  constructor(
+    private readonly nodeId: number,
+    private readonly clock: Clock,
+    /** After a pause of this length the others may have formed a ring without this node. */
+    private readonly maxPauseMs: () => number,
+  ) {}
+
+  /** Call it at short intervals. */
+  tick(): void {
+    const now = this.clock.now();
+    if (now - this.lastSeen > this.maxPauseMs()) this.unbroken = false;
+    this.lastSeen = now;
+  }
+
+  lose(): void {
+    this.unbroken = false;
+  }
+
+  /** The value for this node's report. */
+  report(diskFails: boolean): boolean {
+    this.tick();
+    if (this.mayBeDropped) this.unbroken = false;
+    this.mayBeDropped = diskFails;
+    return this.unbroken;
+  }
+
+  /** A round has ended, with an epoch of these voters or without one. */
+  decided(voters: Voters | undefined): void {
+    this.mayBeDropped = false;
+    if (voters !== undefined && !voters.nodes.includes(this.nodeId)) this.unbroken = false;
+  }
+
+  /** The log has reached the first entry of an epoch. */
+  joined(voters: Voters): void {
+    this.tick();
+    this.unbroken ||= voters.unanimous && voters.nodes.includes(this.nodeId);
+  }
+}

@@ -1,0 +1,86 @@
+import type { PluginContext } from '../../host/plugin.js';
+import { SaError } from '../../protocol/ais/error.js';
+import type { Operation } from '../../protocol/operations.js';
+import type { EngineIdentity, ReplyTo } from '../engine-types.js';
+import { LATER, ReplicatedEngine } from '../replicated-engine.js';
+import type { SnapshotRecord } from '../snapshot-blocks.js';
+import type { Availability } from './availability.js';
+import { DURABLE } from './mode.js';
+import type { DurableMode } from './mode.js';
+
+/**
+ * A `ReplicatedEngine` with the option `durable`, and the methods that only this mode has. The handler of an ordered operation runs
+ * when a majority has the operation on disk, and again when the log is replayed after a restart. So do `ownersGone`, `activated` and
+ * `expired`.
+ */
+export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
+  readonly #mode: DurableMode<S>;
+
+  constructor(context: PluginContext, identity: Omit<EngineIdentity, 'durable'>, initial: S) {
+    super(context, { ...identity, durable: true }, initial);
+    this.#mode = this[DURABLE]!;
+    this.#mode.hooks = {
+      stableSnapshot: () => this.stableSnapshot?.(this.state),
+      stateReplaced: () => this.stateReplaced?.(),
+      availabilityChanged: () => this.availabilityChanged?.(),
+    };
+  }
+
+  /**
+   * The records of `snapshot`, unaffected by later changes: copy the references before returning, not in the body of a generator.
+   * Without this method, the node applies no changes while it reads `snapshot`.
+   */
+  protected stableSnapshot?(state: S): Iterable<SnapshotRecord<S>>;
+
+  /** A snapshot from the disk or from another member has replaced the state: rebuild whatever is derived from it. */
+  protected stateReplaced?(): void;
+
+  /** `availability` has changed. */
+  protected availabilityChanged?(): void;
+
+  protected get availability(): Availability {
+    return this.#mode.replica.requests.availability;
+  }
+
+  /** False from the start, and from the moment that the service is unavailable, until it serves. A recovery alone does not end it. */
+  protected get mayServe(): boolean {
+    return this.#mode.replica.requests.mayServe;
+  }
+
+  /** Serves a linearizable read: `handle` runs on this node only, and sees every change that was answered before, on any node. */
+  protected serveRead<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
+    if (operation.kind !== 'local') throw new Error(`operation ${operation.id} is ordered: use serve`);
+    this.serveLocal(operation, (request, to) => {
+      this.afterBarrier(to, () => {
+        const reply = handle(request, to);
+        if (reply !== LATER) this.reply(to, operation, reply);
+      });
+      return LATER;
+    });
+  }
+
+  /**
+   * For the handler of a local operation, before it has had any effect. Calls `run` when the state has every change that was answered
+   * before, or refuses the call. An SaError from `run` also refuses it.
+   */
+  protected afterBarrier(to: ReplyTo, run: () => void): void {
+    this.#mode.read(to, run);
+  }
+
+  /**
+   * Serves an ordered operation that is not logged and needs no quorum. `handle` runs on the members that have the service when the
+   * operation is delivered, and must not change the state.
+   */
+  protected serveVolatile<Q, R>(
+    operation: Operation<Q, R>,
+    handle: (request: Q, to: ReplyTo, node: number) => R | typeof LATER,
+  ): void {
+    this.#mode.volatile.add(operation.id);
+    this.serve(operation, (request, context) => handle(request, context, context.node));
+  }
+
+  /** Only one side of a partition changes a durable state. */
+  protected merge(): never {
+    throw new SaError('ERR_LIBRARY', `the state of service ${this.name} is durable, and is never merged`);
+  }
+}

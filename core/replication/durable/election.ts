@@ -1,0 +1,213 @@
+import { NO_QUORUM, nodeList, recovering, unavailable } from './availability.js';
+import type { Availability } from './availability.js';
+import type { History, LogPosition, Voters } from './messages.proto.js';
+import { equalVoters, isQuorum, meetsEveryMajority, sameVoters, votersOf } from './voters.js';
+import type { Nodes } from './voters.js';
+import { EPOCH_STEP, comparePositions } from './wire.js';
+import type { EpochStart, Report } from './wire.js';
+
+/** A history remembers this many of those that it replaces. */
+const MAX_REPLACED = 64;
+
+/** The outcome of a round in which the members may begin an epoch. */
+export interface Plan {
+  readonly epoch: number;
+  /** The member whose log is adopted, its last entry, and how far it is known to be committed. */
+  readonly source: number;
+  readonly last: LogPosition;
+  readonly committed: number;
+  readonly loggedGeneration: number;
+  /** The entry that follows the adopted log. */
+  readonly start: EpochStart;
+  /** The voters of the adopted log. They must agree to the new epoch, as well as its own voters. */
+  readonly earlierVoters: readonly Voters[];
+  /** No member has ever acknowledged anything in this history. */
+  readonly isNewCluster: boolean;
+  /** Members that were too far behind to change the voters for them. Each asks for a new round when it has caught up. */
+  readonly latecomers: readonly number[];
+}
+
+/**
+ * Decides a round from the members' reports, which are in the order of the node ids. Every member computes the same result: a plan, or
+ * the reason for which the ring cannot serve.
+ *
+ * @param ringMembers includes the members that do not run the service
+ */
+export function elect(service: string, ringMembers: readonly number[], all: readonly Report[]): Plan | Availability {
+  const reports = all.filter(({ loading }) => !loading);
+  if (reports.some(({ quorate }) => !quorate)) return NO_QUORUM;
+  const loading = all.filter((report) => report.loading).map(nodeOf);
+  const histories = rivalHistories(reports);
+  const electable = histories.filter((group) => isElectable(holderOf(group), followersOf(group, histories, reports)));
+  // Unused histories have nothing to lose: nodes without a nodelist each begin one before they meet.
+  const [chosen] = electable.length === 1 || !electable.some(isUsed) ? electable : [];
+  if (chosen !== undefined) return planOf(holderOf(chosen), followersOf(chosen, histories, reports), reports, 'continue');
+  if (loading.length > 0) return recovering(`the state is being read from disk on ${nodeList(loading)}`);
+
+  const accepting = reports.find(({ acceptsLoss }) => acceptsLoss);
+  if (accepting !== undefined) {
+    const group = histories.find((members) => members.includes(accepting)) ?? histories[0] ?? reports;
+    return planOf(holderOf(group), reports, reports, 'accept loss');
+  }
+  const remedy = `to go on with the state of one node and lose any other changes, run there: chorale accept-loss ${service}`;
+  if (histories.length > 1) {
+    const sides = histories.map((group) => nodeList(group.map(nodeOf))).join(' and ');
+    return unavailable('conflict', `${sides} have states of different clusters or backups; ${remedy}`);
+  }
+  const holder = holderOf(histories[0] ?? reports);
+  const isNew = holder.voters.length === 0;
+  const needed = isNew ? reports.map((report) => configuredVoters(report, reports, undefined)) : holder.voters;
+  const present = among(reports);
+  const isLost = isNew && holder.history === undefined && reports.some(({ damaged }) => damaged);
+  if (isNew && !isLost && needed.every((voters) => isQuorum(voters, present)))
+    return planOf(holder, reports, reports, 'new');
+
+  const without = ringMembers.filter((node) => !present(node));
+  if (without.length > 0 && !needed.every((voters) => isQuorum(voters, present))) {
+    const text = `too few nodes run the service: it is missing on ${nodeList(without)}; upgrade Chorale or load it there`;
+    return unavailable('too-few-members', text);
+  }
+  const absent = [...new Set(needed.flatMap(({ nodes }) => nodes))].filter((node) => !present(node));
+  const lost = reports.filter(({ damaged, metadata }) => (isNew ? damaged : !metadata.intact)).map(nodeOf);
+  const causes = [
+    ...(absent.length > 0 ? [`waiting for ${nodeList(absent)}, where the latest changes may be`] : []),
+    ...(lost.length > 0 ? [`the stored state is missing or damaged on ${nodeList(lost)}`] : []),
+  ];
+  return unavailable('waiting', `${causes.join('; ') || 'waiting for a majority of the expected nodes'}; ${remedy}`);
+}
+
+function nodeOf({ member }: Report): number {
+  return member.node;
+}
+
+function among(reports: readonly Report[]): Nodes {
+  const nodes = new Set(reports.map(nodeOf));
+  return (node) => nodes.has(node);
+}
+
+function latestOf(reports: readonly Report[]): Report {
+  return reports.reduce((best, report) => (comparePositions(report.last, best.last) > 0 ? report : best));
+}
+
+function isUsed(group: readonly Report[]): boolean {
+  return group.some(({ used }) => used);
+}
+
+/** The members by history, the latest first, without the histories that may be overwritten. */
+function rivalHistories(reports: readonly Report[]): Report[][] {
+  const replaced = new Set(reports.flatMap(({ history }) => history?.replaces ?? []));
+  const groups = new Map<number, Report[]>();
+  for (const report of reports) {
+    const id = report.history?.id;
+    if (id !== undefined && !replaced.has(id)) groups.set(id, [...(groups.get(id) ?? []), report]);
+  }
+  const rivals = [...groups.values()].sort((a, b) => comparePositions(latestOf(b).last, latestOf(a).last));
+  return rivals.some(isUsed) ? rivals.filter(isUsed) : rivals;
+}
+
+/** The members that take part if this history is adopted. The state of another one is overwritten only on the operator's command. */
+function followersOf(group: Report[], histories: readonly Report[][], reports: readonly Report[]): Report[] {
+  const foreign = histories.filter((other) => other !== group && isUsed(other)).flat();
+  return reports.filter((report) => report.acceptsLoss || !foreign.includes(report));
+}
+
+/** The member whose log is adopted: the one with the highest position. */
+function holderOf(group: readonly Report[]): Report {
+  const latest = latestOf(group);
+  // Both sides of a two_node cluster go on until one is fenced. The survivor's log wins then, and without fencing the longer one.
+  const apart = group.filter(({ unbroken, voters }) => unbroken && !voters.at(-1)?.nodes.includes(nodeOf(latest)));
+  if (apart.length === 0) return latest;
+  const rival = latestOf(apart);
+  return !latest.unbroken || rival.last.index > latest.last.index ? rival : latest;
+}
+
+/** Whether the holder's log is certain to have every committed change. */
+function isElectable(holder: Report, members: readonly Report[]): boolean {
+  const intact = among(members.filter(({ metadata }) => metadata.intact));
+  const unbroken = among(members.filter((report) => report.unbroken));
+  const allows = (voters: Voters): boolean =>
+    voters.unanimous
+      ? voters.nodes.some(unbroken) || voters.nodes.every(intact)
+      : isQuorum(voters, among(members)) && meetsEveryMajority(voters, intact);
+  return holder.voters.length > 0 && holder.voters.every((voters) => allows(withoutRemoved(voters, members)));
+}
+
+/**
+ * When the operator has removed an absent half of the voters from the nodelist, the other half may go on: it has every committed
+ * change. All of it must agree, so that no majority of the old voters can miss that.
+ */
+function withoutRemoved(voters: Voters, members: readonly Report[]): Voters {
+  const present = among(members);
+  const isListed = (node: number): boolean =>
+    members.some(({ configured: { nodes } }) => nodes.length === 0 || nodes.includes(node));
+  if (voters.unanimous || isQuorum(voters, present)) return voters;
+  if (voters.nodes.some((node) => !present(node) && isListed(node))) return voters;
+  if (!meetsEveryMajority(voters, among(members.filter(({ metadata }) => metadata.intact)))) return voters;
+  const half = equalVoters(voters.nodes.filter((node, at) => present(node) && voters.votes[at]! > 0), false);
+  return { ...half, total: 2 * half.total - 1 };
+}
+
+/** The majority that a member's configuration asks for. Without a nodelist the voters are the nodes that have been seen. */
+function configuredVoters({ configured }: Report, members: readonly Report[], before: Voters | undefined): Voters {
+  if (configured.nodes.length > 0) return configured;
+  const present = members.map((report) => [nodeOf(report), report.ownVotes] as const);
+  const seen = before?.nodes.map((node, at) => [node, before.votes[at]!] as const) ?? [];
+  const voters = votersOf(new Map([...seen, ...present]), configured.total);
+  return voters.total > configured.total ? votersOf(new Map(present), configured.total) : voters;
+}
+
+type Occasion = 'continue' | 'new' | 'accept loss';
+
+/** A member that is far behind would hold up every commit until it has caught up. */
+function isReady({ diskFails, unbroken, last }: Report, holder: Report): boolean {
+  return !diskFails && (unbroken || last.epoch === holder.last.epoch);
+}
+
+function nextVoters(holder: Report, members: readonly Report[], occasion: Occasion): [Voters, deferred: boolean] {
+  const before = occasion === 'continue' ? holder.voters.at(-1) : undefined;
+  const agree = members.every(
+    ({ configured, disjointQuorums }) =>
+      sameVoters(configured, holder.configured) && disjointQuorums === holder.disjointQuorums,
+  );
+  const ready = members.filter((report) => isReady(report, holder));
+  if (agree || before === undefined ? holder.disjointQuorums : before.unanimous)
+    return [equalVoters((ready.length > 0 ? ready : [holder]).map(nodeOf), true), true];
+  const wanted = configuredVoters(holder, members, before);
+  if (before === undefined)
+    return [isQuorum(wanted, among(members)) ? wanted : equalVoters(members.map(nodeOf), false), false];
+  if (!agree || sameVoters(wanted, before)) return [before, false];
+  return isQuorum(wanted, among(ready)) ? [wanted, false] : [before, true];
+}
+
+function planOf(holder: Report, members: readonly Report[], all: readonly Report[], occasion: Occasion): Plan {
+  const { nonce, round } = members[0]!;
+  const promised = Math.max(...all.flatMap(({ metadata, last }) => [metadata.promised, last.epoch]));
+  const [voters, isDeferred] = nextVoters(holder, members, occasion);
+  const first = occasion !== 'continue';
+  return {
+    epoch: (Math.floor(promised / EPOCH_STEP) + 1) * EPOCH_STEP + (nonce % EPOCH_STEP),
+    source: nodeOf(holder),
+    last: holder.last,
+    committed: holder.committed,
+    loggedGeneration: holder.loggedGeneration,
+    start: {
+      history: first ? newHistory(nonce, members) : holder.history!,
+      voters,
+      members: members.map(({ member }) => member),
+      generation: Math.min(...members.map(({ generation }) => generation)),
+      representative: round.representative,
+      seq: round.seq,
+      first,
+      minRevision: occasion === 'accept loss' || (first && holder.metadata.restored) ? holder.now : 0,
+    },
+    earlierVoters: first ? [] : holder.voters.map((voters) => withoutRemoved(voters, members)),
+    isNewCluster: occasion === 'new',
+    latecomers: isDeferred ? members.filter((report) => !isReady(report, holder)).map(nodeOf) : [],
+  };
+}
+
+function newHistory(id: number, members: readonly Report[]): History {
+  const known = members.flatMap(({ history }) => history ?? []);
+  const replaces = new Set([...known.map((history) => history.id), ...known.flatMap((history) => history.replaces)]);
+  return { id, replaces: [...replaces].slice(0, MAX_REPLACED) };
+}

@@ -1,0 +1,177 @@
+import type { Clock } from '../../base/clock.js';
+import type { Logger } from '../../base/logger.js';
+import type { Outbox } from '../../host/outbox.js';
+import type { DurableLog } from '../storage/durable-log.js';
+import { CatchUpSource } from './catch-up-source.js';
+import { CatchUpTarget } from './catch-up-target.js';
+import type { Plan } from './election.js';
+import { EpochStart, Part, Promised } from './messages.proto.js';
+import type { Metadata } from './messages.proto.js';
+import type { DurableService } from './service.js';
+import type { StateMachine } from './state-machine.js';
+import { informsElections, isQuorum, quorumIndex } from './voters.js';
+import type { Nodes } from './voters.js';
+import { EPOCH_BYTES, EntryKind, Fn, PAIR_BYTES, comparePositions, doubleAt, entryOf, pair } from './wire.js';
+import type { Fetch } from './wire.js';
+
+/** The parts of a replica that outlast an epoch. */
+export interface EpochContext<S> {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly outbox: Outbox;
+  readonly service: DurableService<S>;
+  readonly log: DurableLog;
+  readonly machine: StateMachine<S>;
+  /** Changes the metadata, after all earlier writes to the log. */
+  store(change: Partial<Metadata>): void;
+  /** A snapshot is about to replace the state. */
+  replacing(): void;
+  /** The log has the epoch's first entry and all later ones. */
+  joined(): void;
+}
+
+/**
+ * One epoch, on one of its members. It has three steps:
+ *
+ * 1. The members store the epoch and say so. When a quorum has, no other ring can take this epoch or a lower one.
+ * 2. Every member appends the epoch's first entry to the adopted log, and then the entries that the ring delivers.
+ * 3. The members announce how far their logs are on disk. Nothing is committed before a quorum has the first entry, because only that
+ *    entry makes the adopted log win every later election.
+ *
+ * All members see the same messages in the same order, so they take each step, and commit each entry, at the same position.
+ */
+export class Epoch<S> {
+  /** The index of the first entry. */
+  readonly first: number;
+  /** The log is committed up to here, also where this node does not have it yet. */
+  committed: number;
+  /** By node: the last index on its disk, if that is in this epoch. */
+  readonly durable = new Map<number, number>();
+  /** Members whose disks are full or failing. */
+  readonly failing = new Set<number>();
+  private readonly promised = new Set<number>();
+  private isElected = false;
+  private isClosed = false;
+  private target: CatchUpTarget<S> | undefined;
+  private source: CatchUpSource<S> | undefined;
+  /** The log up to the first entry, and the metadata, are on this node's disk. */
+  private mayAcknowledge = false;
+  private announcedIndex = 0;
+  private announcedFailing = false;
+
+  constructor(
+    private readonly context: EpochContext<S>,
+    readonly plan: Plan,
+  ) {
+    const { epoch, last, committed, isNewCluster } = plan;
+    this.first = last.index + 1;
+    this.committed = committed;
+    // Otherwise a crash during the first epoch would leave nodes that seem to have lost their disks.
+    context.store({ promised: epoch, ...(isNewCluster && { intact: true }) });
+    this.whenSynced(() => context.outbox.send(Fn.PROMISED, Promised.encode({ epoch })));
+    this.acknowledge();
+  }
+
+  get isCatchingUp(): boolean {
+    return this.target !== undefined;
+  }
+
+  /** Whether enough disks work for a commit. A unanimous epoch is replaced by one without the others. */
+  get canCommit(): boolean {
+    const { voters, members } = this.plan.start;
+    return informsElections(voters, (node) => !this.failing.has(node) && members.some((one) => one.node === node));
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.source?.close();
+  }
+
+  promiseCame(sender: number): void {
+    this.promised.add(sender);
+    if (this.isElected || !this.agree((node) => this.promised.has(node))) return;
+    this.isElected = true;
+    const { log, nodeId, machine } = this.context;
+    const { plan } = this;
+    if (comparePositions(log.last, plan.last) !== 0) this.target = new CatchUpTarget(this.context, plan);
+    if (plan.source === nodeId) {
+      this.source = new CatchUpSource(log, machine, (node, part) =>
+        this.context.outbox.send(Fn.PART, pair(plan.epoch, node, part)),
+      );
+    }
+    this.append(entryOf(EntryKind.START, 0, 0, 0, [EpochStart.encode(plan.start)]), 0);
+    if (this.target === undefined) this.join();
+  }
+
+  entryCame(message: Uint8Array): void {
+    this.append(message, EPOCH_BYTES);
+  }
+
+  acknowledgementCame(message: Uint8Array, sender: number): void {
+    const index = doubleAt(message, EPOCH_BYTES);
+    if (message[PAIR_BYTES] === 1) this.failing.add(sender);
+    else this.failing.delete(sender);
+    if (index < this.first) return;
+    this.durable.set(sender, index);
+    if (index <= this.committed) return;
+    if (this.committed < this.first && !this.agree((node) => this.durable.has(node))) return;
+    this.committed = Math.max(this.committed, quorumIndex(this.plan.start.voters, this.durable));
+    this.applyCommitted();
+  }
+
+  fetchCame(fetch: Fetch, sender: number): void {
+    this.source?.fetch(sender, fetch);
+  }
+
+  partCame(message: Uint8Array): void {
+    const receiver = doubleAt(message, EPOCH_BYTES);
+    this.source?.proceed(receiver);
+    if (receiver !== this.context.nodeId || this.target === undefined) return;
+    if (!this.target.receive(Part.decode(message.subarray(PAIR_BYTES)))) return this.applyCommitted();
+    this.target = undefined;
+    this.join();
+  }
+
+  /** Announces what has changed about this node's disk. */
+  acknowledge(): void {
+    const { log, outbox } = this.context;
+    const index = this.mayAcknowledge ? log.durableIndex : 0;
+    const failing = log.health.state === 'failing';
+    if (index <= this.announcedIndex && failing === this.announcedFailing) return;
+    this.announcedIndex = Math.max(index, this.announcedIndex);
+    this.announcedFailing = failing;
+    outbox.send(Fn.ACK, pair(this.plan.epoch, this.announcedIndex, [Number(failing)]));
+  }
+
+  /** Joint consensus: the voters of the adopted log and those of this epoch may differ, and both must agree to the epoch. */
+  private agree(has: Nodes): boolean {
+    const { start, earlierVoters } = this.plan;
+    return isQuorum(start.voters, has) && earlierVoters.every((voters) => informsElections(voters, has));
+  }
+
+  private append(bytes: Uint8Array, offset: number): void {
+    if (this.target === undefined) this.context.log.append(this.plan.epoch, bytes, offset);
+    else this.target.hold(bytes.subarray(offset));
+  }
+
+  private join(): void {
+    this.context.store({ intact: true, restored: false });
+    this.whenSynced(() => {
+      this.mayAcknowledge = true;
+      this.acknowledge();
+    });
+    this.context.joined();
+    this.applyCommitted();
+  }
+
+  private applyCommitted(): void {
+    this.context.machine.commit(Math.min(this.committed, this.target?.matched ?? Infinity));
+  }
+
+  private whenSynced(then: () => void): void {
+    this.context.log.sync(() => {
+      if (!this.isClosed) then();
+    });
+  }
+}

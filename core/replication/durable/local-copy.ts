@@ -1,0 +1,116 @@
+import type { Clock } from '../../base/clock.js';
+import type { Logger } from '../../base/logger.js';
+import type { ServiceDisk } from '../../base/service-disk.js';
+import { DurableLog } from '../storage/durable-log.js';
+import type { LogLimits, OpenedLog } from '../storage/durable-log.js';
+import { Metadata } from './messages.proto.js';
+import type { DurableService } from './service.js';
+import { StagedSnapshot } from './snapshots.js';
+import { StateMachine } from './state-machine.js';
+import type { StateMachineListener } from './state-machine.js';
+import type { Report } from './wire.js';
+
+export interface LocalCopyOptions extends StateMachineListener {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly disk: ServiceDisk;
+  readonly limits: Partial<LogLimits>;
+  /** More of the log is on disk, or the disk's health has changed. */
+  diskChanged(): void;
+}
+
+type LogReport = Pick<
+  Report,
+  'metadata' | 'damaged' | 'last' | 'committed' | 'history' | 'used' | 'voters' | 'loggedGeneration'
+>;
+
+/** This node's copy of a durable state: the log, the state that results from it, and what the node has promised. */
+export class LocalCopy<S> {
+  readonly log: DurableLog;
+  readonly machine: StateMachine<S>;
+  metadata: Metadata = Metadata.decode(new Uint8Array(0));
+  /** What was wrong with the files, until they are replaced. */
+  damage: string | undefined;
+  private phase: 'reading' | 'replaying' | 'loaded' = 'reading';
+
+  constructor(
+    private readonly service: DurableService<S>,
+    private readonly options: LocalCopyOptions,
+  ) {
+    const { disk, clock, logger, limits, nodeId } = options;
+    this.log = new DurableLog({
+      disk,
+      clock,
+      log: logger,
+      limits,
+      onDurable: () => options.diskChanged(),
+      onHealth: () => {
+        if (this.phase !== 'reading') this.machine.saveIfDue();
+        options.diskChanged();
+      },
+    });
+    this.machine = new StateMachine(service, this.log, nodeId, clock, {
+      ownEntry: (number) => options.ownEntry(number),
+      progressed: () => this.progressed(),
+    });
+  }
+
+  get isLoading(): boolean {
+    return this.phase !== 'loaded';
+  }
+
+  open(): void {
+    const staged = new StagedSnapshot(this.service);
+    this.log.open(
+      (record) => staged.load(record),
+      (opened) => this.opened(opened, staged),
+    );
+  }
+
+  /** Changes the metadata, after all earlier writes to the log. */
+  store(change: Partial<Metadata>): void {
+    this.metadata = { ...this.metadata, ...change };
+    this.log.setMetadata(Metadata.encode(this.metadata));
+    if (this.damage === undefined) return;
+    // The metadata now says that the log is not intact, so the files need not show the damage any longer.
+    this.damage = undefined;
+    this.log.repair();
+    this.machine.saveIfDue();
+  }
+
+  report(): LogReport {
+    const { metadata, machine } = this;
+    const common = { metadata, damaged: this.damage !== undefined, last: this.log.last, committed: machine.committed };
+    if (this.isLoading) return { ...common, used: false, voters: [], loggedGeneration: 0 };
+    const { history, used, voters, generation: loggedGeneration } = machine.summary();
+    // A backup is a history of its own, which has no voters yet.
+    if (metadata.restored)
+      return { ...common, history: { id: metadata.backup, replaces: [] }, used: true, voters: [], loggedGeneration };
+    return { ...common, ...(history && { history }), used, voters, loggedGeneration };
+  }
+
+  private opened({ state, problem }: OpenedLog, staged: StagedSnapshot<S>): void {
+    const { log, machine, options } = this;
+    this.metadata = Metadata.decode(log.metadata);
+    if (this.metadata.restored) this.metadata.backup ||= log.last.epoch + log.last.index;
+    if (state === 'damaged') {
+      this.damage = problem;
+      this.metadata = { ...this.metadata, intact: false, restored: false };
+      options.logger.log(
+        'error',
+        `The stored state of service ${this.service.name} on node ${options.nodeId} is damaged: ${problem}. The node fetches the state ` +
+          'from the others, and does not count towards a majority until then. Check its disk',
+      );
+    }
+    this.phase = 'replaying';
+    if (log.snapshot.index > 0) machine.install(staged, log.snapshot.index);
+    machine.commit(log.committed);
+    this.progressed();
+  }
+
+  private progressed(): void {
+    if (this.phase === 'replaying' && this.machine.applied === this.machine.committed) this.phase = 'loaded';
+    this.options.progressed();
+  }
+}

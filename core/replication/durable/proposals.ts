@@ -1,0 +1,122 @@
+import type { ServiceRing } from '../../host/service-engine.js';
+import type { SaErrorName } from '../../protocol/ais/error.js';
+import type { ReplyTo } from '../engine-types.js';
+import type { DurableService } from './service.js';
+import { EPOCH_BYTES, EntryKind, Fn, entryOf, setDouble } from './wire.js';
+
+/** Clients wait while this much of the node's own changes is not applied yet. */
+const MAX_PROPOSALS = 4096;
+const MAX_PROPOSED_BYTES = 8 * 1024 * 1024;
+
+interface Proposal {
+  readonly kind: EntryKind;
+  readonly number: number;
+  readonly entry: Uint8Array;
+  /** Missing if no client waits for it. */
+  readonly to: ReplyTo | undefined;
+}
+
+/**
+ * This node's changes, from their request until they are applied. A change is ordered only in the epoch in which it was sent. Once the
+ * first entry of a later epoch is applied, a change that is still here is certain not to be in the log, and is sent again.
+ */
+export class Proposals {
+  /** The clients' changes so far, and those of them that have left the queue. */
+  requested = 0;
+  answered = 0;
+  private queue: Proposal[] = [];
+  private bytes = 0;
+  private lastNumber = 0;
+  /** This many at the front of the queue may be in the log. */
+  private sent = 0;
+  private isOpen = false;
+  private armed = false;
+  private readonly parts: [epoch: Uint8Array, entry: Uint8Array] = [new Uint8Array(EPOCH_BYTES), new Uint8Array(0)];
+
+  constructor(
+    private readonly ring: ServiceRing,
+    private readonly service: Pick<DurableService<unknown>, 'run' | 'refuse'>,
+  ) {}
+
+  get length(): number {
+    return this.queue.length;
+  }
+
+  get isFull(): boolean {
+    return this.queue.length >= MAX_PROPOSALS || this.bytes >= MAX_PROPOSED_BYTES;
+  }
+
+  /** Copies the parts. */
+  add(kind: EntryKind, parts: readonly Uint8Array[], to?: ReplyTo): void {
+    const number = (this.lastNumber = (this.lastNumber + 1) >>> 0);
+    const entry = entryOf(kind, this.ring.nodeId, this.service.run, number, parts);
+    this.queue.push({ kind, number, entry, to });
+    this.bytes += entry.length;
+    if (to !== undefined) this.requested++;
+    this.flush();
+  }
+
+  /** Call it when the first entry of the epoch has been applied. */
+  open(epoch: number): void {
+    setDouble(this.parts[0], 0, epoch);
+    this.sent = 0;
+    this.isOpen = true;
+    this.flush();
+  }
+
+  close(): void {
+    this.isOpen = false;
+  }
+
+  applied(number: number): void {
+    // Its client may have been told already that the outcome is unknown.
+    if (this.queue[0]?.number !== number) return;
+    this.forget(this.queue.shift()!);
+    this.sent--;
+  }
+
+  /** Refuses the clients' changes: with `error` if they were not sent. The node's own changes stay. */
+  refuseAll(error: SaErrorName, cause: string): void {
+    this.remove(({ to }) => to !== undefined, error, cause);
+  }
+
+  /** A snapshot has replaced the state, and may include any change that was sent. A client's end can be applied twice. */
+  forgetSent(): void {
+    const cause = 'this node has been replaced by a snapshot meanwhile';
+    this.remove(({ kind }, wasSent) => wasSent && kind !== EntryKind.GONE, 'ERR_TRY_AGAIN', `the state of ${cause}`);
+  }
+
+  private remove(matches: (proposal: Proposal, wasSent: boolean) => boolean, error: SaErrorName, cause: string): void {
+    const { queue, sent } = this;
+    const removed = queue.map((proposal, at) => matches(proposal, at < sent));
+    this.queue = queue.filter((_, at) => !removed[at]);
+    this.sent = removed.slice(0, sent).filter((isRemoved) => !isRemoved).length;
+    for (const [at, proposal] of queue.entries()) {
+      if (!removed[at]) continue;
+      this.forget(proposal);
+      if (proposal.to === undefined) continue;
+      if (at < sent) this.service.refuse(proposal.to, 'ERR_TIMEOUT', `the outcome is unknown: ${cause}`);
+      else this.service.refuse(proposal.to, error, cause);
+    }
+  }
+
+  private forget({ entry, to }: Proposal): void {
+    this.bytes -= entry.length;
+    if (to !== undefined) this.answered++;
+  }
+
+  private flush(): void {
+    const { ring, queue, parts } = this;
+    if (!this.isOpen || this.armed) return;
+    for (; this.sent < queue.length && !ring.synchronizing; this.sent++) {
+      parts[1] = queue[this.sent]!.entry;
+      if (!ring.multicast(Fn.ENTRY, parts)) break;
+    }
+    if (this.sent === queue.length) return;
+    this.armed = true;
+    ring.whenRoom(() => {
+      this.armed = false;
+      this.flush();
+    });
+  }
+}

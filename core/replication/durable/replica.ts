@@ -1,0 +1,350 @@
+import type { Timer } from '../../base/clock.js';
+import { Guarantee } from '../../base/ring.js';
+import type { Configuration, MessageReceiver, RingId } from '../../base/ring.js';
+import type { ClusterView, Durability, DurabilityStatus } from '../../host/durability.js';
+import { Outbox } from '../../host/outbox.js';
+import type { PluginContext } from '../../host/plugin.js';
+import { bodyOf } from '../../protocol/packet.js';
+import type { LogLimits } from '../storage/durable-log.js';
+import { NO_QUORUM, SERVING, recovering, unavailable } from './availability.js';
+import type { Availability } from './availability.js';
+import { Continuity } from './continuity.js';
+import { elect } from './election.js';
+import type { Plan } from './election.js';
+import { Epoch } from './epoch.js';
+import { LocalCopy } from './local-copy.js';
+import { Promised, Report, Round } from './messages.proto.js';
+import { DISKS_FAIL, Requests } from './requests.js';
+import { Rounds } from './rounds.js';
+import type { DurableService } from './service.js';
+import { needsOperator, statusOf } from './status.js';
+import { meetsEveryMajority, sameVoters, votersOf } from './voters.js';
+import { EPOCH_BYTES, Fn, decodeFetch, decodeReport, doubleAt, pair } from './wire.js';
+
+/** The interval at which the configuration is compared with the last report. Unanimous voters also watch for their own pauses. */
+const CHECK_MS = 1000;
+const UNANIMOUS_CHECK_MS = 250;
+
+const LOADING = recovering('this node is reading its state from disk');
+const ELECTING = recovering('the members are agreeing on the latest state');
+const CATCHING_UP = recovering('this node is catching up with the others');
+
+/** The parts of a report whose change calls for a new round. */
+type Standing = Pick<Report, 'loading' | 'quorate' | 'ownVotes' | 'disjointQuorums' | 'diskFails' | 'acceptsLoss'> &
+  Required<Pick<Report, 'configured'>>;
+
+/** One node's part in durable replication. docs/internals/durable-replication.md describes the protocol. */
+export class Replica<S> implements Durability {
+  /** The handlers of the ring functions, from `Fn.REPORT` on. */
+  readonly messages: readonly MessageReceiver[];
+  readonly requests: Requests;
+  private readonly copy: LocalCopy<S>;
+  private readonly cluster: ClusterView;
+  private readonly outbox: Outbox;
+  private readonly rounds = new Rounds();
+  private readonly continuity: Continuity;
+  private readonly timer: Timer;
+  private epoch: Epoch<S> | undefined;
+  private isServing = false;
+  /** Why there is no epoch. It stays until the next round has ended. */
+  private verdict: Availability | undefined;
+  /** What this node has reported in the current round. */
+  private reported: Standing | undefined;
+  private wantsRound = false;
+  private isUsed = false;
+  private accepted: ((error?: string) => void) | undefined;
+
+  constructor(
+    private readonly context: PluginContext,
+    private readonly service: DurableService<S>,
+    limits: Partial<LogLimits>,
+  ) {
+    const { nodeId, clock, ring, disk, cluster, log: logger } = context;
+    if (disk === undefined || cluster === undefined)
+      throw new Error(`service ${service.name} is durable, but this node has no disk: give it the capability "disk"`);
+    this.cluster = cluster;
+    this.outbox = new Outbox(ring, true);
+    this.requests = new Requests(ring, service);
+    this.timer = clock.timer(() => this.tick());
+    this.continuity = new Continuity(nodeId, clock, () => UNANIMOUS_CHECK_MS + (ring.extensions?.contact?.timeoutMs ?? CHECK_MS));
+    this.copy = new LocalCopy(service, {
+      ...{ nodeId, clock, logger, disk, limits },
+      ownEntry: (number) => this.requests.proposals.applied(number),
+      progressed: () => this.progressed(),
+      diskChanged: () => this.epoch?.acknowledge(),
+    });
+    const inEpoch =
+      (handle: (epoch: Epoch<S>, body: Uint8Array, sender: number) => void): MessageReceiver =>
+      (message, sender) => {
+        const body = bodyOf(message);
+        if (this.epoch?.plan.epoch === doubleAt(body, 0)) handle(this.epoch, body, sender);
+      };
+    this.messages = [
+      (message, sender) => {
+        if (this.rounds.add(decodeReport(bodyOf(message)), sender)) this.decide();
+      },
+      (message) => this.restartCame(Round.decode(bodyOf(message))),
+      (message, sender) => {
+        if (this.epoch?.plan.epoch === Promised.decode(bodyOf(message)).epoch) this.epoch.promiseCame(sender);
+        this.update();
+      },
+      inEpoch((epoch, body) => epoch.entryCame(body)),
+      inEpoch((epoch, body, sender) => this.acknowledgementCame(epoch, body, sender)),
+      inEpoch((epoch, body, sender) => {
+        if (sender === nodeId) this.requests.reads.delivered(doubleAt(body, EPOCH_BYTES), epoch.committed);
+        this.requests.reads.proceed(this.applied);
+      }),
+      (message, sender) => {
+        const fetch = decodeFetch(bodyOf(message));
+        if (this.epoch?.plan.epoch === fetch.epoch) this.epoch.fetchCame(fetch, sender);
+      },
+      inEpoch((epoch, body) => epoch.partCame(body)),
+    ];
+  }
+
+  get applied(): number {
+    return this.copy.machine.applied;
+  }
+
+  /** The handlers run for entries that were committed before the node started. */
+  get isReplaying(): boolean {
+    return this.copy.isLoading && this.copy.machine.isApplying;
+  }
+
+  /** The node will serve without anybody's help, unless its disk prevents that. */
+  get isRecovering(): boolean {
+    const isPending = this.requests.availability.state === 'recovering' || this.wantsRound || this.copy.isLoading;
+    return isPending && this.copy.log.health.state === 'ok';
+  }
+
+  get isSettled(): boolean {
+    const voters = this.epoch?.plan.start.voters;
+    if (!this.isServing || voters === undefined) return false;
+    const { configured, disjointQuorums } = this.standing();
+    if (voters.unanimous) return disjointQuorums && voters.nodes.every((node) => configured.nodes.includes(node));
+    return !disjointQuorums && (configured.nodes.length === 0 || sameVoters(voters, configured));
+  }
+
+  get status(): DurabilityStatus {
+    const { copy, epoch, isUsed, requests, service, context } = this;
+    return statusOf({ name: service.name, nodeId: context.nodeId, copy, epoch, isUsed, availability: requests.availability });
+  }
+
+  barrier(done: (error?: string) => void): void {
+    if (this.requests.reads.isFull) done('too many reads are waiting; try again');
+    else this.requests.read(done, (_error, cause) => done(cause));
+  }
+
+  acceptLoss(done: (error?: string) => void): void {
+    const { state, reason, text } = this.requests.availability;
+    if (state === 'serving') return done('it is serving, so there is no loss to accept');
+    if (state === 'recovering' || reason === 'disks' || reason === 'no-quorum') return done(text);
+    if (this.accepted !== undefined) return done('a loss is being accepted already');
+    this.accepted = done;
+    this.requestRound();
+  }
+
+  start(): void {
+    this.cluster.followQuorum(() => this.quorumChanged());
+    this.timer.start(CHECK_MS);
+    this.copy.open();
+  }
+
+  /** In a transitional configuration the sides of a partition may deliver different messages, so the epoch ends before it. */
+  configurationChanged({ members }: Configuration): void {
+    this.rounds.endRing();
+    this.endRound();
+    this.endAcceptance('the membership has changed; check chorale status, and try again');
+    this.ringLeft(members);
+  }
+
+  /** The others may soon serve without this node if they have a majority. Unanimous voters leave that to the quorum provider. */
+  ringLeft(survivors: readonly number[]): void {
+    const voters = this.copy.machine.start?.voters;
+    const isCutOff = voters?.unanimous === false && !meetsEveryMajority(voters, (node) => survivors.includes(node));
+    if (isCutOff && this.requests.mayServe) this.verdict = NO_QUORUM;
+    this.update();
+  }
+
+  syncInit(members: readonly number[], ringId: RingId): void {
+    this.rounds.beginRing(ringId, members);
+  }
+
+  syncProcess(): boolean {
+    return this.context.ring.multicast(Fn.REPORT, [this.report()]);
+  }
+
+  syncActivate(): void {
+    this.decide();
+  }
+
+  private standing(): Standing {
+    const { votes, ownVotes, expectedVotes, disjoint } = this.cluster.rules();
+    return {
+      loading: this.copy.isLoading,
+      quorate: this.context.quorum.quorate,
+      configured: votersOf(votes, votes.size === 0 ? expectedVotes : 0),
+      ownVotes,
+      disjointQuorums: disjoint,
+      // A majority goes on without a disk. Only unanimous voters have to be replaced.
+      diskFails: disjoint && this.copy.log.health.state !== 'ok',
+      acceptsLoss: this.accepted !== undefined,
+    };
+  }
+
+  private report(): Uint8Array {
+    const { context, service } = this;
+    const standing = (this.reported = this.standing());
+    return Report.encode({
+      ...standing,
+      ...this.copy.report(),
+      round: this.rounds.current!,
+      member: { node: context.nodeId, run: service.run, announcement: service.announcement() },
+      unbroken: this.continuity.report(standing.diskFails),
+      generation: service.generation,
+      nonce: 1 + context.entropy.below(2 ** 24) * 2 ** 24 + context.entropy.below(2 ** 24),
+      now: Number(context.machine.epochNs() / 1000n),
+    });
+  }
+
+  private tick(): void {
+    const checkMs = this.reported?.disjointQuorums === true ? UNANIMOUS_CHECK_MS : CHECK_MS;
+    this.timer.start(checkMs, checkMs / 2);
+    this.continuity.tick();
+    this.checkStanding();
+  }
+
+  private checkStanding(): void {
+    if (this.reported === undefined) return;
+    if (JSON.stringify(this.reported) !== JSON.stringify(this.standing())) this.requestRound();
+  }
+
+  private quorumChanged(): void {
+    if (!this.context.quorum.quorate) {
+      this.continuity.lose();
+      this.verdict = NO_QUORUM;
+      // Only a new round lifts the verdict, however soon quorum returns.
+      if (this.reported?.quorate === true) this.requestRound();
+    }
+    this.checkStanding();
+    this.update();
+  }
+
+  private requestRound(): void {
+    if (this.wantsRound || this.rounds.current === undefined) return;
+    this.wantsRound = true;
+    this.outbox.send(Fn.RESTART, Round.encode(this.rounds.current));
+  }
+
+  private restartCame(round: Round): void {
+    if (!this.rounds.isCurrent(round)) return;
+    this.endRound();
+    this.rounds.next();
+    this.outbox.send(Fn.REPORT, this.report());
+    this.update();
+  }
+
+  private endRound(): void {
+    this.epoch?.close();
+    this.epoch = this.reported = undefined;
+    this.wantsRound = false;
+    this.outbox.forget();
+    this.setServing(undefined);
+  }
+
+  private decide(): void {
+    const { service, context } = this;
+    const reports = this.rounds.close();
+    const outcome = elect(service.name, this.rounds.ringMembers, reports);
+    const plan = 'epoch' in outcome ? outcome : undefined;
+    const before = this.verdict;
+    this.isUsed = reports.some(({ used, damaged }) => used || damaged);
+    this.continuity.decided(plan?.start.voters);
+    if (plan === undefined) this.verdict = outcome as Availability;
+    else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan);
+    else if (this.reported!.loading) this.verdict = LOADING;
+    else {
+      const text = `node ${context.nodeId} has the state of another cluster or of a backup; to discard it, run there:`;
+      this.verdict = unavailable('conflict', `${text} chorale accept-loss ${service.name}`);
+    }
+    if (!context.quorum.quorate) this.verdict = NO_QUORUM;
+    const { verdict } = this;
+    if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isUsed))
+      context.log.log('warning', `Service ${service.name} is unavailable on node ${context.nodeId}: ${verdict.text}`);
+    if (verdict !== undefined && this.reported!.acceptsLoss) this.endAcceptance(verdict.text);
+    this.update();
+  }
+
+  private begin(plan: Plan): void {
+    const { context, service, copy, outbox } = this;
+    const { nodeId, clock, log: logger } = context;
+    this.verdict = undefined;
+    if (plan.start.minRevision > 0) {
+      const origin = plan.isNewCluster ? 'a backup' : 'an accepted loss';
+      logger.log('warning', `Service ${service.name} goes on with the state of node ${plan.source}, after ${origin}`);
+    }
+    this.epoch = new Epoch(
+      {
+        ...{ nodeId, clock, logger, outbox, service, log: copy.log, machine: copy.machine },
+        store: (change) => copy.store(change),
+        replacing: () => this.requests.proposals.forgetSent(),
+        joined: () => {
+          if (!this.wantsRound) this.continuity.joined(plan.start.voters);
+        },
+      },
+      plan,
+    );
+  }
+
+  private acknowledgementCame(epoch: Epoch<S>, message: Uint8Array, sender: number): void {
+    const isFirst = !epoch.durable.has(sender);
+    const failing = epoch.failing.size;
+    epoch.acknowledgementCame(message, sender);
+    if (failing !== epoch.failing.size) this.update();
+    if (!isFirst || sender !== this.context.nodeId || !epoch.durable.has(sender)) return;
+    // This node has caught up, and can now become a voter.
+    if (epoch.plan.latecomers.includes(sender) && !this.reported!.diskFails) this.requestRound();
+  }
+
+  private progressed(): void {
+    const { epoch, requests } = this;
+    const { applied, committed } = this.copy.machine;
+    if (!this.isServing) {
+      if (epoch?.isCatchingUp === false && applied >= epoch.first && applied === committed) this.setServing(epoch);
+      this.checkStanding();
+      this.update();
+    }
+    requests.reads.proceed(applied);
+  }
+
+  private setServing(epoch: Epoch<S> | undefined): void {
+    const { proposals, reads } = this.requests;
+    this.isServing = epoch !== undefined;
+    if (epoch === undefined) {
+      proposals.close();
+      return reads.close();
+    }
+    proposals.open(epoch.plan.epoch);
+    reads.open((barrier) => this.outbox.send(Fn.BARRIER, pair(epoch.plan.epoch, barrier), Guarantee.SAFE));
+    this.endAcceptance(undefined);
+  }
+
+  private endAcceptance(error: string | undefined): void {
+    const { accepted } = this;
+    this.accepted = undefined;
+    if (this.reported !== undefined) this.reported.acceptsLoss = false;
+    accepted?.(error);
+  }
+
+  private update(): void {
+    const { epoch, requests } = this;
+    const canCommit = epoch?.canCommit ?? true;
+    let availability = this.copy.isLoading ? LOADING : ELECTING;
+    if (this.verdict !== undefined) availability = this.verdict;
+    else if (this.isServing) availability = SERVING;
+    else if (!canCommit) availability = unavailable('disks', DISKS_FAIL);
+    else if (epoch?.isCatchingUp === true) availability = CATCHING_UP;
+    requests.update(availability, canCommit);
+    requests.reads.proceed(this.applied);
+  }
+}

@@ -1,0 +1,24 @@
+import type { Deadline } from '../expiries.js';
+import { SnapshotHeader } from './messages.proto.js';
+import type { DurableService } from './service.js';
+
+/** A snapshot that is being loaded, from the disk or from another member. The engine's state is not affected. */
+export class StagedSnapshot<S> {
+  readonly state: S;
+  readonly deadlines: Deadline[] = [];
+  header: SnapshotHeader | undefined;
+
+  constructor(private readonly service: DurableService<S>) {
+    this.state = service.stage();
+  }
+
+  load(record: Uint8Array): void {
+    if (this.header === undefined) this.header = SnapshotHeader.decode(record);
+    else if (this.deadlines.length < this.header.deadlines) this.deadlines.push(this.service.expiries.read(record));
+    else this.service.load(this.state, record);
+  }
+}
+
+export function* concatenated(...lists: Iterable<Uint8Array>[]): Generator<Uint8Array, void> {
+  for (const list of lists) yield* list;
+}

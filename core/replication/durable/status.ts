@@ -1,0 +1,52 @@
+import type { DurabilityStatus } from '../../host/durability.js';
+import type { Availability } from './availability.js';
+import type { Epoch } from './epoch.js';
+import type { LocalCopy } from './local-copy.js';
+import { DISKS_FAIL } from './requests.js';
+import { EPOCH_STEP } from './wire.js';
+
+export interface StatusSources<S> {
+  readonly name: string;
+  readonly nodeId: number;
+  readonly copy: LocalCopy<S>;
+  readonly epoch: Epoch<S> | undefined;
+  readonly availability: Availability;
+  /** Some member's state has had a change. */
+  readonly isUsed: boolean;
+}
+
+/** Whether the operator has to act. The loss of quorum has its own warning, and a service that nobody has used is not missed. */
+export function needsOperator({ state, reason }: Availability, isUsed: boolean): boolean {
+  return state === 'unavailable' && reason !== 'no-quorum' && isUsed;
+}
+
+export function statusOf<S>({ name, nodeId, copy, epoch, availability, isUsed }: StatusSources<S>): DurabilityStatus {
+  const { log, machine, damage } = copy;
+  const { health, sizes } = log;
+  const voters = machine.start?.voters;
+  const own = `service ${name} on node ${nodeId}`;
+  const warnings = [];
+  if (needsOperator(availability, isUsed)) warnings.push(`service ${name} is unavailable: ${availability.text}`);
+  else if (epoch?.canCommit === false && isUsed) warnings.push(`service ${name} refuses changes: ${DISKS_FAIL}`);
+  if (damage !== undefined) warnings.push(`the stored state of ${own} is damaged: ${damage}; check the disk`);
+  if (health.state !== 'ok') {
+    const problem = health.problem === undefined ? '' : ` (${health.problem})`;
+    warnings.push(
+      `the disk of ${own} is ${health.state}${problem}, so the node does not count towards commits; free space or check the disk`,
+    );
+  }
+  return {
+    state: availability.state,
+    text: availability.text,
+    epoch: Math.floor(log.last.epoch / EPOCH_STEP),
+    revision: machine.revision,
+    unsynced: log.lastIndex - log.durableIndex,
+    voters: voters?.nodes.filter((_, at) => voters.votes[at]! > 0) ?? [],
+    unanimous: voters?.unanimous ?? false,
+    counts: health.state === 'ok' && epoch?.durable.has(nodeId) === true && voters?.nodes.includes(nodeId) === true,
+    disk: health.state,
+    logBytes: sizes.entries,
+    snapshotBytes: sizes.snapshot,
+    warnings,
+  };
+}

@@ -1,0 +1,120 @@
+import { MalformedMessage } from '../../base/message-view.js';
+import * as proto from './messages.proto.js';
+import type { LogPosition } from './messages.proto.js';
+
+/**
+ * The ring functions of a durable service. They follow those of the in-memory mode, so that neither mode misreads the other during
+ * a rolling upgrade. Fixed fields are little-endian, and epochs and indexes are doubles.
+ */
+export const Fn = {
+  /** A `Report`. */
+  REPORT: 5,
+  /** A `Round`: ends it, and begins the next on the same ring. */
+  RESTART: 6,
+  /** A `Promised`. */
+  PROMISED: 7,
+  /** The epoch, then the entry. */
+  ENTRY: 8,
+  /** The epoch, the last index on the sender's disk or 0, and a u8 that is 1 if that disk fails. */
+  ACK: 9,
+  /** The epoch and the sender's number for the barrier. */
+  BARRIER: 10,
+  /** A `Fetch`. */
+  FETCH: 11,
+  /** The epoch, the id of the receiver, then a `Part`. */
+  PART: 12,
+} as const;
+
+export const EPOCH_BYTES = 8;
+/** Two doubles. */
+export const PAIR_BYTES = 16;
+
+export const EntryKind = { START: 0, OPERATION: 1, GONE: 2, EXPIRED: 3 } as const;
+export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
+
+/** An entry begins with four u32: its kind, and the node, the run and the number of its proposal. */
+export const ENTRY_HEADER_BYTES = 16;
+export const EntryField = { KIND: 0, NODE: 4, RUN: 8, NUMBER: 12 } as const;
+
+/** The low bits of an epoch are random, so that two rings that cannot know of each other still take different ones. */
+export const EPOCH_STEP = 2 ** 20;
+
+type With<T, K extends keyof T> = T & Required<Pick<T, K>>;
+
+function withFields<T, K extends keyof T & string>(message: T, ...fields: K[]): With<T, K> {
+  const missing = fields.find((field) => message[field] === undefined);
+  if (missing !== undefined) throw new MalformedMessage(`a message without its ${missing}`);
+  return message as With<T, K>;
+}
+
+export type Report = With<proto.Report, 'round' | 'member' | 'configured' | 'metadata' | 'last'>;
+export type EpochStart = With<proto.EpochStart, 'history' | 'voters'>;
+export type Fetch = With<proto.Fetch, 'last' | 'committed'>;
+
+export function decodeReport(bytes: Uint8Array): Report {
+  return withFields(proto.Report.decode(bytes), 'round', 'member', 'configured', 'metadata', 'last');
+}
+
+export function decodeFetch(bytes: Uint8Array): Fetch {
+  return withFields(proto.Fetch.decode(bytes), 'last', 'committed');
+}
+
+export function checkedStart(start: proto.EpochStart): EpochStart {
+  return withFields(start, 'history', 'voters');
+}
+
+/** The content of an entry of kind START. */
+export function startOf(entry: Uint8Array): EpochStart {
+  return checkedStart(proto.EpochStart.decode(entry.subarray(ENTRY_HEADER_BYTES)));
+}
+
+export function entryOf(kind: EntryKind, node: number, run: number, number: number, parts: readonly Uint8Array[]): Uint8Array {
+  let length = ENTRY_HEADER_BYTES;
+  for (const part of parts) length += part.length;
+  const entry = new Uint8Array(length);
+  setU32(entry, EntryField.KIND, kind);
+  setU32(entry, EntryField.NODE, node);
+  setU32(entry, EntryField.RUN, run);
+  setU32(entry, EntryField.NUMBER, number);
+  let at = ENTRY_HEADER_BYTES;
+  for (const part of parts) {
+    entry.set(part, at);
+    at += part.length;
+  }
+  return entry;
+}
+
+export function u32At(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
+}
+
+function setU32(bytes: Uint8Array, at: number, value: number): void {
+  for (let i = 0; i < 4; i++) bytes[at + i] = value >>> (8 * i);
+}
+
+const scratch = new DataView(new ArrayBuffer(8));
+
+export function doubleAt(bytes: Uint8Array, at: number): number {
+  if (bytes.length < at + 8) throw new MalformedMessage('a message without its header');
+  for (let i = 0; i < 8; i++) scratch.setUint8(i, bytes[at + i]!);
+  return scratch.getFloat64(0, true);
+}
+
+export function setDouble(bytes: Uint8Array, at: number, value: number): void {
+  scratch.setFloat64(0, value, true);
+  for (let i = 0; i < 8; i++) bytes[at + i] = scratch.getUint8(i);
+}
+
+/** Two doubles, followed by `rest`. */
+export function pair(first: number, second: number, rest: ArrayLike<number> = []): Uint8Array {
+  const bytes = new Uint8Array(PAIR_BYTES + rest.length);
+  setDouble(bytes, 0, first);
+  setDouble(bytes, 8, second);
+  bytes.set(rest, PAIR_BYTES);
+  return bytes;
+}
+
+/** Positive if `a` is later. */
+export function comparePositions(a: LogPosition, b: LogPosition): number {
+  return a.epoch - b.epoch || a.index - b.index;
+}
