@@ -79,7 +79,9 @@ export function createInstance(
     };
     bindCapabilities(node, container, plugin, user);
     const disk = node.get(hostDependencies).capabilities?.['disk']?.(user) as ServiceDisk | undefined;
-    container.bind(tokens.Context).toConstantValue({ ...contextOf(container, plugin, disk), cluster: clusterOf(node, user) });
+    container
+      .bind(tokens.Context)
+      .toConstantValue({ ...contextOf(container, plugin, disk), cluster: clusterOf(node, user) });
     if (plugin.module !== undefined) container.load(plugin.module);
     else container.bind(tokens.ServiceEngine).toConstantValue(plugin.create!(container.get(tokens.Context)));
     const engine = container.get(tokens.ServiceEngine);

@@ -128,7 +128,14 @@ export class ChoraleNode {
     const identity = { nodeId, name, address: peers.find((peer) => peer.nodeId === nodeId)?.address };
     this.peers = peers;
     const nodes = (): number[] => this.peers.map((peer) => peer.nodeId);
-    this.services = new ServiceHost({ ...bindings, ring: this.packing, identity, nodes, clock: this.clock, littleEndian });
+    this.services = new ServiceHost({
+      ...bindings,
+      ring: this.packing,
+      identity,
+      nodes,
+      clock: this.clock,
+      littleEndian,
+    });
     this.host = this.services.plugins;
     this.hub = this.services.hub;
     this.rates = new RateMeter(this.clock, () => ({

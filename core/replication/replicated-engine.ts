@@ -660,4 +660,3 @@ function sameRecords(one: Iterable<Uint8Array>, other: Iterable<Uint8Array>): bo
 function newRun(entropy: Entropy): number {
   return 1 + entropy.below(2 ** 32 - 1);
 }
-

@@ -107,7 +107,6 @@ export class CatchUpTarget<S> {
     this.matched = position.index;
     this.context.replacing();
     machine.install(staged, position.index);
-    machine.saveIfDue();
   }
 
   private report(isDone: boolean): boolean {

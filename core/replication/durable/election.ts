@@ -41,7 +41,8 @@ export function elect(service: string, ringMembers: readonly number[], all: read
   const electable = histories.filter((group) => isElectable(holderOf(group), followersOf(group, histories, reports)));
   // Unused histories have nothing to lose: nodes without a nodelist each begin one before they meet.
   const [chosen] = electable.length === 1 || !electable.some(isUsed) ? electable : [];
-  if (chosen !== undefined) return planOf(holderOf(chosen), followersOf(chosen, histories, reports), reports, 'continue');
+  if (chosen !== undefined)
+    return planOf(holderOf(chosen), followersOf(chosen, histories, reports), reports, 'continue');
   if (loading.length > 0) return recovering(`the state is being read from disk on ${nodeList(loading)}`);
 
   const accepting = reports.find(({ acceptsLoss }) => acceptsLoss);
@@ -143,7 +144,10 @@ function withoutRemoved(voters: Voters, members: readonly Report[]): Voters {
   if (voters.unanimous || isQuorum(voters, present)) return voters;
   if (voters.nodes.some((node) => !present(node) && isListed(node))) return voters;
   if (!meetsEveryMajority(voters, among(members.filter(({ metadata }) => metadata.intact)))) return voters;
-  const half = equalVoters(voters.nodes.filter((node, at) => present(node) && voters.votes[at]! > 0), false);
+  const half = equalVoters(
+    voters.nodes.filter((node, at) => present(node) && voters.votes[at]! > 0),
+    false,
+  );
   return { ...half, total: 2 * half.total - 1 };
 }
 

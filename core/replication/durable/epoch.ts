@@ -128,7 +128,9 @@ export class Epoch<S> {
     const receiver = doubleAt(message, EPOCH_BYTES);
     this.source?.proceed(receiver);
     if (receiver !== this.context.nodeId || this.target === undefined) return;
-    if (!this.target.receive(Part.decode(message.subarray(PAIR_BYTES)))) return this.applyCommitted();
+    const isComplete = this.target.receive(Part.decode(message.subarray(PAIR_BYTES)));
+    this.context.machine.saveIfDue();
+    if (!isComplete) return this.applyCommitted();
     this.target = undefined;
     this.join();
   }
@@ -151,8 +153,10 @@ export class Epoch<S> {
   }
 
   private append(bytes: Uint8Array, offset: number): void {
-    if (this.target === undefined) this.context.log.append(this.plan.epoch, bytes, offset);
-    else this.target.hold(bytes.subarray(offset));
+    if (this.target !== undefined) return this.target.hold(bytes.subarray(offset));
+    this.context.log.append(this.plan.epoch, bytes, offset);
+    // A disk that has fallen too far behind writes nothing before a snapshot, and commits may be waiting for it.
+    this.context.machine.saveIfDue();
   }
 
   private join(): void {

@@ -14,8 +14,10 @@ import type { EpochStart } from './wire.js';
 export const DURABLE = Symbol('durable');
 
 /** What `ReplicatedEngine` gives to its durable mode. */
-export interface EnginePort<S>
-  extends Pick<DurableService<S>, 'name' | 'run' | 'generation' | 'expiries' | 'announcement' | 'stage' | 'load' | 'begin' | 'apply' | 'replace'> {
+export interface EnginePort<S> extends Pick<
+  DurableService<S>,
+  'name' | 'run' | 'generation' | 'expiries' | 'announcement' | 'stage' | 'load' | 'begin' | 'apply' | 'replace'
+> {
   snapshot(): Iterable<SnapshotRecord<S>>;
   fail(to: ReplyTo, refusal: Refusal): void;
 }

@@ -66,7 +66,11 @@ export class Replica<S> implements Durability {
     this.outbox = new Outbox(ring, true);
     this.requests = new Requests(ring, service);
     this.timer = clock.timer(() => this.tick());
-    this.continuity = new Continuity(nodeId, clock, () => UNANIMOUS_CHECK_MS + (ring.extensions?.contact?.timeoutMs ?? CHECK_MS));
+    this.continuity = new Continuity(
+      nodeId,
+      clock,
+      () => UNANIMOUS_CHECK_MS + (ring.extensions?.contact?.timeoutMs ?? CHECK_MS),
+    );
     this.copy = new LocalCopy(service, {
       ...{ nodeId, clock, logger, disk, limits },
       ownEntry: (number) => this.requests.proposals.applied(number),
@@ -127,7 +131,14 @@ export class Replica<S> implements Durability {
 
   get status(): DurabilityStatus {
     const { copy, epoch, isUsed, requests, service, context } = this;
-    return statusOf({ name: service.name, nodeId: context.nodeId, copy, epoch, isUsed, availability: requests.availability });
+    return statusOf({
+      name: service.name,
+      nodeId: context.nodeId,
+      copy,
+      epoch,
+      isUsed,
+      availability: requests.availability,
+    });
   }
 
   barrier(done: (error?: string) => void): void {

@@ -154,7 +154,7 @@ export class StateMachine<S> {
   private step(): void {
     if (this.copying !== undefined && !this.copy(this.copying)) return this.timer.start(0);
     this.isApplying = true;
-    for (let cost = 0; this.applied < this.committed && cost < TURN_COST; ) {
+    for (let cost = 0; this.applied < this.committed && cost < TURN_COST;) {
       const entry = this.log.entry(++this.applied);
       cost += entry.length + ITEM_COST;
       this.apply(entry);
@@ -168,7 +168,7 @@ export class StateMachine<S> {
 
   /** Returns true when the copy is complete. */
   private copy({ source, records, waiting }: Copying): boolean {
-    for (let cost = 0; cost < TURN_COST; ) {
+    for (let cost = 0; cost < TURN_COST;) {
       const next = source.next();
       if (next.done === true) {
         this.copying = undefined;

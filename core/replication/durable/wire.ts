@@ -68,7 +68,13 @@ export function startOf(entry: Uint8Array): EpochStart {
   return checkedStart(proto.EpochStart.decode(entry.subarray(ENTRY_HEADER_BYTES)));
 }
 
-export function entryOf(kind: EntryKind, node: number, run: number, number: number, parts: readonly Uint8Array[]): Uint8Array {
+export function entryOf(
+  kind: EntryKind,
+  node: number,
+  run: number,
+  number: number,
+  parts: readonly Uint8Array[],
+): Uint8Array {
   let length = ENTRY_HEADER_BYTES;
   for (const part of parts) length += part.length;
   const entry = new Uint8Array(length);
