@@ -3,6 +3,7 @@ import type { Capabilities } from '../host/capabilities.js';
 import type { Plugin } from '../host/plugin.js';
 import type { ChoraleNode } from '../node/node.js';
 import { DEFAULT_NETMTU } from '../node/node-options.js';
+import type { ClientConnection } from '../protocol/client-connection.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
@@ -66,6 +67,8 @@ export class SimulatedCluster {
   private readonly conditions: Conditions;
   private readonly nodes = new Map<number, SimNode>();
   private readonly positions: ReadonlyMap<number, number>;
+  /** By node. Only those of nodes with the core services: tests from before them expect that a crash leaves connections open. */
+  private readonly connections: ReadonlyMap<number, ServiceConnection[]>;
   private readonly lines: string[] = [];
   private cut: NetworkFault | undefined;
   private loss: NetworkFault | undefined;
@@ -92,6 +95,7 @@ export class SimulatedCluster {
       length,
       this.recorder,
     );
+    this.connections = new Map(options.nodes.map((nodeId) => [nodeId, []]));
     this.positions = new Map(options.nodes.map((nodeId, position) => [nodeId, position]));
     const peers = options.nodes.map((nodeId) => ({ nodeId, address: simulatedAddress(nodeId) }));
     const pluginsOf = (nodeId: number): readonly Plugin[] => {
@@ -158,6 +162,7 @@ export class SimulatedCluster {
   /** Kills a node; its stored state remains. */
   crash(nodeId: number): void {
     this.simulated(nodeId).crash();
+    this.disconnect(nodeId);
   }
 
   /** Stops a node's daemon as SIGSTOP does. Its programs keep running, and get no answer. */
@@ -171,7 +176,11 @@ export class SimulatedCluster {
 
   /** Makes a node leave gracefully; resolves when it is down. */
   leave(nodeId: number): Promise<void> {
-    return this.settled(this.simulated(nodeId).leave());
+    return this.settled(
+      this.simulated(nodeId)
+        .leave()
+        .then(() => this.disconnect(nodeId)),
+    );
   }
 
   /** From now on nodes reach only their own group; a node in no group is isolated. Without groups the partition heals. */
@@ -274,12 +283,21 @@ export class SimulatedCluster {
     const { node } = this.simulated(nodeId);
     if (node === undefined) throw new CsError('ERR_LIBRARY', `node ${nodeId} is down; start it first`);
     try {
-      return node.connect(service, { pid, uid: 0, gid: 0 });
+      const connection = node.connect(service, { pid, uid: 0, gid: 0 });
+      if (node.host.service('votequorum') !== undefined) this.connections.get(nodeId)!.push(connection);
+      return connection;
     } catch (error) {
       const isMissing = error instanceof CsError && error.code === CsErrorCode.ERR_NOT_SUPPORTED;
       if (!isMissing || node.host.service('votequorum') !== undefined) throw error;
       const remedy = 'for CPG, quorum, cmap and connect(), create the cluster with "coreServices: true"';
       throw new CsError('ERR_NOT_SUPPORTED', `node ${nodeId} has no service "${service}"; ${remedy}`);
+    }
+  }
+
+  /** The kernel closes the sockets of a daemon that has ended. */
+  private disconnect(nodeId: number): void {
+    for (const connection of this.connections.get(nodeId)!.splice(0)) {
+      (connection as ClientConnection).ended(new CsError('ERR_LIBRARY', `node ${nodeId} is down`));
     }
   }
 

@@ -9,6 +9,7 @@ import type { LibraryBindings } from '../client/ais/library.js';
  */
 export class SimulatedProgram implements LibraryBindings {
   private readonly connections: ServiceConnection[] = [];
+  private readonly killListeners: (() => void)[] = [];
 
   constructor(
     private readonly open: (service: string) => ServiceConnection,
@@ -24,8 +25,12 @@ export class SimulatedProgram implements LibraryBindings {
     return connection;
   };
 
+  /** For clients that would otherwise reconnect. */
+  readonly onKill = (listener: () => void): void => void this.killListeners.push(listener);
+
   /** Kills the program: its connections close, and nothing is finalized. */
   kill(): void {
+    for (const listener of this.killListeners.splice(0)) listener();
     for (const connection of this.connections.splice(0)) connection.close();
   }
 }

@@ -86,6 +86,11 @@ export class SessionClient {
       lost: (reason) => this.lost(causeOf(reason)),
     });
     this.retryTimer = clock.timer(() => this.resend());
+    bindings.onKill?.(() => {
+      this.connector.close();
+      this.isAvailable = false;
+      void this.close();
+    });
     this.onNotice(Notices.state, (state) => this.stateCame(state));
     this.onNotice(Notices.attached, (attached) => this.attachedCame(attached));
     this.onNotice(Notices.detached, ({ attachment }) => {

@@ -72,6 +72,7 @@ function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
   const { publishRing, network, service } = daemon.get(cmapPart);
   const { effects } = daemon.get(effectsPart);
   const { provider } = daemon.config.quorum;
+  const coordinating = coordination(daemon);
   publishRing(daemon.config);
   return {
     services: [
@@ -88,8 +89,8 @@ function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
       wdPlugin(),
       evsPlugin(),
       tuningPlugin(() => daemon.node),
-      ...coordination(daemon),
-      ...clusterMap(daemon),
+      ...coordinating,
+      ...clusterMap(daemon, coordinating.length > 0),
     ],
     configChanged: (config) => {
       replaceEntries(daemon.map, config.entries);
@@ -115,7 +116,7 @@ function coordination(daemon: Composition): Plugin[] {
 }
 
 /** Recordings of nodes from before the cluster map do not have the setting. */
-function clusterMap(daemon: Composition): Plugin[] {
+function clusterMap(daemon: Composition, isDurable: boolean): Plugin[] {
   const { system, quorum, totem } = daemon.config;
   if (!system.clusterMap) return [];
   const others = daemon.configured.map(({ request }) => request.plugin.service);
@@ -137,5 +138,5 @@ function clusterMap(daemon: Composition): Plugin[] {
     read = entries;
     return own.has(key);
   };
-  return [clusterMapPlugin({ clusterName: totem.clusterName, listedNodes, isConfigured })];
+  return [clusterMapPlugin({ clusterName: totem.clusterName, listedNodes, isConfigured, isDurable })];
 }

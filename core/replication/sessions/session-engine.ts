@@ -101,6 +101,10 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
     super.stop();
   }
 
+  isolated(): void {
+    this.each((part) => part.stop?.());
+  }
+
   dump(maxEntries = Infinity): unknown {
     const { counters, sessions } = this.state;
     const shown = [...sessions.byId.values()].slice(0, maxEntries);
