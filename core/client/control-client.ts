@@ -81,6 +81,11 @@ export class ControlClient {
     return this.command(ControlRequest.RESTART, ServiceRequest.encode({ service, fresh }));
   }
 
+  /** Lets a durable service go on without the nodes that it waits for. Changes that only they have are lost. */
+  acceptLoss(service: string): Promise<string> {
+    return this.command(ControlRequest.ACCEPT_LOSS, ServiceRequest.encode({ service, fresh: false }));
+  }
+
   leave(): Promise<string> {
     return this.command(ControlRequest.LEAVE);
   }

@@ -48,6 +48,8 @@ export interface DaemonCommands {
   reloadFinished: { readonly error: number; readonly problem?: string };
   /** Packets have arrived with keys that this node does not send with. */
   keysSeen: { readonly wanted: KeyId; readonly seen: readonly KeyId[] };
+  /** The operator lets a durable service go on. */
+  acceptLoss: { readonly service: string };
   /** A graceful shutdown begins. */
   prepareStop: null;
   /** An event from a process or socket of a service engine. */

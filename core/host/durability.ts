@@ -23,6 +23,8 @@ export interface DurabilityStatus {
   readonly state: 'serving' | 'recovering' | 'unavailable';
   /** Why the service is not serving. */
   readonly text: string;
+  /** The state has had a change. */
+  readonly isUsed: boolean;
   /** Counts the elections. */
   readonly epoch: number;
   /** The revision of this node's state. */

@@ -24,4 +24,6 @@ export const ControlRequest = {
   LISTS: 9,
   /** A `ManageRequest` (management.ts) as JSON in a TextReply, and its reply likewise. */
   MANAGE: 12,
+  /** ServiceRequest; TextReply. */
+  ACCEPT_LOSS: 13,
 } as const;

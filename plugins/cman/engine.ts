@@ -9,6 +9,7 @@ import type {
   MessageReceiver,
   NodeControl,
   PluginContext,
+  QuorumRules,
   QuorumSeat,
   RequestHandler,
   ServiceEngine,
@@ -202,6 +203,10 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
 
   ballot(members: readonly number[]): Ballot {
     return this.membership.ballot(members);
+  }
+
+  quorumRules(): QuorumRules {
+    return this.membership.quorumRules;
   }
 
   syncInit(): void {

@@ -113,6 +113,7 @@ describe('control service', () => {
       lists: () => Promise.resolve([]),
       reload: refuse,
       manage: refuse,
+      acceptLoss: async (service) => service,
       load: async (specifier) => `${calls.push(['load', specifier])} loaded`,
       unload: async (service) => `${calls.push(['unload', service])} unloaded`,
       restart: async (service, fresh) => `${calls.push(['restart', service, fresh])} restarted`,

@@ -33,6 +33,7 @@ const FAMILIES: readonly Family[] = [
   family(NODE, 'list', async () => (await import('./list.js')).listFamily),
   family(NODE, 'satellites', async () => (await import('./satellites.js')).satellitesFamily),
   family(NODE, 'log', async () => (await import('./log.js')).logFamily),
+  family(NODE, 'accept-loss', async () => (await import('./accept-loss.js')).acceptLossFamily),
   family(NODE, 'plugin', async () => (await import('./plugin.js')).pluginFamily),
   family(TOOLS, 'quorum', async () => (await import('./quorum.js')).quorumFamily),
   family(TOOLS, 'cmap', async () => (await import('./cmap.js')).cmapFamily),

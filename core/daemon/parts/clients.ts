@@ -7,6 +7,7 @@ import { searchLists } from '../../monitoring/overview/plugin-lists.js';
 import type { RateHistory } from '../../monitoring/overview/rate-history.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
+import { acceptLoss } from '../accept-loss.js';
 import { ControlService } from '../control-service.js';
 import { openLibqbServer } from '../libqb-server.js';
 import { LocalMachine } from '../machine/local-machine.js';
@@ -14,6 +15,7 @@ import { dependencies } from './dependencies.js';
 import { NOT_MANAGED, managementPart } from './management.js';
 import { definePart } from './part.js';
 import type { Part } from './part.js';
+import { recorderPart } from './recorder.js';
 import { pluginsPart, reloadPart } from './reload.js';
 
 /** The libqb server. */
@@ -63,6 +65,10 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
         load: (specifier, typedIn) => plugins.load(specifier, typedIn),
         unload: async (name) => plugins.unload(name),
         restart: (name, fresh) => plugins.restart(name, fresh),
+        acceptLoss: (service) =>
+          new Promise((settle) =>
+            daemon.get(recorderPart).command('acceptLoss', { service }, () => settle(acceptLoss(node.host, service))),
+          ),
         manage: (request) => daemon.find(managementPart)?.manage(request) ?? Promise.reject(new Error(NOT_MANAGED)),
         leave: async () => {
           // Delayed so that the response is sent before the sockets close.

@@ -9,6 +9,7 @@ import type { Recording } from '../../recorder/recording.js';
 import { Replay } from '../../recorder/replay.js';
 import { KeyIds } from '../../services/cfg/index.js';
 import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
+import { acceptLoss } from '../accept-loss.js';
 import type { Configuration } from '../../base/ring.js';
 import type { DaemonCommands, DaemonComposition } from '../flight-recorder.js';
 import { importServices, sameService } from '../node-plugins.js';
@@ -124,6 +125,7 @@ export class ReplayedDaemon {
     },
     reloadConfig: ({ config }) => this.daemon.useConfig(config),
     reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
+    acceptLoss: ({ service }) => void acceptLoss(this.replay.node.host, service).catch(() => undefined),
     prepareStop: () => void this.replay.node.host.prepareStop(),
     outside: (event) => this.daemon.get(portsPart).ports.dispatch(event),
   };

@@ -7,7 +7,7 @@ import { quorumView } from '../overview/quorum-view.js';
 import type { RateHistory } from '../overview/rate-history.js';
 import type { QuorumConfig } from '../../config/model.js';
 import type { HttpAnswers } from './http-service.js';
-import { operate, pageStates, pluginMetrics, pluginRoutes } from './plugin-answers.js';
+import { durableMetrics, operate, pageStates, pluginMetrics, pluginRoutes } from './plugin-answers.js';
 import type { ClusterSnapshot, Part } from './queries.js';
 
 /** Entries per list on the page. The limit bounds the time that a snapshot blocks the ring. */
@@ -34,7 +34,7 @@ export function httpAnswers({ node, overview, rates, log, quorumConfig }: Answer
         overview: overview.snapshot(0),
         durations: overview.history.durations,
         linkFailures: overview.linkHistory.failures,
-        pluginMetrics: pluginMetrics(node.host.services),
+        pluginMetrics: [...durableMetrics(node.host.services), ...pluginMetrics(node.host.services)],
       })),
     cluster: () => timed(() => ({ ...clusterSnapshot(node, overview), rates: rates.samples })),
     lists: (search) => searchLists(node.host.services, { search, skip: 0, limit: MAX_SHOWN }),

@@ -6,6 +6,7 @@ import type { ChoraleNode } from '../../node/node.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
+import { DURABLE_METRICS, durableStatusOf } from '../overview/durable-views.js';
 import { guarded, synchronous } from '../overview/plugin-views.js';
 import type { Sample } from './metrics/exposition.js';
 import type { Operation, PluginRoutes, SampledMetric } from './queries.js';
@@ -34,6 +35,17 @@ export function pluginMetrics(services: readonly HostedService[]): SampledMetric
         samples: guarded(service, `metric ${metric.name}`, () => checked(metric.samples(service.engine))) ?? [],
       })),
     );
+}
+
+export function durableMetrics(services: readonly HostedService[]): SampledMetric[] {
+  const statuses = services.flatMap((service) => {
+    const status = durableStatusOf(service);
+    return status === undefined ? [] : [{ labels: { service: service.name }, status }];
+  });
+  return DURABLE_METRICS.map(({ of, ...metric }) => ({
+    ...metric,
+    samples: statuses.map(({ labels, status }) => [labels, of(status)]),
+  }));
 }
 
 function checked(samples: readonly Sample[]): Sample[] {

@@ -2,6 +2,7 @@ import { messageOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { PluginView } from '../../protocol/control.proto.js';
+import { durableSection } from './durable-views.js';
 
 /** Limits of one plugin's section, so that the overview fits into a response whatever a hook returns. */
 const MAX_LINES = 50;
@@ -38,11 +39,12 @@ function viewOf(service: HostedService): PluginView {
   const { monitoring, commands = {} } = service.plugin;
   const section = guarded(service, 'status', () => {
     const { fields = {}, warnings = [] } = (service.running && synchronous(monitoring?.status?.(service.engine))) || {};
-    const all = Object.entries(fields);
+    const durable = durableSection(service);
+    const all = Object.entries({ ...durable.fields, ...fields });
     if (all.length > MAX_LINES) all.splice(MAX_LINES, Infinity, ['...', `${all.length - MAX_LINES} more`]);
     return {
       fields: all.map(([name, value]) => ({ name: line(name), value: line(value) })),
-      warnings: warnings.slice(0, MAX_LINES).map(line),
+      warnings: [...(durable.warnings ?? []), ...warnings].slice(0, MAX_LINES).map(line),
     };
   });
   const failed = [...(failures.get(service) ?? [])].map(([hook, error]) =>

@@ -130,7 +130,8 @@ export class Replica<S> implements Durability {
   }
 
   get status(): DurabilityStatus {
-    const { copy, epoch, isUsed, requests, service, context } = this;
+    const { copy, epoch, requests, service, context } = this;
+    const isUsed = this.isUsed || copy.machine.isUsed;
     return statusOf({
       name: service.name,
       nodeId: context.nodeId,

@@ -75,6 +75,10 @@ export class StateMachine<S> {
     return this.applied + this.header.revisionOffset;
   }
 
+  get isUsed(): boolean {
+    return this.header.used;
+  }
+
   commit(index: number): void {
     if (index <= this.committed) return;
     this.committed = index;

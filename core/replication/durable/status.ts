@@ -38,6 +38,7 @@ export function statusOf<S>({ name, nodeId, copy, epoch, availability, isUsed }:
   return {
     state: availability.state,
     text: availability.text,
+    isUsed,
     epoch: Math.floor(log.last.epoch / EPOCH_STEP),
     revision: machine.revision,
     unsynced: log.lastIndex - log.durableIndex,

@@ -1,4 +1,4 @@
-import type { Ballot, Configuration, Logger, QuorumReport, RingId } from 'chorale/sdk/engine';
+import type { Ballot, Configuration, Logger, QuorumReport, QuorumRules, RingId } from 'chorale/sdk/engine';
 import { LeaveReason, NodeState, VERSION } from '../libcman/protocol.js';
 import type { CmanConfiguration } from './configuration.js';
 import type { QuorumDevice } from './device.js';
@@ -212,6 +212,12 @@ export class Membership {
     const ballot = { votes, needed: this.quorum || count([this.own], this.rules(0)).quorum };
     if (this.configuration.twoNode) return { ...ballot, obstacle: 'two_node is set' };
     return this.device === undefined ? ballot : { ...ballot, obstacle: 'a quorum device is in use' };
+  }
+
+  get quorumRules(): QuorumRules {
+    const { nodes, expectedVotes, twoNode } = this.configuration;
+    const votes = new Map(nodes.map(({ id, votes }) => [id, votes]));
+    return { votes, ownVotes: this.own.votes, expectedVotes, disjoint: twoNode || this.device !== undefined };
   }
 
   /** All nodes of the ring have introduced themselves. */

@@ -1,0 +1,26 @@
+import type { CommandFamily } from './command-io.js';
+import { withControl } from './context.js';
+import { done, withExamples, withJson } from './options.js';
+import type { JsonOption } from './options.js';
+
+export const acceptLossFamily: CommandFamily = (program, { io, daemon }) => {
+  const command = withJson(
+    program
+      .command('accept-loss')
+      .summary('let a durable service go on without the nodes that it waits for')
+      .description(
+        'Lets a durable service that waits for missing nodes go on with the latest state of the nodes that are present. Changes that ' +
+          'only the missing nodes have are lost for good, even if those nodes return. The node must be quorate. On a node whose state ' +
+          'belongs to another cluster, the command discards that state if the other nodes are serving.',
+      )
+      .argument('<service>', 'the service that "chorale status" names, such as coordination'),
+  ).action(async (service: string, json: JsonOption) => {
+    done(io, json, await withControl(daemon(), (control) => control.acceptLoss(service)));
+  });
+  withExamples(command, [
+    [
+      'Go on with the only node that is left, after powering off the others',
+      ['chorale quorum expected 1', 'chorale accept-loss coordination'],
+    ],
+  ]);
+};

@@ -1,0 +1,47 @@
+import type { DurabilityStatus } from '../../host/durability.js';
+import type { HostedService } from '../../host/hosted-service.js';
+import type { StatusSection } from '../../host/plugin-monitoring.js';
+
+interface DurableMetric {
+  readonly name: string;
+  readonly type: 'gauge';
+  readonly help: string;
+  of(status: DurabilityStatus): number;
+}
+
+const gauge = (name: string, help: string, of: DurableMetric['of']): DurableMetric => ({
+  name: `chorale_durable_${name}`,
+  type: 'gauge',
+  help,
+  of,
+});
+
+/** Each has a sample for every durable service, with the label `service`. */
+export const DURABLE_METRICS: readonly DurableMetric[] = [
+  gauge('serving', 'Whether a durable service answers requests on this node', ({ state }) =>
+    Number(state === 'serving'),
+  ),
+  gauge('counts', "Whether this node's disk counts towards the commits of a durable service", ({ counts }) =>
+    Number(counts),
+  ),
+  gauge('epoch', 'The latest epoch in the log of a durable service; it grows with each election', ({ epoch }) => epoch),
+  gauge('revision', 'The last revision that this node has applied', ({ revision }) => revision),
+  gauge('unsynced_entries', "Log entries that are not on this node's disk yet", ({ unsynced }) => unsynced),
+  gauge('log_bytes', 'Size of the log entries in memory', ({ logBytes }) => logBytes),
+  gauge('snapshot_bytes', 'Size of the latest snapshot on disk', ({ snapshotBytes }) => snapshotBytes),
+];
+
+export function durableStatusOf(service: HostedService): DurabilityStatus | undefined {
+  return service.running ? service.durability?.status : undefined;
+}
+
+/** A durable service's lines in `chorale status`. One that nobody has used has only its warnings. */
+export function durableSection(service: HostedService): StatusSection {
+  const status = durableStatusOf(service);
+  if (status === undefined) return {};
+  const { state, text, revision, voters, unanimous, isUsed, warnings } = status;
+  if (!isUsed) return { warnings };
+  const rule = `${unanimous ? 'all' : 'a majority'} of ${voters.length === 1 ? 'node' : 'nodes'} ${voters.join(' ')}`;
+  const durable = state === 'serving' ? `revision ${revision}, stored on ${rule}` : `${state}: ${text}`;
+  return { fields: { durable }, warnings };
+}
