@@ -287,6 +287,8 @@ export interface NodeState {
   nodeId: number;
   /** The node id of the satellite on which the client runs; 0 on a ring node. */
   satellite: number;
+  /** Too few members of the ring have the service, so waiting is of no use. */
+  unsupported: boolean;
 }
 
 export const NodeState = codec('NodeState', writeNodeState, readNodeState, false);
@@ -297,6 +299,7 @@ function writeNodeState(writer: protobuf.Writer, message: NodeState): void {
   if (message.resend !== false) writer.uint32(24).bool(message.resend);
   if (message.nodeId !== 0) writer.uint32(32).uint32(message.nodeId);
   if (message.satellite !== 0) writer.uint32(40).uint32(message.satellite);
+  if (message.unsupported !== false) writer.uint32(48).bool(message.unsupported);
 }
 
 function readNodeState(reader: protobuf.Reader, length: number): NodeState {
@@ -307,6 +310,7 @@ function readNodeState(reader: protobuf.Reader, length: number): NodeState {
     resend: false,
     nodeId: 0,
     satellite: 0,
+    unsupported: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -325,6 +329,9 @@ function readNodeState(reader: protobuf.Reader, length: number): NodeState {
         break;
       case 40:
         message.satellite = reader.uint32();
+        break;
+      case 48:
+        message.unsupported = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

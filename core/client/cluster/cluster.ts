@@ -21,8 +21,18 @@ export interface ClusterEvents {
   expired: [];
 }
 
+/** The methods of Node's EventEmitter, declared here so that these types do not depend on Node's. */
+export interface ClusterEmitter {
+  on<E extends keyof ClusterEvents>(event: E, listener: (...values: ClusterEvents[E]) => void): this;
+  once<E extends keyof ClusterEvents>(event: E, listener: (...values: ClusterEvents[E]) => void): this;
+  off<E extends keyof ClusterEvents>(event: E, listener: (...values: ClusterEvents[E]) => void): this;
+  emit<E extends keyof ClusterEvents>(event: E, ...values: ClusterEvents[E]): boolean;
+}
+
+const Emitter: new () => ClusterEmitter = EventEmitter;
+
 /** A program's client of the cluster; see `connect`. */
-export class Cluster extends EventEmitter<ClusterEvents> implements AsyncDisposable {
+export class Cluster extends Emitter implements AsyncDisposable {
   /** The durable key-value store. */
   readonly map: DurableMap;
   readonly members: Members;

@@ -47,6 +47,8 @@ export class SessionClient {
   isAvailable = false;
   /** Why calls cannot complete at present. */
   private trouble = '';
+  /** The members of the ring lack the service, so calls fail at once. */
+  private isUnsupported = false;
   private readonly connector: Connector;
   private attachment = 0;
   private attaching: 'unused' | 'wanted' | 'sent' | 'attached' = 'unused';
@@ -128,6 +130,8 @@ export class SessionClient {
     return new Promise((resolve, reject) => {
       if (this.isClosed) throw closedError();
       options.signal?.throwIfAborted();
+      const needsCluster = operation.kind === 'change' || operation.kind === 'read';
+      if (needsCluster && this.isUnsupported && this.isConnected) throw new ClusterError('NOT_SUPPORTED', this.trouble);
       const body = operation.request.encode(request);
       const limit = MAX_REQUEST_BYTES[operation.kind];
       if (body.length > limit) {
@@ -311,7 +315,7 @@ export class SessionClient {
     this.flushSoon();
   }
 
-  private stateCame({ available, reason, resend, nodeId, satellite }: NodeState): void {
+  private stateCame({ available, reason, resend, nodeId, satellite, unsupported }: NodeState): void {
     const [wasConnected, wasAvailable] = [this.isConnected, this.isAvailable];
     this.nodeId = nodeId;
     this.isConnected = true;
@@ -320,6 +324,7 @@ export class SessionClient {
     if (available) this.isAvailable = true;
     else this.unavailable(reason);
     this.trouble = reason;
+    this.isUnsupported = unsupported;
     if (!wasConnected) this.emit('connected');
     if (available && !wasAvailable) {
       if (wasConnected) this.calls.query.rewind();

@@ -47,6 +47,11 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
     return this.#mode.replica.requests.mayServe;
   }
 
+  /** False while the disks of too many nodes are full or failing. Reads may still be served. */
+  protected get canCommit(): boolean {
+    return this.#mode.replica.requests.canCommit;
+  }
+
   /** Serves a linearizable read: `handle` runs on this node only, and sees every change that was answered before, on any node. */
   protected serveRead<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
     if (operation.kind !== 'local') throw new Error(`operation ${operation.id} is ordered: use serve`);

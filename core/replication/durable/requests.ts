@@ -27,7 +27,7 @@ export class Requests {
   availability: Availability = recovering('the node is starting');
   /** False from the start, and from any time that the service is unavailable, until it serves. */
   mayServe = false;
-  private canCommit = true;
+  canCommit = true;
 
   constructor(
     ring: ServiceRing,

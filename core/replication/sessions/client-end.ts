@@ -21,6 +21,9 @@ const events = new EventWriter();
 /** The estimated size of an entry without its body. */
 const ENTRY_BYTES = 8;
 
+/** The largest call with its framing. */
+const MAX_BATCH_BYTES = MAX_REQUEST_BYTES.broadcast + 64;
+
 /** The result of a call with an empty reply. */
 export const DONE: Result = { error: '', body: new Uint8Array(0) };
 
@@ -46,8 +49,7 @@ export interface EndHost {
 /** The node's end of a client's connection: its open calls, and its output with flow control. */
 export class ClientEnd implements Connection {
   /** Reads and queries that may run, but wait for the client to read its output. Queries go first. */
-  readonly queries: Call[] = [];
-  readonly reads: Call[] = [];
+  readonly waiting: Readonly<Record<'query' | 'read', Call[]>> = { query: [], read: [] };
   /** The bytes of its requests that wait in this node. */
   queuedBytes = 0;
   isOpen = true;
@@ -89,7 +91,7 @@ export class ClientEnd implements Connection {
 
   /** Keeps the first bytes of the next request. Throws MalformedMessage if there are too many. */
   addFragment(bytes: Uint8Array): void {
-    if (this.requestFragments.length * FRAGMENT_BYTES > MAX_REQUEST_BYTES.broadcast) {
+    if (this.requestFragments.length * FRAGMENT_BYTES > MAX_BATCH_BYTES) {
       throw new MalformedMessage('a request in too many fragments');
     }
     this.requestFragments.push(bytes);
@@ -97,7 +99,9 @@ export class ClientEnd implements Connection {
 
   /** The request that ends with these bytes. */
   whole(last: Uint8Array): Uint8Array {
-    return this.requestFragments.length === 0 ? last : concat([...this.requestFragments.splice(0), last]);
+    const whole = this.requestFragments.length === 0 ? last : concat([...this.requestFragments.splice(0), last]);
+    if (whole.length > MAX_BATCH_BYTES) throw new MalformedMessage('a request that is too large');
+    return whole;
   }
 
   /** Replaces an open call of the same number. */

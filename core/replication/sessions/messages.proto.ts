@@ -50,6 +50,55 @@ function readCommand(reader: protobuf.Reader, length: number): Command {
   return message;
 }
 
+export interface Broadcast {
+  owner: string;
+  /** An encoded CallBatch. */
+  batch: Uint8Array;
+}
+
+export const Broadcast = {
+  ...codec('Broadcast', writeBroadcast, readBroadcast, true),
+  parts(message: Broadcast): Uint8Array[] {
+    const writer = protobuf.Writer.create();
+    writeBroadcastHead(writer, message);
+    const tail = toBytes(message.batch, 'Broadcast.batch');
+    if (tail.length > 0) writer.uint32(18).uint32(tail.length);
+    return [writer.finish(), tail];
+  },
+};
+
+function writeBroadcast(writer: protobuf.Writer, message: Broadcast): void {
+  writeBroadcastHead(writer, message);
+  unlessEmpty(writer, 18, toBytes(message.batch, 'Broadcast.batch'));
+}
+
+function writeBroadcastHead(writer: protobuf.Writer, message: Broadcast): void {
+  if (message.owner !== '') writer.uint32(10).string(message.owner);
+}
+
+function readBroadcast(reader: protobuf.Reader, length: number): Broadcast {
+  const end = reader.pos + length;
+  const message: Broadcast = {
+    owner: '',
+    batch: noBytes,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.owner = reader.string();
+        break;
+      case 18:
+        message.batch = bytesOf(reader);
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 export interface Exited {
   owner: string;
 }
@@ -82,6 +131,8 @@ function readExited(reader: protobuf.Reader, length: number): Exited {
 export interface Counters {
   revision: number;
   timers: number;
+  /** The jumps of the log's index that the revision has followed. */
+  era: number;
 }
 
 export const Counters = codec('Counters', writeCounters, readCounters, false);
@@ -89,6 +140,7 @@ export const Counters = codec('Counters', writeCounters, readCounters, false);
 function writeCounters(writer: protobuf.Writer, message: Counters): void {
   if (message.revision !== 0) writer.uint32(8).uint64(whole(message.revision));
   if (message.timers !== 0) writer.uint32(16).uint64(whole(message.timers));
+  if (message.era !== 0) writer.uint32(24).uint64(whole(message.era));
 }
 
 function readCounters(reader: protobuf.Reader, length: number): Counters {
@@ -96,6 +148,7 @@ function readCounters(reader: protobuf.Reader, length: number): Counters {
   const message: Counters = {
     revision: 0,
     timers: 0,
+    era: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -105,6 +158,9 @@ function readCounters(reader: protobuf.Reader, length: number): Counters {
         break;
       case 16:
         message.timers = whole(reader.uint64());
+        break;
+      case 24:
+        message.era = whole(reader.uint64());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

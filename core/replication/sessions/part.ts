@@ -3,13 +3,10 @@ import type { Logger } from '../../base/logger.js';
 import type { Configuration } from '../../base/ring.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { ClusterError, Notice, SessionOperation } from '../../protocol/sessions.js';
+import type { Availability } from '../durable/availability.js';
 import type { LATER } from '../replicated-engine.js';
 
-export interface Availability {
-  readonly state: 'serving' | 'recovering' | 'unavailable';
-  readonly reason?: string | undefined;
-  readonly text: string;
-}
+export type { Availability };
 
 /** One client program as the replicated state knows it. Keep its `id`, not the object: a snapshot replaces all objects. */
 export interface Session {
@@ -98,7 +95,7 @@ export interface PartHost<S> {
     operation: SessionOperation<Q, unknown, 'change'>,
     handle: (request: Q, context: CommandContext) => void,
   ): void;
-  /** Makes a change on this node's own behalf. A membership change may drop it: repeat it in `statusChanged` if it matters. */
+  /** Makes a change on this node's own behalf. It waits while the node cannot serve. It is dropped in a replay of the log, and may be when a snapshot replaces the state. */
   command<Q>(operation: SessionOperation<Q, unknown, 'change'>, request: Q): void;
   /** Sends a notice, in order with the results. It does nothing unless the session is attached to this node. */
   notify<B>(to: Session | Connection, what: Notice<B>, body: B): void;
@@ -133,6 +130,7 @@ export interface Part<S> extends LocalPart {
   readonly id: number;
   /** See `ReplicatedEngine`. */
   stage(): S;
+  /** The records are read while later changes are applied: copy the references before returning, not in a generator. */
   snapshot(state: S): Iterable<Uint8Array>;
   load(stage: S, record: Uint8Array): void;
 

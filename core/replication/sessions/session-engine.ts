@@ -1,44 +1,43 @@
-import { CsError } from '../../base/errors.js';
 import type { Configuration } from '../../base/ring.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Client } from '../../host/service-engine.js';
 import { SaError } from '../../protocol/ais/error.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
 import type { Operation } from '../../protocol/operations.js';
-import { FRAGMENT_BYTES, MAX_CHANGE_BYTES, Notices, Raw, Requests } from '../../protocol/sessions.js';
+import { Notices, Raw, Requests } from '../../protocol/sessions.js';
 import { AttachRequest, CallBatch, ChangeBatch } from '../../protocol/sessions.proto.js';
-import type { Call } from '../../protocol/sessions.proto.js';
+import { DurableEngine } from '../durable/durable-engine.js';
+import { DISKS_FAIL } from '../durable/requests.js';
 import type { OwnerId } from '../owner.js';
-import { LATER, ReplicatedEngine } from '../replicated-engine.js';
+import { LATER } from '../replicated-engine.js';
 import type { Activation, EngineIdentity, OrderedContext } from '../replicated-engine.js';
-import type { Branch } from '../state-transfer.js';
-import { ClientEnd } from './client-end.js';
-import type { EndHost } from './client-end.js';
-import { Command, Exited } from './messages.proto.js';
-import type { Availability, Part, PartFactory, PartHost } from './part.js';
+import type { ClientEnd } from './client-end.js';
+import { ClientEnds } from './client-ends.js';
+import { Broadcast, Command, Exited } from './messages.proto.js';
+import type { Part, PartFactory, PartHost } from './part.js';
 import { Parts, emptyState } from './parts.js';
 import type { SessionState } from './parts.js';
-import { SessionTable } from './table.js';
+import { SessionTable, checkAttach } from './table.js';
 import type { SessionEffects } from './table.js';
 
-/** The changes in the log. Only nodes send them. */
-const FIRST_LOGGED = 16;
-const Logged = {
+/** The operations on the ring. Only nodes send them. */
+const FIRST_ORDERED = 16;
+const Ordered = {
   attach: ordered(16, AttachRequest, Nothing),
   changes: ordered(17, Raw, Nothing, { inPlace: true }),
   exited: ordered(18, Exited, Nothing),
   command: ordered(19, Command, Nothing, { inPlace: true }),
-  barrier: ordered(20, Nothing, Nothing),
-  broadcast: ordered(21, Raw, Nothing, { inPlace: true }),
+  broadcast: ordered(20, Broadcast, Nothing, { inPlace: true }),
 };
 
 /** The call of every forwarded request. Only a refusal completes it, and the client then sends its requests again. */
 const FORWARDED = 1;
-/** The limits for one client, which the client library stays far below. */
-const MAX_QUEUED_BYTES = 16 * MAX_CHANGE_BYTES;
-const MAX_BACKLOG_BYTES = 16 * MAX_CHANGE_BYTES;
+/** The estimated memory of a waiting request without its body. */
+const REQUEST_BYTES = 1024;
 /** The prefix of the sessions' timers. Those of a part begin with its id. */
 const SESSION_TIMER = '0:';
+/** The log's index jumps by this much when changes may have been lost. */
+const ERA = 1e9;
 
 interface Forwarded {
   readonly end: ClientEnd;
@@ -51,34 +50,20 @@ interface Forwarded {
  * A durable service whose clients have sessions. It batches calls, applies each change once however often a client sends it, and
  * reports lost clients. The service's features are its parts.
  */
-export class SessionEngine extends ReplicatedEngine<SessionState> {
+export class SessionEngine extends DurableEngine<SessionState> {
   private readonly parts = new Parts();
+  private readonly ends = new ClientEnds(this.parts, this.log, (owner) => this.state.sessions.byOwner.get(owner));
   private readonly table = new SessionTable(this.effects());
-  private readonly ends = new Map<OwnerId, ClientEnd>();
-  private readonly unflushed = new Set<ClientEnd>();
-  private readonly endHost: EndHost = {
-    sessionOf: (owner) => this.state.sessions.byOwner.get(owner),
-    wrote: (end) => (this.depth > 0 ? void this.unflushed.add(end) : this.flush(end)),
-  };
-  /** Requests wait here for the ring and not in the client's connection, where they would delay its queries. */
-  private readonly forwarded: Forwarded[] = [];
+  /** Changes wait here for the log and not in the client's connection, where they would delay its queries. */
+  private forwarded: Forwarded[] = [];
   private isWaitingForRoom = false;
-  /** The nesting of `batched`. */
-  private depth = 0;
-  private readonly barriers = new Map<OwnerId, Call[][]>();
-  private availability: Availability = { state: 'recovering', text: 'the node is starting' };
 
-  constructor(context: PluginContext, identity: EngineIdentity, factories: readonly PartFactory[]) {
+  constructor(context: PluginContext, identity: Omit<EngineIdentity, 'durable'>, factories: readonly PartFactory[]) {
     super(context, identity, emptyState([]));
     factories.forEach((create, at) => this.parts.add(create(this.hostOf(context, at) as PartHost<never>)));
     this.state = this.stage();
     this.serveClients();
-    this.serveLog();
-    const poll = this.clock.timer(() => {
-      if (!context.quorum.quorate !== (this.availability.state === 'unavailable')) this.update(context.quorum.quorate);
-      poll.start(20);
-    });
-    poll.start(20);
+    this.serveRing();
   }
 
   /** The part of this class, for other services of the node. */
@@ -131,182 +116,157 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
     this.parts.load(stage, record);
   }
 
-  protected merge(branches: readonly Branch<SessionState>[]): SessionState {
-    return branches[0]!.state;
+  protected override stableSnapshot(state: SessionState): Iterable<Uint8Array> {
+    return this.parts.snapshot(state);
   }
 
-  protected override activated({ replaced }: Activation): void {
-    if (replaced) {
-      this.update(false);
+  /** One entry of the log holds many changes, so the revision has to follow a jump of the index by itself. */
+  protected override activated({ revision = 0 }: Activation): void {
+    const { counters } = this.state;
+    const era = Math.floor(revision / ERA);
+    counters.revision += (era - counters.era) * ERA;
+    counters.era = era;
+  }
+
+  /** The clients have missed the results and notices of the changes in the snapshot. */
+  protected override stateReplaced(): void {
+    this.ends.batched(() => {
+      for (const end of this.ends.byOwner.values()) this.sendState(end, false, false);
       this.each((part) => part.replaced?.());
-    }
-    this.update(this.availability.state !== 'unavailable' || replaced);
-  }
-
-  private update(serving: boolean): void {
-    this.availability = serving ? { state: 'serving', text: '' } : { state: 'unavailable', text: 'no quorum' };
-    this.barriers.clear();
-    this.batched(() => {
-      for (const end of this.ends.values()) this.sendState(end, true);
-      this.each((part) => part.statusChanged?.());
+      for (const end of this.ends.byOwner.values()) this.sendState(end);
     });
   }
 
-  private get mayServe(): boolean {
-    return this.availability.state === 'serving';
+  protected override availabilityChanged(): void {
+    this.ends.batched(() => {
+      for (const end of this.ends.byOwner.values()) this.sendState(end);
+      this.each((part) => part.statusChanged?.());
+    });
+    this.sendForwarded();
   }
 
   protected ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
-    this.batched(() => this.table.ownersGone(isGone, outOfReach));
+    this.ends.batched(() => this.table.ownersGone(isGone, outOfReach));
   }
 
   protected override expired(key: string): void {
     const colon = key.indexOf(':');
-    this.batched(() => {
+    this.ends.batched(() => {
       if (key.startsWith(SESSION_TIMER)) this.table.expired(key.slice(colon + 1));
       else this.parts.byId(Number(key.slice(0, colon)))?.expired?.(key.slice(colon + 1));
     });
   }
 
   protected override allow(_client: Client, operation: number): void {
-    if (operation >= FIRST_LOGGED) throw new SaError('ERR_ACCESS', 'only nodes send this operation');
+    if (operation >= FIRST_ORDERED) throw new SaError('ERR_ACCESS', 'only nodes send this operation');
   }
 
   protected override clientGone(owner: OwnerId): void {
-    const end = this.ends.get(owner);
+    const end = this.ends.byOwner.get(owner);
     if (end === undefined) return;
-    this.ends.delete(owner);
-    this.barriers.delete(owner);
+    this.ends.byOwner.delete(owner);
     end.close();
     this.each((part) => part.connectionClosed?.(end));
-    if (end.hasAttached && end.client.dropped !== true) this.command(Logged.exited, { owner });
+    if (end.hasAttached && end.client.dropped !== true) this.command(Ordered.exited, { owner });
   }
 
   private serveClients(): void {
+    const { ends } = this;
     const serve = <Q>(operation: Operation<Q, Nothing>, handle: (request: Q, end: ClientEnd) => void): void =>
       this.serveLocal(operation, (request, { owner }) => {
-        let end = this.ends.get(owner);
-        if (end === undefined) this.ends.set(owner, (end = new ClientEnd(owner, this.clientOf(owner)!, this.endHost)));
-        this.batched(() => handle(request, end));
+        ends.batched(() => handle(request, ends.of(owner, this.clientOf(owner)!)));
         return LATER;
       });
-    serve(Requests.hello, (_request, end) => this.sendState(end, false));
+    serve(Requests.hello, (_request, end) => this.sendState(end));
     serve(Requests.attach, (request, end) => {
+      checkAttach(request);
       end.hasAttached = true;
-      this.forward(end, Logged.attach, { ...request, pid: end.pid, satellite: end.satellite }, FRAGMENT_BYTES / 64);
+      this.forward(end, Ordered.attach, { ...request, pid: end.pid, satellite: end.satellite }, 0);
     });
+    // A malformed batch is refused here, so that it never reaches the ring.
     serve(Requests.changes, (batch, end) => {
-      // A malformed batch is refused here, so that it is never logged.
       ChangeBatch.view(batch);
-      this.forward(end, Logged.changes, batch, batch.length);
+      this.forward(end, Ordered.changes, batch, batch.length);
     });
     serve(Requests.fragment, (bytes, end) => end.addFragment(bytes));
     serve(Requests.broadcast, (last, end) => {
       const batch = end.whole(last);
       CallBatch.view(batch);
-      this.forward(end, Logged.broadcast, batch, batch.length);
+      ends.charge(end, batch.length);
+      this.command(Ordered.broadcast, { owner: end.owner, batch });
     });
     serve(Requests.read, (last, end) => {
       const { calls } = CallBatch.view(end.whole(last));
-      this.barriers.set(end.owner, [...(this.barriers.get(end.owner) ?? []), calls]);
-      this.forward(end, Logged.barrier, {}, 0);
+      const to = { owner: end.owner, call: FORWARDED };
+      this.afterBarrier(to, () => ends.batched(() => ends.enqueue(end, 'read', calls)));
     });
-    serve(Requests.query, (last, end) => this.answerCalls(end, end.queries, CallBatch.view(end.whole(last)).calls));
+    serve(Requests.query, (last, end) => ends.enqueue(end, 'query', CallBatch.view(end.whole(last)).calls));
     serve(Requests.cancel, ({ value }, end) => end.cancel(value));
     serve(Requests.received, ({ value }, end) => {
       end.acknowledged(value);
-      this.answerCalls(end, end.queries, []);
+      ends.answer(end);
     });
   }
 
-  private serveLog(): void {
+  private serveRing(): void {
+    const { ends, table, parts } = this;
     const serve = <Q>(operation: Operation<Q, Nothing>, apply: (request: Q, context: OrderedContext) => void): void =>
       this.serve(operation, (request, context) => {
-        this.batched(() => apply(request, context));
+        ends.batched(() => apply(request, context));
         return LATER;
       });
-    serve(Logged.attach, (request, { owner, node }) => this.table.attach(request, owner, node));
-    serve(Logged.changes, (batch, context) => this.table.changes(ChangeBatch.view(batch), context.owner, context));
-    serve(Logged.exited, ({ owner }) => this.table.exited(owner));
-    serve(Logged.command, ({ operation, body }, context) => this.parts.command(operation, body, context));
-    serve(Logged.broadcast, (batch, { owner }) => {
-      for (const call of CallBatch.view(batch).calls) this.parts.broadcast(call, this.ends.get(owner));
-    });
-    serve(Logged.barrier, (_request, { owner }) => {
-      const end = this.ends.get(owner);
-      if (end !== undefined) this.answerCalls(end, end.reads, this.barriers.get(owner)?.shift() ?? []);
+    serve(Ordered.attach, (request, { owner, node }) => table.attach(request, owner, node));
+    serve(Ordered.changes, (batch, context) => table.changes(ChangeBatch.view(batch), context.owner, context));
+    serve(Ordered.exited, ({ owner }) => table.exited(owner));
+    serve(Ordered.command, ({ operation, body }, context) => parts.command(operation, body, context));
+    this.serveVolatile(Ordered.broadcast, ({ owner, batch }) => {
+      const end = ends.byOwner.get(owner);
+      if (end !== undefined) ends.charge(end, -batch.length);
+      ends.batched(() => CallBatch.view(batch).calls.forEach((call) => parts.broadcast(call, end)));
+      return LATER;
     });
   }
 
-  /** Answers calls while the client keeps up with its output. */
-  private answerCalls(end: ClientEnd, queue: Call[], calls: readonly Call[]): void {
-    for (const call of calls) queue.push(call);
-    while (end.isOpen && end.backlog < FRAGMENT_BYTES) {
-      const kind = end.queries.length > 0 ? 'query' : 'read';
-      const call = end.queries.shift() ?? end.reads.shift();
-      if (call === undefined) return;
-      this.parts.answer(kind, end, call);
-      if (end.backlog >= FRAGMENT_BYTES) this.flush(end);
-    }
-  }
-
-  private forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, bytes: number): void {
-    // The client learns that the node is unavailable, and sends the request again later.
-    if (!this.mayForward(operation)) return;
-    end.queuedBytes += bytes;
+  private forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, length: number): void {
+    const bytes = REQUEST_BYTES + length;
     this.forwarded.push({ end, operation, request, bytes });
-    if (end.queuedBytes > MAX_QUEUED_BYTES) this.drop(end, 'it sent too many requests at once');
-    else if (!this.isWaitingForRoom) this.sendForwarded();
-  }
-
-  private mayForward(operation: { readonly id: number }): boolean {
-    return this.mayServe || operation.id === Logged.broadcast.id;
+    this.ends.charge(end, bytes);
+    this.sendForwarded();
   }
 
   private sendForwarded(): void {
-    let sent = 0;
-    for (const { end, operation, request, bytes } of this.forwarded) {
-      if (end.isOpen && this.mayForward(operation) && !this.askFor(operation, request, end.owner, FORWARDED)) break;
-      end.queuedBytes -= bytes;
-      sent++;
+    const waiting = this.forwarded.findIndex((one) => !this.submit(one));
+    this.forwarded = waiting < 0 ? [] : this.forwarded.slice(waiting);
+    if (waiting < 0 || this.isWaitingForRoom) return;
+    this.isWaitingForRoom = true;
+    this.ring.whenRoom(() => {
+      this.isWaitingForRoom = false;
+      this.sendForwarded();
+    });
+  }
+
+  /** Returns false if the request has to wait. A client whose node is unavailable knows that, and sends it again later. */
+  private submit({ end, operation, request, bytes }: Forwarded): boolean {
+    const { owner } = end;
+    if (end.isOpen && this.mayServe) {
+      if (!this.canCommit) this.refuse({ owner, call: FORWARDED }, 'ERR_NO_SPACE', DISKS_FAIL);
+      else if (!this.askFor(operation, request, owner, FORWARDED)) return false;
     }
-    this.forwarded.splice(0, sent);
-    this.isWaitingForRoom = this.forwarded.length > 0;
-    if (this.isWaitingForRoom) this.ring.whenRoom(() => this.sendForwarded());
+    this.ends.charge(end, -bytes);
+    return true;
   }
 
-  private sendState(end: ClientEnd, resend: boolean): void {
-    const { mayServe: available, nodeId } = this;
-    end.notify(Notices.state, { available, reason: this.availability.text, resend, nodeId, satellite: end.satellite });
-  }
-
-  private flush(end: ClientEnd): void {
-    end.flush();
-    if (end.isOpen && end.backlog > MAX_BACKLOG_BYTES) this.drop(end, 'it does not read its events');
-  }
-
-  private drop(end: ClientEnd, why: string): void {
-    this.log.log('warning', `Service ${this.name} disconnects the client with pid ${end.pid}, because ${why}`);
-    end.client.end?.(new CsError('ERR_LIBRARY', `the daemon closed the connection, because ${why}`));
-  }
-
-  /** Sends each client's output as one event when the outermost `work` has ended. */
-  private batched(work: () => void): void {
-    this.depth++;
-    try {
-      work();
-    } finally {
-      this.depth--;
-    }
-    if (this.depth > 0) return;
-    for (const end of this.unflushed) {
-      this.unflushed.delete(end);
-      this.flush(end);
-    }
+  private sendState(end: ClientEnd, resend = false, available = this.mayServe): void {
+    const { text, reason } = this.availability;
+    end.notify(Notices.state, {
+      ...{ available, resend, nodeId: this.nodeId, satellite: end.satellite },
+      reason: available || text !== '' ? text : 'the node has fallen behind, and has caught up from a snapshot',
+      unsupported: reason === 'too-few-members',
+    });
   }
 
   private each(call: (part: Partial<Part<unknown>>) => void): void {
-    this.batched(() => this.parts.all.forEach(call));
+    this.ends.batched(() => this.parts.all.forEach(call));
   }
 
   private startTimer(key: string, delayMs: number): void {
@@ -322,10 +282,10 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
       ended: (session) => this.each((part) => part.sessionEnded?.(session)),
       startTimer: (session, delayMs) => this.startTimer(SESSION_TIMER + session, delayMs),
       stopTimer: (session) => this.expiries.stop(SESSION_TIMER + session),
-      result: (owner, number, result) => this.ends.get(owner)?.changeResult(number, result),
-      notify: (owner, what, body) => this.ends.get(owner)?.notify(what, body),
+      result: (owner, number, result) => this.ends.byOwner.get(owner)?.changeResult(number, result),
+      notify: (owner, what, body) => this.ends.byOwner.get(owner)?.notify(what, body),
       resend: (owner) => {
-        const end = this.ends.get(owner);
+        const end = this.ends.byOwner.get(owner);
         if (end !== undefined) this.sendState(end, true);
       },
     };
@@ -359,11 +319,11 @@ export class SessionEngine extends ReplicatedEngine<SessionState> {
       serveQuery: (operation, handle) => parts.serve('query', operation, handle),
       serveBroadcast: (operation, handle) => parts.serve('broadcast', operation, handle),
       serveCommand: (operation, handle) => parts.serve('command', operation, handle),
-      command: ({ id, request }, body) => this.command(Logged.command, { operation: id, body: request.encode(body) }),
+      command: ({ id, request }, body) => this.command(Ordered.command, { operation: id, body: request.encode(body) }),
       notify: (to, what, body) => {
-        if (to instanceof ClientEnd) return to.notify(what, body);
-        const owner = 'id' in to ? this.state.sessions.byId.get(to.id)?.owner : undefined;
-        if (owner !== undefined) this.ends.get(owner)?.notify(what, body);
+        if (!('id' in to)) return (to as ClientEnd).notify(what, body);
+        const owner = this.state.sessions.byId.get(to.id)?.owner;
+        if (owner !== undefined) this.ends.byOwner.get(owner)?.notify(what, body);
       },
       session: (id) => {
         const session = this.state.sessions.byId.get(id);

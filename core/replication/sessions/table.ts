@@ -1,4 +1,5 @@
 import { concat } from '../../base/bytes.js';
+import { MalformedMessage } from '../../base/message-view.js';
 import type { Notice } from '../../protocol/operations.js';
 import { ClusterError, MAX_CHANGE_BYTES, Notices, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
 import type { AttachRequest, Call, ChangeBatch } from '../../protocol/sessions.proto.js';
@@ -10,6 +11,13 @@ import type { ChangeContext, CommandContext, DetachCause, Session } from './part
 
 /** How long the results of an ended session are kept for a client that returns. */
 export const RESULT_RETENTION_MS = 10 * 60_000;
+
+const MAX_TEXT_LENGTH = 1024;
+
+/** Throws MalformedMessage for a request that would bloat the state. */
+export function checkAttach({ session, program }: AttachRequest): void {
+  if (session.length + program.length > MAX_TEXT_LENGTH) throw new MalformedMessage('a session with too long a name');
+}
 
 export interface SessionEntry extends SessionRecord, Session {
   id: string;
