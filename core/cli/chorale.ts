@@ -51,7 +51,7 @@ function endWith(error: unknown): number {
   const message = messageOf(error);
   const exitCode = error instanceof CommandError ? error.exitCode : CommandExit.FAILED;
   const code = error instanceof CommandError ? error.code : undefined;
-  const json = process.argv.includes('--json');
+  const json = (args.includes('--') ? args.slice(0, args.indexOf('--')) : args).includes('--json');
   stderr.write(json ? `${JSON.stringify({ error: { exitCode, code, message } })}\n` : `chorale: ${message}\n`);
   return exitCode;
 }

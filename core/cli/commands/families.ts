@@ -40,6 +40,8 @@ const FAMILIES: readonly Family[] = [
   family(TOOLS, 'cfg', async () => (await import('./cfg.js')).cfgFamily),
   family(TOOLS, 'cpg', async () => (await import('./cpg.js')).cpgFamily),
   family(SERVICES, 'map', async () => (await import('./map.js')).mapFamily),
+  family(SERVICES, 'lock', async () => (await import('./lock.js')).lockFamily),
+  family(SERVICES, 'queue', async () => (await import('./queue.js')).queueFamily),
   ...BUNDLED_COMMANDS.map(([command, plugin]) => family(SERVICES, command, () => bundledFamily(plugin, command))),
   family(TOOLS, 'keygen', async () => (await import('./keygen.js')).keygenFamily),
   family(TOOLS, 'notify', async () => (await import('./notify.js')).notifyFamily),

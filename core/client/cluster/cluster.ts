@@ -1,12 +1,18 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import { EventEmitter } from 'node:events';
-import type { SessionClient } from '../session/session-client.js';
-import { DurableMap } from './map.js';
 import type { Value } from '../../protocol/coordination/values.js';
+import type { SessionClient } from '../session/session-client.js';
+import { Locks } from './locks.js';
+import type { Election, Lock, LockOptions, LockStatus, Work, WorkArguments } from './locks.js';
+import { DurableMap } from './map.js';
 import { Members } from './members.js';
 import { checkName } from './options.js';
 import { Subscriptions, Topic } from './topics.js';
+import type { WaitOptions } from './options.js';
+import { Queue, listQueues } from './queue.js';
+import type { QueueStats, RetryOptions } from './queue.js';
+import { Workers } from './workers.js';
 
 export interface ClusterEvents {
   /** The client has its daemon again. */
@@ -38,6 +44,8 @@ export class Cluster extends Emitter implements AsyncDisposable {
   readonly members: Members;
   readonly #link: SessionClient;
   readonly #subscriptions: Subscriptions;
+  readonly #locks: Locks;
+  readonly #workers: Workers;
 
   /** @internal */
   constructor(link: SessionClient) {
@@ -46,6 +54,8 @@ export class Cluster extends Emitter implements AsyncDisposable {
     this.map = new DurableMap(link);
     this.members = new Members(link);
     this.#subscriptions = new Subscriptions(link);
+    this.#locks = new Locks(link);
+    this.#workers = new Workers(link);
     // Deferred, so that a listener that throws cannot interrupt the client.
     for (const event of ['connected', 'available', 'expired'] as const) {
       link.on(event, () => queueMicrotask(() => this.emit(event)));
@@ -69,6 +79,48 @@ export class Cluster extends Emitter implements AsyncDisposable {
   topic<T = Value>(name: string): Topic<T> {
     checkName('the name of a topic', name);
     return new Topic(name, this.#link, this.#subscriptions);
+  }
+
+  /**
+   * Runs `work` whenever this program is the leader of `name`. If it loses the leadership, the signal aborts, and the program stands
+   * again when `work` has returned. Resolves when `work` returns as the leader, which resigns, or when the client is closed.
+   */
+  lead<T>(name: string, work: Work<T>): Promise<T | undefined>;
+  lead<T>(name: string, options: LockOptions | undefined, work: Work<T>): Promise<T | undefined>;
+  lead<T>(name: string, ...args: WorkArguments<T>): Promise<T | undefined> {
+    return this.#locks.lead(name, args);
+  }
+
+  /** Tells and watches who leads `name`, or holds that lock. */
+  leader(name: string): Election {
+    return this.#locks.election(name);
+  }
+
+  /** Runs `work` once while holding the lock, and resolves to its result. Rejects with LOCK_LOST if the lock was lost meanwhile. */
+  withLock<T>(name: string, work: Work<T>): Promise<T>;
+  withLock<T>(name: string, options: LockOptions | undefined, work: Work<T>): Promise<T>;
+  withLock<T>(name: string, ...args: WorkArguments<T>): Promise<T> {
+    return this.#locks.withLock(name, args);
+  }
+
+  /** Resolves when the lock is held. The caller must release it. */
+  lock(name: string, options?: LockOptions): Promise<Lock> {
+    return this.#locks.lock(name, options);
+  }
+
+  /** The locks and elections that have a holder, by name. */
+  locks(options?: WaitOptions & { readonly prefix?: string | undefined }): Promise<LockStatus[]> {
+    return this.#locks.list(options);
+  }
+
+  /** A work queue. It needs no creation. `defaults` apply to the jobs that are added through this object. */
+  queue<T = Value>(name: string, defaults?: RetryOptions): Queue<T> {
+    return new Queue(name, defaults, this.#link, this.#workers);
+  }
+
+  /** The queues that have jobs or workers, by name. */
+  queues(options?: WaitOptions): Promise<QueueStats[]> {
+    return listQueues(this.#link, options);
   }
 
   /** Releases everything that the client holds, ends its watches, and disconnects. Closing twice is harmless. */

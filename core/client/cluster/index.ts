@@ -20,5 +20,8 @@ export type {
 } from './map.js';
 export type { Member, Members } from './members.js';
 export type { Message, Subscription, Topic } from './topics.js';
+export type { Candidate, Election, Hold, Leader, Lock, LockOptions, LockStatus, Work } from './locks.js';
 export type { WaitOptions } from './options.js';
+export type { AddOptions, FailedJob, Queue, QueueStats, RetryOptions } from './queue.js';
+export type { Job } from './workers.js';
 export type { JsonValue, Value } from '../../protocol/coordination/values.js';

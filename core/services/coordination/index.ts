@@ -3,17 +3,23 @@ import type { Plugin } from '../../host/plugin.js';
 import { COORDINATION_SERVICE } from '../../protocol/coordination/service.js';
 import type { PartFactory } from '../../replication/sessions/part.js';
 import { SessionEngine } from '../../replication/sessions/session-engine.js';
+import { lockList } from './locks/list.js';
+import { LockPart } from './locks/lock-part.js';
 import { mapList } from './map/list.js';
 import { MapPart } from './map/part.js';
 import { MembersPart } from './members.js';
 import type { NodeLookup } from './members.js';
 import { TopicsPart } from './topics.js';
+import { jobsMetric, queueList } from './queues/monitoring.js';
+import { QueuePart } from './queues/queue-part.js';
 
 /** The plugin that serves `connect()`. */
 export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin {
   const parts: PartFactory[] = [
     // Part ids: 1 map, 2 locks, 3 queues, 4 members, 5 topics.
     (host) => new MapPart(host),
+    (host) => new LockPart(host),
+    (host) => new QueuePart(host),
   ];
   parts.push(
     (host) => new MembersPart(host, nodes),
@@ -24,7 +30,8 @@ export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin 
     version: '1.0.0',
     sdk: 1,
     service: COORDINATION_SERVICE,
+    ringExtensions: ['contact'],
     create: (context) => new SessionEngine(context, COORDINATION_SERVICE, parts),
-    monitoring: { lists: [mapList] },
+    monitoring: { lists: [lockList, queueList, mapList], metrics: [jobsMetric] },
   });
 }

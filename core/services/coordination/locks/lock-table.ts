@@ -1,0 +1,74 @@
+import type { ClaimRecord } from '../../../protocol/coordination/locks.proto.js';
+
+/** What is known about a holder that has lost its lock. The less it is, the longer the next holder waits. */
+export const Loss = {
+  NONE: 0,
+  /** The holder may not know. */
+  UNREACHABLE: 1,
+  /** Its daemon has told it. */
+  NOTIFIED: 2,
+  /** It has exited, or has aborted its signal. */
+  ACKNOWLEDGED: 3,
+} as const;
+
+/** One request for a lock: the holder if it has a token, otherwise a waiter. */
+export type Claim = { -readonly [Field in keyof ClaimRecord]: ClaimRecord[Field] };
+
+export interface Lock {
+  holder: Claim;
+  /** In order of arrival. */
+  readonly waiters: Set<Claim>;
+}
+
+/** The replicated state of all locks. A lock exists only while it has a holder. */
+export class LockTable {
+  readonly locks = new Map<string, Lock>();
+  /** By session, and by the client's id. */
+  private readonly sessions = new Map<string, Map<number, Claim>>();
+  /** The number of claims. */
+  size = 0;
+
+  claim(session: string, id: number): Claim | undefined {
+    return this.sessions.get(session)?.get(id);
+  }
+
+  /** Sorted, because a snapshot does not keep the order across locks. */
+  claimsOf(session: string): Claim[] {
+    return [...(this.sessions.get(session)?.values() ?? [])].sort((a, b) => a.id - b.id);
+  }
+
+  /** The claim becomes the holder of a free lock, or else the last waiter. */
+  add(claim: Claim): void {
+    const lock = this.locks.get(claim.name);
+    if (lock === undefined) this.locks.set(claim.name, { holder: claim, waiters: new Set() });
+    else lock.waiters.add(claim);
+    let claims = this.sessions.get(claim.session);
+    if (claims === undefined) this.sessions.set(claim.session, (claims = new Map()));
+    claims.set(claim.id, claim);
+    this.size++;
+  }
+
+  /** Returns the waiter that has become the holder, if there is one. */
+  remove(claim: Claim): Claim | undefined {
+    const claims = this.sessions.get(claim.session)!;
+    claims.delete(claim.id);
+    if (claims.size === 0) this.sessions.delete(claim.session);
+    this.size--;
+    const lock = this.locks.get(claim.name)!;
+    if (lock.waiters.delete(claim)) return undefined;
+    const [next] = lock.waiters;
+    if (next === undefined) {
+      this.locks.delete(claim.name);
+      return undefined;
+    }
+    lock.waiters.delete(next);
+    return (lock.holder = next);
+  }
+
+  /** Copies of all claims, in an order from which `add` rebuilds the table. */
+  copy(): Claim[] {
+    return [...this.locks.values()].flatMap(({ holder, waiters }) =>
+      [holder, ...waiters].map((claim) => ({ ...claim })),
+    );
+  }
+}

@@ -1,0 +1,41 @@
+import { printable } from '../../../base/printable.js';
+import type { PluginList, PluginMetric } from '../../../host/plugin-monitoring.js';
+import type { SessionEngine } from '../../../replication/sessions/session-engine.js';
+import { JobState } from './job-table.js';
+import type { JobTable } from './job-table.js';
+import { QueuePart } from './queue-part.js';
+
+const tableOf = (engine: SessionEngine): JobTable => engine.part(QueuePart).host.state;
+
+/** The queues for `chorale list` and the web page. */
+export const queueList: PluginList<SessionEngine> = {
+  name: 'queues',
+  title: 'Work queues',
+  columns: ['Name', 'Ready', 'Delayed', 'Active', 'Failed', 'Idle workers'],
+  size: (engine) => tableOf(engine).queues.size,
+  *entries(engine) {
+    for (const [name, { jobs, idle }] of tableOf(engine).queues) {
+      yield [printable(name), () => [...jobs.map(({ size }) => size), idle.size]];
+    }
+  },
+};
+
+/** Programs choose the names of queues, so the number of series has a limit. */
+const MAX_MEASURED_QUEUES = 100;
+
+export const jobsMetric: PluginMetric<SessionEngine> = {
+  name: 'jobs',
+  type: 'gauge',
+  help: `Jobs by work queue and state, for at most ${MAX_MEASURED_QUEUES} queues.`,
+  samples(engine) {
+    const samples: [Record<string, string>, number][] = [];
+    let count = 0;
+    for (const [name, queue] of tableOf(engine).queues) {
+      if (++count > MAX_MEASURED_QUEUES) break;
+      for (const [state, value] of Object.entries(JobState)) {
+        samples.push([{ queue: printable(name), state: state.toLowerCase() }, queue.in(value).size]);
+      }
+    }
+    return samples;
+  },
+};
