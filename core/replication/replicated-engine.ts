@@ -245,7 +245,6 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.answer(operation.id, (owner, call, body) => {
       // A malformed request is refused here, so that it is never multicast.
       viewed(request, body);
-      this.known.add(owner);
       const suffix = this.orderedRequestSuffix?.(this.clients.get(owner)!, operation.id);
       if (!this.send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
@@ -300,7 +299,6 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const client = this.clients.get(owner);
     if (client === undefined || this.ring.synchronizing) return false;
     if (this[DURABLE]?.replica.requests.takesChanges === false) return false;
-    this.known.add(owner);
     return this.send(operation, call, owner, operation.request.encode(request));
   }
 
@@ -516,8 +514,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.writeHeader(id, call, this.clients.get(owner)!.id);
     if (this[DURABLE]?.volatile.has(id) === false) {
       this[DURABLE].replica.requests.change([this.header, body], { owner, call });
+      this.known.add(owner);
       return true;
     }
+    if (this[DURABLE] === undefined) this.known.add(owner);
     return this.ring.multicast(Fn.OPERATION, [this.header, body], safe ? Guarantee.SAFE : Guarantee.AGREED);
   }
 

@@ -9,7 +9,8 @@ export class Continuity {
   private unbroken = false;
   /** The node has reported a failing disk, so the others may go on without it even if it does not see the round's end. */
   private mayBeDropped = false;
-  private lastSeen = 0;
+  /** When the next tick is due. */
+  private dueAt = Infinity;
 
   constructor(
     private readonly nodeId: number,
@@ -18,11 +19,10 @@ export class Continuity {
     private readonly maxPauseMs: () => number,
   ) {}
 
-  /** Call it at short intervals. */
-  tick(): void {
-    const now = this.clock.now();
-    if (now - this.lastSeen > this.maxPauseMs()) this.unbroken = false;
-    this.lastSeen = now;
+  /** Call it from a timer, which expires next in `intervalMs`. */
+  tick(intervalMs: number): void {
+    this.checkPause();
+    this.dueAt = this.clock.now() + intervalMs;
   }
 
   lose(): void {
@@ -31,7 +31,7 @@ export class Continuity {
 
   /** The value for this node's report. */
   report(diskFails: boolean): boolean {
-    this.tick();
+    this.checkPause();
     if (this.mayBeDropped) this.unbroken = false;
     this.mayBeDropped = diskFails;
     return this.unbroken;
@@ -45,7 +45,10 @@ export class Continuity {
 
   /** The log has reached the first entry of an epoch. */
   joined(voters: Voters): void {
-    this.tick();
     this.unbroken ||= voters.unanimous && voters.nodes.includes(this.nodeId);
+  }
+
+  private checkPause(): void {
+    if (this.clock.now() > this.dueAt + this.maxPauseMs()) this.unbroken = false;
   }
 }

@@ -163,8 +163,8 @@ function configuredVoters({ configured }: Report, members: readonly Report[], be
 type Occasion = 'continue' | 'new' | 'accept loss';
 
 /** A member that is far behind would hold up every commit until it has caught up. */
-function isReady({ diskFails, unbroken, last }: Report, holder: Report): boolean {
-  return !diskFails && (unbroken || last.epoch === holder.last.epoch);
+function isNear({ unbroken, last }: Report, holder: Report): boolean {
+  return unbroken || last.epoch === holder.last.epoch;
 }
 
 function nextVoters(holder: Report, members: readonly Report[], occasion: Occasion): [Voters, deferred: boolean] {
@@ -173,9 +173,10 @@ function nextVoters(holder: Report, members: readonly Report[], occasion: Occasi
     ({ configured, disjointQuorums }) =>
       sameVoters(configured, holder.configured) && disjointQuorums === holder.disjointQuorums,
   );
-  const ready = members.filter((report) => isReady(report, holder));
+  const near = members.filter((report) => isNear(report, holder));
+  const ready = near.filter(({ diskFails }) => !diskFails);
   if (agree || before === undefined ? holder.disjointQuorums : before.unanimous)
-    return [equalVoters((ready.length > 0 ? ready : [holder]).map(nodeOf), true), true];
+    return [equalVoters((ready.length > 0 ? ready : near).map(nodeOf), true), true];
   const wanted = configuredVoters(holder, members, before);
   if (before === undefined)
     return [isQuorum(wanted, among(members)) ? wanted : equalVoters(members.map(nodeOf), false), false];
@@ -206,7 +207,7 @@ function planOf(holder: Report, members: readonly Report[], all: readonly Report
     },
     earlierVoters: first ? [] : holder.voters.map((voters) => withoutRemoved(voters, members)),
     isNewCluster: occasion === 'new',
-    latecomers: isDeferred ? members.filter((report) => !isReady(report, holder)).map(nodeOf) : [],
+    latecomers: isDeferred ? members.filter((report) => !isNear(report, holder)).map(nodeOf) : [],
   };
 }
 

@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
+import { MalformedMessage } from '../../base/message-view.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { DurableLog } from '../storage/durable-log.js';
 import { CatchUpSource } from './catch-up-source.js';
@@ -11,7 +12,17 @@ import type { DurableService } from './service.js';
 import type { StateMachine } from './state-machine.js';
 import { informsElections, isQuorum, quorumIndex } from './voters.js';
 import type { Nodes } from './voters.js';
-import { EPOCH_BYTES, EntryKind, Fn, PAIR_BYTES, comparePositions, doubleAt, entryOf, pair } from './wire.js';
+import {
+  ENTRY_HEADER_BYTES,
+  EPOCH_BYTES,
+  EntryKind,
+  Fn,
+  PAIR_BYTES,
+  comparePositions,
+  doubleAt,
+  entryOf,
+  pair,
+} from './wire.js';
 import type { Fetch } from './wire.js';
 
 /** The parts of a replica that outlast an epoch. */
@@ -79,8 +90,10 @@ export class Epoch<S> {
 
   /** Whether enough disks work for a commit. A unanimous epoch is replaced by one without the others. */
   get canCommit(): boolean {
-    const { voters, members } = this.plan.start;
-    return informsElections(voters, (node) => !this.failing.has(node) && members.some((one) => one.node === node));
+    const { start, earlierVoters } = this.plan;
+    const works: Nodes = (node) => !this.failing.has(node) && start.members.some((member) => member.node === node);
+    const needed = this.committed < this.first ? [start.voters, ...earlierVoters] : [start.voters];
+    return needed.every((voters) => informsElections(voters, works));
   }
 
   close(): void {
@@ -105,6 +118,7 @@ export class Epoch<S> {
   }
 
   entryCame(message: Uint8Array): void {
+    if (message.length < EPOCH_BYTES + ENTRY_HEADER_BYTES) throw new MalformedMessage('an entry without its header');
     this.append(message, EPOCH_BYTES);
   }
 
@@ -165,8 +179,8 @@ export class Epoch<S> {
       this.mayAcknowledge = true;
       this.acknowledge();
     });
-    this.context.joined();
     this.applyCommitted();
+    this.context.joined();
   }
 
   private applyCommitted(): void {

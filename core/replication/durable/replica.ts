@@ -66,11 +66,7 @@ export class Replica<S> implements Durability {
     this.outbox = new Outbox(ring, true);
     this.requests = new Requests(ring, service);
     this.timer = clock.timer(() => this.tick());
-    this.continuity = new Continuity(
-      nodeId,
-      clock,
-      () => UNANIMOUS_CHECK_MS + (ring.extensions?.contact?.timeoutMs ?? CHECK_MS),
-    );
+    this.continuity = new Continuity(nodeId, clock, () => ring.extensions?.contact?.timeoutMs ?? CHECK_MS);
     this.copy = new LocalCopy(service, {
       ...{ nodeId, clock, logger, disk, limits },
       ownEntry: (number) => this.requests.proposals.applied(number),
@@ -158,7 +154,7 @@ export class Replica<S> implements Durability {
 
   start(): void {
     this.cluster.followQuorum(() => this.quorumChanged());
-    this.timer.start(CHECK_MS);
+    this.tick();
     this.copy.open();
   }
 
@@ -220,9 +216,9 @@ export class Replica<S> implements Durability {
   }
 
   private tick(): void {
-    const checkMs = this.reported?.disjointQuorums === true ? UNANIMOUS_CHECK_MS : CHECK_MS;
+    const checkMs = this.cluster.rules().disjoint ? UNANIMOUS_CHECK_MS : CHECK_MS;
     this.timer.start(checkMs, checkMs / 2);
-    this.continuity.tick();
+    this.continuity.tick(checkMs);
     this.checkStanding();
   }
 
@@ -302,6 +298,8 @@ export class Replica<S> implements Durability {
         replacing: () => this.requests.proposals.forgetSent(),
         joined: () => {
           if (!this.wantsRound) this.continuity.joined(plan.start.voters);
+          // A snapshot may have left no entry to apply.
+          this.progressed();
         },
       },
       plan,

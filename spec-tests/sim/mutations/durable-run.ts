@@ -20,6 +20,8 @@ interface Kind {
   /** Quorum itself is not exclusive under partitions or pauses: it relies on fencing. */
   readonly onlyCrashes?: boolean;
   readonly isUnanimous?: boolean;
+  /** Half of the steps are `rotate`. */
+  readonly rotates?: boolean;
 }
 
 const KINDS: readonly Kind[] = [
@@ -28,7 +30,7 @@ const KINDS: readonly Kind[] = [
   { sizes: [3, 4, 5], votes: 'changing' },
   { sizes: [2, 4], quorum: { auto_tie_breaker: 1 }, isUnanimous: true },
   { sizes: [1, 2, 3, 4], quorum: {}, votes: 'weighted' },
-  { sizes: [3] },
+  { sizes: [3], rotates: true },
   { sizes: [2], quorum: { two_node: 1, wait_for_all: 0 }, onlyCrashes: true, isUnanimous: true },
   { sizes: [3], quorum: { expected_votes: 3 }, votes: 'unlisted' },
 ];
@@ -95,6 +97,7 @@ class DurableRun extends ClusterRun {
     }
     await this.recover('at first');
     for (let step = 0; step < STEPS && this.violations.length === 0; step++) {
+      if (this.kind.rotates && step % 2 === 0) await this.rotate();
       for (const node of this.running) void this.burst(node);
       await cluster.run(random.logUniform(0.05, 30));
       this.harm();
@@ -108,6 +111,33 @@ class DurableRun extends ClusterRun {
     await this.recover('in the end');
     for (const node of nodeIds) this.crash(node);
     await this.recover('after a power loss');
+  }
+
+  /** Each pair of three nodes forms a ring in turn. The first pair's epoch is cut short by a crash, so its successor must outrank it. */
+  private async rotate(): Promise<void> {
+    const { cluster, random } = this;
+    const [a, b, c] = random.shuffled(this.nodeIds) as [number, number, number];
+    const { volume } = cluster.disk(b);
+    const { latencyMs } = volume;
+    await this.recover('before a rotation');
+    this.isCalm = true;
+    volume.latencyMs = 100;
+    this.part([a, b]);
+    await cluster.until(() => cluster.node(a).members.length === 2, 'the first pair');
+    await cluster.run(random.uniform(20, 250));
+    this.crash(b);
+    volume.latencyMs = latencyMs;
+    this.start(b);
+    for (const pair of [
+      [b, c],
+      [a, c],
+    ]) {
+      this.part(pair);
+      await cluster.run(SETTLES_MS);
+      void this.burst(c);
+      await cluster.run(300);
+    }
+    this.isCalm = false;
   }
 
   private changed(node: number, state: string): void {

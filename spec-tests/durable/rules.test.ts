@@ -1,0 +1,424 @@
+import { expect } from 'chai';
+import { SaError } from '../../core/sdk/index.js';
+import { JournalCluster, TINY_LOG } from './journal-cluster.js';
+import type { JournalClusterOptions } from './journal-cluster.js';
+import { JOURNAL, Operations } from './journal.js';
+
+describe('a durable service', () => {
+  let cluster: JournalCluster;
+  afterEach(() => cluster.close());
+
+  async function begin(options: Partial<JournalClusterOptions> = {}, ...started: number[]): Promise<void> {
+    const { nodes = [1, 2, 3] } = options;
+    cluster = new JournalCluster({ nodes, quorum: {}, ...options });
+    await cluster.together(...(started.length > 0 ? started : nodes));
+  }
+
+  /** The name and the text of the error with which a node refuses a change. */
+  async function refusal(node: number): Promise<string> {
+    const outcome = await cluster.append(node, 'refused').catch((error: unknown) => error);
+    expect(outcome).to.be.instanceOf(SaError);
+    return (outcome as SaError).message;
+  }
+
+  const statusOf = (node: number) => cluster.durability(node).status;
+  const crash = (...nodes: number[]): void => nodes.forEach((node) => cluster.crash(node));
+
+  function wipe(node: number): void {
+    cluster.crash(node);
+    cluster.disk(node).clear();
+  }
+
+  async function appendMany(node: number, count: number, bytes = 100): Promise<void> {
+    const client = cluster.client(node);
+    const lines = Array.from({ length: count }, (_, at) => ({ text: `many ${at}`, padding: 'x'.repeat(bytes) }));
+    await cluster.settled(Promise.all(lines.map((line) => client.append(line))));
+  }
+
+  describe('with a majority', () => {
+    it('answers only when a majority has the change on disk, and shows it no earlier', async () => {
+      await begin();
+      for (const node of [2, 3]) cluster.disk(node).trouble = 'hangs';
+      const answer = cluster.client(1).append('a');
+      await cluster.run(500);
+      expect(cluster.engine(1).texts).to.deep.equal([]);
+      cluster.disk(3).trouble = undefined;
+      expect((await cluster.settled(answer)).length).to.equal(1);
+      await cluster.run(10);
+      expect(cluster.engine(2).texts).to.deep.equal(['a']);
+    });
+
+    it('keeps an answered change when the node that shared it dies and joins the other side', async () => {
+      await begin();
+      cluster.partition([1, 2], [3]);
+      await cluster.together(1, 2);
+      await cluster.append(1, 'a');
+      crash(2);
+      cluster.partition([1], [2, 3]);
+      await cluster.together(2, 3);
+      await cluster.append(3, 'b');
+      cluster.partition();
+      await cluster.together(1, 2, 3);
+      expect(cluster.engine(1).texts).to.deep.equal(['a', 'b']);
+    });
+
+    it('keeps changes, deadlines and the order of revisions through a power loss, and releases the owners', async () => {
+      await begin({ journal: () => ({ logLimits: TINY_LOG }) });
+      await cluster.append(1, { text: 'owned', holds: true });
+      await cluster.append(1, { text: 'timed', holds: 5000 });
+      await appendMany(1, 60);
+      const before = await cluster.append(2, 'last');
+      crash(1, 2, 3);
+      await cluster.together(3, 1);
+      expect(statusOf(3).snapshotBytes).to.be.above(0);
+      expect(await cluster.settled(cluster.client(3).read())).to.deep.equal(before);
+      expect(cluster.engine(3).held).to.deep.equal(['timed']);
+      expect((await cluster.append(3, 'next')).revision).to.be.above(before.revision);
+      await cluster.until(() => cluster.engine(3).held.length === 0, 'the expiry', 5500);
+    });
+
+    it('carries the requests of the survivors through a failover', async () => {
+      await begin();
+      const client = cluster.client(1);
+      const answers = ['a', 'b', 'c'].map((text) => client.append(text));
+      await cluster.run(0.3);
+      crash(3);
+      const later = [client.append('d'), client.read()];
+      const lengths = (await cluster.settled(Promise.all([...answers, ...later]))).map(({ length }) => length);
+      expect(lengths).to.deep.equal([1, 2, 3, 4, 4]);
+      expect(cluster.engine(1).seen.mayServe).to.equal(true);
+    });
+
+    for (const [name, options] of [
+      ['with votequorum', {}],
+      ['without a quorum provider', { quorum: undefined as never }],
+    ] as const) {
+      it(`refuses a minority, ${name}, and tells when the outcome is unknown`, async () => {
+        await begin(options);
+        await cluster.append(1, 'a');
+        const client = cluster.client(1);
+        cluster.partition([1], [2, 3]);
+        const outcome = await cluster.settled(client.append('b').catch((error: SaError) => error.spec));
+        expect(outcome).to.match(/ERR_TIMEOUT/);
+        expect(cluster.engine(1).seen).to.include({ state: 'unavailable', mayServe: false });
+        await cluster.together(1);
+        expect(await refusal(1)).to.match(/ERR_TRY_AGAIN.*unavailable/);
+        expect(await cluster.settled(client.read().catch((error: Error) => error.message))).to.match(/unavailable/);
+        expect((await cluster.settled(client.call(Operations.readStale, null))).length).to.equal(1);
+        expect(await cluster.settled(client.call(Operations.ping, null))).to.equal(1);
+      });
+    }
+
+    it("follows the nodelist's votes", async () => {
+      await begin({ votes: () => new Map([1, 2, 3].map((node) => [node, node === 1 ? 3 : 1])) });
+      crash(2, 3);
+      await cluster.together(1);
+      expect((await cluster.append(1, 'a')).length).to.equal(1);
+    });
+
+    it('refuses a bad request on all nodes alike, also in the replay', async () => {
+      await begin({ nodes: [1] });
+      expect(await cluster.append(1, '').catch((error: Error) => error.message)).to.match(/needs a text/);
+      await cluster.append(1, 'a');
+      crash(1);
+      await cluster.together(1);
+      expect(cluster.engine(1).texts).to.deep.equal(['a']);
+    });
+
+    it('goes on when the service is restarted or unloaded on one node', async () => {
+      await begin();
+      await cluster.append(3, { text: 'owned', holds: true });
+      cluster.node(3).host.restart(JOURNAL.name);
+      await cluster.run(500);
+      await cluster.append(3, 'a');
+      expect(cluster.engine(3).held).to.deep.equal([]);
+      cluster.node(3).host.unload(JOURNAL.name);
+      expect((await cluster.append(1, 'b')).length).to.equal(3);
+    });
+  });
+
+  describe('when a member is behind', () => {
+    it('sends it the missing entries, or a snapshot if the log does not reach back', async () => {
+      await begin({ journal: () => ({ logLimits: TINY_LOG }) });
+      for (const [count, replacements] of [
+        [3, 0],
+        [100, 1],
+      ] as const) {
+        cluster.partition([1, 2], [3]);
+        await cluster.together(1, 2);
+        await appendMany(1, count);
+        await cluster.run(50);
+        cluster.partition();
+        await cluster.together(1, 2, 3);
+        expect(cluster.engine(3).tip).to.deep.equal(cluster.engine(1).tip);
+        expect(cluster.engine(3).replacements).to.equal(replacements);
+      }
+    });
+
+    for (const unstable of [false, true]) {
+      it(`serves meanwhile, and starts over after an interruption (${unstable ? 'no' : 'a'} stable snapshot)`, async () => {
+        await begin({ journal: () => ({ unstable, logLimits: { ...TINY_LOG, backlogBytes: 1 << 24 } }) });
+        await appendMany(1, 30, 50_000);
+        wipe(3);
+        cluster.start(3);
+        await cluster.until(() => /catching up/.test(statusOf(3).text), 'the catch-up');
+        await cluster.append(2, 'meanwhile');
+        expect(statusOf(3).text).to.match(/catching up/);
+        cluster.node(2).reform();
+        await cluster.append(1, 'later');
+        await cluster.until(() => statusOf(3).counts, 'the end of the catch-up');
+        expect(cluster.engine(3).tip).to.deep.equal(cluster.engine(1).tip);
+      });
+    }
+
+    it('sends nothing of the state at a failover', async () => {
+      await begin();
+      await appendMany(1, 20, 50_000);
+      const delivered = cluster.node(1).ringCounters.ring.messagesDelivered;
+      crash(3);
+      await cluster.append(1, 'a');
+      expect(cluster.node(1).ringCounters.ring.messagesDelivered - delivered).to.be.below(100);
+    });
+
+    it('sends a snapshot to a member that does not know the rules of the log', async () => {
+      await begin({ journal: (node) => ({ generation: node === 3 ? 0 : 1 }) }, 1, 2);
+      await cluster.append(1, 'a');
+      expect(cluster.engine(1).seen.generation).to.equal(1);
+      await cluster.together(1, 2, 3);
+      expect(cluster.engine(3)).to.deep.include({ replacements: 1, texts: ['a'] });
+      expect(cluster.engine(1).seen.generation).to.equal(0);
+    });
+  });
+
+  describe('with a lost disk', () => {
+    async function loseTheOnlyOtherCopy(lose: (node: number) => void): Promise<void> {
+      await begin();
+      await cluster.append(1, 'a');
+      cluster.partition([1, 2], [3]);
+      await cluster.together(1, 2);
+      await cluster.append(1, 'b');
+      await cluster.append(1, 'c');
+      lose(2);
+      cluster.partition([1], [2, 3]);
+      await cluster.together(2, 3);
+    }
+
+    function damage(node: number): void {
+      crash(node);
+      for (const bytes of cluster.disk(node).volume.contents().values()) {
+        const at = new TextDecoder('latin1').decode(bytes).indexOf('"b"');
+        if (at > 0) bytes[at]! ^= 1;
+      }
+    }
+
+    for (const lose of [wipe, damage]) {
+      it(`does not count the node until it has caught up: ${lose.name}`, async () => {
+        await loseTheOnlyOtherCopy(lose);
+        expect(await refusal(3)).to.match(/waiting for node 1.*missing or damaged on node 2.*accept-loss journal/);
+        expect(statusOf(3).warnings).to.have.length(1);
+        cluster.partition();
+        await cluster.together(1, 2, 3);
+        crash(1);
+        await cluster.together(2, 3);
+        await cluster.append(2, 'd');
+        expect(cluster.engine(2).texts).to.deep.equal(['a', 'b', 'c', 'd']);
+      });
+    }
+
+    it('goes on when the operator accepts the loss, with higher revisions, and overwrites the node that returns', async () => {
+      await loseTheOnlyOtherCopy(wipe);
+      const lost = cluster.engine(1).tip;
+      await cluster.together(1);
+      expect(await cluster.acceptLoss(1)).to.match(/no quorum/);
+      expect(await cluster.acceptLoss(2)).to.equal(undefined);
+      expect(await cluster.acceptLoss(2)).to.match(/no loss to accept/);
+      expect((await cluster.append(2, 'd')).revision).to.be.above(lost.revision + 1e9);
+      cluster.partition();
+      await cluster.together(1, 2, 3);
+      expect(cluster.engine(1).texts).to.deep.equal(['a', 'd']);
+    });
+
+    it('needs no operator if the other half of two nodes is intact', async () => {
+      await begin({ nodes: [1, 2] });
+      await cluster.append(1, 'a');
+      crash(1);
+      wipe(2);
+      await cluster.together(1, 2);
+      expect(cluster.engine(2).texts).to.deep.equal(['a']);
+    });
+
+    it('waits for the operator on a single node whose log is damaged', async () => {
+      await begin({ nodes: [1] });
+      for (const text of 'abc') await cluster.append(1, text);
+      damage(1);
+      await cluster.together(1);
+      expect(await refusal(1)).to.match(/damaged on node 1/);
+      expect(await cluster.acceptLoss(1)).to.equal(undefined);
+      expect(cluster.engine(1).texts).to.deep.equal(['a']);
+    });
+
+    it('never overwrites the state of another cluster by itself', async () => {
+      await begin({}, 1, 2);
+      await cluster.append(1, 'old');
+      wipe(2);
+      cluster.partition([1], [2, 3]);
+      await cluster.together(2, 3);
+      await cluster.append(2, 'new');
+      cluster.partition();
+      await cluster.together(1, 2, 3);
+      expect(await refusal(1)).to.match(/state of another cluster/);
+      expect(cluster.engine(1).texts).to.deep.equal(['old']);
+      await cluster.append(2, 'newer');
+      expect(await cluster.acceptLoss(1)).to.equal(undefined);
+      expect(cluster.engine(1).texts).to.deep.equal(['new', 'newer']);
+    });
+  });
+
+  describe('with a failing disk', () => {
+    for (const trouble of ['full', 'hangs'] as const) {
+      it(`serves from memory, warns, and counts again afterwards: ${trouble}`, async () => {
+        await begin({ journal: () => ({ logLimits: TINY_LOG }) });
+        cluster.disk(1).trouble = trouble;
+        for (let round = 0; round < 5; round++) await appendMany(1, 100);
+        await cluster.until(() => statusOf(1).warnings.length > 0, 'the warning');
+        expect(statusOf(1)).to.include({ state: 'serving', counts: false });
+        expect(statusOf(1).warnings[0]).to.match(/does not count towards commits/);
+        cluster.disk(1).trouble = undefined;
+        crash(2);
+        expect((await cluster.append(1, 'a')).length).to.equal(501);
+      });
+    }
+
+    it('refuses changes, and still reads, while most disks are full', async () => {
+      await begin();
+      await cluster.append(1, 'a');
+      for (const node of [2, 3]) cluster.disk(node).trouble = 'full';
+      expect(await refusal(1)).to.match(/outcome is unknown: the disks/);
+      expect(await refusal(1)).to.match(/ERR_NO_SPACE/);
+      expect((await cluster.settled(cluster.client(2).read())).length).to.equal(1);
+      cluster.disk(2).trouble = undefined;
+      await cluster.run(5000);
+      await cluster.append(1, 'b');
+    });
+  });
+
+  describe('beside members without the service', () => {
+    it('serves on a majority', async () => {
+      await begin({ journal: (node) => (node === 2 ? undefined : {}) });
+      expect((await cluster.append(3, 'a')).length).to.equal(1);
+    });
+
+    it('otherwise names them, writes nothing and does not warn', async () => {
+      await begin({ journal: (node) => (node === 1 ? {} : undefined) });
+      expect(await refusal(1)).to.match(/ERR_NOT_SUPPORTED.*missing on nodes 2, 3/);
+      expect(cluster.disk(1).volume.contents().size).to.equal(0);
+      expect(statusOf(1).warnings).to.deep.equal([]);
+    });
+  });
+
+  describe('when the nodelist changes', () => {
+    let listed: number[];
+    const options = { quorum: undefined as never, votes: () => new Map(listed.map((node) => [node, 1])) };
+    const settled = (node: number) => cluster.until(() => cluster.durability(node).isSettled, 'the new voters');
+
+    it('commits the new voters, after a new node has caught up', async () => {
+      listed = [1];
+      await begin(options, 1);
+      await cluster.append(1, 'a');
+      listed = [1, 2, 3];
+      await cluster.together(1, 2, 3);
+      await settled(1);
+      expect(statusOf(1).voters).to.deep.equal([1, 2, 3]);
+      listed = [2, 3];
+      await settled(2);
+      crash(1, 2, 3);
+      await cluster.together(2, 3);
+      expect((await cluster.append(2, 'b')).length).to.equal(2);
+    });
+
+    it('lets one of two nodes go on when the other is removed, but not one of three', async () => {
+      for (const [nodes, state] of [
+        [[1, 2], 'serving'],
+        [[1, 2, 3], 'unavailable'],
+      ] as const) {
+        listed = [...nodes];
+        await begin({ ...options, nodes });
+        crash(...nodes.slice(1));
+        await cluster.together(1);
+        expect(statusOf(1).state).to.equal('unavailable');
+        listed = [1];
+        await cluster.run(2000);
+        expect(statusOf(1).state).to.equal(state);
+        cluster.close();
+      }
+    });
+
+    it('lets unused nodes without a nodelist find each other', async () => {
+      await begin({ ...options, votes: () => new Map() }, 1);
+      cluster.partition([1], [2], [3]);
+      await cluster.together(2);
+      await cluster.append(2, 'a');
+      cluster.partition();
+      await cluster.together(1, 2, 3);
+      await settled(1);
+      expect(cluster.engine(1).texts).to.deep.equal(['a']);
+      await cluster.until(() => statusOf(1).voters.length === 3, 'all as voters');
+    });
+  });
+
+  describe('with two_node', () => {
+    const options = { nodes: [1, 2], quorum: { two_node: 1, wait_for_all: 0 } };
+
+    it('goes on with a survivor, and makes a restarted node wait for it', async () => {
+      await begin(options);
+      expect(statusOf(1)).to.deep.include({ unanimous: true, voters: [1, 2] });
+      crash(2);
+      await cluster.append(1, 'a');
+      crash(1);
+      await cluster.together(2);
+      expect(await refusal(2)).to.match(/waiting for node 1/);
+      crash(2);
+      await cluster.together(1);
+      await cluster.append(1, 'b');
+      await cluster.together(1, 2);
+      crash(1);
+      await cluster.append(2, 'c');
+      expect(cluster.engine(2).texts).to.deep.equal(['a', 'b', 'c']);
+    });
+
+    it('does not trust a node that was paused', async () => {
+      await begin(options);
+      cluster.pause(2);
+      await cluster.append(1, 'a');
+      crash(1);
+      await cluster.run(1000);
+      cluster.resume(2);
+      await cluster.run(3000);
+      await cluster.together(2);
+      expect(await refusal(2)).to.match(/waiting for node 1/);
+    });
+
+    it('goes on without a full disk', async () => {
+      await begin(options);
+      cluster.disk(2).trouble = 'full';
+      await cluster.append(2, 'a');
+      expect(statusOf(2).voters).to.deep.equal([1]);
+      cluster.disk(2).trouble = undefined;
+      await cluster.until(() => statusOf(2).counts, 'the disk counts again');
+      expect(statusOf(1).voters).to.deep.equal([1, 2]);
+    });
+
+    it("keeps the survivor's changes when the other side of a partition is fenced", async () => {
+      await begin(options);
+      cluster.partition([1], [2]);
+      await cluster.append(1, 'survives');
+      await appendMany(2, 5);
+      cluster.node(2).reform();
+      await cluster.append(2, 'in a later epoch');
+      crash(2);
+      cluster.partition();
+      await cluster.together(1, 2);
+      expect(cluster.engine(2).texts).to.deep.equal(['survives']);
+    });
+  });
+});
