@@ -7,6 +7,8 @@ import { SortedKeys } from '../../core/services/coordination/map/sorted-keys.js'
 import { MapState } from '../../core/services/coordination/map/state.js';
 import { checkTransaction } from '../../core/services/coordination/map/transaction.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { runMap } from '../sim/mutations/map-run.js';
+import { times } from '../support/effort.js';
 import { seededRandom } from '../support/ring-fake.js';
 
 const MIB = 1024 * 1024;
@@ -234,4 +236,11 @@ describe("the map's state", () => {
     }
     expect([...keys.from('15')]).to.deep.equal([...expected].filter((key) => key >= '15').sort());
   });
+});
+
+describe('the map under faults', () => {
+  it('is linearizable, and every watch has all changes', async () => {
+    for (let seed = 1; seed <= times(48); seed++)
+      expect((await runMap(seed)).violations, `seed ${seed}`).to.deep.equal([]);
+  }).timeout(600_000);
 });

@@ -12,16 +12,21 @@ export class Bench {
   readonly cluster: SimulatedCluster;
   readonly log: string[] = [];
 
-  constructor(votes: boolean) {
+  /** @param old the nodes that start as release 4eb924b */
+  constructor(
+    votes: boolean,
+    readonly old = new Set<number>(),
+  ) {
     const tell = (node: number, text: string): void => void this.log.push(`${node}: ${text}`);
     this.cluster = new SimulatedCluster({
       nodes: NODES,
-      plugins: (node) => clusterMapPlugins(node, NODES, votes, (text) => tell(node, text)),
+      coreServices: false,
+      plugins: (node) => clusterMapPlugins(node, NODES, votes, !old.has(node), (text) => tell(node, text)),
     });
   }
 
-  static async formed(votes = true): Promise<Bench> {
-    const bench = new Bench(votes);
+  static async formed(votes = true, old: readonly number[] = []): Promise<Bench> {
+    const bench = new Bench(votes, new Set(old));
     bench.cluster.start();
     await bench.cluster.formed(...NODES);
     return bench;

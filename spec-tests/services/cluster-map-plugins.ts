@@ -4,30 +4,37 @@ import type { Plugin, PluginContext } from '../../core/host/plugin.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { cmapPlugin, Icmap, StatisticsMap } from '../../core/services/cmap/index.js';
 import { clusterMapPlugin } from '../../core/services/clustermap/index.js';
+import { coordinationPlugin } from '../../core/services/coordination/index.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { quorumPlugins } from '../ais/quorum-plugins.js';
 
-/** What a node needs for the keys of the cluster; `votes`: whether votes are counted; `tell` gets the service's log. */
+/**
+ * What a node needs for the keys of the cluster; `votes`: whether votes are counted; `tell` gets the service's log. Unless `isDurable`,
+ * the node stands for one of release 4eb924b.
+ */
 export function clusterMapPlugins(
   nodeId: number,
   nodeIds: readonly number[],
   votes: boolean,
+  isDurable: boolean,
   tell: (text: string) => void = () => undefined,
 ): Plugin[] {
   const plugin = clusterMapPlugin({
     clusterName: 'sim',
     listedNodes: () => (votes ? 0 : nodeIds.length),
     isConfigured: (key) => key === 'cluster.of-this-file',
+    isDurable,
   });
   const log: Logger = { enabled: () => true, log: (_severity, text) => tell(text) };
   const map = { ...plugin, create: (context: PluginContext) => plugin.create!({ ...context, log }) };
-  if (votes) return [...quorumPlugins(nodeId, new Map(nodeIds.map((node) => [node, 1]))), map];
+  const maps = isDurable ? [coordinationPlugin(), map] : [map];
+  if (votes) return [...quorumPlugins(nodeId, new Map(nodeIds.map((node) => [node, 1]))), ...maps];
   const noClock = { now: () => 0, timer: () => ({ running: false, start: () => undefined, stop: () => undefined }) };
   const statistics = new StatisticsMap(noClock, () => undefined);
   return [
     cmapPlugin({ map: new Icmap(), statistics, entries: [], addressOf: String, shutdown: () => undefined }),
     quorumPlugin(false),
-    map,
+    ...maps,
   ];
 }
 

@@ -2,19 +2,18 @@ import type { Timer } from '../../base/clock.js';
 import type { CsErrorNumber } from '../../base/errors.js';
 import { sameValue } from '../../protocol/cmap.js';
 import type { CmapValue } from '../../protocol/cmap.js';
-import type { CmapChange, CmapKey } from '../../protocol/coordination/map.proto.js';
-import { cmapKey, cmapSize } from '../coordination/map/cluster-keys.js';
+import type { CmapChange } from '../../protocol/coordination/map.proto.js';
+import type { Availability } from '../../replication/durable/availability.js';
+import { cmapSize } from '../coordination/map/cluster-keys.js';
 import type { DurableKeys, DurableListener } from '../coordination/map/cluster-keys.js';
 import { DurableWrites } from './durable-writes.js';
 import type { Route } from './durable-writes.js';
 import type { Agreement, ClusterMapDependencies } from './engine.js';
 import { Exporter } from './exporter.js';
+import { Importer } from './importer.js';
 import type { Order } from './messages.proto.js';
 import { MARKER } from './shared-map.js';
 import type { MapUpdate, SharedMap } from './shared-map.js';
-
-/** A larger import is split, so that it does not delay the ring. */
-const IMPORT_BYTES = 128 * 1024;
 
 /** The in-memory copy, as the engine offers it to the bridge. */
 export interface Copy {
@@ -38,7 +37,7 @@ export class Bridge implements DurableListener {
   isCurrent = false;
   private readonly exporter: Exporter;
   private readonly timer: Timer;
-  private isImporting = false;
+  private readonly importer: Importer;
 
   constructor(
     private readonly dependencies: ClusterMapDependencies,
@@ -51,13 +50,19 @@ export class Bridge implements DurableListener {
       (key) => durable.keys.get(key),
       () => this.schedule(),
     );
+    this.importer = new Importer(
+      dependencies,
+      durable,
+      (key) => this.needsImport(key),
+      () => this.schedule(),
+    );
     this.timer = dependencies.clock.timer(() => this.reconcile());
   }
 
   /** The number of changes, for `runtime.cluster_map.revision`. */
   get revision(): number {
     const { count, shared } = this.durable.keys;
-    const isDirect = this.durable.status !== 'unavailable' && !shared && count > 0;
+    const isDirect = this.status !== 'unavailable' && !shared && count > 0;
     return isDirect ? count : Math.max(count, this.copy.map().version.revision);
   }
 
@@ -70,6 +75,7 @@ export class Bridge implements DurableListener {
     this.durable.listener = undefined;
     this.timer.stop();
     this.exporter.reset();
+    this.importer.close();
     this.writes.close();
   }
 
@@ -95,6 +101,7 @@ export class Bridge implements DurableListener {
   keyChanged(key: string): void {
     this.compare(key);
     this.copy.publish(key);
+    this.importer.keyChanged(key);
     this.schedule();
   }
 
@@ -104,14 +111,19 @@ export class Bridge implements DurableListener {
   }
 
   imported(node: number): void {
-    if (node === this.dependencies.ring.nodeId) this.isImporting = false;
-    this.publishDiffering();
+    this.importer.imported(node);
+    // A confirmation has shown that the copy is stale.
+    if (this.copy.map().marker < this.durable.keys.confirmed) this.publishDiffering();
     this.schedule();
+  }
+
+  afterImport(isWanted: (key: string) => boolean, run: () => void): boolean {
+    return this.importer.wait([...this.differing].filter(isWanted), run);
   }
 
   replaced(): void {
     this.writes.interrupt();
-    this.isImporting = false;
+    this.importer.reset();
     this.compareAll();
     this.copy.publish();
     this.schedule();
@@ -119,11 +131,11 @@ export class Bridge implements DurableListener {
 
   /** The ring, its quorum or the status of the durable map has changed. */
   statusChanged(): void {
-    const { status } = this.durable;
+    const { status } = this;
     if (!this.copy.mayChange()) this.isCurrent = false;
     else if (status === 'serving') this.isCurrent = true;
     else if (status === 'unavailable' && this.copy.agreement() !== undefined) this.isCurrent = this.mayFallBack;
-    this.isImporting = false;
+    this.importer.reset();
     this.writes.statusChanged();
     this.copy.mark();
     this.schedule();
@@ -132,29 +144,39 @@ export class Bridge implements DurableListener {
   dump(): object {
     const { count, shared } = this.durable.keys;
     const { marker } = this.copy.map();
-    return { durable: { status: this.durable.status, count, marker, shared, differing: this.differing.size } };
+    return { durable: { status: this.status, count, marker, shared, differing: this.differing.size } };
   }
 
   private route(key: string): Route {
-    const { status, keys } = this.durable;
+    const { status } = this;
+    const { keys } = this.durable;
     const agreement = this.copy.agreement();
     if (!this.copy.mayChange()) return 'refuse';
     if (agreement === undefined || status === 'recovering') return 'wait';
     if (status === 'unavailable' && !this.mayFallBack) return 'refuse';
     // The import that switches `shared` separates the writes of the two routes, so that no increment is based on a stale value.
     if (status === 'serving' && keys.shared === agreement.isUpgraded) return 'wait';
+    if (status === 'serving' && this.copy.map().marker > keys.count) return 'wait';
     if (status === 'serving' && agreement.isUpgraded) return this.needsImport(key) ? 'wait' : 'durable';
     return this.isNewer(key) ? 'wait' : 'copy';
   }
 
+  /** The durable map learns of regained quorum a little later than the copy. */
+  private get status(): Availability['state'] {
+    const { state, reason } = this.durable.availability;
+    return reason === 'no-quorum' ? 'recovering' : state;
+  }
+
   /**
-   * Whether clients may change the copy while the durable map is unavailable. They may where earlier releases accepted writes and the
-   * durable map cannot, but not on a ring that only lacks the disks that have the last changes.
+   * Whether clients may change the copy while the durable map is unavailable. They may on the rings where earlier releases accepted
+   * writes and the durable map cannot, but not on a majority that only lacks working disks with the last changes.
    */
   private get mayFallBack(): boolean {
-    const { isUpgraded, offers, members } = this.copy.agreement()!;
-    const isUnused = this.durable.keys.count === 0 && this.copy.map().marker === 0;
-    return !isUpgraded || offers.length < members.length || this.dependencies.listedNodes() > 0 || isUnused;
+    const { isUpgraded, offers } = this.copy.agreement()!;
+    const { keys, availability, configuredNodes } = this.durable;
+    const isUnused = keys.count === 0 && this.copy.map().marker === 0;
+    const lacksDisks = availability.reason === 'waiting' || availability.reason === 'disks';
+    return !isUpgraded || isUnused || !lacksDisks || 2 * offers.length <= configuredNodes;
   }
 
   private schedule(): void {
@@ -164,11 +186,12 @@ export class Bridge implements DurableListener {
   private reconcile(): void {
     const agreement = this.copy.agreement();
     this.writes.send();
+    this.importer.release();
     if (agreement === undefined || !this.copy.mayChange() || leaderOf(agreement) !== this.dependencies.ring.nodeId)
       return;
     const { count } = this.durable.keys;
     if (this.copy.map().marker < count) this.exporter.run(agreement.ringId, count, () => this.exports());
-    if (this.durable.status === 'serving' && !this.isImporting) this.import(!agreement.isUpgraded);
+    if (this.status === 'serving') this.importer.run(this.copy.map(), this.differing, !agreement.isUpgraded);
   }
 
   /** Those that make room come first. */
@@ -177,25 +200,8 @@ export class Bridge implements DurableListener {
     return [...this.differing].filter((key) => this.isNewer(key)).sort((a, b) => growth(a) - growth(b));
   }
 
-  private import(shared: boolean): void {
-    const { marker, version } = this.copy.map();
-    const { count, confirmed, lastImport } = this.durable.keys;
-    const keys: CmapKey[] = [];
-    let bytes = 0;
-    for (const key of this.differing) {
-      if (this.isNewer(key)) continue;
-      keys.push(cmapKey(key, this.copied(key)));
-      bytes += key.length + cmapSize(key, this.copied(key));
-      if (bytes >= IMPORT_BYTES) break;
-    }
-    const needsConfirmation = marker > count || (marker > confirmed && (confirmed === 0 || lastImport > confirmed));
-    if (keys.length === 0 && !needsConfirmation && shared === this.durable.keys.shared) return;
-    this.isImporting = true;
-    this.durable.import({ keys, marker, shared, revision: version.revision });
-  }
-
   private needsImport(key: string): boolean {
-    return (this.differing.has(key) && !this.isNewer(key)) || this.copy.map().marker > this.durable.keys.count;
+    return this.differing.has(key) && !this.isNewer(key);
   }
 
   private isNewer(key: string): boolean {

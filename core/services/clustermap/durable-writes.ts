@@ -55,7 +55,7 @@ export class DurableWrites {
 
   /** Sends the writes whose route has become clear. */
   send(): void {
-    if (this.needsBarrier && this.durable.status === 'serving') {
+    if (this.needsBarrier && this.durable.availability.state === 'serving') {
       this.needsBarrier = false;
       if (this.sent.size > 0) this.submit(CONFIRMATION);
     }
@@ -74,7 +74,7 @@ export class DurableWrites {
 
   statusChanged(): void {
     this.needsBarrier = true;
-    if (!this.copy.mayChange() || this.durable.status === 'unavailable') this.interrupt();
+    if (!this.copy.mayChange() || this.durable.availability.state === 'unavailable') this.interrupt();
   }
 
   /** The results of the sent writes will not be known. */
@@ -121,6 +121,9 @@ export class DurableWrites {
     for (const [number, write] of this.sent) {
       if (write.deadline <= now && this.sent.delete(number)) this.refuse(write, ERR_INTERRUPT);
     }
+    // Writes are also dropped while too many disks are full.
+    this.needsBarrier = true;
+    this.send();
     if (this.count > 0) this.timer.start(CHECK_INTERVAL_MS);
   }
 }

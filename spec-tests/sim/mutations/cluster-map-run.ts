@@ -19,9 +19,19 @@ const SETTLES_MS = 5000;
 const COUNT = 'cluster.count';
 const LAST = 'cluster.last';
 
+interface Dump {
+  readonly open: boolean;
+  readonly revision: number;
+  readonly digest: number;
+  readonly durable?: { readonly status: string; readonly differing: number };
+}
+
+/** The nodes lack the durable map as in release 4eb924b, have it, or get it one by one. */
+type Nodes = 'old' | 'durable' | 'upgraded';
+
 /** Clients on all nodes change the cluster map while the cluster partitions, loses nodes and restarts completely. */
-export function runClusterMap(seed: number): Promise<ServiceRunResult> {
-  return new ClusterMapRun(seed).play('map: nothing breaks');
+export function runClusterMap(seed: number, nodes: Nodes = 'old'): Promise<ServiceRunResult> {
+  return new ClusterMapRun(seed, nodes).play('map: nothing breaks');
 }
 
 class ClusterMapRun extends ClusterRun {
@@ -42,7 +52,12 @@ class ClusterMapRun extends ClusterRun {
   /** With quorum, at most one partition changes the map. Without it, one partition's changes may be lost. */
   private readonly votes: boolean;
 
-  constructor(seed: number) {
+  private readonly durable = new Set<number>();
+
+  constructor(
+    seed: number,
+    private readonly nodes: Nodes,
+  ) {
     super();
     this.votes = seed % 7 !== 0;
     this.random = new Random(seed, 'cluster map');
@@ -52,7 +67,8 @@ class ClusterMapRun extends ClusterRun {
       nodes: nodeIds,
       seed,
       parameters: QUICK_RING,
-      plugins: (node) => clusterMapPlugins(node, nodeIds, this.votes),
+      coreServices: false,
+      plugins: (node) => clusterMapPlugins(node, nodeIds, this.votes, this.durable.has(node)),
     });
   }
 
@@ -70,6 +86,7 @@ class ClusterMapRun extends ClusterRun {
       cluster.lose(0);
       if (random.chance(0.5)) cluster.partition();
       if (random.chance(0.5)) await this.startAll();
+      if (this.nodes === 'upgraded') await this.upgrade(random.pick(this.nodeIds));
     }
     cluster.partition();
     await this.startAll();
@@ -79,7 +96,20 @@ class ClusterMapRun extends ClusterRun {
     await this.check('after a restart of all nodes');
   }
 
-  /** At most one node dies at a time: an unwritten change is lost if all nodes that have it die. */
+  private async upgrade(node: number): Promise<void> {
+    const { cluster, random } = this;
+    await this.startAll();
+    await cluster.run(SETTLES_MS);
+    for (const writer of this.nodeIds) this.writers.push(this.write(writer));
+    await cluster.run(random.logUniform(0.01, BREAKS_MS));
+    await cluster.leave(node);
+    this.crash(node);
+    this.durable.add(node);
+    await cluster.run(random.logUniform(1, SETTLES_MS));
+    await this.startAll();
+  }
+
+  /** Without the durable map at most one node dies at a time: an unwritten change is lost if all nodes that have it die. */
   private async harm(): Promise<void> {
     const { cluster, random, nodeIds, running } = this;
     const chance = random.below(10);
@@ -90,7 +120,7 @@ class ClusterMapRun extends ClusterRun {
     } else if (chance === 8) {
       cluster.lose(random.logUniform(0.01, 0.3));
     } else if (chance === 9) {
-      await cluster.run(SETTLES_MS);
+      if (this.nodes !== 'durable') await cluster.run(SETTLES_MS);
       await this.restart();
     }
   }
@@ -125,10 +155,15 @@ class ClusterMapRun extends ClusterRun {
     // Each pending request adds a listener.
     setMaxListeners(0, programs.signal);
     this.running.set(node, programs);
+    if (this.nodes === 'durable') this.durable.add(node);
     this.cluster.start(node);
     const seen: string[] = [];
     this.seen.set(node * 1000 + this.seen.size, seen);
     this.mapOf(node).track(LAST, 6, () => seen.push(this.mapOf(node).string(LAST)!));
+  }
+
+  private dumpOf(node: number): Dump {
+    return this.cluster.node(node).host.service('clustermap')!.dump() as Dump;
   }
 
   private mapOf(node: number): CmapEngine['map'] {
@@ -161,14 +196,12 @@ class ClusterMapRun extends ClusterRun {
   private compare(): void {
     const known = new Map<string, { node: number; keys: string }>();
     for (const node of this.running.keys()) {
-      const { open, revision, digest } = this.cluster.node(node).host.service('clustermap')!.dump() as Record<
-        string,
-        unknown
-      >;
-      if (open !== true) continue;
+      const { open, revision, digest, durable } = this.dumpOf(node);
+      // A node shows changes of its durable map before the copy has them.
+      if (!open || (durable?.differing ?? 0) > 0) continue;
       const map = this.mapOf(node);
       const keys = [...map.keys('cluster.')].map((key) => `${key}=${map.string(key) ?? map.u32(key)}`).join(' ');
-      const version = `${revision as number} ${digest as number}`;
+      const version = `${revision} ${digest}`;
       const other = known.get(version);
       known.set(version, { node, keys });
       if (other === undefined || other.keys === keys) continue;
@@ -179,9 +212,11 @@ class ClusterMapRun extends ClusterRun {
   private async check(when: string): Promise<void> {
     await this.cluster.run(SETTLES_MS);
     this.compare();
-    const versions = new Set(
-      this.nodeIds.map((node) => JSON.stringify(this.cluster.node(node).host.service('clustermap')!.dump())),
-    );
+    const dumps = this.nodeIds.map((node) => this.dumpOf(node));
+    const versions = new Set(dumps.map((dump) => JSON.stringify({ ...dump, durable: undefined })));
+    if (dumps.some(({ durable }) => durable?.status === 'serving' && durable.differing > 0)) {
+      this.violate('map: the copy follows the durable map', `${when}: ${JSON.stringify(dumps)}`);
+    }
     if (versions.size > 1) this.violate('map: one on all nodes', `${when}: ${[...versions].join(' and ')}`);
     if (!this.votes) return;
     const map = this.mapOf(this.random.pick(this.nodeIds));

@@ -21,7 +21,8 @@ export interface Mutation {
   readonly options?: PlanOptions;
   /**
    * Selects a scenario instead of the simulator's own runs: `services` (service-run.ts), `restarts` (restart-run.ts), `applications`
-   * (application-run.ts), `cman` (cman-run.ts), `votes` (cman-votes-run.ts), `clustermap` (cluster-map-run.ts), `satellites`
+   * (application-run.ts), `cman` (cman-run.ts), `votes` (cman-votes-run.ts), `clustermap`, `durablemap` and `upgrade`
+   * (cluster-map-run.ts), `map` (map-run.ts), `satellites`
    * (satellite-run.ts), `groups` (group-run.ts), `slow` (slow-satellite-run.ts) or `events` (event-run.ts).
    */
   readonly runs?:
@@ -31,6 +32,9 @@ export interface Mutation {
     | 'cman'
     | 'votes'
     | 'clustermap'
+    | 'durablemap'
+    | 'upgrade'
+    | 'map'
     | 'satellites'
     | 'groups'
     | 'slow'

@@ -1,5 +1,6 @@
 import { applicationMutations } from './catalog/applications.js';
 import { clusterMapMutations } from './catalog/cluster-map.js';
+import { mapMutations } from './catalog/map.js';
 import { cmanMutations } from './catalog/cman.js';
 import { failoverMutations } from './catalog/failover.js';
 import { linkMutations } from './catalog/links.js';
@@ -26,6 +27,7 @@ export const mutations: readonly Mutation[] = [
   ...applicationMutations,
   ...cmanMutations,
   ...clusterMapMutations,
+  ...mapMutations,
   ...satelliteMutations,
   ...satelliteGroupMutations,
 ];

@@ -37,6 +37,7 @@ process.once('message', ({ patched }: WorkerStart) => {
   const cman = import('./cman-run.js');
   const votes = import('./cman-votes-run.js');
   const clusterMap = import('./cluster-map-run.js');
+  const map = import('./map-run.js');
   const satellites = import('./satellite-run.js');
   const events = import('./event-run.js');
   const groups = import('./group-run.js');
@@ -51,7 +52,19 @@ process.once('message', ({ patched }: WorkerStart) => {
   async function run({ id, seed }: WorkerTask): Promise<void> {
     const { runPlan } = await engine;
     const { generatePlan } = await generator;
-    await Promise.all([services, restarts, applications, cman, votes, clusterMap, satellites, groups, events, slow]);
+    await Promise.all([
+      services,
+      restarts,
+      applications,
+      cman,
+      votes,
+      clusterMap,
+      map,
+      satellites,
+      groups,
+      events,
+      slow,
+    ]);
     if (patched !== undefined && !('mutated' in globalThis)) {
       throw new Error(`mutation ${id}: its file is not part of the simulated node`);
     }
@@ -64,6 +77,9 @@ process.once('message', ({ patched }: WorkerStart) => {
       cman: async () => (await cman).runCman(seed),
       votes: async () => (await votes).runVotes(seed),
       clustermap: async () => (await clusterMap).runClusterMap(seed),
+      durablemap: async () => (await clusterMap).runClusterMap(seed, 'durable'),
+      upgrade: async () => (await clusterMap).runClusterMap(seed, 'upgraded'),
+      map: async () => (await map).runMap(seed),
       satellites: async () => (await satellites).runSatellites(seed),
       events: async () => (await events).runEvents(seed),
       groups: async () => (await groups).runGroups(seed),

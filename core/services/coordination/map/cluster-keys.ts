@@ -1,6 +1,7 @@
 import type { CsErrorNumber } from '../../../base/errors.js';
 import type { CmapValue, ValueType } from '../../../protocol/cmap.js';
 import type { CmapChange, CmapCounters, CmapKey, Import } from '../../../protocol/coordination/map.proto.js';
+import type { Availability } from '../../../replication/durable/availability.js';
 
 /** Deletions are remembered, so that a stale copy does not bring the keys back. */
 const MAX_TOMBSTONES = 5000;
@@ -17,8 +18,9 @@ interface Tracked {
 /** The `cluster.` keys of the durable map as the cluster map's engine sees them. */
 export interface DurableKeys {
   readonly keys: ClusterKeys;
-  /** `recovering` ends without a membership change; `unavailable` lasts. */
-  readonly status: 'serving' | 'recovering' | 'unavailable';
+  readonly availability: Availability;
+  /** The number of nodes that the cluster should have. */
+  readonly configuredNodes: number;
   listener: DurableListener | undefined;
   /** A membership change may drop the following two, but does not reorder them. */
   change(change: CmapChange): void;
@@ -30,6 +32,8 @@ export interface DurableListener {
   /** A node's `change` is committed. The result is undefined if it was not applied because the keys are shared. */
   applied(change: CmapChange, node: number, result: CsErrorNumber | undefined): void;
   imported(node: number): void;
+  /** Calls `run` when these keys have the changes that the copy has now. Returns false, and does not call it, if they have them already. */
+  afterImport(isWanted: (key: string) => boolean, run: () => void): boolean;
   replaced(): void;
   statusChanged(): void;
 }

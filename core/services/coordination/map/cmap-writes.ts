@@ -4,6 +4,8 @@ import { adjustedValue, checkValue, sameValue, VALUE_LIMIT } from '../../../prot
 import type { CmapValue, ValueType } from '../../../protocol/cmap.js';
 import { MapOperations, MAX_KEYS, MAX_TOTAL_BYTES, valueSize } from '../../../protocol/coordination/map.js';
 import type { CmapChange, Import } from '../../../protocol/coordination/map.proto.js';
+import { unavailable } from '../../../replication/durable/availability.js';
+import type { Availability } from '../../../replication/durable/availability.js';
 import type { PartHost } from '../../../replication/sessions/part.js';
 import { Change } from '../../clustermap/messages.proto.js';
 import { MAX_BYTES as MAX_CMAP_BYTES, MAX_KEYS as MAX_CMAP_KEYS } from '../../clustermap/shared-map.js';
@@ -13,6 +15,7 @@ import { fromCmap } from './cmap-values.js';
 import type { Entry, MapState } from './state.js';
 
 const { OK, ERR_INVALID_PARAM, ERR_NO_SPACE, ERR_NOT_EXIST } = CsErrorCode;
+const STOPPED = unavailable('waiting', 'the coordination service has stopped on this node');
 
 /** Makes one change of the map. `cmap` is the value's other form, for a `cluster.` key. */
 export type Write = (entry: Entry, cmap: CmapValue | undefined, imported: boolean) => void;
@@ -41,8 +44,13 @@ export class CmapWrites implements DurableKeys {
     return this.host.state.cluster;
   }
 
-  get status(): DurableKeys['status'] {
-    return this.isStopped ? 'unavailable' : this.host.status.state;
+  get availability(): Availability {
+    return this.isStopped ? STOPPED : this.host.status;
+  }
+
+  get configuredNodes(): number {
+    const rules = this.host.context.cluster?.rules();
+    return rules === undefined ? 0 : rules.votes.size || rules.expectedVotes;
   }
 
   change(change: CmapChange): void {

@@ -21,8 +21,8 @@ export class MapPart implements Part<MapState> {
   private readonly reads: MapReads;
 
   constructor(readonly host: PartHost<MapState>) {
-    this.reads = new MapReads(host);
     this.clusterKeys = new CmapWrites(host, (entry, cmap, imported) => this.write(entry, cmap, imported));
+    this.reads = new MapReads(host, this.clusterKeys);
     host.serveChange(MapOperations.transact, ({ steps }, { session }) => this.transact(steps, session));
   }
 

@@ -4,6 +4,8 @@ import type { Item, Page, Poll, Range } from '../../../protocol/coordination/map
 import { ClusterError } from '../../../protocol/sessions.js';
 import { LATER } from '../../../replication/replicated-engine.js';
 import type { OpenCall, PartHost } from '../../../replication/sessions/part.js';
+import type { DurableKeys } from './cluster-keys.js';
+import { isClusterKey } from './cmap-values.js';
 import { MAX_HISTORY_BYTES, MAX_HISTORY_CHANGES, sizeOf } from './history.js';
 import type { MapState } from './state.js';
 
@@ -30,8 +32,17 @@ export class MapReads {
   private replacedShare = 0;
   private readonly timer: Timer;
 
-  constructor(private readonly host: PartHost<MapState>) {
-    host.serveRead(MapOperations.read, (range) => this.read(range));
+  constructor(
+    private readonly host: PartHost<MapState>,
+    clusterKeys: DurableKeys,
+  ) {
+    host.serveRead(MapOperations.read, (range, call) => {
+      // After an upgrade, the stored keys of the earlier release must not seem to be missing.
+      const isWanted = (key: string): boolean => (range.prefix ? key.startsWith(range.key) : key === range.key);
+      const mayBeShared = range.prefix || isClusterKey(range.key);
+      const waits = mayBeShared && clusterKeys.listener?.afterImport(isWanted, () => call.reply(this.read(range)));
+      return waits === true ? LATER : this.read(range);
+    });
     host.serveQuery(MapOperations.readStale, (range) => this.read(range));
     host.serveQuery(MapOperations.poll, (poll, call) => this.poll(poll, call));
     host.serveRead(MapOperations.pollCurrent, (poll, call) => this.poll(poll, call));

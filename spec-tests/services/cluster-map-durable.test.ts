@@ -1,0 +1,198 @@
+import { expect } from 'chai';
+import { connect } from '../../core/client/cluster/index.js';
+import type { ClusterError, DurableMap } from '../../core/client/cluster/index.js';
+import { runClusterMap } from '../sim/mutations/cluster-map-run.js';
+import { times } from '../support/effort.js';
+import { Bench, NODES, WRITTEN_MS } from './cluster-map-bench.js';
+
+describe("cmap's keys in the durable map", () => {
+  let bench: Bench;
+  afterEach(() => bench?.cluster.close());
+
+  const done = <T>(work: Promise<T>): Promise<T> => bench.cluster.settled(work);
+  const mapOf = async (node: number): Promise<DurableMap> => (await done(connect(bench.cluster.program(node)))).map;
+  const keys = async (node: number): Promise<unknown> =>
+    Object.fromEntries(
+      (await done((await mapOf(node)).list<unknown>('cluster.'))).map(({ key, value }) => [key.slice(8), value]),
+    );
+  /** Restarts the node with today's release. */
+  const upgrade = async (node: number): Promise<void> => {
+    await bench.cluster.leave(node);
+    bench.old.delete(node);
+    await join(node, NODES);
+  };
+  const join = async (node: number, ring: readonly number[]): Promise<void> => {
+    bench.cluster.start(node);
+    await bench.cluster.formed(...ring);
+    await bench.cluster.run(WRITTEN_MS);
+  };
+
+  it('are the same keys through both interfaces, each with its types', async () => {
+    bench = await Bench.formed();
+    const [cmap, map] = [bench.cmap(1), await mapOf(1)];
+    const bytes = new Uint8Array([0, 1]);
+    await done(
+      Promise.all([
+        cmap.set('cluster.a', 'u16', 7),
+        cmap.set('cluster.b', 'u64', 2n ** 64n - 1n),
+        cmap.set('cluster.c', 'binary', bytes),
+      ]),
+    );
+    expect(await keys(2)).to.deep.equal({ a: 7, b: '18446744073709551615', c: bytes });
+    const cases = [
+      [8, 'u16', 8],
+      [-1, 'i32', -1],
+      [2 ** 40, 'i64', 2n ** 40n],
+      [0.1, 'double', 0.1],
+      ['text', 'string', 'text'],
+      [{ on: true }, 'string', '{"on":true}'],
+      [bytes, 'binary', bytes],
+    ] as const;
+    for (const [given, type, value] of cases) {
+      await done(map.set('cluster.a', given));
+      expect(await done(cmap.get('cluster.a'))).to.deep.equal({ type, value });
+      expect((await done(map.get('cluster.a'))).value).to.deep.equal(given);
+    }
+    await done(map.set('cluster.a', 1, { ttlMs: 100 }));
+    await bench.cluster.run(200);
+    expect(await bench.values('cluster.a')).to.deep.equal([undefined, undefined, undefined]);
+  });
+
+  it('count increments and conditional writes together', async () => {
+    bench = await Bench.formed();
+    const map = await mapOf(1);
+    await done(map.set('cluster.count', 0));
+    const cmap = bench.cmap(2);
+    const revision = (): Promise<unknown> => done(cmap.get('runtime.cluster_map.revision', 'u64'));
+    expect(await revision()).to.equal(1n);
+    const add = (): Promise<unknown>[] => [
+      cmap.inc('cluster.count'),
+      map.update<number>('cluster.count', (count) => count! + 1),
+    ];
+    await done(Promise.all(Array.from({ length: 5 }, add).flat()));
+    expect(await done(cmap.get('cluster.count', 'i32'))).to.equal(10);
+    expect(await revision()).to.equal(11n);
+  });
+
+  it("share cmap's limit of 5000 keys", async () => {
+    bench = await Bench.formed();
+    const map = await mapOf(1);
+    const fill = (part: number): Promise<unknown> =>
+      map.transaction(Array.from({ length: 1000 }, (_, at) => ({ set: `cluster.${part}.${at}`, value: at })));
+    await done(Promise.all([0, 1, 2, 3, 4].map(fill)));
+    const { code, message } = (await done(map.set('cluster.more', 1).catch((error: unknown) => error))) as ClusterError;
+    expect(`${code} ${message}`).to.match(/^LIMIT_EXCEEDED .*5000 keys/);
+    expect(await bench.refusal(bench.cmap(2).set('cluster.more', 'u8', 1))).to.equal('CS_ERR_NO_SPACE');
+    await bench.cluster.run(2000);
+    expect(bench.cluster.node(3).host.service('clustermap')!.dump()).to.nested.include({
+      keys: 5001,
+      'durable.differing': 0,
+    });
+  });
+
+  it('keep an acknowledged write when one of its two nodes is killed and returns on the other side', async () => {
+    bench = await Bench.formed();
+    const { cluster } = bench;
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(1, 2);
+    await bench.set(1, 'cluster.first', 'kept');
+    cluster.crash(2);
+    cluster.partition([1], [2, 3]);
+    await join(2, [2, 3]);
+    await bench.set(3, 'cluster.second', 'kept');
+    cluster.partition();
+    await join(1, NODES);
+    expect(await bench.values('cluster.first')).to.deep.equal(['kept', 'kept', 'kept']);
+    expect(await keys(1)).to.deep.equal({ first: 'kept', second: 'kept' });
+  });
+
+  it('are shared with old nodes, and all kept, while the nodes are upgraded one by one', async () => {
+    bench = await Bench.formed(true, NODES);
+    await bench.set(1, 'cluster.before', 'old');
+    await bench.set(1, 'cluster.deleted', 'old');
+    await upgrade(1);
+    await bench.set(1, 'cluster.one', 'new');
+    await upgrade(2);
+    const map = await mapOf(1);
+    await bench.set(3, 'cluster.two', 'old');
+    await done(Promise.all([map.set('cluster.map', 'new'), map.delete('cluster.deleted')]));
+    await bench.cluster.run(50);
+    const all = { before: 'old', one: 'new', two: 'old', map: 'new' };
+    expect(await keys(2)).to.deep.equal(all);
+    const shown = async (): Promise<void> => {
+      for (const [key, value] of Object.entries({ ...all, deleted: undefined })) {
+        expect(await bench.values(`cluster.${key}`), key).to.deep.equal([value, value, value]);
+      }
+    };
+    await shown();
+    await upgrade(3);
+    await shown();
+    expect(await keys(3)).to.deep.equal(all);
+  });
+
+  it('are read from the files of old nodes that are all upgraded at once', async () => {
+    bench = await Bench.formed(true, NODES);
+    await bench.set(1, 'cluster.color', 'red');
+    await done(Promise.all(NODES.map((node) => bench.cluster.leave(node))));
+    bench.old.clear();
+    const { cluster } = bench;
+    cluster.start();
+    // The call waits for the cluster, and must not see the map before the import.
+    expect(await keys(2)).to.deep.equal({ color: 'red' });
+  });
+
+  it('override the copy of an old node that returns, even if that copy wins the exchange', async () => {
+    bench = await Bench.formed(false, NODES);
+    const { cluster } = bench;
+    for (const key of ['changed', 'deleted', 'kept']) await bench.set(1, `cluster.${key}`, 'old');
+    cluster.partition([1, 2], [3]);
+    for (const node of [1, 2]) await cluster.leave(node);
+    bench.old.delete(1);
+    bench.old.delete(2);
+    cluster.start(1);
+    await join(2, [1, 2]);
+    await bench.set(1, 'cluster.changed', 'new');
+    await done(bench.cmap(1).delete('cluster.deleted'));
+    // Node 3 gets to a later ring than the others, and changes its copy there.
+    for (let ring = 0; ring < 10; ring++) {
+      cluster.node(3).reform();
+      await cluster.run(WRITTEN_MS);
+    }
+    await bench.set(3, 'cluster.changed', 'stale');
+    const seen: unknown[] = [];
+    await done(bench.cmap(2).onChange('cluster.', ({ key }) => seen.push(key), { prefix: true }));
+    cluster.partition();
+    await join(3, NODES);
+    expect(await keys(1)).to.deep.equal({ changed: 'new', kept: 'old' });
+    expect(await bench.values('cluster.changed')).to.deep.equal(['new', 'new', 'new']);
+    expect(await bench.values('cluster.deleted')).to.deep.equal([undefined, undefined, undefined]);
+    expect(seen).to.deep.equal([]);
+  });
+
+  it('are taken over from a downgraded cluster, with the changes made there', async () => {
+    bench = await Bench.formed();
+    const { cluster } = bench;
+    const restart = async (old: readonly number[]): Promise<void> => {
+      await cluster.run(WRITTEN_MS);
+      await done(Promise.all(NODES.map((node) => cluster.leave(node))));
+      bench.old.clear();
+      for (const node of old) bench.old.add(node);
+      cluster.start();
+      await join(1, NODES);
+    };
+    for (const key of ['changed', 'deleted', 'kept']) await bench.set(1, `cluster.${key}`, 'new');
+    await restart(NODES);
+    await bench.set(1, 'cluster.changed', 'old');
+    await done(bench.cmap(1).delete('cluster.deleted'));
+    await restart([]);
+    expect(await keys(1)).to.deep.equal({ changed: 'old', kept: 'new' });
+  });
+
+  for (const nodes of ['durable', 'upgraded'] as const) {
+    it(`keep every acknowledged change under faults, on ${nodes} nodes`, async () => {
+      for (let seed = 1; seed <= times(32); seed++) {
+        expect((await runClusterMap(seed, nodes)).violations, `seed ${seed}`).to.deep.equal([]);
+      }
+    }).timeout(600_000);
+  }
+});
