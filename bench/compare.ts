@@ -11,7 +11,7 @@ import { Laboratory } from './compare/laboratory.js';
 import { thisMachine } from './compare/machine.js';
 import { pictureOf } from './compare/picture.js';
 import { nameOf, QUICK, SECTIONS, stepsOf, DEFAULTS } from './compare/plan.js';
-import type { Section, Step } from './compare/plan.js';
+import type { Peer, Section, Step } from './compare/plan.js';
 import { durationText, Progress } from './compare/progress.js';
 import { jobsOf, readReport, reportOf, writeReport } from './compare/report.js';
 import type { Report, Settings } from './compare/report.js';
@@ -95,9 +95,14 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
   const measurements = [...before];
   const startedAt = new Date().toISOString();
   const machine = thisMachine();
-  const needs = missingForJGroups();
+  const missing: Partial<Record<Peer, string | undefined>> = {
+    jgroups: missingForJGroups(),
+    etcd: machine.etcd === undefined ? 'etcd-server' : undefined,
+    nats: machine.nats === undefined ? 'nats-server' : undefined,
+  };
   const steps = stepsOf(jobsOf(settings)).flatMap((step) => {
-    if (step.system === 'jgroups' && needs !== undefined) {
+    const needs = missing[step.system];
+    if (needs !== undefined) {
       const what = { ring: step.ring.name, system: step.system, run: step.run, needs };
       measurements.push(...step.jobs.map(({ work }) => ({ ...what, work: nameOf(work) })));
       return [];

@@ -1,6 +1,6 @@
 import { MIN_COSTS } from '../ais/least-costs.js';
 import { LARGE_RING, MAIN_RING, ENCRYPTED_RING } from './plan.js';
-import type { Job, Ring, Work } from './plan.js';
+import type { Job, Peer, Ring, Work } from './plan.js';
 
 /** The results of one run of a job. Figures that do not apply are absent. */
 export interface Values {
@@ -39,6 +39,12 @@ export interface Values {
   /** Per call: requests from clients to daemons, and messages between daemons. */
   readonly requests?: number;
   readonly ringMessages?: number;
+  /** The median of one write at a time, the rate with 64 in flight, and the median of taking and releasing a lock. */
+  readonly writeMicroseconds?: number;
+  readonly writesPerSecond?: number;
+  readonly lockMicroseconds?: number;
+  /** From `kill -9` of the leader until a write succeeds. */
+  readonly outageMilliseconds?: number;
 }
 
 export interface Figure {
@@ -60,6 +66,20 @@ const TO_JOIN = figure('secondsToJoin', 's until it has joined', 'less');
 const CALLS = figure('callsPerSecond', 'calls/s', 'more');
 const REQUESTS = figure('requests', 'requests', 'less');
 const RING_MESSAGES = figure('ringMessages', 'ring messages', 'less');
+const COORDINATION = [
+  figure('writeMicroseconds', 'one write, p50 µs', 'less'),
+  figure('writesPerSecond', 'writes/s, 64 in flight', 'more'),
+  figure('lockMicroseconds', 'lock and unlock, p50 µs', 'less'),
+  figure('outageMilliseconds', 'ms until writes resume after kill -9', 'less'),
+];
+
+/** The bound on the ratio of Chorale's median to that of each other product. */
+export const COORDINATION_GOALS: Readonly<Partial<Record<keyof Values, Readonly<Partial<Record<Peer, number>>>>>> = {
+  writeMicroseconds: { etcd: 0.7 },
+  writesPerSecond: { etcd: 10, nats: 2 },
+  lockMicroseconds: { etcd: 1 / 3 },
+  outageMilliseconds: { etcd: 0.1 },
+};
 
 /** From this size on, MB/s is more informative than messages per second. */
 const LARGE = 4096;
@@ -75,6 +95,8 @@ export function headlinesOf(work: Work): readonly Figure[] {
       return [TO_SERVE, TO_JOIN];
     case 'call':
       return [CALLS, REQUESTS, RING_MESSAGES];
+    case 'coordination':
+      return COORDINATION;
     case 'first pings':
     case 'ping':
     case 'loaded ping':
@@ -125,7 +147,7 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   if (work.kind === 'call') {
     return key === 'requests' || key === 'ringMessages' ? below(2 * MIN_COSTS[work.call][key]) : undefined;
   }
-  if (work.kind === 'loaded ping') return undefined;
+  if (work.kind === 'loaded ping' || work.kind === 'coordination') return undefined;
   if (work.kind === 'group flood') return { of: 'ratio', atLeast: 5 };
   if (work.kind === 'group ping') return { of: 'ratio', atMost: 0.5 };
   if (isRing(ring, LARGE_RING)) return { of: 'chorale', atLeast: 300_000 };

@@ -13,10 +13,11 @@ import { NetlabHosts } from '../ring/hosts.js';
 import { statusField } from '../ring/proc.js';
 import type { Measured } from '../ring/result.js';
 import { ClientWorker } from './client-work.js';
+import { CoordinationWorker } from './coordination-work.js';
 import { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
 import { GroupWorker } from './group-work.js';
-import { groupWarmUpSeconds, isMembersRing, isServicesRing, nameOf, needsWarmUp } from './plan.js';
+import { COORDINATION_RING, groupWarmUpSeconds, isMembersRing, isServicesRing, nameOf, needsWarmUp } from './plan.js';
 import type { Job, Step } from './plan.js';
 import type { Measurement } from './results.js';
 import { ServiceWorker } from './service-work.js';
@@ -43,6 +44,8 @@ export class Laboratory {
   /** The libcpg programs: a single client, and a group member. */
   private readonly client = join(this.directory, 'cpg-bench');
   private readonly member = join(this.directory, 'member');
+  /** Unlike /tmp, /var/tmp is on a disk. */
+  private dataDirectory: string | undefined;
   private hosts: NetlabHosts | undefined;
   private nodes = 0;
   private closed = false;
@@ -105,6 +108,9 @@ export class Laboratory {
 
   private async form({ ring, system: peer }: Step): Promise<Worker> {
     const hosts = this.hostsOf(ring.nodes);
+    if (ring === COORDINATION_RING || peer === 'etcd' || peer === 'nats') {
+      return new CoordinationWorker(hosts, peer, (this.dataDirectory ??= mkdtempSync('/var/tmp/chorale-compare-')));
+    }
     if (isServicesRing(ring)) return new ServiceWorker(hosts, ring.transport === 'sealed knet');
     const warmUp = groupWarmUpSeconds(peer);
     if (peer === 'jgroups') {
@@ -155,7 +161,9 @@ export class Laboratory {
     if (this.closed) return;
     this.closed = true;
     this.hosts?.close();
-    rmSync(this.directory, { recursive: true, force: true });
+    for (const directory of [this.directory, this.dataDirectory]) {
+      if (directory !== undefined) rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+    }
   }
 }
 

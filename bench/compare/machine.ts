@@ -14,6 +14,8 @@ export interface Machine {
   readonly knet: string;
   /** Missing where it is not installed. */
   readonly jgroups?: string;
+  readonly etcd?: string;
+  readonly nats?: string;
 }
 
 export function thisMachine(): Machine {
@@ -21,6 +23,7 @@ export function thisMachine(): Machine {
   const checkout = fileURLToPath(new URL('.', import.meta.url));
   const commit = said('git', '-C', checkout, 'describe', '--always', '--dirty=+', '--exclude=*');
   const jgroups = versionOf('libjgroups-java');
+  const [etcd, nats] = [said('etcd', '--version'), said('nats-server', '--version')].map((text) => text?.match(/\d[\d.]+/)?.[0]);
   return {
     processors: `${processors.length} x ${processors[0]?.model ?? 'unknown'}`,
     memoryGigabytes: Math.round(totalmem() / 1e9),
@@ -30,6 +33,8 @@ export function thisMachine(): Machine {
     corosync: /version '([^']+)'/.exec(said('corosync', '-v') ?? '')?.[1] ?? 'unknown',
     knet: versionOf('libknet1') ?? 'unknown',
     ...(jgroups === undefined ? {} : { jgroups }),
+    ...(etcd === undefined ? {} : { etcd }),
+    ...(nats === undefined ? {} : { nats }),
   };
 }
 

@@ -6,7 +6,8 @@ import type { System } from '../ring/daemon-process.js';
 
 /**
  * The sections that can be selected by name. The first four use three nodes on udpu, and the others repeat them on other rings.
- * `members` measures clients in one group, `start` fresh daemons, and `services` the SA Forum services.
+ * `members` measures clients in one group, `start` fresh daemons, `services` the SA Forum services, and `coordination` durable
+ * writes, locks and failover.
  */
 export const SECTIONS = [
   'flood',
@@ -21,14 +22,17 @@ export const SECTIONS = [
   'members',
   'start',
   'services',
+  'coordination',
 ] as const;
 export type Section = (typeof SECTIONS)[number];
 
 export const SYSTEMS: readonly System[] = ['chorale', 'corosync'];
 
-/** The system under test: daemons with libcpg clients, if any; Chorale's daemons with `chorale/cpg` clients; or JGroups. */
-export type Peer = System | 'chorale/cpg' | 'jgroups';
+/** The system under test: daemons with libcpg clients, if any; Chorale's daemons with `chorale/cpg` clients; or another product. */
+export type Peer = System | 'chorale/cpg' | 'jgroups' | 'etcd' | 'nats';
 export const MEMBER_PEERS: readonly Peer[] = ['chorale/cpg', 'jgroups', 'chorale', 'corosync'];
+export const COORDINATION_PEERS: readonly Peer[] = ['chorale', 'etcd', 'nats'];
+export const PEERS: readonly Peer[] = [...new Set([...MEMBER_PEERS, ...COORDINATION_PEERS])];
 
 /** The ring that a step's daemons form. */
 export interface Ring {
@@ -47,6 +51,8 @@ export type Work =
   | { readonly kind: 'first pings'; readonly size: number; readonly count: number }
   /** A client makes concurrent calls to an SA Forum service. */
   | { readonly kind: 'call'; readonly call: Call; readonly seconds: number }
+  /** A Node.js client writes, then takes a lock, then writes through the failure of a node. */
+  | { readonly kind: 'coordination'; readonly seconds: number }
   /** A libcpg client sends as fast as its daemon accepts. */
   | { readonly kind: 'flood'; readonly size: number; readonly seconds: number }
   /** A libcpg client sends one message at a time and waits for self-delivery. */
@@ -112,6 +118,7 @@ export const SERVICE_RINGS = [
   ring("The SA Forum's services, udpu", 3, 'udpu'),
   ring("The SA Forum's services, knet, encrypted", 3, 'sealed knet'),
 ] as const;
+export const COORDINATION_RING = ring('Coordination, 3 nodes, values of 100 B', 3, 'udpu');
 const FLOOD_SIZES = [64, 1000, 8192, 65_536, 500_000];
 const PING_SIZES = [64, 1000, 8192];
 const LOAD_SIZES = [64, 1000];
@@ -167,11 +174,13 @@ export function planOf(options: PlanOptions): Job[] {
   for (const on of MEMBER_RINGS) add('members', on, otherRuns, ...groupFloods, ...groupPings);
   const calls = CALLS.map((call): Work => ({ kind: 'call', call, seconds: Math.ceil(shorter) }));
   for (const on of SERVICE_RINGS) add('services', on, otherRuns, ...calls);
+  add('coordination', COORDINATION_RING, mainRuns, { kind: 'coordination', seconds: seconds * LOAD_LONGER });
   return jobs;
 }
 
 /** The peers that alternate on a ring. */
 export function peersOf(on: Ring): readonly Peer[] {
+  if (on === COORDINATION_RING) return COORDINATION_PEERS;
   if (isServicesRing(on)) return ['chorale'];
   if (!isMembersRing(on)) return SYSTEMS;
   return MEMBER_PEERS.filter((peer) => ringFor(peer, on) === on);
@@ -186,11 +195,11 @@ export const isMembersRing = (on: Ring): boolean => (MEMBER_RINGS as readonly Ri
 export const isServicesRing = (on: Ring): boolean => (SERVICE_RINGS as readonly Ring[]).includes(on);
 
 /** Workloads that measure fresh daemons or start their own. */
-const COLD: readonly Work['kind'][] = ['idle', 'start', 'first pings', 'load', 'call'];
+const COLD: readonly Work['kind'][] = ['idle', 'start', 'first pings', 'load', 'call', 'coordination'];
 export const needsWarmUp = ({ kind }: Work): boolean => !COLD.includes(kind);
 
 /** The order of workloads on a fresh ring: idle before anything is allocated, floods last. */
-const ORDER: readonly Work['kind'][] = ['idle', 'ping', 'flood', 'loaded ping', 'group flood', 'group ping', 'call'];
+const ORDER: readonly Work['kind'][] = ['idle', 'ping', 'flood', 'loaded ping', 'group flood', 'group ping', 'call', 'coordination'];
 
 /**
  * The steps of all jobs. Each run covers all rings before the next begins, so an interrupted benchmark still has a complete table. The
@@ -238,6 +247,8 @@ function secondsOfWork(work: Work): number {
       return 2;
     case 'call':
       return 3 + 2 * work.seconds;
+    case 'coordination':
+      return 2 + 4 * work.seconds;
     case 'first pings':
     case 'ping':
     case 'group ping':
@@ -254,6 +265,7 @@ export function nameOf(work: Work): string {
   switch (work.kind) {
     case 'idle':
     case 'start':
+    case 'coordination':
       return work.kind;
     case 'call':
       return work.call;

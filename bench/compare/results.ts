@@ -1,7 +1,7 @@
 import { median } from '../ring/result.js';
-import { COSTS, goalOf, goalText, headlinesOf, isAhead, isMet } from './figures.js';
+import { COORDINATION_GOALS, COSTS, goalOf, goalText, headlinesOf, isAhead, isMet } from './figures.js';
 import type { Figure, Values } from './figures.js';
-import { MEMBER_PEERS, nameOf, ringFor } from './plan.js';
+import { PEERS, nameOf, ringFor } from './plan.js';
 import type { Job, Peer, Work } from './plan.js';
 
 /** One run of a job by one peer. */
@@ -28,6 +28,14 @@ export interface Spread {
 
 export type BySystem = Readonly<Partial<Record<Peer, Spread>>>;
 
+export interface PeerGoal {
+  readonly peer: Peer;
+  readonly bound: number;
+  /** Absent without a measurement. */
+  readonly ratio?: number;
+  readonly met?: boolean;
+}
+
 /** One figure of one job. */
 export interface Row {
   readonly ring: string;
@@ -42,6 +50,8 @@ export interface Row {
   readonly met?: boolean;
   /** The ratio of the `chorale/cpg` median to the JGroups median, and whether it meets the goal. */
   readonly besideJGroups?: { readonly ratio: number; readonly met: boolean };
+  /** Chorale's median over those of etcd and NATS, with the bound and whether it is kept. */
+  readonly besidePeers?: readonly PeerGoal[];
   /** Peers that could not be measured. */
   readonly notInstalled?: readonly Peer[];
   readonly failures: Readonly<Partial<Record<Peer, number>>>;
@@ -69,7 +79,7 @@ export function sameJob(job: Job, { ring, work, system }: Pick<Measurement, 'rin
 
 function bySystem(measurements: readonly Measurement[], key: keyof Values): BySystem {
   const spreads: Partial<Record<Peer, Spread>> = {};
-  for (const system of MEMBER_PEERS) {
+  for (const system of PEERS) {
     const values = measurements.filter((one) => one.system === system).map((one) => one.values?.[key]);
     const spread = spreadOf(values.filter((value) => value !== undefined));
     if (spread !== undefined) spreads[system] = spread;
@@ -92,11 +102,11 @@ function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): 
   const met = goal && isMet(goal, systems.chorale?.median, ratio);
   const beside = ratioOf(systems['chorale/cpg'], systems.jgroups);
   const failures: Partial<Record<Peer, number>> = {};
-  for (const system of MEMBER_PEERS) {
+  for (const system of PEERS) {
     const count = measurements.filter((one) => one.system === system && one.error !== undefined).length;
     if (count > 0) failures[system] = count;
   }
-  const notInstalled = MEMBER_PEERS.filter(
+  const notInstalled = PEERS.filter(
     (peer) =>
       systems[peer] === undefined && measurements.some(({ system, needs }) => system === peer && needs !== undefined),
   );
@@ -113,9 +123,18 @@ function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): 
     ...(beside === undefined
       ? {}
       : { besideJGroups: { ratio: beside, met: isAhead(beside, figure) && failures['chorale/cpg'] === undefined } }),
+    ...(job.work.kind === 'coordination' && { besidePeers: peerGoals(figure, systems, failures.chorale === undefined) }),
     ...(notInstalled.length === 0 ? {} : { notInstalled }),
     failures,
   };
+}
+
+function peerGoals({ key, better }: Figure, systems: BySystem, hasNoFailure: boolean): PeerGoal[] {
+  return (Object.entries(COORDINATION_GOALS[key] ?? {}) as [Peer, number][]).map(([peer, bound]) => {
+    const ratio = ratioOf(systems.chorale, systems[peer]);
+    if (ratio === undefined) return { peer, bound };
+    return { peer, bound, ratio, met: hasNoFailure && (better === 'more' ? ratio >= bound : ratio <= bound) };
+  });
 }
 
 /** Undefined if one of them was not measured. */

@@ -1,6 +1,6 @@
 import Table from 'cli-table3';
 import type { System } from '../ring/daemon-process.js';
-import { MEMBER_PEERS, MEMBER_RINGS, MEMBERS_SHORTER, SERVICE_RINGS, SYSTEMS } from './plan.js';
+import { COORDINATION_PEERS, COORDINATION_RING, MEMBER_PEERS, MEMBER_RINGS, MEMBERS_SHORTER, SERVICE_RINGS, SYSTEMS } from './plan.js';
 import type { Peer, Ring } from './plan.js';
 import type { Report } from './report.js';
 import type { BySystem, CostRow, Row, Spread } from './results.js';
@@ -12,6 +12,8 @@ const REASON_LENGTH = 200;
 const PEER_NAMES: Readonly<Record<Peer, string>> = {
   'chorale/cpg': 'chorale/cpg',
   jgroups: 'JGroups',
+  etcd: 'etcd',
+  nats: 'NATS',
   chorale: 'libcpg on Chorale',
   corosync: 'libcpg on Corosync',
 };
@@ -64,12 +66,17 @@ function preface({ machine, settings, scheduling, startedAt }: Report): string[]
     `${memoryGigabytes} GB, Linux ${linux}, Node ${node}. Daemons of both at ${scheduling || 'ordinary priority'}. Medians (min to max) of alternating runs:`,
     `floods of ${short(seconds)} s, ${counted(mainRuns)}, on three nodes and udpu, of ${short((seconds * 2) / 3)} s, ${counted(otherRuns)}, elsewhere; idle nodes for ${idleSeconds} s.`,
     ...(settings.sections.includes('members') ? [membersPreface(machine.jgroups, settings)] : []),
+    ...(settings.sections.includes('coordination') ? [coordinationPreface(machine)] : []),
   ];
 }
 
 function membersPreface(jgroups: string | undefined, { otherRuns, seconds }: Report['settings']): string {
   const others = jgroups === undefined ? '' : ` JGroups ${jgroups} in total order (SEQUENCER).`;
   return `Members: a program on each of three hosts, all in one group; floods of ${short(seconds * MEMBERS_SHORTER)} s, ${counted(otherRuns)}.${others}`;
+}
+
+function coordinationPreface({ etcd = 'not installed', nats = 'not installed' }: Report['machine']): string {
+  return `Coordination: three nodes and a Node.js client on one host and one disk. etcd ${etcd}, NATS ${nats}.`;
 }
 
 const counted = (runs: number): string => (runs === 1 ? '1 run' : `${runs} runs`);
@@ -80,7 +87,7 @@ function tablesOf(report: Report): Cells[] {
     const rows = report.rows.filter((row) => row.ring === ring);
     const isOneOf = (rings: readonly Ring[]): boolean => rings.some(({ name }) => name === ring);
     const cellsOf = isOneOf(MEMBER_RINGS) ? memberCells : isOneOf(SERVICE_RINGS) ? serviceCells : headlineCells;
-    tables.push({ title: ring, ...cellsOf(rows) });
+    tables.push({ title: ring, ...(isOneOf([COORDINATION_RING]) ? coordinationCells : cellsOf)(rows) });
   }
   if (report.costs.length === 0) return tables;
   const head = ['ring', 'work', 'CPU µs/delivery', 'peak RSS MB', 'frames retransmitted', 'datagrams dropped'];
@@ -124,6 +131,23 @@ function serviceCells(rows: readonly Row[]): Omit<Cells, 'title'> {
       const [rate, ...costs] = rows.filter(({ work }) => work === call);
       const cells = costs.flatMap((cost) => [medianText(cost, 'chorale'), cost.goal]);
       return [call, spreadText(rate!.systems.chorale), ...cells, yesOrNo(costs.every(({ met }) => met))];
+    }),
+  };
+}
+
+function coordinationCells(rows: readonly Row[]): Omit<Cells, 'title'> {
+  return {
+    head: ['', 'Chorale, synced', 'etcd, synced', 'NATS KV, not synced', 'ratio', 'goal', 'met'],
+    rows: rows.map((row) => {
+      const { figure, better, systems, besidePeers: goals = [] } = row;
+      const limit = better === 'more' ? 'more' : 'less';
+      return [
+        figure,
+        ...COORDINATION_PEERS.map((peer) => (systems[peer] ? spreadText(systems[peer]) : medianText(row, peer))),
+        goals.map(({ ratio }) => ratio?.toFixed(2) ?? NONE).join(', '),
+        goals.map(({ peer, bound }) => `${Number(bound.toFixed(2))}x ${PEER_NAMES[peer]} or ${limit}`).join(', '),
+        goals.some(({ met }) => met === undefined) ? '' : yesOrNo(goals.every(({ met }) => met)),
+      ];
     }),
   };
 }

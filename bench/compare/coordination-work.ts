@@ -1,0 +1,30 @@
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import type { Hosts } from '../ring/hosts.js';
+import type { Values } from './figures.js';
+import type { Peer, Work } from './plan.js';
+import type { Worker } from './worker.js';
+
+const PROGRAM = fileURLToPath(new URL('../coordination.js', import.meta.url));
+/** Far longer than the start and the failover of any system. */
+const TIMEOUT_SECONDS = 120;
+
+/** Runs coordination.ts, which starts three nodes of a system and their client on the first host. */
+export class CoordinationWorker implements Worker {
+  /** @param directory on a real file system */
+  constructor(
+    private readonly hosts: Hosts,
+    private readonly system: Peer,
+    private readonly directory: string,
+  ) {}
+
+  async measure(work: Work): Promise<Values> {
+    if (work.kind !== 'coordination') throw new Error(`a ${work.kind} is not a coordination workload`);
+    const options = ['--system', this.system, '--seconds', `${work.seconds}`, '--directory', this.directory];
+    const limit = ['timeout', `${Math.ceil(TIMEOUT_SECONDS + 4 * work.seconds)}`];
+    const child = this.hosts.spawn(1, [...limit, process.execPath, PROGRAM, ...options], ['ignore', 'pipe', 'pipe']);
+    const [printed, complaints] = await Promise.all([text(child.stdout!), text(child.stderr!)]);
+    if (printed === '') throw new Error(`${this.system} failed: ${complaints || 'it timed out'}`);
+    return JSON.parse(printed, (key, value: unknown) => (key === 'system' ? undefined : value)) as Values;
+  }
+}

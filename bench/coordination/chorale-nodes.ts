@@ -1,0 +1,56 @@
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { connect } from 'chorale';
+import type { Cluster } from 'chorale';
+import { configFile, instanceOf, makeLayout } from '../../core/platform/loopback-layout.js';
+import type { LoopbackLayout } from '../../core/platform/loopback-layout.js';
+import { inCheckout } from '../checkout.js';
+import { NODES } from './system.js';
+import type { Client, Servers, System } from './system.js';
+
+/** Three daemons of this build on loopback addresses, with votequorum and without a `service` section. */
+export class ChoraleNodes implements System {
+  private constructor(
+    readonly servers: Servers,
+    private readonly layout: LoopbackLayout,
+  ) {}
+
+  static async start(servers: Servers, directory: string): Promise<ChoraleNodes> {
+    const nodes = new ChoraleNodes(servers, await makeLayout(directory));
+    for (const node of NODES) {
+      appendFileSync(configFile(nodes.layout, node), 'quorum {\n  provider: corosync_votequorum\n}\n');
+      nodes.start(node);
+    }
+    return nodes;
+  }
+
+  start(node: number): void {
+    const args = [inCheckout('dist/core/cli/choraled.js'), '-f', '-c', configFile(this.layout, node), '-i', instanceOf(node)];
+    this.servers.start(node, process.execPath, args, { CHORALE_RUN_DIR: this.layout.runDirectory });
+  }
+
+  socket(node: number): string {
+    return join(this.layout.runDirectory, `choraled-${instanceOf(node)}.sock`);
+  }
+
+  stateDirectory(node: number): string {
+    return join(this.layout.directory, `state-${node}`);
+  }
+
+  connect(node: number): Promise<Cluster> {
+    return connect({ path: this.socket(node) });
+  }
+
+  /** The ring's representative. */
+  async leader(): Promise<number> {
+    return 1;
+  }
+
+  async client(node: number): Promise<Client> {
+    const cluster = await this.connect(node);
+    return {
+      put: (key, value) => cluster.map.set(key, value),
+      lockCycle: () => cluster.withLock('lock', {}, () => undefined),
+    };
+  }
+}
