@@ -8,7 +8,7 @@ import { now } from './writing.js';
 import type { ProgramArguments } from './writing.js';
 
 /** Built, as the daemons are: while a cluster is under faults nobody should wait for a compiler. */
-const PROGRAM = fileURLToPath(new URL('../../../dist/spec-tests/long/faults/program.js', import.meta.url));
+const PROGRAMS = fileURLToPath(new URL('../../../dist/spec-tests/long/', import.meta.url));
 
 /** A client program in a process of its own, and what it wrote. */
 export class ClientProcess {
@@ -16,9 +16,9 @@ export class ClientProcess {
   private readonly child: ChildProcess;
   private rest = '';
 
-  constructor(options: ProgramArguments) {
+  constructor(options: ProgramArguments, program = 'faults/program.js') {
     this.log = { node: options.node, program: `client ${options.number}`, entries: [] };
-    this.child = spawn(process.execPath, [PROGRAM, JSON.stringify(options)], { stdio: ['pipe', 'pipe', 'inherit'] });
+    this.child = spawn(process.execPath, [PROGRAMS + program, JSON.stringify(options)], { stdio: ['pipe', 'pipe', 'inherit'] });
     this.child.stdout!.on('data', (chunk: Buffer) => {
       const lines = (this.rest + chunk.toString()).split('\n');
       this.rest = lines.pop()!;

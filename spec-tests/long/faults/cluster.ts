@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { openCfg } from 'chorale/cfg';
 import { keyIdOf } from '../../../core/daemon/encryption/secret.js';
 import type { ClusterSettings } from '../../interop/lab-configuration.js';
@@ -21,6 +21,9 @@ export interface ClusterOptions extends Pick<ClusterSettings, 'nodes' | 'token' 
   readonly encryption: readonly [cipher: string, hash: string];
   /** The interval between a client's changes of the cluster map. */
   readonly mapEveryMs: number;
+  /** Other plugins than the SA Forum's, and another client program below spec-tests/long. */
+  readonly services?: readonly string[];
+  readonly program?: string;
 }
 
 /** A pause or freeze that has not ended. */
@@ -50,7 +53,7 @@ export class FaultyCluster {
     const all = Array.from({ length: options.nodes + SATELLITES }, (_, i) => i + 1);
     const ring = all.slice(0, options.nodes);
     this.hosts = { ring, satellites: all.slice(options.nodes) };
-    const settings = { ...options, transport: 'knet', networks: 2, services: SERVICES } as const;
+    const settings = { ...options, transport: 'knet', networks: 2, services: options.services ?? SERVICES } as const;
     const lab = (this.lab = new SatelliteLab(all.length, undefined, true, settings));
     this.application = new Application(lab);
     this.network = new Network(all.length);
@@ -106,6 +109,7 @@ export class FaultyCluster {
       case 'kill':
       case 'stop':
         await this.daemon(fault.node).ended();
+        if (fault.kind === 'kill' && fault.losesDisk) rmSync(this.lab.file(`${fault.node}/state`), { recursive: true });
         this.down.delete(fault);
         if (![...this.down.values()].includes(fault.node)) this.daemon(fault.node).start();
         return;
@@ -148,7 +152,7 @@ export class FaultyCluster {
 
   private startClient(host: number): void {
     const [path, node, { mapEveryMs }] = [this.daemon(host).socket, this.nodeIdOf(host), this.options];
-    this.clients.push(new ClientProcess({ path, node, number: this.clients.length + 1, mapEveryMs }));
+    this.clients.push(new ClientProcess({ path, node, number: this.clients.length + 1, mapEveryMs }, this.options.program));
   }
 
   private daemon(host: number): Daemon {

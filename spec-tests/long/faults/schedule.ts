@@ -2,8 +2,8 @@ import type { Random } from '../../../core/sim/random.js';
 
 /** Something that is wrong for a time. Nodes are numbered as their hosts: ring nodes first, then satellites. */
 export type Fault =
-  /** The daemon is killed, and started again at the end. */
-  | { readonly kind: 'kill'; readonly node: number }
+  /** The daemon is killed, and started again at the end: with `losesDisk`, without its state directory. */
+  | { readonly kind: 'kill'; readonly node: number; readonly losesDisk?: true }
   /** The daemon is asked to end. */
   | { readonly kind: 'stop'; readonly node: number }
   /** The daemon does not run, its clients and components do. */
@@ -162,6 +162,8 @@ export function faultText(fault: Fault): string {
   switch (fault.kind) {
     case 'kill component':
       return fault.kind;
+    case 'kill':
+      return `kill ${fault.node}${fault.losesDisk ? ' and delete its state directory' : ''}`;
     case 'rotate key':
       return `rotate the key on ${fault.node}`;
     case 'split':
