@@ -37,7 +37,7 @@ const layers = {
   notify: ['base', 'platform', 'protocol', 'client', 'log'],
   cli: [
     ...['base', 'platform', 'protocol', 'client', 'host', 'recorder', 'satellites', 'config', 'log'],
-    ...['journal', 'notify'],
+    ...['journal', 'notify', 'replication'],
   ],
   sim: [
     ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'replication'],

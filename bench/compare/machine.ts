@@ -23,7 +23,9 @@ export function thisMachine(): Machine {
   const checkout = fileURLToPath(new URL('.', import.meta.url));
   const commit = said('git', '-C', checkout, 'describe', '--always', '--dirty=+', '--exclude=*');
   const jgroups = versionOf('libjgroups-java');
-  const [etcd, nats] = [said('etcd', '--version'), said('nats-server', '--version')].map((text) => text?.match(/\d[\d.]+/)?.[0]);
+  const [etcd, nats] = [said('etcd', '--version'), said('nats-server', '--version')].map(
+    (text) => text?.match(/\d[\d.]+/)?.[0],
+  );
   return {
     processors: `${processors.length} x ${processors[0]?.model ?? 'unknown'}`,
     memoryGigabytes: Math.round(totalmem() / 1e9),

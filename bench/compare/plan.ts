@@ -199,7 +199,16 @@ const COLD: readonly Work['kind'][] = ['idle', 'start', 'first pings', 'load', '
 export const needsWarmUp = ({ kind }: Work): boolean => !COLD.includes(kind);
 
 /** The order of workloads on a fresh ring: idle before anything is allocated, floods last. */
-const ORDER: readonly Work['kind'][] = ['idle', 'ping', 'flood', 'loaded ping', 'group flood', 'group ping', 'call', 'coordination'];
+const ORDER: readonly Work['kind'][] = [
+  'idle',
+  'ping',
+  'flood',
+  'loaded ping',
+  'group flood',
+  'group ping',
+  'call',
+  'coordination',
+];
 
 /**
  * The steps of all jobs. Each run covers all rings before the next begins, so an interrupted benchmark still has a complete table. The

@@ -123,7 +123,9 @@ function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): 
     ...(beside === undefined
       ? {}
       : { besideJGroups: { ratio: beside, met: isAhead(beside, figure) && failures['chorale/cpg'] === undefined } }),
-    ...(job.work.kind === 'coordination' && { besidePeers: peerGoals(figure, systems, failures.chorale === undefined) }),
+    ...(job.work.kind === 'coordination' && {
+      besidePeers: peerGoals(figure, systems, failures.chorale === undefined),
+    }),
     ...(notInstalled.length === 0 ? {} : { notInstalled }),
     failures,
   };

@@ -1,6 +1,14 @@
 import Table from 'cli-table3';
 import type { System } from '../ring/daemon-process.js';
-import { COORDINATION_PEERS, COORDINATION_RING, MEMBER_PEERS, MEMBER_RINGS, MEMBERS_SHORTER, SERVICE_RINGS, SYSTEMS } from './plan.js';
+import {
+  COORDINATION_PEERS,
+  COORDINATION_RING,
+  MEMBER_PEERS,
+  MEMBER_RINGS,
+  MEMBERS_SHORTER,
+  SERVICE_RINGS,
+  SYSTEMS,
+} from './plan.js';
 import type { Peer, Ring } from './plan.js';
 import type { Report } from './report.js';
 import type { BySystem, CostRow, Row, Spread } from './results.js';

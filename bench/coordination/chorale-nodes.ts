@@ -25,7 +25,14 @@ export class ChoraleNodes implements System {
   }
 
   start(node: number): void {
-    const args = [inCheckout('dist/core/cli/choraled.js'), '-f', '-c', configFile(this.layout, node), '-i', instanceOf(node)];
+    const args = [
+      inCheckout('dist/core/cli/choraled.js'),
+      '-f',
+      '-c',
+      configFile(this.layout, node),
+      '-i',
+      instanceOf(node),
+    ];
     this.servers.start(node, process.execPath, args, { CHORALE_RUN_DIR: this.layout.runDirectory });
   }
 

@@ -49,7 +49,7 @@ export async function outage(client: Client, kill: () => Promise<void>): Promise
 /** The median in microseconds. */
 async function latency(call: Call, seconds: number): Promise<number> {
   const times: number[] = [];
-  for (const end = performance.now() + 1000 * seconds; performance.now() < end; ) {
+  for (const end = performance.now() + 1000 * seconds; performance.now() < end;) {
     const began = performance.now();
     await call(times.length);
     times.push(performance.now() - began);

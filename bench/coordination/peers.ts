@@ -31,7 +31,11 @@ export function startEtcd(servers: Servers, directory: string): System {
       'initial-advertise-peer-urls': url(node, 2380),
       'initial-cluster': NODES.map((other) => `n${other}=${url(other, 2380)}`).join(),
     };
-    servers.start(node, 'etcd', Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`));
+    servers.start(
+      node,
+      'etcd',
+      Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
+    );
   }
   const open = (node: number): Etcd => new Etcd3({ hosts: url(node, 2379) });
   return {

@@ -26,7 +26,10 @@ export class Servers {
   private readonly children = new Map<number, ChildProcess>();
 
   start(node: number, command: string, args: readonly string[], environment = {}): void {
-    const child = spawn(command, args, { env: { ...process.env, ...environment }, stdio: ['ignore', 'ignore', 'pipe'] });
+    const child = spawn(command, args, {
+      env: { ...process.env, ...environment },
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
     const note = (text: unknown): void => void (this.output = `${this.output}${String(text)}`.slice(-KEPT_OUTPUT));
     child.on('error', note).stderr.on('data', note);
     this.children.set(node, child);

@@ -6,6 +6,7 @@ import type { NodeState, NodeStatus, ServiceState } from '../protocol/node-statu
 import { connect } from './connect.js';
 import type { ConnectOptions } from './connect.js';
 import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
+import type { DurableState } from '../protocol/control.js';
 import {
   DumpReply,
   ListsRequest,
@@ -93,6 +94,15 @@ export class ControlClient {
   /** Changes the nodes or the configuration of a managed cluster. */
   async manage<Request extends ManageRequest>(request: Request): Promise<ManageReplies[Request['kind']]> {
     return JSON.parse(await this.command(ControlRequest.MANAGE, TextReply.encode({ text: JSON.stringify(request) })));
+  }
+
+  stateDirIdentity(): Promise<string> {
+    return this.command(ControlRequest.STATE_DIR);
+  }
+
+  /** Waits until the node has applied every acknowledged change. */
+  async durableState(): Promise<DurableState> {
+    return JSON.parse(await this.command(ControlRequest.DURABLE_STATE)) as DurableState;
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 import { jsonReplacer } from '../base/plain-json.js';
 import { bodyOf } from '../protocol/packet.js';
 import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
+import type { DurableState } from '../protocol/control.js';
 import { responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
@@ -43,6 +44,8 @@ export interface ControlActions {
   manage(request: ManageRequest): Promise<unknown>;
   /** Leaves the ring gracefully and exits. Resolves before the shutdown begins. */
   leave(): Promise<string>;
+  stateDirIdentity(): Promise<string>;
+  durableState(): Promise<DurableState>;
 }
 
 /** The daemon's own service, for `chorale status` and the like. Only the socket's owner can connect to it. */
@@ -87,6 +90,10 @@ export class ControlService extends LocalService {
         return this.answer(client, id, this.actions.leave());
       case ControlRequest.MANAGE:
         return this.answer(client, id, this.manage(decode(TextReply, request).text));
+      case ControlRequest.DURABLE_STATE:
+        return this.answer(client, id, this.actions.durableState().then(JSON.stringify));
+      case ControlRequest.STATE_DIR:
+        return this.answer(client, id, this.actions.stateDirIdentity());
       default:
         throw new CsError(
           'ERR_INVALID_PARAM',

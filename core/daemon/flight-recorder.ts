@@ -52,6 +52,8 @@ export interface DaemonCommands {
   acceptLoss: { readonly service: string };
   /** A graceful shutdown begins. */
   prepareStop: null;
+  /** A backup asks the durable services for a barrier. */
+  backup: null;
   /** An event from a process or socket of a service engine. */
   outside: OutsideEvent;
 }

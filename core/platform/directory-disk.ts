@@ -153,3 +153,9 @@ async function read(file: FileHandle, { offset, length }: { offset: number; leng
 export async function syncDirectory(directory: string): Promise<void> {
   await using(await openHandle(directory, O_RDONLY), (handle) => handle.sync());
 }
+
+/** Equal for two paths of one directory, also across mount namespaces. */
+export async function identityOf(directory: string): Promise<string> {
+  const { dev, ino } = await stat(directory, { bigint: true });
+  return `${dev}:${ino}`;
+}

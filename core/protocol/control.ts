@@ -26,4 +26,16 @@ export const ControlRequest = {
   MANAGE: 12,
   /** ServiceRequest; TextReply. */
   ACCEPT_LOSS: 13,
+  /** TextReply: DurableState as JSON. */
+  DURABLE_STATE: 10,
+  /** TextReply: `DurableState.identity`, also without quorum. */
+  STATE_DIR: 11,
 } as const;
+
+/** Where a node keeps its durable state, and how far the log of each service must reach to have all acknowledged changes. */
+export interface DurableState {
+  readonly stateDir: string;
+  /** Its device and inode: the path may mean another directory outside the daemon's container. */
+  readonly identity: string;
+  readonly services: readonly { readonly service: string; readonly index: number }[];
+}

@@ -114,6 +114,8 @@ describe('control service', () => {
       reload: refuse,
       manage: refuse,
       acceptLoss: async (service) => service,
+      durableState: () => Promise.reject(new Error('no durable state')),
+      stateDirIdentity: refuse,
       load: async (specifier) => `${calls.push(['load', specifier])} loaded`,
       unload: async (service) => `${calls.push(['unload', service])} unloaded`,
       restart: async (service, fresh) => `${calls.push(['restart', service, fresh])} restarted`,

@@ -24,7 +24,12 @@ const COMMAND = `FAULTS_SEED=${SEED} FAULTS_ROUNDS=${ROUNDS} FAULTS_NODES=${NODE
 const RECOVERY_MS = 90_000;
 
 function logsOf({ clients }: FaultyCluster): EventLog[] {
-  return clients.map(({ log: { node, program, entries, killed } }) => ({ node, program, killed, events: entries as unknown as Event[] }));
+  return clients.map(({ log: { node, program, entries, killed } }) => ({
+    node,
+    program,
+    killed,
+    events: entries as unknown as Event[],
+  }));
 }
 
 /** The rounds take turns: any faults; all nodes killed at once; a lost state directory; a kill on the majority's side of a partition. */
@@ -44,7 +49,11 @@ function episodesOf(round: number, random: Random, { hosts }: FaultyCluster, { r
       const others = hosts.ring.filter((one) => one !== node);
       return [
         { from: 0, lastsMs: from + 200, fault: { kind: 'split', nodes: [node], others } },
-        ...others.map((one): Episode => ({ from, lastsMs: one === other ? roundMs / 2 : 300, fault: { kind: 'kill', node: one } })),
+        ...others.map((one): Episode => ({
+          from,
+          lastsMs: one === other ? roundMs / 2 : 300,
+          fault: { kind: 'kill', node: one },
+        })),
       ];
     }
   }
@@ -52,7 +61,12 @@ function episodesOf(round: number, random: Random, { hosts }: FaultyCluster, { r
 
 async function play(cluster: FaultyCluster, run: Run, random: Random, mode: Mode): Promise<DurableHistory> {
   const failures: string[] = [];
-  const history = (): DurableHistory => ({ logs: logsOf(cluster), failures, pauses: cluster.pauses, waits: cluster.cpu.waits });
+  const history = (): DurableHistory => ({
+    logs: logsOf(cluster),
+    failures,
+    pauses: cluster.pauses,
+    waits: cluster.cpu.waits,
+  });
   const reached = (what: string, holds: () => boolean): Promise<unknown> =>
     eventually(what, holds, RECOVERY_MS).catch(() => failures.push(`not within ${RECOVERY_MS} ms: ${what}`));
   const eachClient = (what: string, shows: (event: Event) => boolean): Promise<unknown> =>
@@ -60,7 +74,10 @@ async function play(cluster: FaultyCluster, run: Run, random: Random, mode: Mode
 
   for (let round = 1; failures.length === 0; round++) {
     const from = now();
-    await eachClient(`a write of every client before round ${round}`, (event) => event.is === 'added' && event.at > from);
+    await eachClient(
+      `a write of every client before round ${round}`,
+      (event) => event.is === 'added' && event.at > from,
+    );
     await reached(`the lock before round ${round}`, () =>
       logsOf(cluster).some(({ events }) => events.findLast((event) => event.is === 'held' && event.at > from)),
     );
@@ -108,7 +125,8 @@ describe('durable state under faults', function () {
       for (const [property, check] of Object.entries(PROPERTIES)) {
         it(property, () => {
           const found = check(history);
-          if (found.length > 0) expect.fail([...found.slice(0, 10), `${found.length} in all; ${COMMAND}`, ...steps].join('\n'));
+          if (found.length > 0)
+            expect.fail([...found.slice(0, 10), `${found.length} in all; ${COMMAND}`, ...steps].join('\n'));
         });
       }
     });

@@ -33,7 +33,8 @@ describe('a map of 100,000 keys and 256 MiB', function () {
     nodes.start(node);
     await using client = await eventually('the daemon', () => nodes.connect(node).catch(() => undefined));
     const { value } = await client.map.get<Uint8Array>(keyOf(KEYS - 1), { timeoutMs: 120_000 });
-    if (value !== undefined || emptyFailoverMs !== undefined) expect(Buffer.from(value!)).to.deep.equal(valueOf(KEYS - 1));
+    if (value !== undefined || emptyFailoverMs !== undefined)
+      expect(Buffer.from(value!)).to.deep.equal(valueOf(KEYS - 1));
     return Math.round(performance.now() - began);
   }
 
@@ -95,7 +96,11 @@ describe('a map of 100,000 keys and 256 MiB', function () {
   });
 
   it('refuses one more key, and one more MiB twice, with an error that names the limit', async () => {
-    const refusal = (write: Promise<unknown>): Promise<string> => write.then(() => 'accepted', ({ message }: Error) => message);
+    const refusal = (write: Promise<unknown>): Promise<string> =>
+      write.then(
+        () => 'accepted',
+        ({ message }: Error) => message,
+      );
     expect(await refusal(cluster.map.set('one more', 1))).to.match(/100,?000/);
     const steps = [1, 2].map((number) => ({ set: keyOf(number), value: new Uint8Array(2 ** 20) }));
     expect(await refusal(cluster.map.transaction(steps))).to.match(/256 MiB|268,?435,?456/);
@@ -130,7 +135,9 @@ describe('a map of 100,000 keys and 256 MiB', function () {
     for (let first = 1; first <= 9; first++) {
       const entries = await client.map.list<Uint8Array>(keyOf(first), { timeoutMs: 120_000 });
       expect(entries).to.have.length((KEYS - 1) / 9);
-      expect(entries.filter(({ key, value }) => Buffer.compare(value, valueOf(Number(key.slice(1)))) !== 0).length).to.equal(0);
+      expect(
+        entries.filter(({ key, value }) => Buffer.compare(value, valueOf(Number(key.slice(1)))) !== 0).length,
+      ).to.equal(0);
     }
   });
 });

@@ -34,6 +34,7 @@ const FAMILIES: readonly Family[] = [
   family(NODE, 'satellites', async () => (await import('./satellites.js')).satellitesFamily),
   family(NODE, 'log', async () => (await import('./log.js')).logFamily),
   family(NODE, 'accept-loss', async () => (await import('./accept-loss.js')).acceptLossFamily),
+  family(NODE, 'backup restore', async () => (await import('./backup.js')).backupFamily),
   family(NODE, 'plugin', async () => (await import('./plugin.js')).pluginFamily),
   family(TOOLS, 'quorum', async () => (await import('./quorum.js')).quorumFamily),
   family(TOOLS, 'cmap', async () => (await import('./cmap.js')).cmapFamily),

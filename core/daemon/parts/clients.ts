@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import type { LibqbServer } from '../../ipc/server.js';
 import { logPage } from '../../log/log-page.js';
 import type { HttpService } from '../../monitoring/http/http-service.js';
@@ -5,10 +6,13 @@ import { NodeOverview } from '../../monitoring/overview/node-overview.js';
 import type { OverviewDependencies } from '../../monitoring/overview/node-overview.js';
 import { searchLists } from '../../monitoring/overview/plugin-lists.js';
 import type { RateHistory } from '../../monitoring/overview/rate-history.js';
+import { identityOf } from '../../platform/directory-disk.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { acceptLoss } from '../accept-loss.js';
+import type { DurableState } from '../../protocol/control.js';
 import { ControlService } from '../control-service.js';
+import { currentIndices } from '../durable-state.js';
 import { openLibqbServer } from '../libqb-server.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { dependencies } from './dependencies.js';
@@ -70,6 +74,14 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
             daemon.get(recorderPart).command('acceptLoss', { service }, () => settle(acceptLoss(node.host, service))),
           ),
         manage: (request) => daemon.find(managementPart)?.manage(request) ?? Promise.reject(new Error(NOT_MANAGED)),
+        stateDirIdentity: () => identityOf(daemon.config.system.stateDir),
+        durableState: async () => {
+          const services = await new Promise<DurableState['services']>((settle) =>
+            daemon.get(recorderPart).command('backup', null, () => settle(currentIndices(node.host))),
+          );
+          const stateDir = resolve(daemon.config.system.stateDir);
+          return { stateDir, identity: await identityOf(stateDir), services };
+        },
         leave: async () => {
           // Delayed so that the response is sent before the sockets close.
           setTimeout(() => daemon.get(dependencies.shutdown)(0, 'requested'), 50);

@@ -11,6 +11,7 @@ import { KeyIds } from '../../services/cfg/index.js';
 import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
 import { acceptLoss } from '../accept-loss.js';
 import type { Configuration } from '../../base/ring.js';
+import { currentIndices } from '../durable-state.js';
 import type { DaemonCommands, DaemonComposition } from '../flight-recorder.js';
 import { importServices, sameService } from '../node-plugins.js';
 import type { ImportedServices } from '../node-plugins.js';
@@ -127,6 +128,7 @@ export class ReplayedDaemon {
     reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
     acceptLoss: ({ service }) => void acceptLoss(this.replay.node.host, service).catch(() => undefined),
     prepareStop: () => void this.replay.node.host.prepareStop(),
+    backup: () => void currentIndices(this.replay.node.host).catch(() => undefined),
     outside: (event) => this.daemon.get(portsPart).ports.dispatch(event),
   };
 

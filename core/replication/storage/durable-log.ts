@@ -289,10 +289,7 @@ export class DurableLog {
     this.writer.snapshots.add(snapshot.file);
     if (this.files === 'stale') {
       this.files = 'current';
-      const records = [];
-      for (let index = snapshot.index + 1; index <= this.lastIndex; index++)
-        records.push(this.entries.bytesAt(index, 0));
-      this.writer.rewrite(records);
+      this.writer.rewrite(this.entries.records(snapshot.index));
     } else {
       const payload = encodeSnapshotRecord(snapshot).subarray(RECORD_HEADER_BYTES);
       this.writer.queue.add(Kind.SNAPSHOT, snapshot.epoch, snapshot.index, payload);

@@ -46,6 +46,11 @@ export class Entries {
     return this.slabs[place]!.bytes.subarray(at + skip, at + this.sizeOf(place));
   }
 
+  /** The whole records of the entries after `after`, up to `through`. */
+  *records(after: number, through = this.lastIndex): Generator<Uint8Array, void> {
+    for (let index = after + 1; index <= through; index++) yield this.bytesAt(index, 0);
+  }
+
   sizeAt(index: number): number {
     return this.sizeOf(this.placeOf(index));
   }

@@ -1,5 +1,4 @@
 import type { Timer } from '../../base/clock.js';
-import { BLOCK_BYTES } from './blocks.js';
 import type { DurableLogOptions } from './durable-log.js';
 import { NO_SNAPSHOT, ORIGIN, TEMPORARY, segmentName, snapshotName } from './format.js';
 import type { Checkpoint } from './format.js';
@@ -7,7 +6,7 @@ import { MonitoredDisk } from './monitored-disk.js';
 import type { DiskHealth } from './monitored-disk.js';
 import { ObsoleteFiles } from './obsolete-files.js';
 import type { Recovery } from './recovery.js';
-import { SegmentWriter } from './segment-writer.js';
+import { SegmentWriter, bodiesOfEntries } from './segment-writer.js';
 import type { Body } from './segment-writer.js';
 import { runSteps } from './steps.js';
 import type { Steps } from './steps.js';
@@ -138,14 +137,14 @@ export class LogWriter {
   }
 
   /** Replaces the files by a new generation: the present snapshot and metadata, and these records of the later entries. */
-  rewrite(records: readonly Uint8Array[]): void {
+  rewrite(records: Iterable<Uint8Array>): void {
     const checkpoint = this.state.checkpoint();
     const committed = this.state.committed();
     this.generation = new SegmentWriter();
     this.preparation = this.begin(
       this.generation,
       { ...checkpoint, last: checkpoint.snapshot },
-      bodiesOf(records),
+      [...bodiesOfEntries(records)],
       committed,
     );
     this.queue.closeBatch(checkpoint, (this.storedCommit = committed));
@@ -234,19 +233,4 @@ export class LogWriter {
     for (let count = waiters.length; count > 0 && waiters[0]!.sequence <= this.durableSequence; count--)
       waiters.shift()!.done();
   }
-}
-
-/** Groups records into the bodies of blocks, and joins those that are adjacent in memory. */
-function bodiesOf(records: readonly Uint8Array[]): Body[] {
-  const bodies: Body[] = [];
-  for (const record of records) {
-    if ((bodies.at(-1)?.length ?? BLOCK_BYTES) >= BLOCK_BYTES) bodies.push({ parts: [], length: 0 });
-    const body = bodies.at(-1)!;
-    const last = body.parts.at(-1);
-    if (last?.buffer === record.buffer && last.byteOffset + last.length === record.byteOffset) {
-      body.parts[body.parts.length - 1] = new Uint8Array(last.buffer, last.byteOffset, last.length + record.length);
-    } else body.parts.push(record);
-    body.length += record.length;
-  }
-  return bodies;
 }

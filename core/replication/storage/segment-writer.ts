@@ -1,4 +1,4 @@
-import { blockSize, encodeBlock } from './blocks.js';
+import { BLOCK_BYTES, blockSize, encodeBlock } from './blocks.js';
 import { Kind, ORIGIN, TEMPORARY, encodeCheckpoint, encodeRecord, segmentName } from './format.js';
 import type { Checkpoint, SegmentId } from './format.js';
 import type { Segment } from './recovery.js';
@@ -17,6 +17,22 @@ export interface Body {
 
 export function bodyOf(parts: Uint8Array[]): Body {
   return { parts, length: parts.reduce((sum, { length }) => sum + length, 0) };
+}
+
+/** Groups encoded records into bodies, and joins those that are adjacent in memory. */
+export function* bodiesOfEntries(records: Iterable<Uint8Array>): Generator<Body, void> {
+  let body = bodyOf([]);
+  for (const record of records) {
+    const last = body.parts.at(-1);
+    if (last?.buffer === record.buffer && last.byteOffset + last.length === record.byteOffset) {
+      body.parts[body.parts.length - 1] = new Uint8Array(last.buffer, last.byteOffset, last.length + record.length);
+    } else body.parts.push(record);
+    body.length += record.length;
+    if (body.length < BLOCK_BYTES) continue;
+    yield body;
+    body = bodyOf([]);
+  }
+  if (body.length > 0) yield body;
 }
 
 /** Writes the segments of one generation. Each procedure returns false if a request has failed, which ends the generation. */

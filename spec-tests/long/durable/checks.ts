@@ -85,21 +85,30 @@ export const PROPERTIES: Record<string, (history: DurableHistory) => readonly st
     const held = holds(history);
     return held.flatMap((one) =>
       held
-        .filter((other) => other !== one && (other.token === one.token || (other.from < one.asked && other.token > one.token)))
+        .filter(
+          (other) =>
+            other !== one && (other.token === one.token || (other.from < one.asked && other.token > one.token)),
+        )
         .map((other) => `${one.program} got token ${one.token} after ${other.program} had got ${other.token}`),
     );
   },
   'the signals of two running holders are never both live': (history) => {
     // A daemon's pause is no excuse for its client.
-    const pauses = history.pauses.filter(({ isFreeze }) => isFreeze).map((pause) => ({ ...pause, to: pause.to + WAKING_MS }));
+    const pauses = history.pauses
+      .filter(({ isFreeze }) => isFreeze)
+      .map((pause) => ({ ...pause, to: pause.to + WAKING_MS }));
     return pairs(holds(history)).flatMap(([a, b]) => {
       const earlier = a.token < b.token ? a : b;
       const both = { from: b.from, to: Math.min(a.to, b.to) };
       const ms = runningMs({ pauses, waits: history.waits }, [earlier.node], both);
-      return ms > 0 ? [`${a.program} (${a.token}) and ${b.program} (${b.token}) both held the lock for ${ms} ms from ${both.from}`] : [];
+      return ms > 0
+        ? [`${a.program} (${a.token}) and ${b.program} (${b.token}) both held the lock for ${ms} ms from ${both.from}`]
+        : [];
     });
   },
   'every job is done at least once': missingJobs,
   'the clients have done enough for these checks to mean something': (history) =>
-    (['written', 'watched', 'held', 'added'] as const).flatMap((is) => (all(history, is).length < 10 ? [`too few events "${is}"`] : [])),
+    (['written', 'watched', 'held', 'added'] as const).flatMap((is) =>
+      all(history, is).length < 10 ? [`too few events "${is}"`] : [],
+    ),
 };

@@ -41,7 +41,12 @@ async function useMap(cluster: Cluster): Promise<void> {
   if (isQuiet) return;
   const id = `${number}.${++count}`;
   const conditions = seen.map(({ key, revision }) => ({ key, revision }));
-  print({ is: 'write', at: now(), id, call: { conditions, changes: seen.map(({ key }) => ({ key, value: `${id} ${key}` })) } });
+  print({
+    is: 'write',
+    at: now(),
+    id,
+    call: { conditions, changes: seen.map(({ key }) => ({ key, value: `${id} ${key}` })) },
+  });
   const steps = seen.map(({ key, revision }) => ({ set: key, value: `${id} ${key}`, ifRevision: revision }));
   const result = await cluster.map.transaction(steps, WAIT).then(
     ({ revision }) => revision,

@@ -18,7 +18,9 @@ export class ClientProcess {
 
   constructor(options: ProgramArguments, program = 'faults/program.js') {
     this.log = { node: options.node, program: `client ${options.number}`, entries: [] };
-    this.child = spawn(process.execPath, [PROGRAMS + program, JSON.stringify(options)], { stdio: ['pipe', 'pipe', 'inherit'] });
+    this.child = spawn(process.execPath, [PROGRAMS + program, JSON.stringify(options)], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
     this.child.stdout!.on('data', (chunk: Buffer) => {
       const lines = (this.rest + chunk.toString()).split('\n');
       this.rest = lines.pop()!;

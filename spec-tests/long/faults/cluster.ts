@@ -152,7 +152,9 @@ export class FaultyCluster {
 
   private startClient(host: number): void {
     const [path, node, { mapEveryMs }] = [this.daemon(host).socket, this.nodeIdOf(host), this.options];
-    this.clients.push(new ClientProcess({ path, node, number: this.clients.length + 1, mapEveryMs }, this.options.program));
+    this.clients.push(
+      new ClientProcess({ path, node, number: this.clients.length + 1, mapEveryMs }, this.options.program),
+    );
   }
 
   private daemon(host: number): Daemon {

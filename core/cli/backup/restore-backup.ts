@@ -1,0 +1,159 @@
+import { existsSync } from 'node:fs';
+import { chown, readdir, rename, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { diskDirectoryOf } from '../../base/service-disk.js';
+import type { ServiceDisk } from '../../base/service-disk.js';
+import { DirectoryDisk, syncDirectory } from '../../platform/directory-disk.js';
+import type { DurableState } from '../../protocol/control.js';
+import { restoredMetadata } from '../../replication/durable/metadata.js';
+import { NO_SNAPSHOT } from '../../replication/storage/format.js';
+import { Recovery } from '../../replication/storage/recovery.js';
+import { SegmentWriter, bodiesOfEntries } from '../../replication/storage/segment-writer.js';
+import { writeSnapshot } from '../../replication/storage/snapshot-file.js';
+import { BackupReader, Section } from './backup-file.js';
+import type { BackupTrailer, ServiceHeader } from './backup-file.js';
+import { explainedAs, failed, perform } from './files.js';
+import { servicesIn } from './take-backup.js';
+
+const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
+const STAGED = '.restoring';
+const REPLACED = '.replaced-';
+/** The copy of the `cluster.` keys that is shared with earlier releases. It would be merged into the restored map. */
+const CLUSTER_MAP_COPY = /^clustermap\.(node\d+\.)?keys-/;
+
+export interface BackupContents extends BackupTrailer {
+  readonly services: DurableState['services'];
+}
+
+export interface RestoreOptions {
+  readonly file: string;
+  readonly stateDir: string;
+  /** Existing state is moved aside. Otherwise it is an error. */
+  readonly replace: boolean;
+  readonly progress: (bytes: number) => void;
+}
+
+/** Reads all of a backup. Rejects with a CommandError if it is damaged. */
+export function checkBackup(file: string): Promise<BackupContents> {
+  return readBackup(file, async (reader) => {
+    for (const section of [Section.SNAPSHOT, Section.ENTRIES]) {
+      const records = reader.records(section);
+      while (records.next().done !== true);
+    }
+  });
+}
+
+/** Writes the services' directories beside their places, and renames them once the whole backup has been read. */
+export async function restoreBackup(options: RestoreOptions): Promise<BackupContents & { readonly kept: string[] }> {
+  const { file, stateDir, replace } = options;
+  const directoryOf = (service: string): string => join(stateDir, diskDirectoryOf(service));
+  await servicesIn(stateDir);
+  const staged: string[] = [];
+  try {
+    const contents = await readBackup(file, async (reader, header) => {
+      const directory = directoryOf(header.service);
+      if (!replace && existsSync(directory)) {
+        throw failed(`${directory} exists already: with --replace, it is renamed and the backup takes its place`);
+      }
+      staged.push(directory + STAGED);
+      await stage(reader, header, directory + STAGED, options);
+    });
+    const kept: string[] = [];
+    const suffix = `${REPLACED}${new Date().toISOString().replace(/[-:.]/g, '')}`;
+    const moveAside = async (path: string): Promise<void> => {
+      await rename(path, path + suffix);
+      kept.push(path + suffix);
+    };
+    for (const { service } of contents.services) {
+      const directory = directoryOf(service);
+      if (existsSync(directory)) await moveAside(directory);
+      await rename(directory + STAGED, directory);
+    }
+    for (const name of await readdir(stateDir)) {
+      if (CLUSTER_MAP_COPY.test(name) && !name.includes(REPLACED)) await moveAside(join(stateDir, name));
+    }
+    await syncDirectory(stateDir);
+    return { ...contents, kept };
+  } catch (error) {
+    for (const directory of staged) await rm(directory, { recursive: true, force: true }).catch(() => undefined);
+    throw explainedAs(`the backup cannot be restored to ${stateDir}`, error);
+  }
+}
+
+async function readBackup(
+  file: string,
+  readService: (reader: BackupReader, header: ServiceHeader) => Promise<void>,
+): Promise<BackupContents> {
+  let reader: BackupReader;
+  try {
+    reader = new BackupReader(file);
+  } catch (error) {
+    throw explainedAs('the backup cannot be read', error);
+  }
+  try {
+    const services: { service: string; index: number }[] = [];
+    while (reader.section === Section.SERVICE) {
+      const header = reader.json<ServiceHeader | null>(Section.SERVICE);
+      if (!isValid(header) || services.some(({ service }) => service === header.service)) throw reader.damaged();
+      await readService(reader, header);
+      services.push({ service: header.service, index: header.index });
+    }
+    const trailer = reader.json<BackupTrailer | null>(Section.END);
+    if (trailer === null || reader.offset !== reader.size) throw reader.damaged();
+    return { takenAt: String(trailer.takenAt), version: String(trailer.version), services };
+  } finally {
+    reader.close();
+  }
+}
+
+function isValid(header: Partial<ServiceHeader> | null): header is ServiceHeader {
+  const { service, snapshot, index } = header ?? {};
+  return (
+    typeof service === 'string' &&
+    SERVICE_NAME.test(service) &&
+    [snapshot?.epoch, snapshot?.index, index].every(Number.isSafeInteger)
+  );
+}
+
+async function stage(
+  reader: BackupReader,
+  header: ServiceHeader,
+  directory: string,
+  options: RestoreOptions,
+): Promise<void> {
+  await rm(directory, { recursive: true, force: true });
+  const files = new DirectoryDisk(directory);
+  let problem: string | undefined;
+  const disk: ServiceDisk = {
+    submit: (request, done) =>
+      files.submit(request, (result) => {
+        problem ??= result.error;
+        options.progress(reader.offset);
+        done(result);
+      }),
+  };
+  try {
+    let snapshot = NO_SNAPSHOT;
+    if (header.hasSnapshot) {
+      const written = await perform(
+        disk,
+        writeSnapshot(1, reader.records(Section.SNAPSHOT), () => false),
+      );
+      if ('size' in written) snapshot = { ...header.snapshot, file: 1, size: written.size };
+    }
+    const checkpoint = { last: snapshot, snapshot, metadata: restoredMetadata() };
+    const bodies = bodiesOfEntries(reader.records(Section.ENTRIES));
+    if (problem === undefined)
+      await perform(disk, new SegmentWriter().begin({ generation: 1, file: 1 }, checkpoint, bodies, header.index));
+    if (problem !== undefined) throw failed(`the backup cannot be restored to ${options.stateDir}: ${problem}`);
+    const log = new Recovery();
+    await perform(disk, log.run());
+    if (log.problem !== undefined || log.entries.lastIndex !== header.index) throw reader.damaged();
+  } finally {
+    files.release();
+  }
+  if (process.getuid?.() !== 0) return;
+  // The daemon may run as another user.
+  const { uid, gid } = await stat(options.stateDir);
+  for (const name of [...(await readdir(directory)), '.']) await chown(join(directory, name), uid, gid);
+}

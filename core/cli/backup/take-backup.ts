@@ -1,0 +1,119 @@
+import { open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { diskDirectoryOf } from '../../base/service-disk.js';
+import { DirectoryDisk, syncDirectory } from '../../platform/directory-disk.js';
+import { using } from '../../platform/file-disk.js';
+import { packageVersion } from '../../platform/version.js';
+import type { DurableState } from '../../protocol/control.js';
+import { COMMIT_DELAY_MS } from '../../replication/storage/log-writer.js';
+import { Recovery } from '../../replication/storage/recovery.js';
+import { SnapshotCursor } from '../../replication/storage/snapshot-file.js';
+import { BackupWriter, Section } from './backup-file.js';
+import { explainedAs, failed, perform } from './files.js';
+
+/** A running node may compact its log during each attempt, however long the attempt takes. */
+const MIN_ATTEMPTS = 3;
+
+export interface BackupOptions {
+  readonly file: string;
+  readonly stateDir: string;
+  /** Of a running node: the backup must reach these indices. Without them, it takes all that a stopped node has. */
+  readonly services?: DurableState['services'];
+  readonly timeoutMs: number;
+  readonly progress: (bytes: number) => void;
+}
+
+export interface BackupSummary {
+  readonly bytes: number;
+  readonly services: DurableState['services'];
+}
+
+/** Copies the logs in a state directory to one file, which appears atomically. The daemon does none of the work. */
+export async function takeBackup(options: BackupOptions): Promise<BackupSummary> {
+  const { file, stateDir } = options;
+  const found = await servicesIn(stateDir);
+  const services = options.services ?? found.map((service) => ({ service, index: undefined }));
+  if (services.length === 0) throw failed(`there is no durable state in ${stateDir}: check the state directory`);
+  const temporary = `${file}.${process.pid}.new`;
+  try {
+    if ((await stat(file).catch(() => undefined))?.isFile() === false) {
+      throw failed(`${file} is not a regular file: name the file to write`);
+    }
+    const summary = await using(await open(temporary, 'wx', 0o600), async (handle) => {
+      const writer = new BackupWriter(handle);
+      const copied = [];
+      for (const { service, index } of services)
+        copied.push({ service, index: await copy(service, index, writer, options) });
+      await writer.finish({ takenAt: new Date().toISOString(), version: packageVersion() });
+      return { bytes: writer.size, services: copied };
+    });
+    await rename(temporary, file);
+    await syncDirectory(dirname(file));
+    return summary;
+  } catch (error) {
+    await rm(temporary, { force: true }).catch(() => undefined);
+    throw explainedAs(`${file} cannot be written`, error);
+  }
+}
+
+/** The services that have a directory. */
+export async function servicesIn(stateDir: string): Promise<string[]> {
+  const suffix = diskDirectoryOf('');
+  const names = await readdir(stateDir).catch((error) => {
+    throw explainedAs('the state directory cannot be read (it needs the user that runs the daemon, or root)', error);
+  });
+  return names.flatMap((name) => (name.endsWith(suffix) ? [name.slice(0, -suffix.length)] : [])).sort();
+}
+
+/** Returns the index of the last change in the copy. */
+async function copy(
+  service: string,
+  wanted: number | undefined,
+  writer: BackupWriter,
+  options: BackupOptions,
+): Promise<number> {
+  const directory = join(options.stateDir, diskDirectoryOf(service));
+  const disk = new DirectoryDisk(directory);
+  const start = writer.size;
+  const deadline = performance.now() + options.timeoutMs;
+  for (let attempt = 1; ; attempt++) {
+    const log = new Recovery();
+    await perform(disk, log.run());
+    // The files of a running node change while they are read. That looks like damage, but what precedes it is valid.
+    const index = wanted === undefined ? log.entries.lastIndex : log.committed;
+    let { problem } = log;
+    if (wanted !== undefined) {
+      problem =
+        index >= wanted ? undefined : (problem ?? `the disk has change ${index}, and the cluster has ${wanted}`);
+    }
+    writer.size = start;
+    problem ??= await write(service, log, index, disk, writer, options);
+    if (problem === undefined) return index;
+    if (wanted === undefined || (attempt >= MIN_ATTEMPTS && performance.now() > deadline)) {
+      throw failed(`${directory} cannot be backed up: ${problem}. Take the backup on another node`);
+    }
+    await delay(COMMIT_DELAY_MS);
+  }
+}
+
+/** Returns the problem, if the snapshot cannot be read. */
+async function write(
+  service: string,
+  { snapshot, entries }: Recovery,
+  index: number,
+  disk: DirectoryDisk,
+  writer: BackupWriter,
+  { progress }: BackupOptions,
+): Promise<string | undefined> {
+  const position = { epoch: snapshot.epoch, index: snapshot.index };
+  await writer.writeJson(Section.SERVICE, { service, snapshot: position, hasSnapshot: snapshot.file > 0, index });
+  for (const cursor = new SnapshotCursor(snapshot); !cursor.isAtEnd;) {
+    const block = await perform(disk, cursor.next());
+    if ('error' in block) return block.error;
+    await writer.write(Section.SNAPSHOT, block.records);
+    progress(writer.size);
+  }
+  await writer.write(Section.ENTRIES, entries.records(snapshot.index, index));
+  return undefined;
+}

@@ -1,0 +1,126 @@
+import { CsError, CsErrorCode } from '../../base/errors.js';
+import { printable } from '../../base/printable.js';
+import { ControlClient } from '../../client/control-client.js';
+import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
+import { identityOf } from '../../platform/directory-disk.js';
+import type { DurableState } from '../../protocol/control.js';
+import { failed, progressOf } from '../backup/files.js';
+import type { CommandFamily } from './command-io.js';
+import { explained, socketOf, timeoutOf, withControl } from './context.js';
+import type { DaemonChoice } from './context.js';
+import { done, withExamples, withJson } from './options.js';
+import type { JsonOption } from './options.js';
+
+interface RestoreFlags extends JsonOption {
+  readonly config: string;
+  readonly stateDir?: string;
+  readonly replace?: true;
+  readonly check?: true;
+}
+
+export const backupFamily: CommandFamily = (program, { io, daemon }) => {
+  const progress = progressOf((line) => io.err(line));
+  const backup = withJson(
+    program
+      .command('backup')
+      .summary('write the durable state to one file')
+      .description(
+        'Writes the durable state of the cluster to one file: the map, the queues, and the state of every durable plugin. The file ' +
+          'has each change that was acknowledged before the command began, and the cluster keeps serving. Run it on any ring ' +
+          'node, as root or as the user of the daemon. The file is not encrypted, and only its owner can read it.',
+      )
+      .argument('<file>', 'the file to write; an existing one is replaced when the new one is complete')
+      .option(
+        '--state-dir <directory>',
+        'ask no daemon: take what a stopped node has in this directory, which may be out of date',
+      ),
+  ).action(async (file: string, options: JsonOption & { readonly stateDir?: string }) => {
+    const { takeBackup } = await import('../backup/take-backup.js');
+    const source = options.stateDir === undefined ? await currentState(daemon()) : { stateDir: options.stateDir };
+    const summary = await takeBackup({ file, ...source, timeoutMs: timeoutOf(daemon()), progress });
+    const text = `wrote ${file}, ${summary.bytes} bytes: ${servicesText(summary.services)}`;
+    done(io, options, text, { file, ...summary });
+  });
+  withExamples(backup, [
+    ['Take a backup, and verify it', ['chorale backup cluster.backup', 'chorale restore --check cluster.backup']],
+  ]);
+
+  const restore = withJson(
+    program
+      .command('restore')
+      .summary("put a backup into a stopped node's state directory")
+      .description(
+        'Puts a backup into the state directory of a stopped node. Stop all nodes, restore the same file on each, and start them: ' +
+          'the cluster then has the state of the backup. It may have other nodes than the cluster that the backup came from.',
+      )
+      .argument('<file>', 'a file that "chorale backup" wrote')
+      .option('-c, --config <file>', 'the configuration that names the state directory', DEFAULT_CONFIG_FILE)
+      .option('--state-dir <directory>', 'the state directory, instead of that of the configuration')
+      .option('--replace', 'rename the existing durable state, instead of refusing')
+      .option('--check', 'only verify the file, and print what it contains'),
+  ).action(async (file: string, options: RestoreFlags) => {
+    const { checkBackup, restoreBackup } = await import('../backup/restore-backup.js');
+    if (options.check) {
+      const contents = await checkBackup(file);
+      const text = `${file} is a complete backup of ${printable(contents.takenAt)}: ${servicesText(contents.services)}`;
+      return done(io, options, text, { file, ...contents });
+    }
+    const { stateDir, instance } = await targetOf(options, daemon());
+    await refuseRunningNode(stateDir, { ...daemon(), ...(instance !== undefined && { instance }) });
+    const restored = await restoreBackup({ file, stateDir, replace: options.replace === true, progress });
+    const lines = [
+      `restored the backup of ${printable(restored.takenAt)} to ${stateDir}: ${servicesText(restored.services)}`,
+      ...restored.kept.map((directory) => `the previous state is in ${directory}`),
+      'Restore it on every other node that has a durable state, before you start any.',
+    ];
+    done(io, options, lines.join('\n'), { file, stateDir, ...restored });
+  });
+  withExamples(restore, [
+    [
+      'Go back to a backup; complete each step on every node',
+      ['systemctl stop choraled', 'chorale restore --replace cluster.backup', 'systemctl start choraled'],
+    ],
+  ]);
+};
+
+function servicesText(services: DurableState['services']): string {
+  return services.map(({ service, index }) => `${service} up to log index ${index}`).join(', ');
+}
+
+async function currentState(choice: DaemonChoice): Promise<DurableState> {
+  const state = await withControl(choice, (control) => control.durableState());
+  if (state.services.length === 0) throw failed('this node runs no durable service: take the backup on a ring node');
+  if (state.identity === (await identityOf(state.stateDir).catch(() => undefined))) return state;
+  throw failed(
+    `the daemon's state directory ${state.stateDir} is not visible here: run the command as its user, and in its container`,
+  );
+}
+
+async function targetOf(
+  options: RestoreFlags,
+  { instance }: DaemonChoice,
+): Promise<{ stateDir: string; instance?: string }> {
+  if (options.stateDir !== undefined) return { stateDir: options.stateDir };
+  const [{ loadConfig }, { thisHost }, { usable }] = await Promise.all([
+    import('../../config/load.js'),
+    import('../../config/host.js'),
+    import('./config/usable.js'),
+  ]);
+  return (await usable(loadConfig(options.config, thisHost(instance)))).config.system;
+}
+
+async function refuseRunningNode(stateDir: string, choice: DaemonChoice): Promise<void> {
+  let control: ControlClient;
+  try {
+    control = await ControlClient.connect({ path: socketOf(choice), timeoutMs: timeoutOf(choice) });
+  } catch (error) {
+    if (error instanceof CsError && error.code === CsErrorCode.ERR_LIBRARY) return;
+    throw explained(error, choice, false);
+  }
+  control.close();
+  // A daemon that cannot tell its state directory may be using this one.
+  const usesOther = await withControl(choice, (client) => client.stateDirIdentity())
+    .then(async (used) => used !== (await identityOf(stateDir).catch(() => undefined)))
+    .catch(() => false);
+  if (!usesOther) throw failed(`the daemon is running, and uses ${stateDir}: stop it on every node first`);
+}

@@ -1,0 +1,116 @@
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { checkBackup, restoreBackup } from '../../core/cli/backup/restore-backup.js';
+import { takeBackup } from '../../core/cli/backup/take-backup.js';
+import type { BackupOptions } from '../../core/cli/backup/take-backup.js';
+import { restoredMetadata } from '../../core/replication/durable/metadata.js';
+import { LogBench, bytesOf } from './log-bench.js';
+
+const progress = (): void => undefined;
+const refusal = (work: Promise<unknown>): Promise<string> =>
+  work.then(
+    () => 'no error',
+    (error: Error) => `${error.name}: ${error.message}`,
+  );
+
+describe('a backup', () => {
+  let root: string;
+  let file: string;
+  let source: string;
+  let target: string;
+
+  /** A snapshot after entry 1, entries 2 and 3 committed, and entry 4 not. */
+  beforeEach(() => {
+    root = mkdtempSync(join(tmpdir(), 'chorale-backup-'));
+    [file, source, target] = ['backup', 'source', 'target'].map((name) => join(root, name)) as [string, string, string];
+    for (const directory of [join(source, 'test.durable'), target]) mkdirSync(directory, { recursive: true });
+    const bench = new LogBench();
+    bench.open();
+    bench.store('one');
+    bench.wait<unknown>((done) => bench.log.saveSnapshot(1, ['state', ''].map(bytesOf), done));
+    bench.store('two', 'three');
+    bench.log.append(1, bytesOf('four'));
+    bench.store();
+    for (const [path, bytes] of bench.files) writeFileSync(join(source, path.replace('/', '.durable/')), bytes);
+  });
+  afterEach(() => rmSync(root, { recursive: true }));
+
+  const take = (more: Partial<BackupOptions> = {}) =>
+    takeBackup({ file, stateDir: source, timeoutMs: 0, progress, ...more });
+  const restore = (replace = false) => restoreBackup({ file, stateDir: target, replace, progress });
+
+  function restored(): LogBench {
+    const bench = new LogBench();
+    const directory = join(target, 'test.durable');
+    for (const name of readdirSync(directory))
+      bench.disk.volume.put(`test/${name}`, readFileSync(join(directory, name)));
+    expect(bench.open()).to.deep.equal({ state: 'intact' });
+    expect([...bench.log.metadata]).to.deep.equal([...restoredMetadata()]);
+    return bench;
+  }
+
+  it('of a running node has the committed changes', async () => {
+    await take({ services: [{ service: 'test', index: 2 }] });
+    expect(statSync(file).mode & 0o777).to.equal(0o600);
+    expect((await restore()).services).to.deep.equal([{ service: 'test', index: 3 }]);
+    const { loaded, entries, log } = restored();
+    expect([loaded, entries, log.committed]).to.deep.equal([['state', ''], ['two', 'three'], 3]);
+  });
+
+  it('of a stopped node also has the changes that may have been acknowledged', async () => {
+    await take();
+    await restore();
+    expect(restored().entries).to.deep.equal(['two', 'three', 'four']);
+  });
+
+  it('fails, and keeps the previous file, if the disk is behind or damaged', async () => {
+    writeFileSync(file, 'previous');
+    expect(await refusal(take({ services: [{ service: 'test', index: 4 }] }))).to.include(
+      'the disk has change 3, and the cluster has 4',
+    );
+    writeFileSync(join(source, 'test.durable/snapshot-00000001'), 'rot', { flag: 'r+' });
+    expect(await refusal(take())).to.match(/^CommandError: .*snapshot-00000001 is damaged/);
+    expect([readFileSync(file, 'utf8'), readdirSync(root)]).to.deep.equal(['previous', ['backup', 'source', 'target']]);
+  });
+
+  it('replaces existing state only on request, and keeps it', async () => {
+    await take();
+    await restore();
+    writeFileSync(join(target, 'clustermap.node1.keys-lab'), 'newer keys');
+    expect(await refusal(restore())).to.include('with --replace');
+    const { kept } = await restore(true);
+    expect(readdirSync(target).map((name) => join(target, name))).to.have.members([
+      ...kept,
+      join(target, 'test.durable'),
+    ]);
+    expect(kept).to.have.length(2);
+  });
+
+  it('that is damaged, cut off or something else is refused, and leaves nothing behind', async () => {
+    await take();
+    const whole = readFileSync(file);
+    const flipped = (at: number): Uint8Array => whole.map((byte, i) => (i === at ? byte ^ 1 : byte));
+    const broken: [Uint8Array | string, string][] = [
+      ['', 'is not a backup'],
+      ['totem {\n  version: 2\n  cluster_name: lab\n}\n', 'is not a backup'],
+      [flipped('chorale backup '.length), 'the version that wrote it'],
+      ...['test', 'state', 'three', 'takenAt'].flatMap((text): [Uint8Array, string][] => [
+        [flipped(whole.indexOf(text)), 'is damaged'],
+        [whole.subarray(0, (whole.indexOf(text) & ~31) - 32), 'is damaged or cut off'],
+      ]),
+      [Buffer.concat([whole, whole]), 'is damaged'],
+    ];
+    for (const [bytes, text] of broken) {
+      writeFileSync(file, bytes);
+      for (const work of [() => checkBackup(file), restore])
+        expect(await refusal(work()))
+          .to.include('CommandError')
+          .and.to.include(text);
+      expect(readdirSync(target)).to.deep.equal([]);
+    }
+    expect(await refusal(checkBackup(root))).to.include('is not a regular file');
+    expect(await refusal(checkBackup(join(root, 'missing')))).to.match(/^CommandError: .*ENOENT/);
+  });
+});
