@@ -2,6 +2,7 @@ import { applicationMutations } from './catalog/applications.js';
 import { clusterMapMutations } from './catalog/cluster-map.js';
 import { mapMutations } from './catalog/map.js';
 import { cmanMutations } from './catalog/cman.js';
+import { durableMutations } from './catalog/durable.js';
 import { failoverMutations } from './catalog/failover.js';
 import { linkMutations } from './catalog/links.js';
 import { membershipMutations } from './catalog/membership.js';
@@ -28,6 +29,7 @@ export const mutations: readonly Mutation[] = [
   ...cmanMutations,
   ...clusterMapMutations,
   ...mapMutations,
+  ...durableMutations,
   ...satelliteMutations,
   ...satelliteGroupMutations,
 ];

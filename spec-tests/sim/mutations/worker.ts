@@ -38,6 +38,7 @@ process.once('message', ({ patched }: WorkerStart) => {
   const votes = import('./cman-votes-run.js');
   const clusterMap = import('./cluster-map-run.js');
   const map = import('./map-run.js');
+  const durable = import('./durable-run.js');
   const satellites = import('./satellite-run.js');
   const events = import('./event-run.js');
   const groups = import('./group-run.js');
@@ -60,6 +61,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       votes,
       clusterMap,
       map,
+      durable,
       satellites,
       groups,
       events,
@@ -80,6 +82,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       durablemap: async () => (await clusterMap).runClusterMap(seed, 'durable'),
       upgrade: async () => (await clusterMap).runClusterMap(seed, 'upgraded'),
       map: async () => (await map).runMap(seed),
+      durable: async () => (await durable).runDurable(seed),
       satellites: async () => (await satellites).runSatellites(seed),
       events: async () => (await events).runEvents(seed),
       groups: async () => (await groups).runGroups(seed),
