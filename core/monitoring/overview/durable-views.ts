@@ -42,6 +42,9 @@ export function durableSection(service: HostedService): StatusSection {
   const { state, text, revision, voters, unanimous, isUsed, warnings } = status;
   if (!isUsed) return { warnings };
   const rule = `${unanimous ? 'all' : 'a majority'} of ${voters.length === 1 ? 'node' : 'nodes'} ${voters.join(' ')}`;
-  const durable = state === 'serving' ? `revision ${revision}, stored on ${rule}` : `${state}: ${text}`;
+  const durable =
+    state === 'serving'
+      ? `revision ${revision}, stored on ${rule}${status.counts ? '' : '; this node does not count'}`
+      : `${state}: ${text}`;
   return { fields: { durable }, warnings };
 }

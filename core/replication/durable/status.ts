@@ -24,15 +24,15 @@ export function statusOf<S>({ name, nodeId, copy, epoch, availability, isUsed }:
   const { log, machine, damage } = copy;
   const { health, sizes } = log;
   const voters = machine.start?.voters;
-  const own = `service ${name} on node ${nodeId}`;
   const warnings = [];
   if (needsOperator(availability, isUsed)) warnings.push(`service ${name} is unavailable: ${availability.text}`);
   else if (epoch?.canCommit === false && isUsed) warnings.push(`service ${name} refuses changes: ${DISKS_FAIL}`);
-  if (damage !== undefined) warnings.push(`the stored state of ${own} is damaged: ${damage}; check the disk`);
+  if (damage !== undefined)
+    warnings.push(`the stored state of service ${name} on node ${nodeId} is damaged: ${damage}; check the disk`);
   if (health.state !== 'ok') {
     const problem = health.problem === undefined ? '' : ` (${health.problem})`;
     warnings.push(
-      `the disk of ${own} is ${health.state}${problem}, so the node does not count towards commits; free space or check the disk`,
+      `the disk of service ${name} on node ${nodeId} is ${health.state}${problem}, so the node does not count towards commits; free space or check the disk`,
     );
   }
   return {

@@ -3,8 +3,23 @@ import type { Mutation } from '../mutation.js';
 const SAFETY = ['durable: all nodes', 'durable: no acknowledged', 'durable: a change takes', 'durable: reads'];
 const LIVENESS = ['durable: the service recovers'];
 
-function mutation(id: string, breaks: string, file: string, find: string, replace: string, properties = SAFETY): Mutation {
-  return { id: `durable-${id}`, breaks, file: `core/replication/durable/${file}`, find, replace, properties, runs: 'durable' };
+function mutation(
+  id: string,
+  breaks: string,
+  file: string,
+  find: string,
+  replace: string,
+  properties = SAFETY,
+): Mutation {
+  return {
+    id: `durable-${id}`,
+    breaks,
+    file: `core/replication/durable/${file}`,
+    find,
+    replace,
+    properties,
+    runs: 'durable',
+  };
 }
 
 /** Bugs in durable replication (docs/internals/durable-replication.md). */
