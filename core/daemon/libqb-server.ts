@@ -64,7 +64,9 @@ export function openLibqbServer({ node, map, config, log, path }: LibqbDependenc
 
 /** Throws the StartError that a start would fail with if a service's socket name is in use. Opens no socket. */
 export function checkClientSockets(services: readonly string[], path: string): void {
-  const taken = new Set(readFileSync('/proc/net/unix', 'utf8').split(/\s+/));
+  // libqb pads abstract names with zeros, which the kernel shows as "@".
+  const words = readFileSync('/proc/net/unix', 'utf8').split(/\s+/);
+  const taken = new Set(words.map((word) => word.replace(/@+$/, '')));
   const service = services.find((one) => taken.has(socketName(one, { path })));
   if (service === undefined) return;
   throw new StartError(
