@@ -1,5 +1,5 @@
 // Builds the addon with the node-gyp that npm brings: `node native/build.js`, or `npm run build:native`.
-//   --cross       for the other architecture, if its cross compiler is installed; used by `npm pack`
+//   --cross       for the other architecture, if its cross compiler is installed; used by `npm pack`. `npm publish` requires it
 //   --installed   only if the prebuilt addon does not load; used when the package is installed
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
@@ -59,7 +59,9 @@ function build(folder, arch, compilers = {}) {
 function crossBuild(arch) {
   const compilers = COMPILERS[arch];
   if (spawnSync(`${compilers}g++`, ['--version']).status !== 0) {
-    console.log(`There is no ${compilers}g++ here: the package will build its addon where it is installed on ${arch}.`);
+    const lack = `There is no ${compilers}g++ here (Debian: apt-get install g++-${compilers.slice(0, -1).replace('_', '-')})`;
+    if (process.env.npm_command === 'publish') return `${lack}, and a published package needs the addon for ${arch}.`;
+    console.warn(`${lack}: on ${arch} this package will need a compiler where it is installed.`);
     return undefined;
   }
   const folder = join(HERE, 'build', arch);
