@@ -46,6 +46,10 @@ describe('the table of directives', () => {
     expect(paths.filter((path) => findDirective(path) === undefined)).to.deep.equal([]);
   });
 
+  it('knows the identifier that pcs writes', () => {
+    expect(findDirective('totem.cluster_uuid')).to.include({ status: 'supported' });
+  });
+
   it('has each once', () => {
     const paths = DIRECTIVES.map((directive) => directive.path);
     expect(new Set(paths).size).to.equal(paths.length);

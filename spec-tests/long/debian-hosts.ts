@@ -1,24 +1,42 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { expect } from 'chai';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
 const run = promisify(execFile);
 
+/** Tells lintian that the tests' package is not compressed. */
+export const UNCOMPRESSED =
+  '--suppress-tags=uses-no-compression-for-control-tarball,uses-no-compression-for-data-tarball';
+
+/** The blocks below a heading of a page, as somebody copies them from there. */
+export function blocksOf(page: string, heading: string): string[] {
+  const text = readFileSync(resolve(import.meta.dirname, '../../docs/operating', page), 'utf8');
+  const [, section] = text.split(new RegExp(`^#+ ${heading}\n`, 'm'));
+  expect(section, `"${heading}" in ${page}`).not.to.equal(undefined);
+  const blocks = section!.split('\n## ')[0]!.matchAll(/^( *)```\n([^]*?)\n *```$/gm);
+  return [...blocks].map(([, indent, block]) => block!.replaceAll(new RegExp(`^${indent}`, 'gm'), ''));
+}
+
 /** Hosts with a Debian of their own and its systemd, where the commands of a page run as they are written. */
 export class DebianHosts {
   private readonly files = mkdtempSync(join(tmpdir(), 'chorale-debian-'));
-  private readonly env = { ...process.env, DEBIAN_LAB_FILES: this.files };
+  private readonly env: NodeJS.ProcessEnv;
 
-  /** `root` is the folder with their system; / is a copy of this machine's. */
+  /** `root` is the folder with their system; / is a copy of this machine's. `buildEnv` has variables for the package's build. */
   constructor(
     private readonly hosts: readonly number[],
     private readonly root = '/',
-  ) {}
+    buildEnv: NodeJS.ProcessEnv = {},
+  ) {
+    // Compressing the runtime would take a minute.
+    this.env = { ...process.env, DEBIAN_LAB_FILES: this.files, DPKG_DEB_COMPRESSOR_TYPE: 'none', ...buildEnv };
+  }
 
   /** Builds the Debian package from what `npm run build` has made, and boots all hosts; the package is in their /mnt. */
   async start(): Promise<void> {
@@ -27,7 +45,7 @@ export class DebianHosts {
     await run('npm', pack, { cwd: CHECKOUT });
     const [tarball] = readdirSync(this.files);
     await run(join(CHECKOUT, 'packaging/debian/build'), [tarball!], inFolder);
-    execFileSync(join(CHECKOUT, 'spec-tests/lab/netlab'), ['up', `${this.hosts.length}`]);
+    execFileSync(join(CHECKOUT, 'spec-tests/lab/netlab'), ['up', `${this.hosts.length}`, '1500', '2']);
     await this.boot(...this.hosts);
   }
 
@@ -49,6 +67,11 @@ export class DebianHosts {
   /** Machines that know nothing of what those before them had on their disks. */
   async boot(...hosts: number[]): Promise<void> {
     await this.lab('start', this.root, ...hosts.map(String));
+  }
+
+  /** Shuts them down, and boots them with their files and all enabled services. */
+  async restart(...hosts: number[]): Promise<void> {
+    await this.lab('restart', ...hosts.map(String));
   }
 
   /** As if their power had failed. */

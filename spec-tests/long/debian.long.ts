@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { execFileSync, spawnSync } from '../support/commands.js';
-import { DebianHosts } from './debian-hosts.js';
+import { DebianHosts, UNCOMPRESSED } from './debian-hosts.js';
 
 const CONFIGURATION = `totem {
   version: 2
@@ -21,11 +21,11 @@ quorum {
 }
 `;
 
-describe('the Debian package, on Debian 13', function () {
+describe("the Debian package without a runtime, on Debian 13 with Debian's Node.js", function () {
   this.timeout(900_000);
   needsLab(this);
   const root = mkdtempSync(join(tmpdir(), 'chorale-trixie-'));
-  const hosts = new DebianHosts([1], root);
+  const hosts = new DebianHosts([1], root, { NODE_RUNTIME: 'none' });
   const run = (line: string): Promise<string> => hosts.exec(1, line);
   const install = (): Promise<string> => run('dpkg --install /mnt/chorale_*.deb');
 
@@ -43,7 +43,7 @@ describe('the Debian package, on Debian 13', function () {
   });
 
   it('has no error that lintian finds', () => {
-    const words = ['--fail-on', 'error', hosts.packageFile];
+    const words = ['--fail-on', 'error', UNCOMPRESSED, hosts.packageFile];
     const { stdout, status } = spawnSync('lintian', words, { encoding: 'utf8', timeout: 600_000 });
     expect(status, stdout).to.equal(0);
   });

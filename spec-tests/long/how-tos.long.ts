@@ -1,22 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { expect } from 'chai';
 import { configurationText } from '../interop/lab-configuration.js';
 import { needsLab } from '../interop/lab.js';
 import { CIB } from '../interop/pacemaker.js';
-import { DebianHosts } from './debian-hosts.js';
+import { DebianHosts, blocksOf } from './debian-hosts.js';
 
 const HOSTS = [1, 2, 3];
-
-/** The blocks below a heading of a page, as somebody copies them from there. */
-function blocksOf(page: string, heading: string): string[] {
-  const text = readFileSync(resolve(import.meta.dirname, '../../docs/operating', page), 'utf8');
-  const [, section] = text.split(new RegExp(`^##? ${heading}\n`, 'm'));
-  expect(section, `"${heading}" in ${page}`).not.to.equal(undefined);
-  const blocks = section!.split('\n## ')[0]!.matchAll(/^( *)```\n([^]*?)\n *```$/gm);
-  return [...blocks].map(([, indent, block]) => block!.replaceAll(new RegExp(`^${indent}`, 'gm'), ''));
-}
 
 describe('how-tos, by the commands of their pages', function () {
   this.timeout(900_000);

@@ -2,6 +2,7 @@ import { Argument } from 'commander';
 import type { Command } from 'commander';
 import { packageFolder } from '../../platform/package-folder.js';
 import { EngineSwitch } from '../systemd/switch-engine.js';
+import { UnitFiles } from '../systemd/unit-files.js';
 import { UNITS, systemdUnit } from '../systemd/unit-text.js';
 import type { UnitName } from '../systemd/unit-text.js';
 import type { CommandFamily } from './command-io.js';
@@ -18,7 +19,14 @@ export const systemdFamily: CommandFamily = (program, { io }) => {
         'Node.js that runs it. Regenerate it if either path changes.',
     )
     .addArgument(new Argument('[unit]', 'the unit to print').choices(UNITS).default(UNITS[0]))
-    .action((unit: UnitName) => io.write(systemdUnit(process.execPath, packageFolder(), unit)));
+    .action((unit: UnitName) => {
+      io.write(systemdUnit(process.execPath, packageFolder(), unit));
+      if (unit !== 'choraled' || !new UnitFiles('/', () => undefined).isReplaced) return;
+      io.err(
+        'chorale: warning: Chorale runs in corosync.service here, and this would be a second unit. ' +
+          'To update the paths, run "chorale systemd replace-corosync".',
+      );
+    });
   const switchCommand = (name: string, run: (engine: EngineSwitch) => Promise<void>): Command =>
     systemd
       .command(name)
