@@ -7,6 +7,9 @@ import { LATER } from '../../core/replication/replicated-engine.js';
 import type { DetachCause, Part, PartHost, Session } from '../../core/replication/sessions/part.js';
 import { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+
+const TINY_LOG = { segmentBytes: 512, snapshotAfterBytes: 1024, retainedBytes: 256 };
 
 export const Ledger = {
   /** Appends an entry, and replies with its place, from 1. An empty entry is refused. */
@@ -17,6 +20,8 @@ export const Ledger = {
   /** Never answered. */
   wait: query(12, Nothing, Nothing),
 };
+
+export const textOf = (entry: Uint8Array): string => Buffer.from(entry).toString('latin1');
 
 interface LedgerState {
   readonly entries: Uint8Array[];
@@ -49,13 +54,11 @@ export class LedgerPart implements Part<LedgerState> {
   }
 
   snapshot({ entries, events }: LedgerState): Uint8Array[] {
-    return [Buffer.from(JSON.stringify(['', ...events])), ...entries];
+    return [Buffer.from(`events ${JSON.stringify(events)}`), ...entries];
   }
 
   load(stage: LedgerState, record: Uint8Array): void {
-    const isFirst = !this.loading.has(stage);
-    this.loading.add(stage);
-    if (isFirst) stage.events.push(...(JSON.parse(Buffer.from(record).toString()) as string[]).slice(1));
+    if (textOf(record).startsWith('events ')) stage.events.push(...(JSON.parse(textOf(record).slice(7)) as string[]));
     else stage.entries.push(record.slice());
   }
 
@@ -70,25 +73,29 @@ export class LedgerPart implements Part<LedgerState> {
   sessionEnded({ program }: Session): void {
     this.host.state.events.push(`${program} ended`);
   }
-
-  private readonly loading = new WeakSet<LedgerState>();
 }
 
 /** Three simulated nodes with a ledger. */
 export class LedgerCluster extends SimulatedCluster {
   private readonly engines: Map<number, SessionEngine>;
 
-  constructor(seed = 1) {
+  /** With a `tinyLog`, a node that falls behind needs a snapshot. */
+  constructor(seed = 1, tinyLog = false) {
     const engines = new Map<number, SessionEngine>();
     const service = { id: 51, name: 'ledger' };
     const plugin = definePlugin({
       ...{ name: 'ledger', version: '1', sdk: 1, service, requires: ['quorum'] },
       create: (context) => {
-        engines.set(context.nodeId, new SessionEngine(context, service, [(host) => new LedgerPart(host)]));
+        engines.set(
+          context.nodeId,
+          new SessionEngine(context, { ...service, logLimits: tinyLog ? TINY_LOG : {} }, [
+            (host) => new LedgerPart(host),
+          ]),
+        );
         return engines.get(context.nodeId)!;
       },
     });
-    super({ nodes: [1, 2, 3], seed, plugins: () => [plugin] });
+    super({ nodes: [1, 2, 3], seed, parameters: QUICK_RING, plugins: () => [plugin] });
     this.engines = engines;
   }
 

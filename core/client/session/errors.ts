@@ -11,6 +11,7 @@ const CODES = new Map<number, string>([
 export function causeOf(thrown: unknown): string {
   return messageOf(thrown)
     .replace(/^CS_\w+: /, '')
+    .replace('start choraled or corosync', 'start choraled')
     .replace(/[:;] connect again\.?$/, '');
 }
 

@@ -36,6 +36,7 @@ export interface Mutation {
     | 'upgrade'
     | 'map'
     | 'durable'
+    | 'sessions'
     | 'satellites'
     | 'groups'
     | 'slow'

@@ -12,6 +12,7 @@ import { recoveryMutations } from './catalog/recovery.js';
 import { satelliteGroupMutations } from './catalog/satellite-groups.js';
 import { satelliteMutations } from './catalog/satellites.js';
 import { serviceMutations } from './catalog/services.js';
+import { sessionMutations } from './catalog/sessions.js';
 import { windowMutations } from './catalog/windows.js';
 import type { Mutation } from './mutation.js';
 
@@ -27,6 +28,7 @@ export const mutations: readonly Mutation[] = [
   ...failoverMutations,
   ...applicationMutations,
   ...cmanMutations,
+  ...sessionMutations,
   ...clusterMapMutations,
   ...mapMutations,
   ...durableMutations,

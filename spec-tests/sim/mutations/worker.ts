@@ -39,6 +39,7 @@ process.once('message', ({ patched }: WorkerStart) => {
   const clusterMap = import('./cluster-map-run.js');
   const map = import('./map-run.js');
   const durable = import('./durable-run.js');
+  const sessions = import('./session-run.js');
   const satellites = import('./satellite-run.js');
   const events = import('./event-run.js');
   const groups = import('./group-run.js');
@@ -62,6 +63,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       clusterMap,
       map,
       durable,
+      sessions,
       satellites,
       groups,
       events,
@@ -83,6 +85,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       upgrade: async () => (await clusterMap).runClusterMap(seed, 'upgraded'),
       map: async () => (await map).runMap(seed),
       durable: async () => (await durable).runDurable(seed),
+      sessions: async () => (await sessions).runSessions(seed),
       satellites: async () => (await satellites).runSatellites(seed),
       events: async () => (await events).runEvents(seed),
       groups: async () => (await groups).runGroups(seed),
