@@ -5,6 +5,8 @@ export interface Files {
    * path is resolved against the directory of the node's configuration.
    */
   read(path: string): string | undefined;
+  /** The names in a directory; none if it cannot be read. */
+  list?(directory: string): readonly string[];
   /** The path of the node's configuration. */
   readonly configuration: string;
   /** A variable of the daemon's environment. */

@@ -8,6 +8,8 @@ export interface ProcessCommand {
   /** The program inherits none of the daemon's variables but PATH. */
   readonly cleanEnvironment?: boolean;
   readonly directory?: string;
+  /** The program's whole standard input. Unlike arguments and variables, other users cannot see it. */
+  readonly input?: string;
   /** Ids to run with, or a user's name; missing: the daemon's. It gets that user's groups, HOME, USER and LOGNAME. */
   readonly user?: { readonly uid: number; readonly gid: number } | string;
   /** The limit of open files; missing: the daemon's. */

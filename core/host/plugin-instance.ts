@@ -184,6 +184,8 @@ function contextOf(container: Container, plugin: Plugin, disk: ServiceDisk | und
       }
       return container.get(capability<T>(name));
     },
+    service: <T>(name: string) =>
+      container.isBound(capability(name)) ? container.get(capability<T>(name)) : undefined,
   };
 }
 

@@ -50,6 +50,8 @@ export interface PluginContext {
   readonly cluster?: ClusterView;
   /** Returns a capability of the node or of another plugin. The manifest must list it in `requires`. */
   capability<T>(name: string): T;
+  /** The engine of a service that this one can do without; undefined while it is not loaded. Do not keep it: it may be restarted. */
+  service?<T>(name: string): T | undefined;
 }
 
 /** The input of a plugin's `check`, which runs without a node. */

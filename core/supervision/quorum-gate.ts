@@ -1,4 +1,5 @@
 import type { Clock } from '../base/clock.js';
+import type { Fencing } from '../base/fencing.js';
 
 /** Quorum can be lost without a membership change, when votes or the quorum device change. */
 const QUORUM_POLL_MS = 100;
@@ -6,6 +7,8 @@ const QUORUM_POLL_MS = 100;
 export interface QuorumGateOptions {
   readonly clock: Clock;
   readonly quorum: { readonly quorate: boolean };
+  /** The fence service, if it is loaded. The gate opens only when that allows work, and closes when this node is fenced. */
+  fencing?(): Fencing | undefined;
   /** Whether the replicated state lists this node as one that may run programs. */
   isServing(): boolean;
   /** Whether the service has completed a synchronization. Before that, the other nodes do not know this one. */
@@ -40,7 +43,8 @@ export class QuorumGate {
 
   /** Whether this node may start programs now. */
   get isOpen(): boolean {
-    return !this.isClosed && this.options.quorum.quorate && this.options.isServing();
+    const { options } = this;
+    return !this.isClosed && options.quorum.quorate && options.isServing() && options.fencing?.()?.isExcluded !== true;
   }
 
   /** Call it from `ringLeft` and `configurationChanged`, so that the loss of quorum takes effect at once. */
@@ -73,6 +77,8 @@ export class QuorumGate {
     this.options.killAll(() => {
       this.isKilling = false;
       this.announce();
+      // Until the others know, they would fence this node when it leaves.
+      if (this.isAnnouncing && this.options.fencing?.() !== undefined) return;
       this.whenGone?.();
       this.whenGone = undefined;
     });
@@ -86,7 +92,7 @@ export class QuorumGate {
 
   private announce(): void {
     const { options } = this;
-    const serving = options.quorum.quorate && !this.isRetired;
+    const serving = options.quorum.quorate && !this.isRetired && options.fencing?.()?.mayStartWork !== false;
     if (this.isAnnouncing || !options.isMember() || (!serving && !options.isServing())) return;
     this.isAnnouncing = true;
     options.announce(serving, this.generation);

@@ -1,10 +1,11 @@
-import { LATER, ReplicatedEngine, runOfOwner } from 'chorale/sdk/engine';
-import { SaError } from 'chorale/sdk/library';
+import { LATER, ReplicatedEngine, formatRingId, nodeOfOwner, runOfOwner } from 'chorale/sdk/engine';
+import { SERVICE_IDS, SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
 import type {
   Activation,
   Client,
   Branch,
+  Fencing,
   Files,
   Machine,
   OrderedContext,
@@ -20,6 +21,7 @@ import { readInitial } from './configuration/initial.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { RecommendedRecovery } from './states.js';
 import type { AdminOperation } from './states.js';
+import { FenceWatch } from './fence-watch.js';
 import { healthOf } from './health.js';
 import type { ApplicationHealth } from './health.js';
 import { Loader } from './loader.js';
@@ -56,6 +58,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly groups: ProtectionGroups;
   private readonly followers = new Set<OwnerId>();
   private readonly loader: Loader;
+  private readonly fenceWatch: FenceWatch;
+  private ringId = '';
   /** Calls of this node's clients that wait for a proposal. */
   private loading: (ReplyTo & { plan?: string[] })[] = [];
   private hasRead = false;
@@ -69,6 +73,13 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.groups = new ProtectionGroups((owner, group) => this.notify(owner, protectionGroup, group));
     this.duty = this.newDuty();
     this.loader = this.newLoader();
+    this.fenceWatch = new FenceWatch({
+      clock: this.clock,
+      quorum: context.quorum,
+      fencing: () => this.fencing,
+      held: () => this.awaitingFence,
+      release: (node) => this.command(Operations.fenced, { node, ring: this.ringId }),
+    });
     this.serveComponents();
     this.serveNodes();
     this.serveOperators();
@@ -77,12 +88,19 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   dump(): unknown {
     const { model } = this.state;
-    return model === undefined ? {} : treeOf(model.cluster, (instance) => model.assignmentOf(instance));
+    return model === undefined
+      ? {}
+      : treeOf(model.cluster, (instance) => model.assignmentOf(instance), this.awaitingFence);
   }
 
   /** For the daemon's status and metrics. */
   health(): ApplicationHealth[] {
     return this.state.model === undefined ? [] : healthOf(this.state.model, this.crashLoops);
+  }
+
+  /** The lost nodes that keep their assignments until they are fenced. */
+  get awaitingFence(): number[] {
+    return [...this.state.serving.keys()].filter((node) => !this.participants.has(node));
   }
 
   /** The other nodes may be forming a ring without this one. */
@@ -128,14 +146,18 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   /** The quorate partition's state wins. Nodes of the other partitions have killed their components, and join as new. */
   protected override merge([first]: readonly Branch<AmfState>[]): AmfState {
     const { state, nodes } = first!;
-    for (const node of state.serving.keys()) if (!nodes.includes(node)) state.serving.delete(node);
+    // With fencing they keep their assignments until they are fenced, or report that they run nothing.
+    if (!this.usesFencing(first!.nodes))
+      for (const node of state.serving.keys()) if (!nodes.includes(node)) state.serving.delete(node);
     return state;
   }
 
-  protected override activated({ participants }: Activation): void {
+  protected override activated({ participants, ringId }: Activation): void {
     for (const [node, { run }] of this.state.serving) {
-      if (participants.get(node)?.run !== run) this.state.serving.delete(node);
+      if (participants.get(node)?.run !== run && !this.mustBeFenced(node)) this.state.serving.delete(node);
     }
+    this.ringId = formatRingId(ringId);
+    this.fenceWatch.restart();
     this.membersChanged(undefined);
     this.resumeLoading();
     this.duty.gate.synchronized();
@@ -147,8 +169,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.loader.decideIfComplete();
   }
 
-  protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
-    this.state.model?.unregistered(isGone);
+  protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
+    // The components of a node that is not fenced yet may still run.
+    this.state.model?.unregistered((owner) => isGone(owner) && !(outOfReach && this.mustBeFenced(nodeOfOwner(owner))));
     this.settle();
   }
 
@@ -198,6 +221,12 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       }
       if (node === this.nodeId) this.duty.gate.announced(on, life);
       if (!isSame) this.membersChanged(node);
+    });
+    this.fromNodes(Operations.fenced, ({ node, ring }) => {
+      if (ring !== this.ringId || !this.awaitingFence.includes(node)) return;
+      this.state.serving.delete(node);
+      // It runs nothing, so there is no takeover delay.
+      this.membersChanged(node);
     });
     this.fromNodes(Operations.reported, ({ reports }) => {
       for (const { component, order, ok, cancelled } of reports)
@@ -319,6 +348,21 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       assertOfNode(context);
       handle(request, context);
     });
+  }
+
+  private get fencing(): Fencing | undefined {
+    return this.context.service?.<Fencing>('fence');
+  }
+
+  /** Whether one of these members runs the fence service. All members get the same answer. */
+  private usesFencing(members: Iterable<number>): boolean {
+    return this.generation > 0 && [...members].some((node) => this.ring.servicesOf?.(node)?.has(SERVICE_IDS.fence));
+  }
+
+  /** On a node that is still on the ring, a daemon runs and has killed the components of the engine that is gone. */
+  private mustBeFenced(node: number): boolean {
+    const isLost = this.ring.servicesOf?.(node) === undefined && !this.participants.has(node);
+    return isLost && this.usesFencing(this.participants.keys());
   }
 
   private get model(): AmfModel {
@@ -453,6 +497,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       clock,
       log,
       quorum: context.quorum,
+      fencing: () => this.fencing,
       crashLoops: this.crashLoops,
       processes: context.capability<Processes>('processes'),
       power: context.settings['reboot'] === 'yes' ? context.capability<Power>('power') : undefined,

@@ -957,6 +957,43 @@ function readChange(reader: protobuf.Reader, length: number): Change {
   return message;
 }
 
+/** A lost node has been fenced. */
+export interface Fenced {
+  node: number;
+  /** It is void on another ring, where the node may have been back. */
+  ring: string;
+}
+
+export const Fenced = codec('Fenced', writeFenced, readFenced, false);
+
+function writeFenced(writer: protobuf.Writer, message: Fenced): void {
+  if (message.node !== 0) writer.uint32(8).uint32(message.node);
+  if (message.ring !== '') writer.uint32(18).string(message.ring);
+}
+
+function readFenced(reader: protobuf.Reader, length: number): Fenced {
+  const end = reader.pos + length;
+  const message: Fenced = {
+    node: 0,
+    ring: '',
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.node = reader.uint32();
+        break;
+      case 18:
+        message.ring = reader.string();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 function nested<T>(writer: protobuf.Writer, message: T, write: (writer: protobuf.Writer, message: T) => void): void {
   writer.fork();
   write(writer, message);

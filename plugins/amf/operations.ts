@@ -8,6 +8,7 @@ import {
   ComponentName,
   ConfigurationText,
   ErrorReport,
+  Fenced,
   HealthCheck,
   Monitor,
   Plan,
@@ -55,6 +56,7 @@ export const Operations = {
   follow: local(24, Nothing, Nothing),
   // Sent only by nodes, from generation 1 on.
   checked: ordered(25, Checked, Nothing),
+  fenced: ordered(26, Fenced, Nothing),
 } as const;
 
 export const callback = notice(1, Callback);

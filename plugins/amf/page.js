@@ -51,7 +51,9 @@ export default function draw(amf, page) {
       ...nodes.map((node) =>
         item(node, [
           el('small', {}, 'node '),
-          state(node.isUp ? 'good' : 'bad', node.isUp ? 'up' : 'down'),
+          node.awaitsFencing
+            ? state('bad', 'lost, not fenced yet')
+            : state(node.isUp ? 'good' : 'bad', node.isUp ? 'up' : 'down'),
           ' ',
           ...adminOf(node),
         ]),

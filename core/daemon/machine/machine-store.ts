@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { messageOf } from '../../base/errors.js';
 import type { Files } from '../../base/files.js';
@@ -12,6 +12,7 @@ import { Handling } from '../../knet/traffic.js';
 const PREFIX = 'machine.';
 const EPOCH = 'machine.epoch';
 const FILE = 'file.';
+const DIRECTORY = 'directory.';
 const VARIABLE = 'variable.';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -64,10 +65,19 @@ export class MachineStore implements Store {
     if (name === 'configuration') return this.configuration;
     if (name.startsWith(VARIABLE)) return process.env[name.slice(VARIABLE.length)];
     if (name.startsWith(FILE)) return JSON.stringify(this.file(name.slice(FILE.length)));
+    if (name.startsWith(DIRECTORY)) return JSON.stringify(this.directory(name.slice(DIRECTORY.length)));
     const [, nodeId, link] = /^link\.(\d+)\.(\d+)$/.exec(name) ?? [];
     if (link !== undefined) return JSON.stringify(this.links?.statistics(Number(nodeId), Number(link)));
     const program = /^process\.(\d+)$/.exec(name);
     return program ? machine.processName(Number(program[1])) : undefined;
+  }
+
+  private directory(name: string): string[] {
+    try {
+      return readdirSync(resolve(dirname(this.configuration), name));
+    } catch {
+      return [];
+    }
   }
 
   private file(name: string): FileReading {
@@ -95,6 +105,10 @@ export class StoredFiles implements Files {
 
   variable(name: string): string | undefined {
     return textOf(this.store, `${VARIABLE}${name}`);
+  }
+
+  list(directory: string): readonly string[] {
+    return readingOf<string[]>(this.store, `${DIRECTORY}${directory}`) ?? [];
   }
 
   read(path: string): string | undefined {

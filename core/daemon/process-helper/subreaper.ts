@@ -56,12 +56,13 @@ export class Subreaper {
     private readonly listener: SubreaperListener,
   ) {
     const request = encode(launch);
+    const { input } = launch.command;
     const out = launch.command.output ? 'pipe' : 'ignore';
     const env = launch.mark === undefined ? {} : { [SUBREAPER_MARK]: launch.mark };
     this.child = spawn(subreaperPath(), {
       argv0: 'chorale-subreaper',
       env,
-      stdio: ['ignore', out, out, 'pipe'],
+      stdio: [input === undefined ? 'ignore' : 'pipe', out, out, 'pipe'],
       detached: true,
     });
     this.child.on('error', (error) => this.end({ failure: error.message }));
@@ -76,6 +77,8 @@ export class Subreaper {
     }
     this.control = control as Socket;
     this.control.on('error', () => undefined).write(request);
+    // The program need not read it.
+    this.child.stdin?.on('error', () => undefined).end(input);
     this.follow();
   }
 

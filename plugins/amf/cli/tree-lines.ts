@@ -23,6 +23,11 @@ export function treeLines({ applications = [], nodes = [], started }: Partial<Am
       ? [style.red('nothing runs: no node is quorate, see "chorale quorum status"')]
       : []),
     ...(down.length > 0 && down.length < nodes.length ? [style.yellow(`nodes down: ${down.join(', ')}`)] : []),
+    ...nodes
+      .filter(({ awaitsFencing }) => awaitsFencing)
+      .map(({ name }) =>
+        style.red(`${shortOf(name)} is lost; its work moves when it is fenced, see "chorale fence status"`),
+      ),
     ...waits,
     ...applications.flatMap((one) => applicationLines(one, nodes, style)),
   ];

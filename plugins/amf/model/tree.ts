@@ -12,17 +12,21 @@ export interface AmfTree {
   readonly applications: readonly ReturnType<typeof applicationTree>[];
 }
 
-export function treeOf(cluster: Cluster, assignmentOf: (instance: Instance) => Assignment): AmfTree {
+export function treeOf(
+  cluster: Cluster,
+  assignmentOf: (instance: Instance) => Assignment,
+  awaitingFence: readonly number[],
+): AmfTree {
   return {
     name: cluster.name,
     admin: nameOf(AdminState, cluster.state.admin),
     started: cluster.state.started === true,
-    nodes: cluster.nodes.map(nodeTree),
+    nodes: cluster.nodes.map((node) => nodeTree(node, awaitingFence)),
     applications: cluster.applications.map((one) => applicationTree(one, assignmentOf)),
   };
 }
 
-function nodeTree({ name, state, isUp, configuration }: AmfNode) {
+function nodeTree({ name, state, isUp, configuration }: AmfNode, awaitingFence: readonly number[]) {
   return {
     name,
     host: configuration.host,
@@ -30,6 +34,7 @@ function nodeTree({ name, state, isUp, configuration }: AmfNode) {
     admin: nameOf(AdminState, state.admin),
     operational: operational(state.disabled),
     isUp,
+    ...(awaitingFence.includes(state.member!) && { awaitsFencing: true }),
   };
 }
 

@@ -1,5 +1,5 @@
 import { QuorumGate } from 'chorale/sdk/engine';
-import type { Clock, Logger, OwnerId, Power, Processes, QuorumView, Timer } from 'chorale/sdk/engine';
+import type { Clock, Fencing, Logger, OwnerId, Power, Processes, QuorumView, Timer } from 'chorale/sdk/engine';
 import type { Callback, ErrorReport, Report } from '../messages.proto.js';
 import type { Application, Cluster, Component } from '../model/entities.js';
 import { RecommendedRecovery } from '../states.js';
@@ -19,6 +19,7 @@ export interface DutyDependencies {
   readonly clock: Clock;
   readonly log: Logger;
   readonly quorum: QuorumView;
+  fencing(): Fencing | undefined;
   readonly processes: Processes;
   readonly crashLoops: CrashLoops;
   /** Without it, a node that must reboot kills its components and starts over instead. */

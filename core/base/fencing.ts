@@ -1,0 +1,23 @@
+/**
+ * The state of a node in the fence domain.
+ *
+ * - `member`: it is fenced if it fails.
+ * - `outside`: it has left the domain gracefully, does not run the service, or has never been seen.
+ * - `victim`: it has failed, and may still be running.
+ * - `fenced`: it has been fenced, and has not rejoined since.
+ */
+export type FenceState = 'member' | 'outside' | 'victim' | 'fenced';
+
+/** The fence service as other engines see it: `context.service<Fencing>('fence')`. Its answers are those of this node's partition. */
+export interface Fencing {
+  stateOf(nodeId: number): FenceState;
+  /** This node may begin to take work: it is an unfenced member, and startup fencing is complete. */
+  readonly mayStartWork: boolean;
+  /** This node has been fenced and is still running, as after fabric fencing. It must stop its work. */
+  readonly isExcluded: boolean;
+  /**
+   * Has a node fenced that was lost with the caller's work, even if it is outside the domain. It does nothing for a node that is on the
+   * ring or already fenced. Repeat the call until the state is `fenced`.
+   */
+  demand(nodeId: number): void;
+}

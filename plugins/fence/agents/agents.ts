@@ -1,0 +1,138 @@
+import type { Clock, ProcessEnd, Processes, RunningProcess } from 'chorale/sdk/engine';
+import type { DeviceUse } from '../configuration/types.js';
+import { argumentsOf, delayMsOf, withoutSecrets } from './arguments.js';
+
+/** The name of all agents' processes. */
+const PROCESS_NAME = 'agent';
+const MAX_OUTPUT_LENGTH = 256 * 1024;
+const MAX_REASON_LENGTH = 300;
+
+export interface AgentCall {
+  readonly use: DeviceUse;
+  /** Missing for an action on the whole device. */
+  readonly nodeName?: string;
+  /** Missing: the configured action. */
+  readonly action?: string;
+  /** It goes ahead of the device's other calls, and ends one that only reads. */
+  readonly switches?: boolean;
+}
+
+export interface AgentResult {
+  /** Undefined if the agent could not start, was killed, or timed out. */
+  readonly exitCode: number | undefined;
+  /** Standard output and error, without passwords. */
+  readonly output: string;
+  /** How the agent ended, with its last line, for a log or a warning. */
+  readonly text: string;
+}
+
+/** Work that calls agents one after another. */
+export type AgentWork<T> = Generator<AgentCall, T, AgentResult>;
+
+interface Job {
+  call: AgentCall;
+  readonly next: (result: AgentResult) => void;
+  process?: RunningProcess | undefined;
+  /** Its agent was killed for a more urgent one, and starts again afterwards. */
+  isPreempted?: boolean;
+  isCancelled?: boolean;
+}
+
+/** Runs fence agents. A device gets one agent at a time, because many accept only one login. */
+export class Agents {
+  /** By device name. The first job of each is running. */
+  private readonly queues = new Map<string, Job[]>();
+
+  constructor(
+    private readonly processes: Processes,
+    private readonly clock: Clock,
+    private readonly timeoutMs: () => number,
+  ) {}
+
+  /** Kills the agents of an earlier engine. This also starts the process helper, which would otherwise delay the first fencing. */
+  prepare(ready: () => void): void {
+    this.processes.end(PROCESS_NAME, ready);
+  }
+
+  /** Runs the work, and passes its result to `done`. The function returned kills its agent; `done` is not called then. */
+  run<T>(work: AgentWork<T>, done: (result: T) => void): () => void {
+    let job: Job | undefined;
+    const proceed = (step: IteratorResult<AgentCall, T>): void => {
+      if (step.done === true) {
+        job = undefined;
+        return done(step.value);
+      }
+      job = { call: step.value, next: (result) => proceed(work.next(result)) };
+      this.enqueue(job);
+    };
+    proceed(work.next());
+    return () => job && this.cancel(job);
+  }
+
+  private enqueue(job: Job): void {
+    const { name } = job.call.use.device;
+    const queue = this.queues.get(name) ?? [];
+    this.queues.set(name, queue);
+    const [running] = queue;
+    const reader = job.call.switches === true ? queue.findIndex((one, at) => at > 0 && !one.call.switches) : -1;
+    queue.splice(reader < 0 ? queue.length : reader, 0, job);
+    if (running === undefined) return this.start(job, queue);
+    if (job.call.switches !== true || running.call.switches === true) return;
+    running.isPreempted = true;
+    running.process?.signal('SIGKILL');
+  }
+
+  private cancel(job: Job): void {
+    job.isCancelled = true;
+    if (job.process !== undefined) return job.process.signal('SIGKILL');
+    const queue = this.queues.get(job.call.use.device.name)!;
+    if (queue.includes(job)) queue.splice(queue.indexOf(job), 1);
+  }
+
+  private start(job: Job, queue: Job[]): void {
+    const { use, nodeName, action } = job.call;
+    const parameters = argumentsOf(use, nodeName, action);
+    const timeoutMs = this.timeoutMs() + delayMsOf(use);
+    const decoder = new TextDecoder();
+    let output = '';
+    let hasTimedOut = false;
+    const timer = this.clock.timer(() => {
+      hasTimedOut = true;
+      job.process?.signal('SIGKILL');
+    });
+    timer.start(timeoutMs);
+    const input = parameters.map(([name, value]) => `${name}=${value}\n`).join('');
+    const command = { program: use.device.agent, name: PROCESS_NAME, input, output: true, cleanEnvironment: true };
+    job.process = this.processes.start(command, (event) => {
+      if (event.kind === 'output' && output.length < MAX_OUTPUT_LENGTH)
+        output += decoder.decode(event.bytes, { stream: true });
+      if (event.kind !== 'ended') return;
+      timer.stop();
+      const how = hasTimedOut && event.exitCode === undefined ? `timed out after ${timeoutMs / 1000} s` : endOf(event);
+      this.ended(job, queue, resultOf(use, event.exitCode, how, withoutSecrets(output, parameters)));
+    });
+  }
+
+  private ended(job: Job, queue: Job[], result: AgentResult): void {
+    const isRepeated = job.isPreempted === true && job.isCancelled !== true && result.exitCode === undefined;
+    job.process = undefined;
+    job.isPreempted = false;
+    queue.shift();
+    if (isRepeated) queue.push(job);
+    if (queue.length > 0) this.start(queue[0]!, queue);
+    if (!isRepeated && job.isCancelled !== true) job.next(result);
+  }
+}
+
+function endOf({ exitCode, signal, failure }: ProcessEnd): string {
+  if (failure !== undefined) return `could not be started (${failure}); install it in the daemon's PATH`;
+  return signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`;
+}
+
+function resultOf({ device }: DeviceUse, exitCode: number | undefined, how: string, output: string): AgentResult {
+  const lines = output.split('\n').filter((line) => line.trim() !== '');
+  // The agents' library ends its errors with a hint at --help.
+  const reason = lines.findLast((line) => /error|fail/i.test(line)) ?? lines.at(-1);
+  const because = reason === undefined ? '' : `: ${reason.trim().slice(0, MAX_REASON_LENGTH)}`;
+  return { exitCode, output, text: `${device.agent} (device ${device.name}) ${how}${because}` };
+}

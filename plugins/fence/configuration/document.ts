@@ -1,0 +1,120 @@
+import { childrenOf } from 'chorale/sdk/engine';
+import type { ClusterElement } from 'chorale/sdk/engine';
+import { actionOf } from '../agents/arguments.js';
+import { DEFAULT_SETTINGS } from './types.js';
+import type {
+  ConfiguredNode,
+  Device,
+  DeviceUse,
+  FenceConfiguration,
+  FenceSettings,
+  Method,
+  Parameters,
+} from './types.js';
+
+/** Actions after which a node is off, or cut off from its storage. Without one, an agent reboots or disables. */
+const FENCING_ACTIONS = ['', 'off', 'reboot', 'disable'];
+const MIN_RETRY_MS = 3000;
+
+type Report = (problem: string) => void;
+
+/** Reads the fencing elements of a cluster.conf. */
+export function configurationOf(root: ClusterElement): FenceConfiguration {
+  const problems: string[] = [];
+  const report: Report = (problem) => void problems.push(problem);
+  const devices = new Map<string, Device>();
+  for (const [, attributes] of childrenOf(childrenOf([root], 'fencedevices'), 'fencedevice')) {
+    const { name = '', agent = '' } = attributes;
+    if (name === '' || agent === '') report(`fence device "${name}" needs a name and an agent`);
+    else if (devices.has(name)) report(`fence device "${name}" is defined twice: rename one`);
+    else devices.set(name, { name, agent, parameters: parametersOf(attributes) });
+  }
+  const nodes = childrenOf(childrenOf([root], 'clusternodes'), 'clusternode').map((node) =>
+    nodeOf(node, devices, report),
+  );
+  const [[, daemon] = ['', {}]] = childrenOf([root], 'fence_daemon');
+  return { ...settingsOf(daemon, report), nodes, devices: [...devices.values()], problems };
+}
+
+function nodeOf(element: ClusterElement, devices: ReadonlyMap<string, Device>, report: Report): ConfiguredNode {
+  const { name = '', nodeid } = element[1];
+  const methods = childrenOf(childrenOf([element], 'fence'), 'method').flatMap((method, at): Method[] => {
+    const { name: methodName = `${at + 1}` } = method[1];
+    const where = `method "${methodName}" of node ${name}`;
+    const uses = usesOf([method], devices, (problem) => report(`${where} ${problem}`));
+    // Configuration tools write empty methods.
+    if (uses === undefined || uses.length === 0) return [];
+    if (uses.some((use) => FENCING_ACTIONS.includes(actionOf(use)))) return [{ name: methodName, uses }];
+    report(`${where} switches nothing off: give one of its devices the action off or reboot`);
+    return [];
+  });
+  const unfence = usesOf(childrenOf([element], 'unfence'), devices, (problem) =>
+    report(`unfencing of node ${name} ${problem}`),
+  );
+  return { nodeId: Number(nodeid), name, methods, unfence: unfence ?? [] };
+}
+
+/** Undefined if one is invalid: the rest of a method, such as one of two power supplies, would report a success without fencing. */
+function usesOf(
+  parents: readonly ClusterElement[],
+  devices: ReadonlyMap<string, Device>,
+  report: Report,
+): DeviceUse[] | undefined {
+  const uses: DeviceUse[] = [];
+  for (const [, attributes] of childrenOf(parents, 'device')) {
+    const { name = '' } = attributes;
+    const device = devices.get(name);
+    if (device === undefined) return void report(`uses the fence device "${name}", which is not defined`);
+    const parameters = parametersOf(attributes);
+    const [broken] = [...parameters, ...device.parameters].find(([, value]) => /[\r\n]/.test(value)) ?? [];
+    if (broken !== undefined) return void report(`has a line break in the parameter ${broken}: remove it`);
+    uses.push({ device, parameters });
+  }
+  return uses;
+}
+
+function parametersOf(attributes: Readonly<Record<string, string>>): Parameters {
+  return Object.entries(attributes).filter(([name]) => name !== 'name');
+}
+
+function settingsOf(attributes: Readonly<Record<string, string>>, report: Report): FenceSettings {
+  const read = <T>(name: string, usual: T, expected: string, parse: (text: string) => T | undefined): T => {
+    const text = attributes[name];
+    const value = text === undefined ? usual : parse(text.trim());
+    if (value === undefined) report(`the fencing setting ${name} is "${text}": give ${expected}`);
+    return value ?? usual;
+  };
+  const flag = (name: string): boolean => read(name, false, '0 or 1', flagOf);
+  const time = (name: string, usual: number): number => read(name, usual, 'a number of seconds', millisecondsOf);
+  const delay = (name: string, usual: number): number =>
+    read(name, usual, 'a number of seconds, or -1 for no end', (text) =>
+      text === '-1' ? Infinity : millisecondsOf(text),
+    );
+  const defaults = DEFAULT_SETTINGS;
+  return {
+    cleanStart: flag('clean_start'),
+    skipUndefined: flag('skip_undefined'),
+    postJoinDelayMs: delay('post_join_delay', defaults.postJoinDelayMs),
+    postFailDelayMs: delay('post_fail_delay', defaults.postFailDelayMs),
+    twoNodeDelayMs: time('two_node_delay', defaults.twoNodeDelayMs),
+    retryMs: Math.max(MIN_RETRY_MS, time('override_time', defaults.retryMs)),
+    agentTimeoutMs: read(
+      'agent_timeout',
+      defaults.agentTimeoutMs,
+      'a positive number of seconds',
+      (text) => millisecondsOf(text) || undefined,
+    ),
+    monitorIntervalMs: time('monitor_interval', defaults.monitorIntervalMs),
+    overridePath: attributes['override_path'] ?? defaults.overridePath,
+  };
+}
+
+function flagOf(text: string): boolean | undefined {
+  if (/^(1|yes|true|on)$/i.test(text)) return true;
+  return /^(0|no|false|off)$/i.test(text) ? false : undefined;
+}
+
+/** At most six digits, so that the time fits a timer. */
+function millisecondsOf(text: string): number | undefined {
+  return /^\d{1,6}(\.\d+)?$/.test(text) ? 1000 * Number(text) : undefined;
+}

@@ -1,0 +1,73 @@
+/** An agent's arguments, in the order in which it reads them. The last of several with one name counts. */
+export type Parameters = readonly (readonly [name: string, value: string])[];
+
+/** A `fencedevice`: an agent with the parameters that all its uses share. */
+export interface Device {
+  readonly name: string;
+  readonly agent: string;
+  readonly parameters: Parameters;
+}
+
+/** A `device` line of a node. */
+export interface DeviceUse {
+  readonly device: Device;
+  readonly parameters: Parameters;
+}
+
+/** A method succeeds if all its devices do, in order. */
+export interface Method {
+  readonly name: string;
+  readonly uses: readonly DeviceUse[];
+}
+
+export interface ConfiguredNode {
+  readonly nodeId: number;
+  readonly name: string;
+  /** They are tried in order until one succeeds. */
+  readonly methods: readonly Method[];
+  readonly unfence: readonly DeviceUse[];
+}
+
+export interface FenceSettings {
+  /** Nodes that are absent when the cluster first gets quorum are not fenced. */
+  readonly cleanStart: boolean;
+  /** The same, for nodes without methods only. */
+  readonly skipUndefined: boolean;
+  /** The delays may be Infinity. */
+  readonly postJoinDelayMs: number;
+  readonly postFailDelayMs: number;
+  /** In a cluster of two, the node with the higher id waits this much longer. */
+  readonly twoNodeDelayMs: number;
+  /** The pause after a failed attempt (`override_time`). */
+  readonly retryMs: number;
+  /** Beyond an agent's own `delay`. */
+  readonly agentTimeoutMs: number;
+  /** 0: devices are not monitored. */
+  readonly monitorIntervalMs: number;
+  readonly overridePath: string;
+}
+
+export interface FenceConfiguration extends FenceSettings {
+  readonly nodes: readonly ConfiguredNode[];
+  readonly devices: readonly Device[];
+  /** Errors, each with its remedy. The methods and settings that they concern are left out. */
+  readonly problems: readonly string[];
+}
+
+export const DEFAULT_SETTINGS: FenceSettings = {
+  cleanStart: false,
+  skipUndefined: false,
+  postJoinDelayMs: 6000,
+  postFailDelayMs: 0,
+  twoNodeDelayMs: 5000,
+  retryMs: 3000,
+  agentTimeoutMs: 120_000,
+  monitorIntervalMs: 600_000,
+  overridePath: '/var/run/cluster/fenced_override',
+};
+
+/** Gives the engine its configuration, and reports a reload. */
+export interface ConfigurationSource {
+  read(): FenceConfiguration;
+  follow(changed: () => void): void;
+}

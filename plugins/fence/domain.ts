@@ -1,0 +1,233 @@
+import type { ReplyTo } from 'chorale/sdk/engine';
+import type { Attempt, Case, DomainNode, DomainState, FenceEvent, FencedBy, NodeRecord } from './state.js';
+
+/** After this many failed attempts the next node becomes the executor: a device may be unreachable from one node only. */
+const ATTEMPTS_PER_EXECUTOR = 3;
+
+/** The origin of a change, equal on all nodes. */
+export interface Cause {
+  readonly reporter: number;
+  readonly timeMs: number;
+}
+
+export interface DomainEffects {
+  event(event: FenceEvent): void;
+  /** `error` is undefined if the node is fenced. */
+  answer(to: ReplyTo, error?: string): void;
+}
+
+/**
+ * The rules of fencing on one ring, which all its members apply in the same order. They do not depend on quorum, which changes outside
+ * that order: a quorate node confirms victims and begins attempts by messages.
+ */
+export class Domain {
+  constructor(
+    readonly state: DomainState,
+    readonly ring: string,
+    readonly members: readonly number[],
+    readonly nodes: Map<number, DomainNode>,
+    private readonly effects: DomainEffects,
+  ) {}
+
+  /** The members that may run agents, by ascending node id. */
+  get executors(): number[] {
+    return this.members.filter((nodeId) => this.nodes.has(nodeId) && this.state.stateOf(nodeId) === 'member');
+  }
+
+  /** The node that runs the victim's attempt, or will begin the next. */
+  executorOf({ attempt, failures }: Case): number | undefined {
+    const { executors } = this;
+    return attempt?.executor ?? executors[Math.floor(failures / ATTEMPTS_PER_EXECUTOR) % executors.length];
+  }
+
+  get needsConfirmation(): boolean {
+    return !this.state.isStarted || this.state.cases.some(([, one]) => !one.isConfirmed);
+  }
+
+  /** Call it once, when the ring is synchronized. `hasJoins`: the change has added nodes. */
+  install(hasJoins: boolean, cause: Cause): void {
+    for (const [nodeId, record] of this.state.records) {
+      // Quorum comes only now, if at all. The node gets the same time to return as at a start.
+      if (record.case?.isConfirmed === false) Object.assign(record.case, { delay: 'join', isFromOutage: true });
+      if (record.state === 'member' && !this.members.includes(nodeId))
+        this.open(nodeId, 'failed', hasJoins ? 'join' : 'fail', `${this.ring}/${nodeId}`);
+    }
+    this.reconcile(cause);
+  }
+
+  /** A member's engine has ended. Unless it has left the domain, the node is still fenced if it leaves the ring. */
+  engineStopped(nodeId: number, cause: Cause): void {
+    this.nodes.delete(nodeId);
+    this.reconcile(cause);
+  }
+
+  confirm(startup: readonly number[], cause: Cause): void {
+    const { state } = this;
+    for (const nodeId of state.isStarted ? [] : startup) {
+      if (!state.records.has(nodeId)) this.open(nodeId, 'startup', 'join', `${this.ring}/${nodeId}`);
+    }
+    state.isStarted = true;
+    for (const [nodeId, one] of state.cases) {
+      if (one.isConfirmed) continue;
+      one.isConfirmed = true;
+      const text = one.reason === 'startup' ? 'it has not joined since the cluster started' : 'it has failed';
+      this.publish({ ...cause, nodeId, kind: 'pending', text });
+    }
+  }
+
+  /** Starts the attempt if its executor is the one in turn. */
+  begin(nodeId: number, caseId: string, attempt: Attempt): void {
+    const one = this.state.records.get(nodeId)?.case;
+    if (one?.id !== caseId || !one.isConfirmed || one.attempt !== undefined) return;
+    if (this.executorOf(one) === attempt.executor) one.attempt = attempt;
+  }
+
+  /** Ends an attempt. The result of any other attempt is ignored: the node may have been back since that began. */
+  finish(
+    nodeId: number,
+    attemptId: number,
+    result: { ok: boolean; cancelled: boolean; text: string },
+    cause: Cause,
+  ): void {
+    const record = this.state.records.get(nodeId);
+    const one = record?.case;
+    if (one?.attempt?.id !== attemptId || one.attempt.executor !== cause.reporter) return;
+    delete one.attempt;
+    const { ok, cancelled, text } = result;
+    if (ok) return this.fenced(nodeId, 'agent', text, cause);
+    if (!cancelled) {
+      one.failures++;
+      one.lastError = text;
+      this.publish({ ...cause, nodeId, kind: 'failed', text });
+      for (const waiter of one.waiters.splice(0)) this.effects.answer(waiter, text);
+      // Nothing waits for a node that has not failed, and it must not be switched off long after the caller was refused.
+      if (one.reason === 'requested') this.withdraw(nodeId, record!, cause);
+    }
+    this.reconcile(cause);
+  }
+
+  /** A caller wants the node fenced now, whatever its state. */
+  request(nodeId: number, by: string, waiter: ReplyTo, caseId: string, cause: Cause): void {
+    const one = this.state.records.get(nodeId)?.case ?? this.open(nodeId, 'requested', 'none', caseId);
+    one.waiters.push(waiter);
+    one.delay = 'none';
+    one.delayStamp++;
+    if (one.isConfirmed) return;
+    one.isConfirmed = true;
+    this.publish({ ...cause, nodeId, kind: 'pending', text: `requested by ${by}` });
+  }
+
+  /** See `Fencing.demand`. */
+  demand(nodeId: number, caseId: string): void {
+    if (this.state.stateOf(nodeId) === 'outside' && !this.members.includes(nodeId))
+      this.open(nodeId, 'failed', 'fail', caseId);
+  }
+
+  fenced(nodeId: number, how: FencedBy, text: string, cause: Cause): void {
+    const record = this.recordOf(nodeId);
+    const waiters = record.case?.waiters ?? [];
+    delete record.case;
+    record.state = 'fenced';
+    record.lastFence = { ...cause, how };
+    this.publish({ ...cause, nodeId, kind: 'fenced', how, text });
+    for (const waiter of waiters) this.effects.answer(waiter);
+    this.reconcile(cause);
+  }
+
+  /** A ring member enters or leaves the domain. A victim cannot escape by leaving. */
+  setJoined(nodeId: number, joined: boolean, cause: Cause): void {
+    this.nodes.get(nodeId)!.joined = joined;
+    if (!joined && this.state.stateOf(nodeId) === 'member') this.recordOf(nodeId).state = 'outside';
+    this.reconcile(cause);
+  }
+
+  /** An operator has unfenced a node that was fenced while it kept running. */
+  readmit(nodeId: number, cause: Cause): void {
+    if (this.state.stateOf(nodeId) !== 'fenced') return;
+    this.admit(nodeId);
+    this.publish({ ...cause, nodeId, kind: 'unfenced', text: 'it may take work again' });
+  }
+
+  /** Brings the records of the ring's members up to date. */
+  private reconcile(cause: Cause): void {
+    for (const [nodeId, one] of this.state.cases) {
+      const { attempt } = one;
+      if (attempt !== undefined && this.nodes.get(attempt.executor)?.run !== attempt.run) delete one.attempt;
+      // A member that fails while a request is open must be fenced like any other.
+      if (one.before === 'member' && !this.members.includes(nodeId)) one.reason = 'failed';
+    }
+    for (const nodeId of this.members) {
+      const record = this.recordOf(nodeId);
+      if (record.case !== undefined) {
+        if (this.isBackCleanly(nodeId, record, record.case)) this.avert(nodeId, record.case, cause);
+      } else if (record.state !== 'fenced' || this.hasRestarted(nodeId, record)) {
+        // A member whose engine has failed stays one.
+        if (record.state !== 'member' || this.nodes.has(nodeId)) this.admit(nodeId);
+      }
+    }
+  }
+
+  private isBackCleanly(nodeId: number, record: NodeRecord, one: Case): boolean {
+    // A running agent may switch the node off at any moment.
+    if (one.attempt !== undefined) return false;
+    const node = this.nodes.get(nodeId);
+    if (!one.isConfirmed) return true;
+    if (node === undefined) return one.reason === 'startup';
+    if (node.hasKernelState) return false;
+    // After an outage the nodes return one by one, and the last must not be fenced for that.
+    return (
+      (one.isFromOutage === true && one.failures + one.waiters.length === 0) ||
+      (node.run !== record.run && !node.served)
+    );
+  }
+
+  private hasRestarted(nodeId: number, record: NodeRecord): boolean {
+    const node = this.nodes.get(nodeId);
+    return node === undefined || (node.run !== record.run && !node.hasKernelState);
+  }
+
+  private avert(nodeId: number, one: Case, cause: Cause): void {
+    this.admit(nodeId);
+    for (const waiter of one.waiters) this.effects.answer(waiter, 'it has restarted and rejoined before it was fenced');
+    if (!one.isConfirmed) return;
+    this.publish({ ...cause, nodeId, kind: 'averted', text: 'it has rejoined cleanly' });
+    // While nodes keep arriving, the other victims get more time.
+    for (const [, other] of this.state.cases) {
+      if (other.failures > 0 || other.delay === 'none') continue;
+      other.delay = 'join';
+      other.delayStamp++;
+    }
+  }
+
+  private withdraw(nodeId: number, record: NodeRecord, cause: Cause): void {
+    record.state = record.case!.before;
+    delete record.case;
+    this.publish({ ...cause, nodeId, kind: 'averted', text: 'the request has failed, and is not repeated' });
+  }
+
+  private admit(nodeId: number): void {
+    const record = this.recordOf(nodeId);
+    const node = this.nodes.get(nodeId);
+    delete record.case;
+    record.state = node?.joined === true ? 'member' : 'outside';
+    record.run = node?.run ?? 0;
+  }
+
+  private open(nodeId: number, reason: Case['reason'], delay: Case['delay'], id: string): Case {
+    const record = this.recordOf(nodeId);
+    const progress = { isConfirmed: false, delayStamp: 0, failures: 0, lastError: '', waiters: [] };
+    record.case = { id, reason, before: record.state, delay, ...progress };
+    record.state = 'victim';
+    return record.case;
+  }
+
+  private recordOf(nodeId: number): NodeRecord {
+    const { records } = this.state;
+    if (!records.has(nodeId)) records.set(nodeId, { state: 'outside', run: 0 });
+    return records.get(nodeId)!;
+  }
+
+  private publish(event: FenceEvent): void {
+    this.effects.event(this.state.remember(event));
+  }
+}

@@ -1,0 +1,166 @@
+import type { Clock, Logger, QuorumView, Timer } from 'chorale/sdk/engine';
+import { fenceNode } from './agents/actions.js';
+import type { Agents } from './agents/agents.js';
+import { delayMsOf } from './agents/arguments.js';
+import type { FenceConfiguration } from './configuration/types.js';
+import type { Domain } from './domain.js';
+import type { Begin, Confirm, Result } from './messages.proto.js';
+import type { Case } from './state.js';
+
+export interface ExecutorDependencies {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly quorum: QuorumView;
+  readonly agents: Agents;
+  configuration(): FenceConfiguration;
+  // These multicast ordered messages.
+  confirm(message: Confirm): void;
+  begin(message: Begin): void;
+  result(message: Result): void;
+}
+
+/** The time at which this node may begin a case's next attempt. */
+interface Schedule {
+  /** The case, its delay and its failures. The time starts over when they change. */
+  readonly key: string;
+  readonly since: number;
+  /** The ring on which this node has asked to begin. */
+  askedOn?: string;
+}
+
+/** This node's part of fencing: it confirms victims, waits for the delays and runs the agents, all only while it is quorate. */
+export class Executor {
+  /** By victim. Every node keeps them, so that one that takes over does not wait again. */
+  private readonly schedules = new Map<number, Schedule>();
+  /** By attempt id. The function kills the agent; it is undefined once the result has been sent. */
+  private readonly running = new Map<number, { readonly nodeId: number; cancel: (() => void) | undefined }>();
+  private readonly timer: Timer;
+  private domain: Domain | undefined;
+  private isConfirming = false;
+
+  constructor(private readonly dependencies: ExecutorDependencies) {
+    this.timer = dependencies.clock.timer(() => this.update());
+  }
+
+  /** The domain of a new ring; undefined while one is being synchronized. */
+  setDomain(domain: Domain | undefined): void {
+    this.domain = domain;
+    this.isConfirming = false;
+  }
+
+  /** This node's confirmation has been delivered. */
+  confirmed(): void {
+    this.isConfirming = false;
+  }
+
+  /** The time until the victim's next attempt; undefined before it is confirmed. */
+  waitMsOf(nodeId: number, one: Case): number | undefined {
+    const schedule = this.schedules.get(nodeId);
+    return schedule && Math.max(0, schedule.since + this.delayMsOf(nodeId, one) - this.dependencies.clock.now());
+  }
+
+  /** Call it after every change of the domain, of quorum or of the configuration. */
+  update(): void {
+    const { domain } = this;
+    const { quorum, nodeId: self } = this.dependencies;
+    if (!quorum.quorate) this.cancelAll();
+    if (domain === undefined) return;
+    this.schedule(domain);
+    this.followAttempts(domain);
+    if (!quorum.quorate) return;
+    if (domain.needsConfirmation && domain.executors[0] === self && !this.isConfirming) this.confirm(domain);
+    let nextMs = Infinity;
+    for (const [nodeId, one] of domain.state.cases) {
+      const schedule = this.schedules.get(nodeId);
+      if (schedule === undefined || one.attempt !== undefined || domain.executorOf(one) !== self) continue;
+      const waitMs = this.waitMsOf(nodeId, one)!;
+      if (waitMs > 0) nextMs = Math.min(nextMs, waitMs);
+      if (waitMs > 0 || schedule.askedOn === domain.ring) continue;
+      schedule.askedOn = domain.ring;
+      this.dependencies.begin({ ring: domain.ring, node: nodeId, caseId: one.id });
+    }
+    if (nextMs < Infinity) this.timer.start(Math.ceil(nextMs));
+  }
+
+  /** This node's request to begin has been delivered. It may ask again if the request was not granted. */
+  began(nodeId: number): void {
+    delete this.schedules.get(nodeId)?.askedOn;
+  }
+
+  private confirm({ ring }: Domain): void {
+    const { cleanStart, skipUndefined, nodes } = this.dependencies.configuration();
+    const startup = cleanStart ? [] : nodes.filter(({ methods }) => methods.length > 0 || !skipUndefined);
+    this.isConfirming = true;
+    this.dependencies.confirm({ ring, startup: startup.map(({ nodeId }) => nodeId) });
+  }
+
+  private schedule({ state }: Domain): void {
+    const { schedules, dependencies } = this;
+    // Without quorum the delays do not run: they start over when it returns.
+    const cases = new Map(state.cases.filter(([, one]) => one.isConfirmed && dependencies.quorum.quorate));
+    for (const nodeId of schedules.keys()) if (!cases.has(nodeId)) schedules.delete(nodeId);
+    for (const [nodeId, { id, delayStamp, failures }] of cases) {
+      const key = `${id} ${delayStamp} ${failures}`;
+      if (schedules.get(nodeId)?.key !== key) schedules.set(nodeId, { key, since: dependencies.clock.now() });
+    }
+  }
+
+  private delayMsOf(nodeId: number, { delay, failures, waiters }: Case): number {
+    const { postFailDelayMs, postJoinDelayMs, retryMs } = this.dependencies.configuration();
+    if (failures > 0) return waiters.length > 0 ? 0 : retryMs;
+    if (delay === 'none') return this.domain?.members.includes(nodeId) === true ? 0 : this.raceDelayMs(nodeId);
+    return (delay === 'join' ? postJoinDelayMs : postFailDelayMs) + this.raceDelayMs(nodeId);
+  }
+
+  /** Both halves of a split cluster of two are quorate, and would switch each other off. An agent's `delay` settles that too. */
+  private raceDelayMs(victim: number): number {
+    const { nodes, twoNodeDelayMs } = this.dependencies.configuration();
+    if (nodes.length !== 2 || this.dependencies.nodeId < victim) return 0;
+    const uses = nodes.flatMap(({ methods }) => methods.flatMap((method) => method.uses));
+    return uses.some((use) => delayMsOf(use) > 0) ? 0 : twoNodeDelayMs;
+  }
+
+  /** Starts the agents of this node's attempts, and kills those of attempts that are over. */
+  private followAttempts({ state }: Domain): void {
+    const own = new Map(
+      state.cases.flatMap(([nodeId, { attempt, failures }]) =>
+        attempt?.executor === this.dependencies.nodeId ? [[attempt.id, { nodeId, failures }] as const] : [],
+      ),
+    );
+    for (const [id, { cancel }] of this.running) {
+      if (own.has(id)) continue;
+      cancel?.();
+      this.running.delete(id);
+    }
+    for (const [id, { nodeId, failures }] of own) if (!this.running.has(id)) this.run(id, nodeId, failures);
+  }
+
+  private run(attempt: number, nodeId: number, failures: number): void {
+    const { agents, quorum, log, configuration } = this.dependencies;
+    const entry = { nodeId, cancel: undefined as (() => void) | undefined };
+    this.running.set(attempt, entry);
+    let isOver = false;
+    const report = ({ ok, text }: { ok: boolean; text: string }, cancelled = false): void => {
+      isOver = true;
+      entry.cancel = undefined;
+      this.dependencies.result({ node: nodeId, attempt, ok, text, cancelled });
+    };
+    const node = configuration().nodes.find((one) => one.nodeId === nodeId);
+    if (!quorum.quorate) return report({ ok: false, text: '' }, true);
+    if (node === undefined) return report({ ok: false, text: 'it is not in the configuration' });
+    if (failures === 0) log.log('notice', `fencing node ${node.name}`);
+    const cancel = agents.run(fenceNode(node), report);
+    if (!isOver) entry.cancel = cancel;
+  }
+
+  private cancelAll(): void {
+    for (const [attempt, entry] of this.running) {
+      if (entry.cancel === undefined) continue;
+      entry.cancel();
+      entry.cancel = undefined;
+      this.dependencies.log.log('warning', `fencing of node ${entry.nodeId} is cancelled: this node has lost quorum`);
+      this.dependencies.result({ node: entry.nodeId, attempt, ok: false, text: '', cancelled: true });
+    }
+  }
+}

@@ -1,0 +1,17 @@
+import { definePlugin } from 'chorale/sdk/engine';
+import { sourceOf } from './configuration/source.js';
+import { FenceEngine } from './engine.js';
+import { SERVICE } from './operations.js';
+
+export * from './client.js';
+
+/** Fencing (STONITH): `service { name: chorale/fence }`. */
+export default definePlugin({
+  name: 'fence',
+  version: '1.0.0',
+  sdk: 1,
+  service: SERVICE,
+  requires: ['configuration', 'files', 'machine', 'processes'],
+  ringExtensions: ['membershipHints'],
+  create: (context) => new FenceEngine(context, sourceOf(context.capability('configuration'))),
+});

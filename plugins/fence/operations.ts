@@ -1,0 +1,48 @@
+import { Nothing, SERVICE_IDS, local, notice, ordered } from 'chorale/sdk/library';
+import {
+  Begin,
+  Confirm,
+  Demand,
+  FenceRequest,
+  Json,
+  Membership,
+  Monitored,
+  Name,
+  NodeRequest,
+  Result,
+} from './messages.proto.js';
+
+export const SERVICE = { id: SERVICE_IDS.fence, name: 'fence' } as const;
+
+/** Operations that only nodes send. */
+export const NodeOperations = {
+  confirm: ordered(0, Confirm, Nothing),
+  begin: ordered(1, Begin, Nothing),
+  result: ordered(2, Result, Nothing),
+  demand: ordered(3, Demand, Nothing),
+  membership: ordered(4, Membership, Nothing),
+  /** The sender has been fenced, and has unfenced itself. */
+  readmit: ordered(5, Nothing, Nothing),
+  monitored: ordered(6, Monitored, Nothing),
+  /** Another program has fenced a node. */
+  external: ordered(7, NodeRequest, Nothing),
+} as const;
+
+export const Operations = {
+  /** Answered when the node is fenced, or the next attempt has failed. */
+  fence: ordered(16, FenceRequest, Nothing),
+  acknowledge: ordered(17, NodeRequest, Nothing),
+  /** FenceStatus. */
+  status: local(18, Nothing, Json),
+  /** FenceEvent[]. */
+  history: local(19, Nothing, Json),
+  follow: local(20, Nothing, Nothing),
+  unfence: local(21, Name, Nothing),
+  /** PortStatus[] of the named node. */
+  check: local(22, Name, Json),
+  /** Port[] of the named device. */
+  ports: local(23, Name, Json),
+} as const;
+
+/** A FenceEvent, to followers. */
+export const event = notice(1, Json);

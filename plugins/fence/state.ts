@@ -1,0 +1,108 @@
+import type { FenceState, ReplyTo } from 'chorale/sdk/engine';
+
+const MAX_HISTORY = 500;
+
+/** The evidence that a node is fenced. */
+export type FencedBy = 'agent' | 'operator' | 'external' | 'watchdog';
+
+export interface FenceEvent {
+  /** Milliseconds since 1970, on the clock of the node that reported it. */
+  readonly timeMs: number;
+  readonly nodeId: number;
+  /** `pending`: the node is to be fenced. `failed`: an attempt failed. `averted`: it rejoined cleanly, or a request was given up. */
+  readonly kind: 'pending' | 'failed' | 'fenced' | 'averted' | 'unfenced';
+  /** The node that reported it. */
+  readonly reporter: number;
+  readonly how?: FencedBy;
+  readonly text: string;
+  /** For `failed`: the number of consecutive failed attempts. The text is that of the last. */
+  readonly count?: number;
+}
+
+/** One run of a victim's methods. */
+export interface Attempt {
+  readonly id: number;
+  readonly executor: number;
+  /** The run of the executor's engine. */
+  readonly run: number;
+}
+
+/** The fencing of one victim, from its failure to the end. */
+export interface Case {
+  readonly id: string;
+  reason: 'failed' | 'startup' | 'requested';
+  /** The node's state before, to which a failed request returns it. */
+  readonly before: FenceState;
+  /** A quorate node has declared the victim. Until then, nobody can have acted on its failure. */
+  isConfirmed: boolean;
+  /** It was lost when no side had quorum, as in the failure of a switch. */
+  isFromOutage?: true;
+  delay: 'fail' | 'join' | 'none';
+  /** Counts the restarts of the delay. */
+  delayStamp: number;
+  failures: number;
+  lastError: string;
+  attempt?: Attempt;
+  /** Callers that wait for the outcome. */
+  waiters: ReplyTo[];
+}
+
+export interface NodeRecord {
+  state: FenceState;
+  /** The run of the node's engine when it was last a member; 0 if it never was. */
+  run: number;
+  /** Present exactly for a victim. */
+  case?: Case;
+  lastFence?: { readonly timeMs: number; readonly reporter: number; readonly how: FencedBy };
+}
+
+/** A ring member that runs the service. */
+export interface DomainNode {
+  readonly run: number;
+  joined: boolean;
+  readonly served: boolean;
+  readonly hasKernelState: boolean;
+}
+
+/** The replicated state of the fence service. */
+export class DomainState {
+  /** The cluster has had quorum, and the victims of startup fencing are declared. */
+  isStarted = false;
+  records = new Map<number, NodeRecord>();
+  /** Oldest first. */
+  history: FenceEvent[] = [];
+  /** By device name: the error of its last monitoring. */
+  deviceErrors = new Map<string, string>();
+
+  static decode(json: string): DomainState {
+    const { records, deviceErrors, ...rest } = JSON.parse(json) as {
+      records: [number, NodeRecord][];
+      deviceErrors: [string, string][];
+    };
+    return Object.assign(new DomainState(), rest, { records: new Map(records), deviceErrors: new Map(deviceErrors) });
+  }
+
+  encode(): string {
+    return JSON.stringify({ ...this, records: [...this.records], deviceErrors: [...this.deviceErrors] });
+  }
+
+  stateOf(nodeId: number): FenceState {
+    return this.records.get(nodeId)?.state ?? 'outside';
+  }
+
+  get cases(): [nodeId: number, Case][] {
+    return [...this.records].flatMap(([nodeId, record]) => (record.case ? [[nodeId, record.case]] : []));
+  }
+
+  /** Repeated failures share one entry, so that endless retries do not displace the rest. */
+  remember(event: FenceEvent): FenceEvent {
+    const { history } = this;
+    const at = history.findLastIndex(({ nodeId }) => nodeId === event.nodeId);
+    const last = history[at];
+    const isRepeated = event.kind === 'failed' && last?.kind === 'failed';
+    const entry = event.kind === 'failed' ? { ...event, count: isRepeated ? last.count! + 1 : 1 } : event;
+    if (isRepeated) history.splice(at, 1);
+    if (history.push(entry) > MAX_HISTORY) history.shift();
+    return entry;
+  }
+}

@@ -1,0 +1,86 @@
+import type { FenceState } from 'chorale/sdk/engine';
+import type { FenceConfiguration } from './configuration/types.js';
+import type { Domain } from './domain.js';
+import type { Case, DomainState, NodeRecord } from './state.js';
+
+export interface VictimStatus {
+  readonly reason: Case['reason'];
+  /** `quorum`: it waits for quorum. `delay`: it waits for a delay, or for the next attempt. `fencing`: agents are running. */
+  readonly stage: 'quorum' | 'delay' | 'fencing';
+  /** Missing if the delay has no end. */
+  readonly waitMs?: number;
+  readonly executor?: number;
+  readonly failures: number;
+  readonly lastError: string;
+}
+
+export interface FenceNodeStatus {
+  readonly nodeId: number;
+  readonly name: string;
+  readonly state: FenceState;
+  readonly isOnRing: boolean;
+  /** It is on the ring and runs the fence service. */
+  readonly hasService: boolean;
+  readonly methods: readonly { readonly name: string; readonly devices: readonly string[] }[];
+  readonly victim?: VictimStatus;
+  readonly lastFence?: NodeRecord['lastFence'];
+}
+
+/** The fence domain as one node sees it. It has no agent parameters, and thus no passwords. */
+export interface FenceStatus {
+  readonly nodeId: number;
+  readonly quorate: boolean;
+  /** The node that confirms victims, makes the first attempts and monitors the devices. */
+  readonly master?: number;
+  readonly mayStartWork: boolean;
+  /** The error of this node's unfencing; empty if there is none. */
+  readonly unfenceError: string;
+  readonly nodes: readonly FenceNodeStatus[];
+  readonly devices: readonly { readonly name: string; readonly agent: string; readonly error: string }[];
+  /** Errors in the configuration. */
+  readonly problems: readonly string[];
+}
+
+export interface StatusSources extends Pick<FenceStatus, 'nodeId' | 'quorate' | 'mayStartWork' | 'unfenceError'> {
+  readonly state: DomainState;
+  readonly domain: Domain | undefined;
+  readonly configuration: FenceConfiguration;
+  waitMsOf(nodeId: number, one: Case): number | undefined;
+}
+
+export function statusOf({ state, domain, configuration, waitMsOf, ...own }: StatusSources): FenceStatus {
+  const { nodes, devices, problems } = configuration;
+  const victimOf = (nodeId: number, one: Case): VictimStatus => {
+    const waitMs = waitMsOf(nodeId, one);
+    const executor = domain?.executorOf(one);
+    const stage = waitMs === undefined ? 'quorum' : one.attempt === undefined ? 'delay' : 'fencing';
+    const { reason, failures, lastError } = one;
+    const wait = stage === 'delay' && waitMs! < Infinity && { waitMs: Math.round(waitMs!) };
+    return { reason, stage, ...wait, ...(executor && { executor }), failures, lastError };
+  };
+  const nodeOf = (nodeId: number): FenceNodeStatus => {
+    const { name = `${nodeId}`, methods = [] } = nodes.find((one) => one.nodeId === nodeId) ?? {};
+    const record = state.records.get(nodeId);
+    return {
+      nodeId,
+      name,
+      state: state.stateOf(nodeId),
+      isOnRing: domain?.members.includes(nodeId) === true,
+      hasService: domain?.nodes.has(nodeId) === true,
+      methods: methods.map((method) => ({ name: method.name, devices: method.uses.map(({ device }) => device.name) })),
+      ...(record?.case && { victim: victimOf(nodeId, record.case) }),
+      ...(record?.lastFence && { lastFence: record.lastFence }),
+    };
+  };
+  // A node that was removed from the configuration is shown for as long as it matters.
+  const others = [...(domain?.members ?? []), ...state.cases.map(([nodeId]) => nodeId)];
+  const nodeIds = [...new Set([...nodes.map(({ nodeId }) => nodeId), ...others])].sort((a, b) => a - b);
+  const master = domain?.executors[0];
+  return {
+    ...own,
+    ...(master && { master }),
+    nodes: nodeIds.map(nodeOf),
+    devices: devices.map(({ name, agent }) => ({ name, agent, error: state.deviceErrors.get(name) ?? '' })),
+    problems,
+  };
+}

@@ -1,0 +1,49 @@
+import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
+import { unfenceNode } from './agents/actions.js';
+import type { Agents } from './agents/agents.js';
+import type { FenceConfiguration } from './configuration/types.js';
+
+export interface UnfencingDependencies {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly agents: Agents;
+  configuration(): FenceConfiguration;
+  changed(): void;
+}
+
+/** Enables this node's fabric ports before it takes work, and retries until that succeeds. */
+export class Unfencing {
+  isDone = false;
+  /** The error of the last attempt. */
+  error = '';
+  private cancel: (() => void) | undefined;
+  private readonly pause: Timer;
+
+  constructor(private readonly dependencies: UnfencingDependencies) {
+    this.pause = dependencies.clock.timer(dependencies.changed);
+  }
+
+  /** `mayUnfence`: this node is a member of a quorate domain. Otherwise it could undo its own fencing. */
+  update(mayUnfence: boolean): void {
+    const { agents, configuration, log, nodeId, changed } = this.dependencies;
+    if (!mayUnfence) {
+      this.cancel?.();
+      this.cancel = undefined;
+      return;
+    }
+    if (this.isDone || this.cancel !== undefined || this.pause.running) return;
+    const node = configuration().nodes.find((one) => one.nodeId === nodeId);
+    this.isDone = node === undefined || node.unfence.length === 0;
+    if (this.isDone) return;
+    this.cancel = agents.run(unfenceNode(node!), ({ ok, text }) => {
+      if (ok) log.log('notice', `unfence ${node!.name} success`);
+      else if (text !== this.error) log.log('error', `unfence ${node!.name} failed, so it takes no work: ${text}`);
+      this.cancel = undefined;
+      this.isDone = ok;
+      this.error = text;
+      if (!ok) this.pause.start(configuration().retryMs);
+      changed();
+    });
+  }
+}
