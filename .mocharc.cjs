@@ -10,6 +10,7 @@ const SLOW = [
   'spec-tests/ais/amf/growth.test.ts',
   'spec-tests/sim/{command,mutations,seeds}.test.ts',
   'spec-tests/cli/backup.test.ts',
+  'spec-tests/cli/lock-queue.test.ts',
   'spec-tests/direct/peers.test.ts',
   'spec-tests/net/{native-loader,verbs,verbs-ring}.test.ts',
   'spec-tests/recorder/daemon.test.ts',

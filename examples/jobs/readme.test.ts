@@ -12,23 +12,20 @@ describe('the README of the jobs', function () {
   after(() => run?.close());
 
   it('does what it says', async () => {
-    const daemons = run.commands.filter(({ command }) => command.startsWith('npx choraled'));
-    const clients = run.commands.filter(({ command }) => command.startsWith('node dist/examples/jobs/main.js'));
-    expect([daemons.length, clients.length, run.commands.length]).to.deep.equal([2, 8, 10]);
-    const nodes = daemons.map(({ command }) => run.start(command));
-    for (const node of nodes) await node.says(/Sync members\[2\]: 1 2[^]*Completed service synchronization/);
-    let isKilled = false;
-    for (const { command, output } of clients) {
-      if (command.includes('--instance b') && !isKilled) {
-        // "Now kill node a." The other one has formed a ring of its own when it answers.
-        await nodes[0]!.end('SIGKILL');
-        isKilled = true;
-      }
-      const client = run.start(command);
-      if (command.endsWith(' work')) {
-        await client.says(/\n[^]*\n[^]*\n/);
-        expect(client.text.trim().split('\n')).to.deep.equal(['ready', 'doing: put out', 'doing: sweep the yard']);
-      } else expect(await client.output(), command).to.equal(output);
-    }
+    const nodes = run.commands.slice(0, 3).map(({ command }) => run.start(command));
+    for (const node of nodes) await node.says(/Sync members\[3\]: 1 2 3[^]*Completed service synchronization/);
+    const [yard, fence, status, first, second, ...more] = run.commands.slice(3);
+    expect(more).to.deep.equal([]);
+    for (const { command, output } of [yard!, fence!]) expect(await run.start(command).output()).to.equal(output);
+    // "Kill node a."
+    await nodes[0]!.end('SIGKILL');
+    expect(await run.start(status!.command).output()).to.equal(status!.output);
+    const killed = run.start(first!.command);
+    await killed.says(/\n/);
+    await killed.end('SIGKILL');
+    expect(await killed.output()).to.equal(first!.output);
+    const worker = run.start(second!.command);
+    for (const done of [/^done: sweep the yard$/m, /^done: paint the fence$/m]) await worker.says(done);
+    expect(worker.text.split('\n')).to.include(second!.output);
   });
 });

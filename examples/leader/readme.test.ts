@@ -12,17 +12,17 @@ describe('the README of the leader', function () {
   after(() => run?.close());
 
   it('does what it says', async () => {
-    const [a, b, before, anna, bert, during, carla, ...more] = run.commands;
+    const nodes = run.commands.slice(0, 3).map(({ command }) => run.start(command));
+    for (const node of nodes) await node.says(/Sync members\[3\]: 1 2 3[^]*Completed service synchronization/);
+    const [before, anna, bert, during, carla, ...more] = run.commands.slice(3);
     expect(more).to.deep.equal([]);
-    const nodes = [a!, b!].map(({ command }) => run.start(command));
-    for (const node of nodes) await node.says(/Sync members\[2\]: 1 2[^]*Completed service synchronization/);
     expect(await run.start(before!.command).output()).to.equal(before!.output);
     const first = run.start(anna!.command);
     await first.says(new RegExp(`^${anna!.output!}$`, 'm'));
     const second = run.start(bert!.command);
     await second.says(new RegExp(`^${bert!.output!}$`, 'm'));
     expect(await run.start(during!.command).output()).to.equal(during!.output);
-    // "Kill anna."
+    // "Kill anna's process."
     await first.end('SIGKILL');
     await second.says(/^bert leads$/m);
     const third = run.start(carla!.command);
@@ -30,6 +30,10 @@ describe('the README of the leader', function () {
     // "Kill node b."
     await nodes[1]!.end('SIGKILL');
     await third.says(/^carla leads$/m);
-    expect(await second.output()).to.match(/^bert waits\nbert leads\nSA_AIS_ERR_LIBRARY: /);
+    expect(second.text).to.equal('bert stands\nbert leads\nbert leads no more\n');
+    // "Bert stands again when node b is back."
+    run.start(run.commands[1]!.command);
+    await third.end('SIGKILL');
+    await second.says(/no more\nbert leads\n$/);
   });
 });

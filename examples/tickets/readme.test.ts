@@ -11,23 +11,21 @@ describe('the README of the ticket machine', () => {
   after(() => run?.close());
 
   it('does what it says', async () => {
-    const [a, b, ...machines] = run.commands;
-    expect(machines).to.have.length(3);
-    const daemons = [a!, b!].map(({ command }) => run.start(command));
-    for (const daemon of daemons) await daemon.says(/Sync members\[2\]: 1 2[^]*Completed service synchronization/);
-    const given: number[] = [];
-    for (const [i, { command }] of machines.entries()) {
-      const machine = run.start(command);
-      await machine.says(/^the last ticket was \d+\n(ticket \d+\n){4}/m);
-      await machine.end('SIGKILL');
-      const begin = Number(/^the last ticket was (\d+)$/m.exec(machine.text)![1]);
-      // One that was written, but not given, is skipped.
-      const last = given.at(-1) ?? 0;
-      expect(begin).to.be.within(last, last === 0 ? 0 : last + 1);
-      given.push(...[...machine.text.matchAll(/^ticket (\d+)$/gm)].map(([, ticket]) => Number(ticket)));
-      if (i === 1) await daemons[0]!.end('SIGKILL');
-    }
-    expect(given.length).to.be.greaterThan(0);
+    const nodes = run.commands.slice(0, 3).map(({ command }) => run.start(command));
+    for (const node of nodes) await node.says(/Sync members\[3\]: 1 2 3[^]*Completed service synchronization/);
+    const machines = run.commands.slice(3).map(({ command }) => run.start(command));
+    expect(machines).to.have.length(2);
+    const tickets = (text: string): number[] => [...text.matchAll(/^ticket (\d+)$/gm)].map(([, ticket]) => Number(ticket));
+    const fiveMore = async (): Promise<void> => {
+      for (const machine of machines) await machine.says(new RegExp(`^(ticket \\d+\n){${tickets(machine.text).length + 5}}`));
+    };
+    await fiveMore();
+    // "Kill all three daemons, and start them again."
+    await Promise.all(nodes.map((node) => node.end('SIGKILL')));
+    for (const { command } of run.commands.slice(0, 3)) run.start(command);
+    await fiveMore();
+    const given = machines.flatMap(({ text }) => tickets(text));
+    expect(given).to.include(1);
     expect(new Set(given).size, 'no number twice').to.equal(given.length);
   });
 });
