@@ -15,9 +15,11 @@ describe('the README of the ticket machine', () => {
     for (const node of nodes) await node.says(/Sync members\[3\]: 1 2 3[^]*Completed service synchronization/);
     const machines = run.commands.slice(3).map(({ command }) => run.start(command));
     expect(machines).to.have.length(2);
-    const tickets = (text: string): number[] => [...text.matchAll(/^ticket (\d+)$/gm)].map(([, ticket]) => Number(ticket));
+    const tickets = (text: string): number[] =>
+      [...text.matchAll(/^ticket (\d+)$/gm)].map(([, ticket]) => Number(ticket));
     const fiveMore = async (): Promise<void> => {
-      for (const machine of machines) await machine.says(new RegExp(`^(ticket \\d+\n){${tickets(machine.text).length + 5}}`));
+      for (const machine of machines)
+        await machine.says(new RegExp(`^(ticket \\d+\n){${tickets(machine.text).length + 5}}`));
     };
     await fiveMore();
     // "Kill all three daemons, and start them again."

@@ -30,12 +30,16 @@ describe('chorale lock and chorale queue', () => {
   after(() => cluster.close());
 
   it('passes arguments, streams, the token and the exit code, and ends what the command leaves behind', async () => {
-    const script = 'setsid sh -c "sleep 60; :" "$0-child" & cat; echo "$1 $CHORALE_LOCK_NAME $CHORALE_LOCK_TOKEN"; exit 7';
+    const script =
+      'setsid sh -c "sleep 60; :" "$0-child" & cat; echo "$1 $CHORALE_LOCK_NAME $CHORALE_LOCK_TOKEN"; exit 7';
     const args = ['-i', 'n1', 'lock', 'a', '--', 'sh', '-c', script, mark(), '--json -i'];
     const { code, stdout } = await run(CHORALE, args, cluster.env, 'input\n');
     expect([code, survivors()]).to.deep.equal([7, []]);
     expect(stdout).to.match(/^input\n--json -i a [1-9]\d*\n$/);
-    expect(await chorale('lock', 'a', '--', 'no-such-program')).to.include({ code: 127, stderr: 'chorale: no-such-program: command not found\n' });
+    expect(await chorale('lock', 'a', '--', 'no-such-program')).to.include({
+      code: 127,
+      stderr: 'chorale: no-such-program: command not found\n',
+    });
     expect((await chorale('lock', 'a', 'sed', '-n', 'p')).code).to.equal(2);
   });
 
@@ -48,7 +52,9 @@ describe('chorale lock and chorale queue', () => {
       const list = await chorale('lock', '--list');
       return list.stdout.includes('waits') && list;
     });
-    expect(stdout).to.match(new RegExp(`^a +holds +\\d+ +1 +${child.pid} +lock sh\na +waits +- +1 +${next.pid} +lock echo$`, 'm'));
+    expect(stdout).to.match(
+      new RegExp(`^a +holds +\\d+ +1 +${child.pid} +lock sh\na +waits +- +1 +${next.pid} +lock echo$`, 'm'),
+    );
     child.kill('SIGTERM');
     await out.find(/^term$/);
     child.kill('SIGKILL');
@@ -59,11 +65,18 @@ describe('chorale lock and chorale queue', () => {
   it('adds, processes, sets aside and retries jobs', async () => {
     const added = await run(CHORALE, ['-i', 'n1', 'queue', 'add', '--attempts', '1', 'q'], cluster.env, 'good\nbad\n');
     const [, bad] = added.stdout.trim().split('\n');
-    expect(await chorale('queue', 'work', '-n', '2', 'q', '--', 'grep', 'good')).to.include({ code: 0, stdout: 'good\n' });
+    expect(await chorale('queue', 'work', '-n', '2', 'q', '--', 'grep', 'good')).to.include({
+      code: 0,
+      stdout: 'good\n',
+    });
     expect((await chorale('queue')).stdout).to.match(/^q +0 +0 +0 +1 +0$/m);
     expect((await chorale('queue', 'failed', 'q')).stdout).to.equal(`${bad}  bad  attempt 1: grep exited with 1\n`);
     expect((await chorale('queue', 'retry', 'q', bad!)).stdout).to.equal('1 job queued again\n');
-    expect(JSON.parse((await chorale('queue', 'take', '--json', '-n', '1', 'q')).stdout)).to.deep.equal({ id: Number(bad), attempt: 1, data: 'bad' });
+    expect(JSON.parse((await chorale('queue', 'take', '--json', '-n', '1', 'q')).stdout)).to.deep.equal({
+      id: Number(bad),
+      attempt: 1,
+      data: 'bad',
+    });
     expect((await chorale('queue', 'drop', 'q', bad!)).code).to.equal(1);
   });
 

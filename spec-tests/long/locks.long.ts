@@ -43,7 +43,9 @@ for (const [mode, totem] of Object.entries(MODES)) {
 
     async function produce(cluster: Cluster): Promise<void> {
       while (!stop.signal.aborted) {
-        const job = await cluster.queue('jobs', { backoffMs: 10, maxAttempts: Infinity }).add(null, { timeoutMs: Infinity });
+        const job = await cluster
+          .queue('jobs', { backoffMs: 10, maxAttempts: Infinity })
+          .add(null, { timeoutMs: Infinity });
         added.add(job.id);
         await sleep(100);
       }
@@ -76,10 +78,12 @@ for (const [mode, totem] of Object.entries(MODES)) {
       await lab?.close();
     });
 
-    const inNetwork = (...faults: Fault[]) => async () => {
-      for (const fault of faults) await network.begin(fault);
-      return () => Promise.all(faults.map((fault) => network.end(fault)));
-    };
+    const inNetwork =
+      (...faults: Fault[]) =>
+      async () => {
+        for (const fault of faults) await network.begin(fault);
+        return () => Promise.all(faults.map((fault) => network.end(fault)));
+      };
     const signalled = (host: number, signal: NodeJS.Signals) => async () => {
       daemon(host).signal(signal);
       if (signal === 'SIGSTOP') return async () => daemon(host).signal('SIGCONT');

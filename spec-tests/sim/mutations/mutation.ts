@@ -22,7 +22,7 @@ export interface Mutation {
   /**
    * Selects a scenario instead of the simulator's own runs: `services` (service-run.ts), `restarts` (restart-run.ts), `applications`
    * (application-run.ts), `cman` (cman-run.ts), `votes` (cman-votes-run.ts), `clustermap`, `durablemap` and `upgrade`
-   * (cluster-map-run.ts), `map` (map-run.ts), `durable` (durable-run.ts), `satellites`
+   * (cluster-map-run.ts), `map` (map-run.ts), `durable` (durable-run.ts), `locks` (lock-run.ts), `satellites`
    * (satellite-run.ts), `groups` (group-run.ts), `slow` (slow-satellite-run.ts) or `events` (event-run.ts).
    */
   readonly runs?:
@@ -37,6 +37,7 @@ export interface Mutation {
     | 'map'
     | 'durable'
     | 'sessions'
+    | 'locks'
     | 'satellites'
     | 'groups'
     | 'slow'

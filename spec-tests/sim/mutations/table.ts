@@ -1,5 +1,6 @@
 import { applicationMutations } from './catalog/applications.js';
 import { clusterMapMutations } from './catalog/cluster-map.js';
+import { lockMutations } from './catalog/locks.js';
 import { mapMutations } from './catalog/map.js';
 import { cmanMutations } from './catalog/cman.js';
 import { durableMutations } from './catalog/durable.js';
@@ -32,6 +33,7 @@ export const mutations: readonly Mutation[] = [
   ...clusterMapMutations,
   ...mapMutations,
   ...durableMutations,
+  ...lockMutations,
   ...satelliteMutations,
   ...satelliteGroupMutations,
 ];

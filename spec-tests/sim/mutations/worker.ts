@@ -40,6 +40,7 @@ process.once('message', ({ patched }: WorkerStart) => {
   const map = import('./map-run.js');
   const durable = import('./durable-run.js');
   const sessions = import('./session-run.js');
+  const locks = import('./lock-run.js');
   const satellites = import('./satellite-run.js');
   const events = import('./event-run.js');
   const groups = import('./group-run.js');
@@ -64,6 +65,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       map,
       durable,
       sessions,
+      locks,
       satellites,
       groups,
       events,
@@ -86,6 +88,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       map: async () => (await map).runMap(seed),
       durable: async () => (await durable).runDurable(seed),
       sessions: async () => (await sessions).runSessions(seed),
+      locks: async () => (await locks).runLocks(seed),
       satellites: async () => (await satellites).runSatellites(seed),
       events: async () => (await events).runEvents(seed),
       groups: async () => (await groups).runGroups(seed),
