@@ -14,21 +14,11 @@ export interface ConnectOptions {
   readonly instance?: string;
   /** Connection timeout, including the time for the node to join a ring. Default: 5000. */
   readonly timeoutMs?: number;
-}
-
-/** A node that is not a daemon: `program(nodeId)` of a SimulatedCluster, or an embedded node. */
-export interface ProgramBindings {
-  readonly connect: (service: string) => Promise<ServiceConnection>;
-  readonly clock: Clock;
-  /** The program's process id. Default: `process.pid`. */
+  /** Leads to a node that is not a daemon. A program of a SimulatedCluster and an embedded node have it, and serve as options. */
+  readonly connect?: (service: string) => Promise<ServiceConnection>;
+  /** With `connect`: the program's clock and process id, if they are simulated. */
+  readonly clock?: Clock;
   readonly pid?: number;
-}
-
-/** A connection, with the clock and the process id of the program that has it. */
-export interface Connected {
-  readonly connection: ServiceConnection;
-  readonly clock: Clock;
-  readonly pid: number;
 }
 
 const OPTION_NAMES: readonly string[] = ['path', 'instance', 'timeoutMs'] satisfies (keyof ConnectOptions)[];
@@ -42,6 +32,7 @@ const RETRY_MS = 50;
  * CS_ERR_INVALID_PARAM for an unknown option.
  */
 export async function connect(service: string, options: ConnectOptions = {}): Promise<ServiceConnection> {
+  if (options.connect !== undefined) return connectThrough(options.connect, service, options);
   checkOptions(options);
   const { instance, path = instancePath(instance), timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const name = socketName(service, { path });
@@ -56,14 +47,15 @@ export async function connect(service: string, options: ConnectOptions = {}): Pr
   }
 }
 
-/** Like `connect`, but also through bindings. */
-export async function connectTo(service: string, node: ConnectOptions | ProgramBindings): Promise<Connected> {
-  if (!('connect' in node)) return { connection: await connect(service, node), clock: nodeClock, pid: process.pid };
-  const { clock, pid = process.pid } = node;
-  const deadline = clock.now() + DEFAULT_TIMEOUT_MS;
+async function connectThrough(
+  open: NonNullable<ConnectOptions['connect']>,
+  service: string,
+  { clock = nodeClock, timeoutMs = DEFAULT_TIMEOUT_MS }: ConnectOptions,
+): Promise<ServiceConnection> {
+  const deadline = clock.now() + timeoutMs;
   for (;;) {
     try {
-      return { connection: await node.connect(service), clock, pid };
+      return await open(service);
     } catch (thrown) {
       if (!isStarting(thrown) || clock.now() + RETRY_MS >= deadline) throw thrown;
     }

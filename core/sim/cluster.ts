@@ -26,7 +26,7 @@ export interface SimulatedClusterOptions {
   /** Ids of the nodes. */
   readonly nodes: readonly number[];
   /** The plugins of a node; called at each start of the node. */
-  readonly plugins?: (nodeId: number) => readonly Plugin[];
+  readonly plugins: (nodeId: number) => readonly Plugin[];
   /**
    * Whether the nodes run the services of a daemon with votequorum: CPG, quorum, cmap and those of `connect()`. Default: true without
    * `plugins`, or if a plugin requires one of them. Without them every partition is quorate.
@@ -78,6 +78,8 @@ export class SimulatedCluster {
   /** Capabilities answer from microtasks, so every step must yield to the event loop. */
   private readonly hasCapabilities: boolean;
 
+  /** `plugins` may be left out, for tests of applications. */
+  constructor(options: Omit<SimulatedClusterOptions, 'plugins'> & Partial<SimulatedClusterOptions>);
   constructor(options: SimulatedClusterOptions) {
     this.streams = new VirtualStreams(this.scheduler, options.latencyMs);
     this.hasCapabilities = options.capabilities !== undefined;

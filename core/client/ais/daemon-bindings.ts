@@ -16,7 +16,7 @@ export function daemonBindings(options: LibraryOptions = {}): LibraryBindings {
       `${String(options)} does not identify a daemon; pass { instance: 'NAME' } or { path }`,
     );
   }
-  if ('connect' in options) return options;
+  if ('entropy' in options) return options;
   return {
     connect: (service) => connect(service, options),
     clock: nodeClock,

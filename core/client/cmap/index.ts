@@ -11,8 +11,9 @@
  *
  * @packageDocumentation
  */
-import { connectTo } from '../connect.js';
-import type { ConnectOptions, ProgramBindings } from '../connect.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import { connect } from '../connect.js';
+import type { ConnectOptions } from '../connect.js';
 import { CmapClient } from './client.js';
 import type { CmapClientOptions } from './client.js';
 
@@ -26,10 +27,7 @@ export type { CallOptions } from '../service-client.js';
 export type OpenCmapOptions = ConnectOptions & Pick<CmapClientOptions, 'map'>;
 
 /** Connects to the daemon on this host, or to a simulated or embedded node. Rejects with a CsError as `connect` does. */
-export async function openCmap(
-  options: OpenCmapOptions | (ProgramBindings & Pick<CmapClientOptions, 'map'>) = {},
-): Promise<CmapClient> {
+export async function openCmap(options: OpenCmapOptions = {}): Promise<CmapClient> {
   const { map = 'icmap', ...where } = options;
-  const { connection, clock } = await connectTo('cmap', where);
-  return new CmapClient(connection, { clock, map });
+  return new CmapClient(await connect('cmap', where), { clock: options.clock ?? nodeClock, map });
 }

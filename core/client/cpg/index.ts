@@ -11,8 +11,9 @@
  *
  * @packageDocumentation
  */
-import { connectTo } from '../connect.js';
-import type { ConnectOptions, ProgramBindings } from '../connect.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import { connect } from '../connect.js';
+import type { ConnectOptions } from '../connect.js';
 import { CpgClient } from './client.js';
 import type { CpgClientOptions } from './client.js';
 
@@ -24,10 +25,7 @@ export type * from './client.js';
 export type OpenCpgOptions = ConnectOptions & Pick<CpgClientOptions, 'ringAtJoin'>;
 
 /** Connects to the daemon on this host, or to a simulated or embedded node. Rejects with a CsError as `connect` does. */
-export async function openCpg(
-  options: OpenCpgOptions | (ProgramBindings & Pick<CpgClientOptions, 'ringAtJoin'>) = {},
-): Promise<CpgClient> {
+export async function openCpg(options: OpenCpgOptions = {}): Promise<CpgClient> {
   const { ringAtJoin = false, ...where } = options;
-  const { connection, clock, pid } = await connectTo('cpg', where);
-  return new CpgClient(connection, { pid, clock, ringAtJoin });
+  return new CpgClient(await connect('cpg', where), { pid: options.pid ?? process.pid, clock: options.clock ?? nodeClock, ringAtJoin });
 }

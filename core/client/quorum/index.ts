@@ -12,8 +12,9 @@
  *
  * @packageDocumentation
  */
-import { connectTo } from '../connect.js';
-import type { ConnectOptions, ProgramBindings } from '../connect.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import { connect } from '../connect.js';
+import type { ConnectOptions } from '../connect.js';
 import { QuorumClient } from './client.js';
 
 export { CsError } from '../../base/errors.js';
@@ -23,7 +24,6 @@ export type { EventStream } from '../event-stream.js';
 export type { CallOptions, TrackOptions } from '../service-client.js';
 
 /** Connects to the daemon on this host, or to a simulated or embedded node. Rejects with a CsError as `connect` does. */
-export async function openQuorum(options: ConnectOptions | ProgramBindings = {}): Promise<QuorumClient> {
-  const { connection, clock } = await connectTo('quorum', options);
-  return new QuorumClient(connection, { clock });
+export async function openQuorum(options: ConnectOptions = {}): Promise<QuorumClient> {
+  return new QuorumClient(await connect('quorum', options), { clock: options.clock ?? nodeClock });
 }

@@ -10,8 +10,9 @@
  *
  * @packageDocumentation
  */
-import { connectTo } from '../connect.js';
-import type { ConnectOptions, ProgramBindings } from '../connect.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import { connect } from '../connect.js';
+import type { ConnectOptions } from '../connect.js';
 import { VotequorumClient } from './client.js';
 
 export { CsError } from '../../base/errors.js';
@@ -21,7 +22,6 @@ export type { EventStream } from '../event-stream.js';
 export type { CallOptions, TrackOptions } from '../service-client.js';
 
 /** Connects to the daemon on this host, or to a simulated or embedded node. Rejects with a CsError as `connect` does. */
-export async function openVotequorum(options: ConnectOptions | ProgramBindings = {}): Promise<VotequorumClient> {
-  const { connection, clock } = await connectTo('votequorum', options);
-  return new VotequorumClient(connection, { clock });
+export async function openVotequorum(options: ConnectOptions = {}): Promise<VotequorumClient> {
+  return new VotequorumClient(await connect('votequorum', options), { clock: options.clock ?? nodeClock });
 }
