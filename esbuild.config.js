@@ -9,6 +9,7 @@ import { build } from 'esbuild';
 /** Each of these wrappers is bundled with its library. */
 const LIBRARIES = ['dist/core/host/container.js', 'dist/core/log/winston.js'];
 const DAEMON = 'dist/core/daemon/process/main.js';
+const EMBEDDED = 'dist/core/daemon/embedded/main.js';
 const BUNDLE = 'dist/core/daemon/bundle';
 /** These create their own nodes, which share no class or state with the daemon's. */
 const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
@@ -66,5 +67,5 @@ async function bundleDaemon(shared) {
     }));
   };
   rmSync(BUNDLE, { recursive: true, force: true });
-  await build({ ...ownCode, entryPoints: [DAEMON], sourcemap: true, plugins: [{ name: 'daemon', setup }] });
+  await build({ ...ownCode, entryPoints: { main: DAEMON, embedded: EMBEDDED }, sourcemap: true, plugins: [{ name: 'daemon', setup }] });
 }

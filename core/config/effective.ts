@@ -100,7 +100,7 @@ const fingerprint = (secret: string): string =>
   `${HIDDEN} ${createHash('sha256').update(secret).digest('hex').slice(0, 8)}`;
 
 function keySettings({ keySource }: TotemConfig): Record<string, SettingValue> {
-  if (keySource === undefined) return {};
+  if (keySource === undefined || 'bytes' in keySource) return {};
   return 'file' in keySource ? { keyfile: keySource.file } : { key: fingerprint(keySource.text) };
 }
 

@@ -17,6 +17,8 @@ export interface Environment {
   readonly workingDirectory: string;
   /** Names one of several nodes of this host; wins over `system.instance` in the file. */
   readonly instance?: string;
+  /** Selects the entry of the nodelist without naming an instance. */
+  readonly nodeName?: string;
   /**
    * The file may belong to another host. If no node matches this host, the first node is assumed, and names that do not resolve are
    * kept with a warning. Such a model can be displayed but not run.

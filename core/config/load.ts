@@ -13,6 +13,7 @@ import { readConfigText } from './text/read-file.js';
 import type { NamedId } from './collect.js';
 import type { Environment } from './environment.js';
 import type { ClusterConfig, TransportName } from './model.js';
+import type { ConfigSource } from './sources/source.js';
 
 /** A configuration and its warnings. */
 export interface LoadedConfig {
@@ -25,8 +26,8 @@ export interface LoadedConfig {
  * @param name a file or another source; see sources/choose.ts
  * @throws ConfigError with every problem found, and the exit code for the process
  */
-export async function loadConfig(name: string, environment: Environment = thisHost()): Promise<LoadedConfig> {
-  const source = sourceOf(name, environment);
+export async function loadConfig(name: string | ConfigSource, environment: Environment = thisHost()): Promise<LoadedConfig> {
+  const source = typeof name === 'string' ? sourceOf(name, environment) : name;
   const report = new Report();
   const collected = collect(await sectionsOf(await source.read(report), environment, report), report);
   const { directory } = source;

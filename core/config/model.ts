@@ -58,8 +58,8 @@ export interface TotemConfig extends TotemTuning {
   readonly keySource?: KeySource;
 }
 
-/** A key file, or the key itself as text. */
-export type KeySource = { readonly file: string } | { readonly text: string };
+/** A key file, or the key itself: as text in the configuration, or as the bytes that a key file would have. */
+export type KeySource = { readonly file: string } | { readonly text: string } | { readonly bytes: Uint8Array };
 
 /**
  * The ring's tuning, with automatic values computed. It must be the same on every node, because nodes with different timeouts disagree

@@ -95,7 +95,7 @@ export async function findLocalNode(
   environment: Environment,
   resolver: NameResolver,
 ): Promise<number | undefined> {
-  for (const name of [environment.instance, environment.variables?.['CMAN_NODENAME']]) {
+  for (const name of [environment.nodeName, environment.instance, environment.variables?.['CMAN_NODENAME']]) {
     const position = nodes.findIndex((node) => name !== undefined && node.name === name);
     if (position >= 0) return position;
   }

@@ -50,7 +50,7 @@ export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> 
   const { config } = options;
   checkStateDirectory(config.system.stateDir);
   const daemon = new RunningDaemon(options, await importServices(config, config.services));
-  await daemon.assemble(roleOf(config).openTransport);
+  await daemon.assemble(daemon.role.openTransport);
   await daemon.start();
   return daemon;
 }
@@ -98,6 +98,7 @@ export async function tryDaemonNode(options: DaemonOptions, portsAreFree: boolea
 
 /** Builds, starts and stops the parts of the configuration's role. */
 class RunningDaemon extends Composition implements Daemon {
+  readonly role: Role;
   readonly socketPath: string;
   readonly ended: Promise<DaemonEnd>;
   private leaving: Promise<void> | undefined;
@@ -105,6 +106,7 @@ class RunningDaemon extends Composition implements Daemon {
 
   constructor(options: DaemonOptions, configured: ImportedServices) {
     super(options.config, options.logging.loggerOf, configured);
+    this.role = options.role ?? roleOf(options.config);
     this.socketPath = options.socketPath ?? socketPath(this.config.system.runName);
     this.ended = new Promise((resolve) => (this.end = resolve));
     this.bind(dependencies.options, { ...options, socketPath: this.socketPath });
@@ -117,7 +119,7 @@ class RunningDaemon extends Composition implements Daemon {
 
   async assemble(openTransport: Role['openTransport']): Promise<void> {
     this.bind(dependencies.openTransport, openTransport);
-    const bindings = await this.build(roleOf(this.config).parts, 'create');
+    const bindings = await this.build(this.role.parts, 'create');
     this.attach(this.get(recorderPart).createNode(bindings as NodeBindings));
   }
 

@@ -2,8 +2,10 @@ import { messageOf } from '../base/errors.js';
 import type { Logger, LoggerOf } from '../base/logger.js';
 import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
+import { AloneTransport } from '../net/alone-transport.js';
+import { FrameMemory } from '../net/frame-memory.js';
 import { openTransport } from '../net/open-transport.js';
-import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, KNET_LARGE_SLOTS } from '../net/options.js';
+import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, KNET_LARGE_SLOTS, slotBytesFor } from '../net/options.js';
 import type { TransportOptions } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
 import { KeyRing } from './encryption/key-ring.js';
@@ -51,6 +53,14 @@ export async function openNodeTransport(
   } catch (error) {
     throw new StartError(ExitCode.TRANSPORT, messageOf(error), { cause: error });
   }
+}
+
+/** A transport without sockets, for a ring that never has other members. */
+export function aloneTransport(slots: number): typeof openNodeTransport {
+  return async (config, _extras, loggerOf, keys = readKeys(config, loggerOf('KNET'))) => {
+    const frames = FrameMemory.create(slotBytesFor(config.totem.netMtu), slots, 4);
+    return { transport: new AloneTransport(frames, config.localNode.nodeId), keys };
+  };
 }
 
 /** Loads and activates the configured keys. Throws a StartError that includes the remedy. */

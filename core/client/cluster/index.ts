@@ -5,6 +5,10 @@
  */
 export { ClusterError } from '../../protocol/cluster-error.js';
 export type { ClusterErrorCode } from '../../protocol/cluster-error.js';
+export type { EmbeddedNode } from '../embedded/embedded-node.js';
+export type { NodeAddress, StartNodeOptions } from '../embedded/options.js';
+export { startNode } from '../embedded/start-node.js';
+export type { EmbeddedCluster } from '../embedded/start-node.js';
 export type { SessionBindings, SessionOptions } from '../session/session-client.js';
 export type { Cluster, ClusterEvents } from './cluster.js';
 export { connect } from './connect.js';

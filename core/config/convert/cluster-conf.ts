@@ -159,8 +159,10 @@ function encryptionAttributes({
   keySource,
   ipVersion,
 }: TotemConfig): Readonly<Record<string, string>> {
-  const key =
-    keySource === undefined ? {} : 'file' in keySource ? { keyfile: keySource.file } : { key: keySource.text };
+  const key = {
+    ...(keySource && 'file' in keySource && { keyfile: keySource.file }),
+    ...(keySource && 'text' in keySource && { key: keySource.text }),
+  };
   return { ip_version: ipVersion, crypto_cipher: cryptoCipher, crypto_hash: cryptoHash, ...key };
 }
 

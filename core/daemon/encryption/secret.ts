@@ -26,7 +26,7 @@ export function withSecret<Result>(source: KeySource, cipher: string, use: (secr
   try {
     memory.fill(0);
     const key = readSecret(source, memory.subarray(0, MAX_BYTES));
-    if ('file' in source || key.at(-1) !== 0) return use({ key });
+    if (!('text' in source) || key.at(-1) !== 0) return use({ key });
     const legacyKey = memory.subarray(MAX_BYTES, MAX_BYTES + key.length);
     key.copy(legacyKey);
     legacyKey[key.length - 1] = LEGACY_TERMINATOR;
@@ -38,6 +38,7 @@ export function withSecret<Result>(source: KeySource, cipher: string, use: (secr
 }
 
 function readSecret(source: KeySource, key: Buffer): Buffer {
+  if ('bytes' in source) return key.subarray(0, Buffer.from(source.bytes).copy(key));
   const isFile = 'file' in source;
   const bytes = isFile ? readFile(source.file, key) : Math.min(key.write(source.text) + 1, MAX_BYTES);
   const what = isFile ? `the key file ${source.file}` : 'totem.key';

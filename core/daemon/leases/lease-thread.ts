@@ -1,9 +1,10 @@
 import { closeSync } from 'node:fs';
-import { Worker } from 'node:worker_threads';
+import { Worker, isMainThread } from 'node:worker_threads';
 import { messageOf } from '../../base/errors.js';
 import type { LeaseBinding } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
 import { nodeClock } from '../../platform/node-clock.js';
+import { Cell } from '../../totem/failure/lease-table.js';
 import type { LeaseNetwork } from './lease-sockets.js';
 import { SharedTable } from './shared-table.js';
 
@@ -16,7 +17,6 @@ const RESTART_MS = 1000;
  * exists only on nodes that use leases, and inherits the daemon's priority.
  */
 export class LeaseThread implements LeaseBinding {
-  /** Its STARTED_AT stays 0: the daemon's clock begins with its process. */
   readonly cells = SharedTable.create(() => nodeClock.now());
   private worker: Worker | undefined;
   private restart: NodeJS.Timeout | undefined;
@@ -26,7 +26,10 @@ export class LeaseThread implements LeaseBinding {
     private readonly nodeId: number,
     private readonly network: () => LeaseNetwork,
     private readonly log: Logger,
-  ) {}
+  ) {
+    // A daemon's clock begins with its process, but a program may have run an earlier embedded node until a moment ago.
+    if (!isMainThread) this.cells.store(Cell.STARTED_AT, Math.ceil(nodeClock.now()));
+  }
 
   /** The descriptor of the table, for the process helper; undefined once the node has stopped. */
   get tableFd(): number | undefined {

@@ -1,10 +1,12 @@
 import type { Disk } from '../../base/disk.js';
+import type { Encryption } from '../../config/encryption.js';
 import type { ClusterConfig } from '../../config/model.js';
 import type { Logging } from '../../log/logging.js';
 import type { RecentLines } from '../../log/recent-lines.js';
 import type { CfgEffects } from '../../services/cfg/index.js';
 import type { Triggers } from '../cmap/trigger-keys.js';
 import type { TransportExtras, openNodeTransport } from '../node-transport.js';
+import type { Role } from '../roles/role.js';
 import { defineKey } from './part.js';
 
 export interface DaemonOptions {
@@ -16,6 +18,10 @@ export interface DaemonOptions {
   readonly socketPath?: string;
   /** Reads the configuration again for a reload, or another `file` in the same way; missing: the file of `config`. */
   readonly readConfig?: (file?: string) => Promise<ClusterConfig>;
+  /** Reads the encryption settings again; missing: from the file of `config`. */
+  readonly readEncryption?: () => Promise<Encryption>;
+  /** Missing: the role that the configuration describes. */
+  readonly role?: Role;
   readonly transport?: TransportExtras;
   /** Missing: the state directory. */
   readonly disk?: Disk;

@@ -36,7 +36,7 @@ const UNENCRYPTED_NOTICE =
   'The ring is not encrypted: anyone on its network can read and forge messages. Set "secauth: on" with "transport: knet", and install a key ' +
   'on every node ("chorale keygen")';
 
-const servicesPart = definePart(
+export const ringServicesPart = definePart(
   'ring services',
   (daemon) => {
     const files = new ZeroCopyFiles(loadNative());
@@ -47,7 +47,7 @@ const servicesPart = definePart(
   (daemon) => ringServices(daemon),
 );
 
-const encryptionNoticePart = definePart('encryption notice', ({ config, log }): Part => ({
+export const encryptionNoticePart = definePart('encryption notice', ({ config, log }): Part => ({
   start: () => void (config.totem.keySource ?? log.log('notice', UNENCRYPTED_NOTICE)),
 }));
 
@@ -55,7 +55,7 @@ const encryptionNoticePart = definePart('encryption notice', ({ config, log }): 
 export const ringNode: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, failureDetectorPart, reloadPart, peersPart],
-    ...[effectsPart, portsPart, cmapPart, servicesPart, satelliteServerPart, managementPart, capabilitiesPart],
+    ...[effectsPart, portsPart, cmapPart, ringServicesPart, satelliteServerPart, managementPart, capabilitiesPart],
     ...[controlPart, ipcPart, nodePart, encryptionNoticePart, httpPart],
   ],
   openTransport: openNodeTransport,
@@ -68,7 +68,7 @@ export const ringNode: Role = {
     synchronized ? `On ring ${ring} with nodes ${members}` : `Synchronizing ring ${ring}, nodes ${members}`,
 };
 
-function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
+export function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
   const { publishRing, network, service } = daemon.get(cmapPart);
   const { effects } = daemon.get(effectsPart);
   const { provider } = daemon.config.quorum;

@@ -1,8 +1,5 @@
 import type { ClusterConfig } from '../../config/model.js';
 import { readOwnKey } from '../../config/satellite-keys.js';
-import { AloneTransport } from '../../net/alone-transport.js';
-import { FrameMemory } from '../../net/frame-memory.js';
-import { slotBytesFor } from '../../net/options.js';
 import { NodeStreams } from '../../platform/node-streams.js';
 import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import { cfgPlugin } from '../../services/cfg/index.js';
@@ -12,7 +9,7 @@ import { quorumPlugin } from '../../services/quorum/index.js';
 import { Tunnel, satelliteCpgPlugin, satellitePlugin } from '../../services/satellites/index.js';
 import { votequorumObserverPlugin } from '../../services/votequorum/index.js';
 import { wdPlugin } from '../../services/wd/index.js';
-import { readKeys, requireKey } from '../node-transport.js';
+import { aloneTransport, requireKey } from '../node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../parts/clients.js';
 import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../parts/machine.js';
 import { networkPart, peersPart } from '../parts/network.js';
@@ -62,10 +59,7 @@ export const satellite: Role = {
     ...[effectsPart, portsPart, servicesPart, cmapPart, capabilitiesPart],
     ...[controlPart, ipcPart, nodePart, httpPart],
   ],
-  openTransport: async (config, _extras, loggerOf, keys = readKeys(config, loggerOf('KNET'))) => {
-    const frames = FrameMemory.create(slotBytesFor(config.totem.netMtu), 1024, 4);
-    return { transport: new AloneTransport(frames, config.localNode.nodeId), keys };
-  },
+  openTransport: aloneTransport(1024),
   isLatencyCritical: false,
   isInNodelist: false,
   describe: (config) => {

@@ -77,20 +77,26 @@ bool Prepare() {
   table = Plain<Guarded>(kMaxMappings);
   int32_t* counts = Plain<int32_t>(kMaxMappings);
   if (table == nullptr || counts == nullptr) return false;
-  struct sigaction action = {};
-  action.sa_sigaction = OnBusError;
-  action.sa_flags = SA_SIGINFO | SA_RESTART | SA_ONSTACK;
-  sigemptyset(&action.sa_mask);
-  if (sigaction(SIGBUS, &action, &before) != 0) return false;
   faults = counts;
   return true;
 }
 
+bool InstallHandler() {
+  static bool installed = false;
+  if (installed) return true;
+  struct sigaction action = {};
+  action.sa_sigaction = OnBusError;
+  action.sa_flags = SA_SIGINFO | SA_RESTART | SA_ONSTACK;
+  sigemptyset(&action.sa_mask);
+  installed = sigaction(SIGBUS, &action, &before) == 0;
+  return installed;
+}
+
 }  // namespace
 
-int Register(void* base, size_t bytes) {
+int Register(void* base, size_t bytes, bool can_shrink) {
   const std::lock_guard<std::mutex> guard(mutex);
-  if (!Prepare()) return -1;
+  if (!Prepare() || (can_shrink && !InstallHandler())) return -1;
   int slot = used.load(std::memory_order_relaxed);
   if (!FreeSlots().empty()) {
     slot = FreeSlots().back();

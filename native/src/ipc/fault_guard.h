@@ -13,8 +13,8 @@ namespace fault_guard {
 
 constexpr int kMaxMappings = 1 << 20;
 
-/** Returns the mapping's slot, or -1 if there are too many. */
-int Register(void* base, size_t bytes);
+/** Returns the mapping's slot, or -1 if there are too many. The first file that can shrink installs the signal handler. */
+int Register(void* base, size_t bytes, bool can_shrink);
 void Unregister(int slot);
 /** The fault count of each registered mapping; never freed. Null if allocation fails. */
 int32_t* Faults();

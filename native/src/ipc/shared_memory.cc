@@ -102,10 +102,11 @@ Napi::Value HasWriter(const Napi::CallbackInfo& info) {
   return Napi::Boolean::New(info.Env(), file < 0 || fcntl(file, F_SETLEASE, F_RDLCK) != 0);
 }
 
-/** Creates an anonymous memory file, which cannot be left behind, and returns its descriptor. */
+/** Creates an anonymous memory file, which cannot be left behind or truncated, and returns its descriptor. */
 Napi::Value CreateMemoryFile(const Napi::CallbackInfo& info) {
-  const int fd = memfd_create("chorale", MFD_CLOEXEC);
-  if (fd >= 0 && ftruncate(fd, info[0].ToNumber().Int64Value()) == 0) return Napi::Number::New(info.Env(), fd);
+  const int fd = memfd_create("chorale", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+  if (fd >= 0 && ftruncate(fd, info[0].ToNumber().Int64Value()) == 0 && fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK) == 0)
+    return Napi::Number::New(info.Env(), fd);
   const int error = errno;
   if (fd >= 0) close(fd);
   throw SystemError(info.Env(), error, "memfd_create", "chorale");
@@ -121,7 +122,8 @@ std::shared_ptr<SharedMapping> SharedMapping::Map(int fd, size_t bytes) {
   void* base = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   if (base == MAP_FAILED) return nullptr;
   // A truncated file still reads as zeros up to the end of its last page.
-  const int place = fault_guard::Register(base, bytes);
+  const int seals = fcntl(fd, F_GET_SEALS);
+  const int place = fault_guard::Register(base, bytes, seals < 0 || (seals & F_SEAL_SHRINK) == 0);
   if (place >= 0) return std::shared_ptr<SharedMapping>(new SharedMapping(static_cast<uint8_t*>(base), bytes, place));
   munmap(base, bytes);
   errno = ENOMEM;

@@ -1,0 +1,102 @@
+import { access, constants, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { messageOf } from '../../base/errors.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import { NodeEntropy } from '../../platform/node-entropy.js';
+import type { EmbeddedSettings, FromNode, ToNode } from '../../protocol/embedded.js';
+import type { ServiceConnection } from '../../protocol/service-connection.js';
+import { ClusterError } from '../../protocol/cluster-error.js';
+import type { LibraryBindings } from '../ais/library.js';
+import { settingsOf } from './options.js';
+import type { StartNodeOptions } from './options.js';
+import { connectToThread, nodeHasStopped } from './port-wire.js';
+
+const isSource = import.meta.url.endsWith('.ts');
+/** The build bundles the daemon's modules (esbuild.config.js). */
+const MAIN = new URL(isSource ? '../../daemon/embedded/main.ts' : '../../daemon/bundle/embedded.js', import.meta.url);
+
+/** A node that runs on a thread of this program. The client libraries take it in place of a daemon: `openCpg(cluster.node)`. */
+export class EmbeddedNode implements LibraryBindings {
+  readonly id: number;
+  readonly name: string;
+  readonly clock = nodeClock;
+  readonly entropy = new NodeEntropy();
+  /** Resolves when the node has stopped and released its ports and directory: to the cause, unless this program stopped it. */
+  readonly ended: Promise<Error | undefined>;
+  readonly #thread: Worker;
+  readonly #started: Promise<unknown>;
+  #isRunning = true;
+
+  private constructor(settings: EmbeddedSettings, log: (line: string) => void, cleanUp: () => Promise<void>) {
+    ({ id: this.id, name: this.name } = settings.self);
+    const thread = new Worker(MAIN, {
+      workerData: settings,
+      name: 'chorale',
+      // The node closes descriptors that the addon has opened, of which Node.js would warn.
+      trackUnmanagedFds: false,
+      // The program's own options, such as --input-type and --import, are not meant for this thread.
+      ...(!isSource && { execArgv: [] }),
+    });
+    let cause: Error | undefined;
+    let hasStarted = false;
+    const stopped = (why: string, options?: ErrorOptions): void => {
+      const text = `node "${this.name}" has stopped: ${why}`;
+      cause = new ClusterError(hasStarted ? 'NODE_STOPPED' : 'START_FAILED', text, options);
+      if (hasStarted) log(`error   [MAIN  ] ${text}`);
+    };
+    thread.on('error', (error) => stopped(messageOf(error), { cause: error }));
+    this.ended = new Promise((resolve) => thread.once('exit', resolve)).then(async () => {
+      this.#isRunning = false;
+      await cleanUp();
+      return cause;
+    });
+    this.#started = new Promise<void>((resolve, reject) => {
+      thread.on('message', (message: FromNode) => {
+        if (message.kind === 'log') for (const line of message.lines) log(line.trimEnd());
+        else if (message.kind === 'failed') cause = new ClusterError(message.code, message.text);
+        else if (message.kind === 'started') resolve(void (hasStarted = true));
+        else if (message.reason !== undefined) stopped(message.reason);
+      });
+      void this.ended.then(reject);
+    });
+    this.#thread = thread;
+  }
+
+  /** @internal Resolves when the node runs, before it has formed a ring. */
+  static async start(options: StartNodeOptions): Promise<EmbeddedNode> {
+    const settings = settingsOf(options);
+    const { log = (line: string) => void process.stderr.write(`chorale ${settings.self.name}: ${line}\n`) } = options;
+    const stateDir = await createStateDirectory(settings.stateDir);
+    const cleanUp = async (): Promise<void> => {
+      if (settings.stateDir === undefined) await rm(stateDir, { recursive: true, force: true }).catch(() => undefined);
+    };
+    const node = new EmbeddedNode({ ...settings, stateDir }, log, cleanUp);
+    await node.#started;
+    return node;
+  }
+
+  readonly connect = async (service: string): Promise<ServiceConnection> => {
+    if (!this.#isRunning) throw nodeHasStopped();
+    return connectToThread(this.#thread, service);
+  };
+
+  /** Leaves the ring gracefully. `close()` of the client calls this. */
+  async stop(): Promise<void> {
+    this.#thread.postMessage({ kind: 'leave' } satisfies ToNode);
+    await this.ended;
+  }
+}
+
+async function createStateDirectory(path: string | undefined): Promise<string> {
+  try {
+    if (path === undefined) return await mkdtemp(join(tmpdir(), 'chorale-node-'));
+    await mkdir(path, { recursive: true, mode: 0o700 });
+    await access(path, constants.W_OK | constants.X_OK);
+    return path;
+  } catch (error) {
+    const text = `the state directory cannot be used (${messageOf(error)}): set "stateDir" to one that this user can write to`;
+    throw new ClusterError('START_FAILED', text, { cause: error });
+  }
+}

@@ -1,0 +1,87 @@
+import { MessageChannel } from 'node:worker_threads';
+import type { MessagePort, Worker } from 'node:worker_threads';
+import { CsError } from '../../base/errors.js';
+import { ClientConnection } from '../../protocol/client-connection.js';
+import type { Wire } from '../../protocol/client-connection.js';
+import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
+import type { PortAnswer, PortRequest, ToNode } from '../../protocol/embedded.js';
+import type { ServiceConnection } from '../../protocol/service-connection.js';
+
+/** After this many bytes the program waits until the node has handled them. */
+const WINDOW_BYTES = 256 * 1024;
+
+export const nodeHasStopped = (): CsError => new CsError('ERR_LIBRARY', 'the embedded node has stopped');
+
+/** Connects to a service of the node on this thread. Rejects with a CsError as a connection to a daemon does. */
+export function connectToThread(thread: Worker, service: string): Promise<ServiceConnection> {
+  const { port1, port2: port } = new MessageChannel();
+  const unread = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  thread.postMessage({ kind: 'connect', service, port, unread } satisfies ToNode, [port]);
+  return new Promise((resolve, reject) => new PortWire(port1, unread, service, resolve, reject));
+}
+
+class PortWire implements Wire {
+  readonly maxBytes = MAX_CLIENT_MESSAGE_BYTES;
+  private readonly connection: ClientConnection;
+  private sentBytes = 0;
+  /** While events are paused: the bytes that the node must go on counting as unread. */
+  private pausedBytes: number | undefined;
+
+  constructor(
+    private readonly port: MessagePort,
+    private readonly unread: Int32Array,
+    service: string,
+    private readonly opened: (connection: ServiceConnection) => void,
+    private readonly refused: (error: CsError) => void,
+  ) {
+    this.connection = new ClientConnection(service);
+    this.connection.attach(this);
+    port.on('message', (answers: readonly PortAnswer[]) => answers.forEach((answer) => this.receive(answer)));
+    port.once('close', () => this.end(nodeHasStopped()));
+  }
+
+  write(message: Uint8Array, answered: boolean): boolean {
+    this.sentBytes += message.length;
+    const wantsDrained = this.sentBytes >= WINDOW_BYTES;
+    if (wantsDrained) this.sentBytes = 0;
+    // Posting a view would copy its whole buffer.
+    const bytes = new Uint8Array(message);
+    this.port.postMessage({ bytes, answered, wantsDrained } satisfies PortRequest, [bytes.buffer]);
+    return !wantsDrained;
+  }
+
+  pauseEvents(): void {
+    this.pausedBytes ??= 0;
+  }
+
+  resumeEvents(): void {
+    Atomics.sub(this.unread, 0, this.pausedBytes ?? 0);
+    this.pausedBytes = undefined;
+  }
+
+  close(): void {
+    this.port.close();
+  }
+
+  private receive(answer: PortAnswer): void {
+    switch (answer.kind) {
+      case 'opened':
+        return this.opened(this.connection);
+      case 'drained':
+        return this.connection.drained();
+      case 'response':
+        return this.connection.responded(answer.bytes);
+      case 'event':
+        if (this.pausedBytes === undefined) Atomics.sub(this.unread, 0, answer.bytes.length);
+        else this.pausedBytes += answer.bytes.length;
+        return this.connection.occurred(answer.bytes);
+      case 'ended':
+        return this.end(new CsError(answer.code, answer.advice));
+    }
+  }
+
+  private end(reason: CsError): void {
+    this.refused(reason);
+    this.connection.ended(reason);
+  }
+}

@@ -1,0 +1,44 @@
+import { assignment, section } from '../../config/directive-tree.js';
+import type { Section } from '../../config/directive-tree.js';
+import { thisHost } from '../../config/host.js';
+import { loadConfig } from '../../config/load.js';
+import type { LoadedConfig } from '../../config/load.js';
+import type { EmbeddedSettings } from '../../protocol/embedded.js';
+
+/** Stands for the file in messages. Its directory is the working directory, where plugins are looked up. */
+export const SOURCE_NAME = 'startNode()';
+const ORIGIN = { file: SOURCE_NAME, line: 0 };
+
+/** The configuration of an embedded node, checked like a corosync.conf. Throws a ConfigError. */
+export async function embeddedConfig(settings: EmbeddedSettings): Promise<LoadedConfig> {
+  const { key, self } = settings;
+  const source = { name: SOURCE_NAME, read: async () => ({ root: sectionsOf(settings) }) };
+  const { config, warnings } = await loadConfig(source, { ...thisHost(), nodeName: self.name, variables: {} });
+  const isEncrypted = key !== undefined && config.totem.keySource !== undefined;
+  return { config: isEncrypted ? { ...config, totem: { ...config.totem, keySource: { bytes: key } } } : config, warnings };
+}
+
+function sectionsOf({ nodes, port, key, stateDir, totem, services, instance, logLevel }: EmbeddedSettings): Section {
+  const choosesCipher = ['secauth', 'crypto_cipher', 'crypto_hash'].some((name) => name in totem);
+  const encryption = key === undefined || choosesCipher ? {} : { crypto_cipher: 'aes256-gcm' };
+  const links = nodes[0]!.addresses.map((_, link) => of('interface', { linknumber: link, mcastport: port + link }));
+  const nodelist = nodes.map(({ id, name, addresses }) => {
+    const byLink = Object.fromEntries(addresses.map((address, link) => [`ring${link}_addr`, address]));
+    return of('node', { nodeid: id, name, ...byLink });
+  });
+  const defaults = { version: 2, cluster_name: 'chorale', transport: 'knet', ip_version: 'ipv4-6', host_timeout: 500 };
+  return section('', ORIGIN, [
+    of('totem', { ...defaults, ...encryption, ...totem }, links),
+    of('nodelist', {}, nodelist),
+    of('quorum', { provider: 'corosync_votequorum' }),
+    of('logging', { to_stderr: 'yes', to_syslog: 'no', timestamp: 'off', logfile_priority: logLevel }),
+    // Polling would take a CPU from the program.
+    of('system', { state_dir: stateDir, sched_rr: 'no', busy_poll: 0, ...(instance !== undefined && { instance }) }),
+    ...services.map((name) => of('service', { name })),
+  ]);
+}
+
+function of(name: string, values: Readonly<Record<string, string | number>>, inner: Section[] = []): Section {
+  const assignments = Object.entries(values).map(([key, value]) => assignment(key, value, ORIGIN));
+  return section(name, ORIGIN, [...assignments, ...inner]);
+}

@@ -1,0 +1,116 @@
+/** The thread of an embedded node. `process.exit` ends only the thread here. */
+import { once } from 'node:events';
+import { statSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parentPort, workerData } from 'node:worker_threads';
+import type { MessagePort } from 'node:worker_threads';
+import { messageOf } from '../../base/errors.js';
+import { ConfigError } from '../../config/errors.js';
+import { isLocalAddress } from '../../config/node-addresses.js';
+import { thisHost } from '../../config/host.js';
+import { createLogging } from '../../log/logging.js';
+import type { Logging } from '../../log/logging.js';
+import { RecentLines } from '../../log/recent-lines.js';
+import type { Sink } from '../../log/sink.js';
+import type { EmbeddedSettings, FromNode, StartFailure, ToNode } from '../../protocol/embedded.js';
+import { createDaemonNode } from '../compose.js';
+import type { Daemon } from '../compose.js';
+import { embeddedNode } from '../roles/embedded.js';
+import { embeddedConfig } from './config.js';
+import { PortChannel } from './port-channel.js';
+
+/** Time limit for a graceful shutdown. After it the other nodes see a failure. */
+const LEAVE_DEADLINE_MS = 5000;
+
+/** Time limit for the thread to end after the node, which a plugin's timer or a hanging disk may prevent. */
+const EXIT_DEADLINE_MS = 1000;
+
+const settings = workerData as EmbeddedSettings;
+const post = (message: FromNode): void => parentPort!.postMessage(message);
+const ports = new Set<MessagePort>();
+let logging: Logging | undefined;
+
+class StartRefused extends Error {
+  constructor(
+    readonly code: StartFailure,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+async function start(): Promise<Daemon> {
+  const { config, warnings } = await embeddedConfig(settings);
+  const sink: Sink = {
+    write: async (lines) => post({ kind: 'log', lines }),
+    reopen: async () => undefined,
+    close: async () => undefined,
+  };
+  const recent = new RecentLines();
+  const identity = { program: 'chorale', hostname: hostname(), pid: process.pid };
+  logging = createLogging(config.logging, identity, { stderr: () => sink, syslog: () => sink, file: () => sink }, recent);
+  if (config.nodes.length > 1) requireOwnAddress(config.localNode.address);
+  for (const warning of warnings) logging.loggerOf('MAIN').log('warning', warning);
+  await lockStateDirectory(settings.stateDir);
+  const role = embeddedNode(config);
+  const reads = { readConfig: async () => config, readEncryption: async () => config.totem };
+  return createDaemonNode({ config, logging, recent, role, ...reads, transport: { bindAttempts: 3 } });
+}
+
+/** A daemon waits for its address, but a program that names another node's has made a mistake. */
+function requireOwnAddress(address: string): void {
+  if (isLocalAddress(address, thisHost())) return;
+  const text = `node "${settings.self.name}" has the address ${address}, which is not one of this host`;
+  throw new StartRefused('INVALID_ARGUMENT', `${text}: correct "name" or "nodes"`);
+}
+
+/** The lock is an abstract socket, because the kernel releases that with the thread, and file locks belong to the whole process. */
+async function lockStateDirectory(path: string): Promise<void> {
+  const { dev, ino } = statSync(path, { bigint: true });
+  const lock = createServer((socket) => socket.destroy()).listen(`\0chorale-state-${dev}-${ino}`).unref();
+  await once(lock, 'listening').catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EADDRINUSE') throw error;
+    throw new StartRefused('STATE_DIR_IN_USE', `another node uses ${path}: give each node its own "stateDir"`);
+  });
+}
+
+function failureOf(error: unknown): { code: StartFailure; text: string } {
+  if (error instanceof StartRefused) return { code: error.code, text: error.message };
+  if (error instanceof ConfigError) return { code: 'INVALID_ARGUMENT', text: error.message };
+  for (let cause = error; cause instanceof Error; cause = cause.cause) {
+    const { code, syscall } = cause as NodeJS.ErrnoException;
+    if (code !== 'EADDRINUSE' || syscall !== 'bind' || !messageOf(error).includes('UDP')) continue;
+    const remedy = 'stop the node or program that has it, or give all nodes another "port"';
+    return { code: 'ADDRESS_IN_USE', text: `node "${settings.self.name}" cannot use its UDP port (${cause.message}): ${remedy}` };
+  }
+  return { code: 'START_FAILED', text: messageOf(error) };
+}
+
+async function finish(last: FromNode): Promise<void> {
+  await logging?.close();
+  post(last);
+  // The thread ends by itself once the last descriptors and threads of the node are closed.
+  parentPort!.unref();
+  for (const port of ports) port.close();
+  setTimeout(() => process.exit(), EXIT_DEADLINE_MS).unref();
+}
+
+async function serve(daemon: Daemon): Promise<FromNode> {
+  const log = logging!.loggerOf('IPC');
+  const asked = new Promise<void>((leave) =>
+    parentPort!.on('message', (message: ToNode) => {
+      if (message.kind === 'leave') return leave();
+      ports.add(message.port.once('close', () => ports.delete(message.port)));
+      new PortChannel(message, daemon.config.system.ipcQueueBytes, log).open(daemon.node.clients);
+    }),
+  );
+  post({ kind: 'started' });
+  const end = await Promise.race([asked, daemon.ended]);
+  if (end !== undefined) return { kind: 'ended', reason: end.reason ?? 'it was told to shut down' };
+  await Promise.race([daemon.leave(), sleep(LEAVE_DEADLINE_MS, undefined, { ref: false })]);
+  return { kind: 'ended' };
+}
+
+await finish(await start().then(serve, (error: unknown): FromNode => ({ kind: 'failed', ...failureOf(error) })));

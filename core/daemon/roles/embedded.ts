@@ -1,0 +1,32 @@
+import type { ClusterConfig } from '../../config/model.js';
+import { DEFAULT_SLOTS } from '../../net/options.js';
+import { aloneTransport } from '../node-transport.js';
+import { ipcPart } from '../parts/clients.js';
+import { failureDetectorPart } from '../parts/network.js';
+import { definePart } from '../parts/part.js';
+import type { PartDefinition } from '../parts/part.js';
+import { encryptionNoticePart, ringNode, ringServices, ringServicesPart } from './ring-node.js';
+import type { Role } from './role.js';
+
+/** The zero-copy files of C clients belong to the host's daemon, which also removes the stale ones. */
+const servicesPart: PartDefinition = { ...definePart('', (daemon) => ringServices(daemon)), token: ringServicesPart.token };
+
+/**
+ * A ring node on a thread of a program. It has sockets for other programs only under an instance name, and no network at all if it is
+ * the only node.
+ */
+export function embeddedNode({ nodes, system }: ClusterConfig): Role {
+  const isAlone = nodes.length === 1;
+  const omitted: PartDefinition[] = [
+    ...(system.instance === undefined ? [ipcPart] : []),
+    ...(isAlone ? [failureDetectorPart, encryptionNoticePart] : []),
+  ];
+  return {
+    ...ringNode,
+    parts: ringNode.parts
+      .filter((part) => !omitted.includes(part))
+      .map((part) => (part === ringServicesPart ? servicesPart : part)),
+    ...(isAlone && { openTransport: aloneTransport(DEFAULT_SLOTS) }),
+    isLatencyCritical: false,
+  };
+}
