@@ -67,5 +67,10 @@ async function bundleDaemon(shared) {
     }));
   };
   rmSync(BUNDLE, { recursive: true, force: true });
-  await build({ ...ownCode, entryPoints: { main: DAEMON, embedded: EMBEDDED }, sourcemap: true, plugins: [{ name: 'daemon', setup }] });
+  await build({
+    ...ownCode,
+    entryPoints: { main: DAEMON, embedded: EMBEDDED },
+    sourcemap: true,
+    plugins: [{ name: 'daemon', setup }],
+  });
 }

@@ -34,10 +34,11 @@ const layers = {
     ...['services', 'satellites', 'config', 'log', 'monitoring'],
   ],
   journal: ['base', 'platform', 'protocol', 'client', 'recorder', 'log', 'daemon'],
+  doctor: ['base', 'platform', 'protocol', 'client', 'net', 'knet', 'config', 'daemon'],
   notify: ['base', 'platform', 'protocol', 'client', 'log'],
   cli: [
     ...['base', 'platform', 'protocol', 'client', 'host', 'recorder', 'satellites', 'config', 'log'],
-    ...['journal', 'notify', 'replication'],
+    ...['journal', 'doctor', 'notify', 'replication'],
   ],
   sim: [
     ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'replication'],

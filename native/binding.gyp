@@ -34,6 +34,7 @@
           'src/crypto/knet_cipher.cc',
           'src/udp/lease_socket.cc',
           'src/udp/tcp_socket.cc',
+          'src/udp/echo_socket.cc',
           'src/ipc/mapping.cc',
           'src/process/memory_lock.cc',
           'src/process/memory_release.cc',

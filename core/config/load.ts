@@ -26,7 +26,10 @@ export interface LoadedConfig {
  * @param name a file or another source; see sources/choose.ts
  * @throws ConfigError with every problem found, and the exit code for the process
  */
-export async function loadConfig(name: string | ConfigSource, environment: Environment = thisHost()): Promise<LoadedConfig> {
+export async function loadConfig(
+  name: string | ConfigSource,
+  environment: Environment = thisHost(),
+): Promise<LoadedConfig> {
   const source = typeof name === 'string' ? sourceOf(name, environment) : name;
   const report = new Report();
   const collected = collect(await sectionsOf(await source.read(report), environment, report), report);

@@ -196,6 +196,8 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   readonly Cryptor: new () => NativeCryptor;
   /** The descriptor of a second socket on the port of one of the ring's, which receives the lease packets and nothing else. */
   openLeaseSocket(options: NativeSocketOptions): number;
+  /** The descriptor of a connected, non-blocking ICMP socket whose packets are never fragmented. */
+  openEchoSocket(localAddress: string, address: string): number;
   /** The descriptor of a TCP socket that is neither bound nor connected. */
   openTcpSocket(isIPv6: boolean): number;
   /** Sets IP_TOS or IPV6_TCLASS. */

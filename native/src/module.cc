@@ -4,6 +4,7 @@
 #include "udp/arena.h"
 #include "udp/compression.h"
 #include "ipc/direct_channel.h"
+#include "udp/echo_socket.h"
 #include "udp/interface_of.h"
 #include "ipc/ipc_poller.h"
 #include "udp/lease_socket.h"
@@ -28,6 +29,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   chorale::DefineProcess(env, exports);
   chorale::DefineCompression(env, exports);
   exports.Set("openLeaseSocket", Napi::Function::New(env, chorale::OpenLeaseSocket, "openLeaseSocket"));
+  exports.Set("openEchoSocket", Napi::Function::New(env, chorale::OpenEchoSocket, "openEchoSocket"));
   chorale::DefineTcpSockets(env, exports);
   chorale::DirectChannel::Define(env, exports);
   chorale::VerbsDeviceObject::Define(env, exports);

@@ -68,7 +68,9 @@ describe('embedded nodes', () => {
     const member = (name: string) => start({ name, nodes, port, key, totem, stateDir: join(directory, name) });
     const a = await member('a');
     expect(a.available).to.equal(false);
-    expect(await failureOf({ name: 'a', nodes, port })).to.match(/^ADDRESS_IN_USE: .*127.0.0.1 port \d+.*another "port"/);
+    expect(await failureOf({ name: 'a', nodes, port })).to.match(
+      /^ADDRESS_IN_USE: .*127.0.0.1 port \d+.*another "port"/,
+    );
     expect(await failureOf({ stateDir: join(directory, 'a') })).to.match(/^STATE_DIR_IN_USE: another node uses/);
     const [b, c] = await Promise.all([member('b'), member('c')]);
     for await (const members of a.members.watch()) if (members.length === 3) break;
@@ -85,7 +87,12 @@ describe('embedded nodes', () => {
     await cfg.killNode(other.node.id, 'a test');
     expect(await other.node.ended).to.have.property('code', 'NODE_STOPPED');
     expect(log.join('\n')).to.contain('node "c" has stopped');
-    await eventually('the end of the client', () => other.map.get('color').then(() => false, ({ code }) => code === 'CLOSED'));
+    await eventually('the end of the client', () =>
+      other.map.get('color').then(
+        () => false,
+        ({ code }) => code === 'CLOSED',
+      ),
+    );
   });
 
   it('slow down a sender that does not read, and lose none of its messages', async () => {
@@ -109,7 +116,9 @@ describe('embedded nodes', () => {
   });
 
   it('have a page on simulated tests whose example runs', async () => {
-    const [, example] = /```js\n(.*?)```/s.exec(readFileSync(new URL('docs/programming/testing.md', CHECKOUT), 'utf8'))!;
+    const [, example] = /```js\n(.*?)```/s.exec(
+      readFileSync(new URL('docs/programming/testing.md', CHECKOUT), 'utf8'),
+    )!;
     expect((await runProgram(`${example}console.log('done');`)).stdout).to.equal('done\n');
   });
 });

@@ -32,7 +32,10 @@ describe('the options of startNode', () => {
   ];
   for (const [options, message] of refused) {
     it(`refuses ${JSON.stringify(options)}`, async () => {
-      const error = await startNode(options as StartNodeOptions).then((cluster) => cluster.close(), (thrown) => thrown);
+      const error = await startNode(options as StartNodeOptions).then(
+        (cluster) => cluster.close(),
+        (thrown) => thrown,
+      );
       expect(error).to.have.property('code', 'INVALID_ARGUMENT');
       expect(error.message).to.match(message);
     });

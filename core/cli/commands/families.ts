@@ -31,6 +31,7 @@ const FAMILIES: readonly Family[] = [
   family(CLUSTER, 'init join node', async () => (await import('./setup.js')).setupFamily),
   family(NODE, 'status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
   family(NODE, 'list', async () => (await import('./list.js')).listFamily),
+  family(NODE, 'doctor', async () => (await import('./doctor.js')).doctorFamily),
   family(NODE, 'satellites', async () => (await import('./satellites.js')).satellitesFamily),
   family(NODE, 'log', async () => (await import('./log.js')).logFamily),
   family(NODE, 'accept-loss', async () => (await import('./accept-loss.js')).acceptLossFamily),

@@ -6,6 +6,13 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['Raise an alert if there is a warning:', ['chorale status --check >/dev/null || echo "check $(hostname)"']],
     ['List the members in a script:', ["chorale status --json | jq -r '.members[]'"]],
   ],
+  doctor: [
+    ['Check a file before the first start:', ['chorale doctor --config corosync.conf']],
+    [
+      'List the problems in a script:',
+      ['chorale doctor --json | jq -r \'.findings[] | select(.status == "problem") | .text\''],
+    ],
+  ],
   top: [['Append a line to a file every ten seconds:', ['chorale top --delay 10 >>/var/log/chorale-top.log']]],
   plugin: [['Try a changed plugin in the running node:', ['chorale plugin restart counter --fresh']]],
   satellites: [

@@ -27,5 +27,9 @@ export type OpenCpgOptions = ConnectOptions & Pick<CpgClientOptions, 'ringAtJoin
 /** Connects to the daemon on this host, or to a simulated or embedded node. Rejects with a CsError as `connect` does. */
 export async function openCpg(options: OpenCpgOptions = {}): Promise<CpgClient> {
   const { ringAtJoin = false, ...where } = options;
-  return new CpgClient(await connect('cpg', where), { pid: options.pid ?? process.pid, clock: options.clock ?? nodeClock, ringAtJoin });
+  return new CpgClient(await connect('cpg', where), {
+    pid: options.pid ?? process.pid,
+    clock: options.clock ?? nodeClock,
+    ringAtJoin,
+  });
 }

@@ -59,8 +59,10 @@ export function settingsOf(options: StartNodeOptions): Omit<EmbeddedSettings, 's
   const levels = SEVERITIES.filter((severity) => severity !== 'trace');
   if (!levels.some((level) => level === logLevel)) refuse(`"logLevel" must be one of ${levels.join(', ')}`);
   const nodes = peersOf(options);
-  const self = options.name === undefined && nodes.length === 1 ? nodes[0] : nodes.find(({ name }) => name === options.name);
-  if (self === undefined) refuse(`"name" must say which node this is: one of ${nodes.map(({ name }) => name).join(', ')}`);
+  const self =
+    options.name === undefined && nodes.length === 1 ? nodes[0] : nodes.find(({ name }) => name === options.name);
+  if (self === undefined)
+    refuse(`"name" must say which node this is: one of ${nodes.map(({ name }) => name).join(', ')}`);
   const key = keyOf(options.key, nodes);
   const totem = totemOf(options.totem ?? {});
   checkEncryption(totem, key !== undefined);
@@ -75,7 +77,11 @@ export function settingsOf(options: StartNodeOptions): Omit<EmbeddedSettings, 's
 function peersOf({ nodes, name = 'local' }: StartNodeOptions): EmbeddedPeer[] {
   if (nodes === undefined) return [peerOf(name, { id: 1, address: '127.0.0.1' })];
   const isList = Array.isArray(nodes) && nodes.every(isText);
-  const entries = isList ? nodes.map((address) => [address, address] as const) : isRecord(nodes) ? Object.entries(nodes) : [];
+  const entries = isList
+    ? nodes.map((address) => [address, address] as const)
+    : isRecord(nodes)
+      ? Object.entries(nodes)
+      : [];
   if (entries.length === 0) refuse(`"nodes" must give each node's address, as in { a: '10.0.0.1', b: '10.0.0.2' }`);
   const peers = entries.map(([nodeName, entry]) => peerOf(nodeName, entry)).sort((a, b) => a.id - b.id);
   for (const [index, peer] of peers.entries()) {
@@ -117,7 +123,8 @@ function keyOf(key: unknown, nodes: readonly EmbeddedPeer[]): Uint8Array | undef
   const create = 'create one with "openssl rand -hex 32" and give it to every node';
   const isLocal = nodes.length === 1 || nodes.every(({ addresses }) => addresses.every(isLoopback));
   if (key === false || (key === undefined && isLocal)) return undefined;
-  if (key === undefined) refuse(`nodes on a network need a "key": ${create}, or pass "key: false" to send in cleartext`);
+  if (key === undefined)
+    refuse(`nodes on a network need a "key": ${create}, or pass "key: false" to send in cleartext`);
   const bytes = typeof key === 'string' ? new TextEncoder().encode(key) : key;
   if (!(bytes instanceof Uint8Array) || bytes.length < MIN_KEY_BYTES) {
     refuse(`"key" must be a string or a Uint8Array of at least ${MIN_KEY_BYTES} bytes: ${create}`);

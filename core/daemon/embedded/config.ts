@@ -15,7 +15,10 @@ export async function embeddedConfig(settings: EmbeddedSettings): Promise<Loaded
   const source = { name: SOURCE_NAME, read: async () => ({ root: sectionsOf(settings) }) };
   const { config, warnings } = await loadConfig(source, { ...thisHost(), nodeName: self.name, variables: {} });
   const isEncrypted = key !== undefined && config.totem.keySource !== undefined;
-  return { config: isEncrypted ? { ...config, totem: { ...config.totem, keySource: { bytes: key } } } : config, warnings };
+  return {
+    config: isEncrypted ? { ...config, totem: { ...config.totem, keySource: { bytes: key } } } : config,
+    warnings,
+  };
 }
 
 function sectionsOf({ nodes, port, key, stateDir, totem, services, instance, logLevel }: EmbeddedSettings): Section {

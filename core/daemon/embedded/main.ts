@@ -50,7 +50,12 @@ async function start(): Promise<Daemon> {
   };
   const recent = new RecentLines();
   const identity = { program: 'chorale', hostname: hostname(), pid: process.pid };
-  logging = createLogging(config.logging, identity, { stderr: () => sink, syslog: () => sink, file: () => sink }, recent);
+  logging = createLogging(
+    config.logging,
+    identity,
+    { stderr: () => sink, syslog: () => sink, file: () => sink },
+    recent,
+  );
   if (config.nodes.length > 1) requireOwnAddress(config.localNode.address);
   for (const warning of warnings) logging.loggerOf('MAIN').log('warning', warning);
   await lockStateDirectory(settings.stateDir);
@@ -69,7 +74,9 @@ function requireOwnAddress(address: string): void {
 /** The lock is an abstract socket, because the kernel releases that with the thread, and file locks belong to the whole process. */
 async function lockStateDirectory(path: string): Promise<void> {
   const { dev, ino } = statSync(path, { bigint: true });
-  const lock = createServer((socket) => socket.destroy()).listen(`\0chorale-state-${dev}-${ino}`).unref();
+  const lock = createServer((socket) => socket.destroy())
+    .listen(`\0chorale-state-${dev}-${ino}`)
+    .unref();
   await once(lock, 'listening').catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EADDRINUSE') throw error;
     throw new StartRefused('STATE_DIR_IN_USE', `another node uses ${path}: give each node its own "stateDir"`);
@@ -83,7 +90,10 @@ function failureOf(error: unknown): { code: StartFailure; text: string } {
     const { code, syscall } = cause as NodeJS.ErrnoException;
     if (code !== 'EADDRINUSE' || syscall !== 'bind' || !messageOf(error).includes('UDP')) continue;
     const remedy = 'stop the node or program that has it, or give all nodes another "port"';
-    return { code: 'ADDRESS_IN_USE', text: `node "${settings.self.name}" cannot use its UDP port (${cause.message}): ${remedy}` };
+    return {
+      code: 'ADDRESS_IN_USE',
+      text: `node "${settings.self.name}" cannot use its UDP port (${cause.message}): ${remedy}`,
+    };
   }
   return { code: 'START_FAILED', text: messageOf(error) };
 }

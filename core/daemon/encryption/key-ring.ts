@@ -82,6 +82,14 @@ export class KeyRing implements KeyStore {
     this.log.log('notice', `Key rotation: retired ${text}${end}`);
   }
 
+  /** Removes the key material from memory. The ids stay. */
+  wipe(): void {
+    for (const { slot, leaseKey } of this.keys.values()) {
+      if (slot !== null) this.cryptor.forget(slot);
+      leaseKey?.fill(0);
+    }
+  }
+
   /** The keys, other than the one for sending, that have decrypted a packet since the last call. */
   takeSeen(): KeyId[] {
     const slots = this.cryptor.takeSeen();

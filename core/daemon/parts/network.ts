@@ -14,6 +14,8 @@ import { definePart } from './part.js';
 import type { Composition } from './part.js';
 import { recorderPart } from './recorder.js';
 
+const REPORT_REUSE_MS = 250;
+
 /** Undefined once the node has left. */
 export function cfgOf({ node }: Composition): CfgEngine | undefined {
   return node.host.service('cfg')?.engine as CfgEngine | undefined;
@@ -32,7 +34,9 @@ export const networkPart = definePart('network', async (daemon) => {
     },
     loggerOf,
   );
-  const readEncryption = () => loadEncryption(daemon.config.file, daemon.config.totem.transport);
+  const { readEncryption = () => loadEncryption(daemon.config.file, daemon.config.totem.transport) } = daemon.get(
+    dependencies.options,
+  );
   const keysSeen = (seen: readonly KeyId[]): void => {
     const cfg = cfgOf(daemon);
     if (cfg === undefined) return;
@@ -94,10 +98,19 @@ export const peersPart = definePart('peers', (daemon) => {
   };
 });
 
+/** Requests are not authenticated, so one report answers all that arrive while it is made and shortly after. */
+function reporter(daemon: Composition): () => Promise<string> {
+  let report: Promise<string> | undefined;
+  return () =>
+    (report ??= import('../node-report.js')
+      .then(({ encodedReport }) => encodedReport(daemon.config, daemon.get(networkPart).keys))
+      .finally(() => setTimeout(() => (report = undefined), REPORT_REUSE_MS).unref()));
+}
+
 /** Detects the exit of another daemon before the token timeout. */
 export const failureDetectorPart = definePart('failure detector', (daemon) => {
   const { unlisted, onUnlisted } = daemon.get(peersPart);
-  const witness = new TcpFailureDetector(failureDetectorOptionsOf(daemon.config), daemon.log);
+  const witness = new TcpFailureDetector(failureDetectorOptionsOf(daemon.config), daemon.log, reporter(daemon));
   const configure = (config = daemon.config): void => witness.configure(failureDetectorOptionsOf(config, unlisted));
   onUnlisted(configure);
   return { bindings: { witness }, status: { failureDetector: witness }, commitReload: configure };

@@ -9,7 +9,10 @@ import { encryptionNoticePart, ringNode, ringServices, ringServicesPart } from '
 import type { Role } from './role.js';
 
 /** The zero-copy files of C clients belong to the host's daemon, which also removes the stale ones. */
-const servicesPart: PartDefinition = { ...definePart('', (daemon) => ringServices(daemon)), token: ringServicesPart.token };
+const servicesPart: PartDefinition = {
+  ...definePart('', (daemon) => ringServices(daemon)),
+  token: ringServicesPart.token,
+};
 
 /**
  * A ring node on a thread of a program. It has sockets for other programs only under an instance name, and no network at all if it is

@@ -5,8 +5,10 @@ import { canonicalAddress, withScope } from './options.js';
 import type { FailureDetectorLink } from './options.js';
 
 /** The banner that a daemon sends on an accepted connection. 4eb924b sends the old one, and never a goodbye. */
-const OLD_BANNER = 'chorale\n';
-const BANNER = 'chorale 2\n';
+export const OLD_BANNER = 'chorale\n';
+export const BANNER = 'chorale 2\n';
+/** Sent by `chorale doctor`; daemons send nothing. The answer is one line, and ends the connection. */
+export const REPORT_REQUEST = 'report\n';
 /** Sent before a running daemon closes a connection, so that its peer does not mistake the close for a process exit. */
 const GOODBYE = 'bye\n';
 const MAX_RECEIVED = BANNER.length + GOODBYE.length;
@@ -15,6 +17,9 @@ const RETRY_MS = 1000;
 const MAX_RETRY_MS = 60_000;
 /** The TCP keepalive interval, which detects dead connections and keeps firewall state alive. */
 const KEEP_ALIVE_MS = 60_000;
+
+/** Connections accepted from one address: its daemon's, which must stay, and room for `chorale doctor`. */
+const MAX_ACCEPTED = 8;
 
 /** This node's connection to another one. */
 interface Connection {
@@ -36,7 +41,7 @@ interface Connection {
 export class LivenessConnections {
   private readonly server: Server;
   private readonly connections = new Map<number, Connection>();
-  private readonly accepted = new Map<string, Socket>();
+  private readonly accepted = new Map<string, Set<Socket>>();
   private listening: NodeJS.Timeout | undefined;
   private isClosed = false;
 
@@ -46,6 +51,7 @@ export class LivenessConnections {
     private readonly ended: (nodeId: number, saysGoodbye: boolean) => void,
     /** Called once if the port cannot be opened, which means that other nodes cannot detect this process's exit. */
     private readonly cannotListen: (why: string) => void,
+    private readonly report?: () => Promise<string>,
   ) {
     this.server = createServer((socket) => this.accept(socket));
     this.server.unref();
@@ -86,7 +92,7 @@ export class LivenessConnections {
     clearTimeout(this.listening);
     this.server.close();
     for (const connection of this.connections.values()) this.drop(connection);
-    for (const socket of this.accepted.values()) {
+    for (const socket of [...this.accepted.values()].flatMap((sockets) => [...sockets])) {
       if (goesOn) sayGoodbye(socket);
       else socket.destroy();
     }
@@ -97,27 +103,37 @@ export class LivenessConnections {
     if (!this.isClosed) this.server.listen({ host: localAddress, port, exclusive: true });
   }
 
-  /** Keeps one connection per peer, and closes those from other hosts. */
+  /** Keeps the last connections of each peer and of this node itself, and closes those from other hosts. */
   private accept(socket: Socket): void {
     const from = socket.remoteAddress ?? '';
     const peer = [...this.connections].find(([, { address }]) => canonicalAddress(address) === canonicalAddress(from));
     socket.on('error', () => undefined);
-    if (peer === undefined) {
+    if (peer === undefined && canonicalAddress(from) !== canonicalAddress(this.link.localAddress)) {
       socket.destroy();
       return;
     }
-    const replaced = this.accepted.get(from);
-    if (replaced !== undefined) sayGoodbye(replaced);
-    this.accepted.set(from, socket);
+    const sockets = this.accepted.get(from) ?? new Set();
+    this.accepted.set(from, sockets.add(socket));
+    if (sockets.size > MAX_ACCEPTED) {
+      const [oldest] = sockets;
+      sockets.delete(oldest!);
+      sayGoodbye(oldest!);
+    }
     mark(socket, this.link);
     socket.unref();
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
-    socket.on('close', () => {
-      if (this.accepted.get(from) === socket) this.accepted.delete(from);
+    socket.on('close', () => sockets.delete(socket));
+    socket.once('data', (bytes: Buffer) => {
+      if (bytes.toString('latin1', 0, REPORT_REQUEST.length) !== REPORT_REQUEST) return;
+      this.report?.().then(
+        (line) => socket.end(`${line}\n`),
+        () => socket.destroy(),
+      );
     });
     // Unread data at exit would make the kernel send a reset instead of a FIN.
     socket.resume();
     socket.write(BANNER);
+    if (peer === undefined) return;
     // The peer has just started, so this node reconnects without waiting for its retry timer.
     const [nodeId, connection] = peer;
     if (connection.retry === undefined) return;

@@ -11,6 +11,8 @@ export class TcpFailureDetector implements Witness {
   constructor(
     private options: FailureDetectorOptions,
     private readonly log: Logger,
+    /** The answer to `chorale doctor`. */
+    private readonly report?: () => Promise<string>,
   ) {}
 
   open(ended: (nodeId: number) => void): void {
@@ -58,6 +60,6 @@ export class TcpFailureDetector implements Witness {
     const ended = (nodeId: number, saysGoodbye: boolean): void => {
       if (saysGoodbye || !this.hasLivenessConnection(nodeId)) this.ended?.(nodeId);
     };
-    return new LivenessConnections(link, ended, cannotListen);
+    return new LivenessConnections(link, ended, cannotListen, this.report);
   }
 }

@@ -1,0 +1,208 @@
+/** `chorale doctor`: examines a node and its peers, whether or not any daemon runs. */
+import { existsSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
+import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
+import { silentLogger } from '../base/logger.js';
+import { ControlClient } from '../client/control-client.js';
+import { ConfigError, formatProblem } from '../config/errors.js';
+import { thisHost } from '../config/host.js';
+import { loadConfig } from '../config/load.js';
+import type { LoadedConfig } from '../config/load.js';
+import type { ClusterConfig } from '../config/model.js';
+import { defaultSource } from '../config/sources/default.js';
+import { SOURCE_NAME as EMBEDDED } from '../daemon/embedded/config.js';
+import type { KeyRing } from '../daemon/encryption/key-ring.js';
+import { decodeReport, diskSpace } from '../daemon/node-report.js';
+import { readKeys } from '../daemon/node-transport.js';
+import { checkConfiguration } from '../daemon/process/check.js';
+import { hostWarnings } from '../daemon/process/requirements.js';
+import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
+import { warningsOf } from '../protocol/node-warnings.js';
+import { ok, problem, unchecked, warning } from './finding.js';
+import type { Check, Finding } from './finding.js';
+import { diskFinding, fileFindings } from './node-findings.js';
+import { peerFindings } from './peer-findings.js';
+import { askDaemon } from './ports.js';
+import { interfaceOf, ownLinks, surveyPeers } from './survey.js';
+import type { Surveyor } from './survey.js';
+
+export type { Finding, Status } from './finding.js';
+
+export interface DoctorOptions {
+  /** Missing: the running daemon's file, or the default one. */
+  readonly file?: string | undefined;
+  readonly instance?: string | undefined;
+  readonly socket: string;
+  /** For the local daemon. */
+  readonly timeoutMs: number;
+  /** Called before the probes, which take some seconds. */
+  probing?(peers: number): void;
+}
+
+export interface Diagnosis {
+  readonly file: string;
+  /** Empty if the configuration cannot be read. */
+  readonly nodes: readonly { readonly nodeId: number; readonly name?: string; readonly local: boolean }[];
+  readonly findings: readonly Finding[];
+}
+
+type LocalDaemon = Pick<Surveyor, 'overview' | 'isStopped'> & { readonly findings: Finding[] };
+
+export async function examine(options: DoctorOptions): Promise<Diagnosis> {
+  const daemon = await localDaemon(options);
+  const file = options.file ?? daemon.overview?.configFile ?? defaultSource(process.env);
+  const loaded = await load(file, options.instance);
+  if (Array.isArray(loaded)) {
+    const rest = unchecked('ring-port', 'the peers are not known without a valid configuration', 'correct it first');
+    return { file, nodes: [], findings: [...daemon.findings, ...loaded, rest] };
+  }
+  const { config } = loaded;
+  const { keys, findings: keyFindings } = ownKeys(config);
+  const surveyor = { config, keys, ...daemon };
+  const local = [...daemon.findings, ...(await hostFindings(loaded, surveyor, options)), ...keyFindings];
+  if (config.nodes.length > 1) options.probing?.(config.nodes.length - 1);
+  const [own, peers] = await Promise.all([ownFileFindings(surveyor), surveyPeers(surveyor)]);
+  keys?.wipe();
+  const nodes = config.nodes.map((node) => ({
+    nodeId: node.nodeId,
+    ...(node.name !== undefined && { name: node.name }),
+    local: node === config.localNode,
+  }));
+  return {
+    file: config.file,
+    nodes,
+    findings: [...local, ...own, ...peers.flatMap((peer) => peerFindings(surveyor, peer))],
+  };
+}
+
+async function localDaemon({ socket: path, timeoutMs, instance }: DoctorOptions): Promise<LocalDaemon> {
+  let control: ControlClient | undefined;
+  const timer = setTimeout(() => control?.close(), 2 * timeoutMs);
+  try {
+    control = await ControlClient.connect({ path, timeoutMs });
+    const overview = await control.overview();
+    const runs = ok(
+      'daemon',
+      `choraled ${overview.version} runs, on a ring of node ${overview.status.members.join(', ')}`,
+    );
+    const warnings = warningsOf(overview).map((text) => fromMessage(warning, 'daemon', text, 'see "chorale status"'));
+    return { overview, isStopped: false, findings: [runs, ...warnings] };
+  } catch (error) {
+    if (!(error instanceof CsError)) throw error;
+    const without = (finding: Finding, isStopped = false): LocalDaemon => ({
+      overview: undefined,
+      isStopped,
+      findings: [finding],
+    });
+    if (error.code === CsErrorCode.ERR_ACCESS) {
+      return without(unchecked('daemon', 'this user may not connect to the daemon', 'run this command as root'));
+    }
+    if (error.code !== CsErrorCode.ERR_LIBRARY || control !== undefined) {
+      const remedy = 'see whether it is stopped by a signal or starved of CPU time, and restart it';
+      return without(problem('daemon', `the daemon at ${path} does not respond`, remedy));
+    }
+    const corosync = instance === undefined ? runningCorosync() : undefined;
+    if (corosync !== undefined) {
+      const [text, ...remedy] = corosyncIsRunning(corosync).split('. ');
+      return without(warning('daemon', text!, remedy.join('. ')));
+    }
+    const remedy = 'start it ("systemctl start choraled"); if it fails, "journalctl -t choraled" has the reason';
+    return without(problem('daemon', `no daemon listens at ${path}`, remedy), true);
+  } finally {
+    clearTimeout(timer);
+    control?.close();
+  }
+}
+
+async function load(file: string, instance: string | undefined): Promise<LoadedConfig | Finding[]> {
+  if (file === EMBEDDED) {
+    return [unchecked('configuration', 'an embedded node has no file', 'name one with the same settings in --config')];
+  }
+  try {
+    return await loadConfig(file, thisHost(instance));
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return error.problems.map((one) => configurationFinding(problem, formatProblem(one)));
+  }
+}
+
+/** Without a daemon these are the checks of `choraled -t`, which include a dry run of the start. */
+async function hostFindings(
+  { config, warnings }: LoadedConfig,
+  { isStopped }: Surveyor,
+  { instance }: DoctorOptions,
+): Promise<Finding[]> {
+  const lines = isStopped
+    ? (await checkConfiguration(config.file, instance)).lines.filter((line) => !line.startsWith(`${config.file}: good`))
+    : [...warnings, ...hostWarnings(config, { instance })].map((text) => `warning: ${text}`);
+  const findings = lines.map((line) =>
+    configurationFinding(line.startsWith('warning: ') ? warning : problem, line.replace(/^warning: /, '')),
+  );
+  for (const { link, localAddress } of config.satellite === undefined ? ownLinks(config) : []) {
+    if (interfaceOf(localAddress)?.up === true) continue;
+    const text = `this node's address on link ${link}, ${localAddress}, is on no interface that is up`;
+    findings.push(problem('address', text, 'check the cable and bring the interface up, or correct the nodelist'));
+  }
+  if (config.satellite !== undefined) {
+    findings.push(unchecked('ring-port', "a satellite's parents are not probed", 'see "chorale status" and the log'));
+  }
+  return findings.length > 0 ? findings : [ok('configuration', `${config.file} is valid`)];
+}
+
+/** The daemon only warns of an address that isolates a node, because the others still form a cluster. */
+function configurationFinding(kind: typeof problem, message: string): Finding {
+  const isAddress = /\bring\d_addr\b/.test(message);
+  const isolates = isAddress && /cannot be reached|will be isolated/.test(message);
+  return fromMessage(
+    isolates ? problem : kind,
+    isAddress ? 'address' : 'configuration',
+    message,
+    'correct it, and check with "choraled -t"',
+  );
+}
+
+/** Most of the daemon's messages end with their remedy, after a semicolon. */
+function fromMessage(kind: typeof problem, check: Check, message: string, otherwise: string): Finding {
+  const at = message.lastIndexOf('; ');
+  return at < 0 ? kind(check, message, otherwise) : kind(check, message.slice(0, at), message.slice(at + 2));
+}
+
+function ownKeys(config: ClusterConfig): { keys: KeyRing | undefined; findings: Finding[] } {
+  try {
+    return { keys: readKeys(config, silentLogger), findings: [] };
+  } catch (error) {
+    const isDenied = messageOf(error).includes('EACCES');
+    const finding = isDenied
+      ? unchecked('key', 'this user may not read the key file', 'run this command as root')
+      : problem('key', messageOf(error), "copy another node's key file here");
+    return { keys: undefined, findings: [finding] };
+  }
+}
+
+async function ownFileFindings({ config, keys, overview, isStopped }: Surveyor): Promise<Finding[]> {
+  const { stateDir } = config.system;
+  if (overview === undefined || config.satellite !== undefined) {
+    // The dry run reports a missing directory, unless the daemon would create it.
+    return (isStopped || process.getuid!() === 0) && existsSync(stateDir)
+      ? [diskFinding(await diskSpace(stateDir))]
+      : [];
+  }
+  const [own] = ownLinks(config);
+  const answer = await askDaemon({ ...own!, address: own!.localAddress });
+  const report =
+    answer.kind === 'chorale' && answer.line !== undefined && keys ? decodeReport(answer.line, keys) : undefined;
+  if (typeof report === 'object') return [...fileFindings(report), diskFinding(report.disk)];
+  const remedy = 'restore the key file from another node, or copy it to all nodes and run "chorale cfg reload"';
+  const files =
+    report === 'other key'
+      ? problem('key', 'the key file differs from the key that the daemon uses', remedy)
+      : unchecked(
+          'settings',
+          'the daemon does not tell whether it uses the present file',
+          'run "chorale reload" if in doubt',
+        );
+  return [
+    ...(isAbsolute(config.file) ? [files] : []),
+    ...(process.getuid!() === 0 ? [diskFinding(await diskSpace(stateDir))] : []),
+  ];
+}

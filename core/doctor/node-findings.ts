@@ -1,0 +1,57 @@
+import type { ClusterConfig } from '../config/model.js';
+import { differingSettings, sharedSettings } from '../daemon/node-report.js';
+import type { DiskSpace, NodeReport } from '../daemon/node-report.js';
+import { ok, problem, warning } from './finding.js';
+import type { Finding } from './finding.js';
+
+const MIB = 1024 * 1024;
+const FULL_BYTES = MIB;
+const LOW_BYTES = 64 * MIB;
+const MAX_LISTED = 8;
+
+export function diskFinding({ stateDir, freeBytes, failure }: DiskSpace): Finding {
+  const directory = `the state directory ${stateDir}`;
+  const free = `${directory} has ${Math.floor(freeBytes / MIB)} MiB free`;
+  const remedy = 'free space or inodes on its file system, or move system.state_dir';
+  if (failure !== undefined) {
+    return problem('state-directory', `${directory} cannot be written: ${failure}`, 'create, mount or repair it');
+  }
+  if (freeBytes < FULL_BYTES) return problem('state-directory', `${directory} is full`, remedy);
+  return freeBytes < LOW_BYTES ? warning('state-directory', free, remedy) : ok('state-directory', free);
+}
+
+/** The findings about a running daemon's own files. */
+export function fileFindings({ file, pending, isFileInvalid }: NodeReport): Finding[] {
+  if (isFileInvalid) {
+    const text = `${file} or the key file has errors, so the daemon would not start again`;
+    return [problem('configuration', text, 'run "choraled -t" on that node, and correct them')];
+  }
+  const reload = 'make it the same on all nodes and run "chorale cfg reload", or undo the change';
+  const settings = pending.filter((name) => name !== 'key');
+  return [
+    ...(settings.length > 0
+      ? [problem('settings', `${file} differs from the settings that the daemon uses, in ${listed(settings)}`, reload)]
+      : []),
+    ...(pending.includes('key')
+      ? [problem('key', 'the key file differs from the key that the daemon uses', reload)]
+      : []),
+  ];
+}
+
+/** Compares the settings that a peer uses with the local file. */
+export function settingsFinding(config: ClusterConfig, nodeId: number, report: NodeReport): Finding {
+  const remedy = 'make the file the same on all nodes, then run "chorale cfg reload" or restart the daemons';
+  if (report.nodeId !== nodeId)
+    return problem('settings', `the daemon at its address is node ${report.nodeId}`, remedy);
+  const own = sharedSettings(config);
+  const differences = differingSettings(own, report.settings).map(
+    (name) => `${name} (${own[name] ?? 'not set'} here, ${report.settings[name] ?? 'not set'} there)`,
+  );
+  if (differences.length === 0) return ok('settings', 'it uses the same settings');
+  return problem('settings', `its settings differ: ${listed(differences)}`, remedy);
+}
+
+function listed(items: readonly string[]): string {
+  const more = items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : '';
+  return `${items.slice(0, MAX_LISTED).join(', ')}${more}`;
+}

@@ -1,0 +1,149 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { scopeOf } from '../config/addresses.js';
+import { heartbeatOf } from '../config/links.js';
+import type { ClusterConfig, NodeConfig } from '../config/model.js';
+import type { KeyRing } from '../daemon/encryption/key-ring.js';
+import { decodeReport } from '../daemon/node-report.js';
+import type { NodeReport } from '../daemon/node-report.js';
+import { loadNative } from '../platform/native.js';
+import type { LinkHostView } from '../protocol/control.proto.js';
+import type { Overview } from '../protocol/overview.js';
+import { echoPath } from './echo.js';
+import { SMALL_BYTES, measurePath } from './path.js';
+import type { Path } from './path.js';
+import { askDaemon, knockAtRingPort } from './ports.js';
+import type { NoAnswer, Route, TcpAnswer } from './ports.js';
+import { RingPort } from './ring-port.js';
+import type { Heard } from './ring-port.js';
+
+/** The observations of one peer on one link. */
+export interface LinkSurvey extends Route {
+  readonly link: number;
+  readonly interfaceMtu: number;
+  readonly tcp: TcpAnswer['kind'];
+  readonly report: NodeReport | 'other key' | undefined;
+  readonly echo: Path | 'silent' | 'not permitted';
+  /** Missing if the link is known to work. */
+  readonly udp: NoAnswer | undefined;
+  /** With knet, from the local daemon. */
+  readonly view: LinkHostView | undefined;
+  /** While the local daemon is stopped: the peer's packets, and with knet its answers to probes. */
+  readonly heard: Heard | undefined;
+  readonly answered: Path | undefined;
+}
+
+export interface PeerSurvey {
+  readonly node: NodeConfig;
+  /** On the local daemon's ring. */
+  readonly isMember: boolean;
+  /** The local daemon gets packets from it that it cannot decrypt. */
+  readonly isUndecryptable: boolean;
+  readonly links: readonly LinkSurvey[];
+}
+
+export interface Surveyor {
+  readonly config: ClusterConfig;
+  /** Missing if the key cannot be read. */
+  readonly keys: KeyRing | undefined;
+  /** Missing without a local daemon that answers. */
+  readonly overview: Overview | undefined;
+  /** No daemon runs here, so its ports may be borrowed. */
+  readonly isStopped: boolean;
+}
+
+const MIN_LISTEN_MS = 3000;
+const MAX_LISTEN_MS = 20_000;
+const LISTEN_STEP_MS = 20;
+const GREETING_TIMEOUTS_MS = [100, 200, 400, 800, 1600];
+/** The MTU of an interface that does not tell its own. */
+const DEFAULT_MTU = 1500;
+
+export function ownLinks({ totem }: ClusterConfig): { link: number; localAddress: string; port: number }[] {
+  const links = totem.links ?? [{ ...totem.interface, link: 0 }];
+  return links.map(({ link, bindAddress, mcastPort }) => ({ link, localAddress: bindAddress, port: mcastPort }));
+}
+
+/** Probes all peers on all links at once. */
+export async function surveyPeers(surveyor: Surveyor): Promise<PeerSurvey[]> {
+  const { config, keys, overview, isStopped } = surveyor;
+  const links = ownLinks(config).filter(({ localAddress }) => interfaceOf(localAddress)?.up === true);
+  const mayBorrow = isStopped && keys !== undefined && config.totem.transport !== 'iba';
+  const ports = await Promise.all(links.map((own) => (mayBorrow ? RingPort.open(config, keys, own) : undefined)));
+  const survey = async (node: NodeConfig): Promise<PeerSurvey> => {
+    const addresses = node.addresses ?? [node.address];
+    const isMember = overview?.status.members.includes(node.nodeId) === true;
+    const surveys = links.flatMap((own, index) => {
+      const address = addresses[own.link];
+      // A name that wrongly resolves to a loopback address would have this host examine itself.
+      if (address === undefined || isLoopback(address) !== isLoopback(own.localAddress)) return [];
+      return [surveyLink(surveyor, node.nodeId, isMember, { ...own, address }, ports[index])];
+    });
+    const isUndecryptable =
+      overview?.rejected?.undecryptable.some(({ address }) => addresses.includes(address)) === true;
+    return { node, isMember, isUndecryptable, links: await Promise.all(surveys) };
+  };
+  try {
+    return await Promise.all(config.nodes.filter((node) => node !== config.localNode).map(survey));
+  } finally {
+    for (const port of ports) port?.close();
+  }
+}
+
+export const isLoopback = (address: string): boolean => scopeOf(address) === 'loopback';
+
+/** The loopback interface has all of 127/8, but lists one address. */
+export function interfaceOf(address: string): { readonly up: boolean; readonly mtu: number } | null {
+  return loadNative().interfaceOf(address.startsWith('127.') ? '127.0.0.1' : address);
+}
+
+async function surveyLink(
+  { config, keys, overview }: Surveyor,
+  nodeId: number,
+  isMember: boolean,
+  route: Route & { readonly link: number },
+  port: RingPort | undefined,
+): Promise<LinkSurvey> {
+  const { link, localAddress, address } = route;
+  const interfaceMtu = interfaceOf(localAddress)?.mtu || DEFAULT_MTU;
+  const view = overview?.links.find((one) => one.link === link)?.hosts.find((host) => host.nodeId === nodeId);
+  const heard = port?.listenTo(address);
+  const ringProbes = async (): Promise<[answered?: Path | undefined, udp?: NoAnswer]> => {
+    if (view?.up ?? isMember) return [];
+    const answers = port !== undefined && (await greet(config, link, port, address, heard!));
+    if (answers) return [await measurePath(port.probeOf(address), interfaceMtu)];
+    return heard !== undefined && heard.readable + heard.unreadable > 0
+      ? []
+      : [undefined, await knockAtRingPort(route)];
+  };
+  const [tcp, echo, [answered, udp]] = await Promise.all([
+    askDaemon(route),
+    echoPath(localAddress, address, interfaceMtu),
+    ringProbes(),
+  ]);
+  const line = tcp.kind === 'chorale' ? tcp.line : undefined;
+  const report = line === undefined || keys === undefined ? undefined : decodeReport(line, keys);
+  return { ...route, interfaceMtu, tcp: tcp.kind, report, echo, udp, view, heard, answered };
+}
+
+/**
+ * Waits for a peer's next heartbeat, and then for a knet peer to answer a probe. Resolves to true after an answer. A peer with another
+ * key gets no probe: it would log an error, or find this key in its key file and begin a key rotation.
+ */
+async function greet(
+  { totem }: ClusterConfig,
+  link: number,
+  port: RingPort,
+  address: string,
+  heard: Heard,
+): Promise<boolean> {
+  const knet = totem.links?.find((one) => one.link === link);
+  const heartbeatMs = knet === undefined ? 0 : heartbeatOf(knet, totem).pingIntervalMs;
+  const deadline = performance.now() + Math.min(MAX_LISTEN_MS, Math.max(MIN_LISTEN_MS, 2 * heartbeatMs));
+  while (heard.readable === 0 && performance.now() < deadline) await sleep(LISTEN_STEP_MS);
+  if (knet === undefined || heard.readable === 0) return false;
+  // Chorale's own ciphers drop the first probes, until each side has answered the other's challenge.
+  for (const timeoutMs of GREETING_TIMEOUTS_MS) {
+    if ((await port.probeOf(address)(SMALL_BYTES, timeoutMs)) !== undefined) return true;
+  }
+  return false;
+}
