@@ -11,7 +11,7 @@ export interface QuorumRules {
   readonly disjoint: boolean;
 }
 
-/** What a durable engine needs to know about the cluster. */
+/** The cluster as a durable engine sees it. */
 export interface ClusterView {
   /** The quorum provider's rules. Without a provider, every node of the cluster has one vote. */
   rules(): QuorumRules;

@@ -18,7 +18,7 @@ export interface ServiceHostDependencies {
   /** Not started yet. Its owner starts it, and then the host. */
   readonly ring: Ring;
   readonly identity: NodeIdentity;
-  /** The ids of all nodes of the cluster. Default: this node alone. */
+  /** The ids of all nodes of the cluster. None if they are unknown, which is the default. */
   readonly nodes?: () => readonly number[];
   readonly clock: Clock;
   readonly entropy: Entropy;
@@ -50,7 +50,7 @@ export class ServiceHost {
     const { ring, clock, loggerOf, littleEndian } = dependencies;
     const container = new Container();
     container.bind(hostDependencies).toConstantValue(dependencies);
-    container.bind(quorumRules).toConstantValue(() => this.quorumRules(dependencies.nodes?.() ?? [ring.nodeId]));
+    container.bind(quorumRules).toConstantValue(() => this.quorumRules(dependencies.nodes?.() ?? []));
     this.router = new Router(ring, clock, loggerOf('SERV'), littleEndian);
     this.hub = new ClientHub(this.router, ring);
     this.plugins = new PluginHost(container, this.router, this.hub, loggerOf('SERV'), {

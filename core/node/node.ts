@@ -127,7 +127,8 @@ export class ChoraleNode {
     const { nodeId, name, peers } = options;
     const identity = { nodeId, name, address: peers.find((peer) => peer.nodeId === nodeId)?.address };
     this.peers = peers;
-    const nodes = (): number[] => this.peers.map((peer) => peer.nodeId);
+    // A node that starts without peers may have no nodelist, and then has as peers only the nodes that it has met.
+    const nodes = (): number[] => (peers.length > 1 ? this.peers.map((peer) => peer.nodeId) : []);
     this.services = new ServiceHost({
       ...bindings,
       ring: this.packing,

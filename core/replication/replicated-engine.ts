@@ -546,6 +546,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       stage: () => this.stage(),
       load: (stage, record) => this.load(stage, record),
       snapshot: () => this.snapshot(this.state),
+      isParticipant: (node) => this.participants.has(node),
       fail: (to, refusal) => this.fail(to, refusal),
       replace: (state, start) => {
         this.state = state;

@@ -353,6 +353,18 @@ describe('a durable service', () => {
       }
     });
 
+    it('replaces a dead node of two in one step', async () => {
+      listed = [1, 2];
+      await begin(options, 1, 2);
+      await cluster.append(1, 'a');
+      crash(2);
+      listed = [1, 3];
+      await cluster.together(1, 3);
+      await settled(3);
+      expect(statusOf(3).voters).to.deep.equal([1, 3]);
+      expect(cluster.engine(3).texts).to.deep.equal(['a']);
+    });
+
     it('lets unused nodes without a nodelist find each other', async () => {
       await begin({ ...options, votes: () => new Map() }, 1);
       cluster.partition([1], [2], [3]);
@@ -363,6 +375,9 @@ describe('a durable service', () => {
       await settled(1);
       expect(cluster.engine(1).texts).to.deep.equal(['a']);
       await cluster.until(() => statusOf(1).voters.length === 3, 'all as voters');
+      crash(2, 3);
+      await cluster.together(1);
+      expect(await refusal(1)).to.match(/waiting for nodes 2, 3/);
     });
   });
 

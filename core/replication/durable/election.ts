@@ -157,7 +157,8 @@ function configuredVoters({ configured }: Report, members: readonly Report[], be
   const present = members.map((report) => [nodeOf(report), report.ownVotes] as const);
   const seen = before?.nodes.map((node, at) => [node, before.votes[at]!] as const) ?? [];
   const voters = votersOf(new Map([...seen, ...present]), configured.total);
-  return voters.total > configured.total ? votersOf(new Map(present), configured.total) : voters;
+  const hasRetired = configured.total > 0 && voters.total > configured.total;
+  return hasRetired ? votersOf(new Map(present), configured.total) : voters;
 }
 
 type Occasion = 'continue' | 'new' | 'accept loss';
@@ -168,7 +169,7 @@ function isNear({ unbroken, last }: Report, holder: Report): boolean {
 }
 
 function nextVoters(holder: Report, members: readonly Report[], occasion: Occasion): [Voters, deferred: boolean] {
-  const before = occasion === 'continue' ? holder.voters.at(-1) : undefined;
+  const before = occasion === 'continue' ? withoutRemoved(holder.voters.at(-1)!, members) : undefined;
   const agree = members.every(
     ({ configured, disjointQuorums }) =>
       sameVoters(configured, holder.configured) && disjointQuorums === holder.disjointQuorums,

@@ -30,7 +30,7 @@ export class LocalCopy<S> {
   readonly log: DurableLog;
   readonly machine: StateMachine<S>;
   metadata: Metadata = Metadata.decode(new Uint8Array(0));
-  /** What was wrong with the files, until they are replaced. */
+  /** The problem with the files, until they are replaced. */
   damage: string | undefined;
   private phase: 'reading' | 'replaying' | 'loaded' = 'reading';
 

@@ -13,10 +13,20 @@ import type { EpochStart } from './wire.js';
 /** The key of an engine's `DurableMode`. A symbol cannot collide with a member of a subclass. */
 export const DURABLE = Symbol('durable');
 
-/** What `ReplicatedEngine` gives to its durable mode. */
+/** A `ReplicatedEngine` as its durable mode sees it. */
 export interface EnginePort<S> extends Pick<
   DurableService<S>,
-  'name' | 'run' | 'generation' | 'expiries' | 'announcement' | 'stage' | 'load' | 'begin' | 'apply' | 'replace'
+  | 'name'
+  | 'run'
+  | 'generation'
+  | 'expiries'
+  | 'announcement'
+  | 'isParticipant'
+  | 'stage'
+  | 'load'
+  | 'begin'
+  | 'apply'
+  | 'replace'
 > {
   snapshot(): Iterable<SnapshotRecord<S>>;
   fail(to: ReplyTo, refusal: Refusal): void;

@@ -48,7 +48,7 @@ export class Replica<S> implements Durability {
   private isServing = false;
   /** Why there is no epoch. It stays until the next round has ended. */
   private verdict: Availability | undefined;
-  /** What this node has reported in the current round. */
+  /** This node's report in the current round. */
   private reported: Standing | undefined;
   private wantsRound = false;
   private isUsed = false;

@@ -13,6 +13,8 @@ export interface DurableService<S> {
   readonly generation: number;
   readonly expiries: Expiries;
   announcement(): Uint8Array;
+  /** False for a member of the epoch whose engine has stopped since. */
+  isParticipant(node: number): boolean;
   stage(): S;
   load(stage: S, record: Uint8Array): void;
   /** The records of the state. Unless they are `stable`, the state must not change while they are read. */

@@ -22,7 +22,7 @@ export interface Snapshot {
   readonly records: Iterable<Uint8Array>;
 }
 
-/** What the log says about the cluster, including its entries that are not applied yet. */
+/** The cluster according to the log, including its entries that are not applied yet. */
 export interface LogSummary {
   readonly history: History | undefined;
   readonly used: boolean;
@@ -128,10 +128,11 @@ export class StateMachine<S> {
   /** Takes a snapshot of the present state. Unless the engine has a stable one, no entry is applied while the records are copied. */
   capture(done: (snapshot: Snapshot) => void): void {
     if (this.copying !== undefined) return void this.copying.waiting.push(done);
-    const { expiries } = this.service;
+    const { service, start } = this;
+    const { expiries } = service;
     const header = SnapshotHeader.encode({
       ...this.header,
-      ...(this.start && { start: this.start }),
+      ...(start && { start: { ...start, members: start.members.filter(({ node }) => service.isParticipant(node)) } }),
       deadlines: expiries.size,
     });
     const { records, stable } = this.service.snapshot();
