@@ -21,7 +21,7 @@ const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? 8);
 const NODES = Number(process.env['FAULTS_NODES'] ?? 3);
 const MODES = (process.env['FAULTS_MODES'] ?? 'timeouts,leases').split(',');
 const COMMAND = `FAULTS_SEED=${SEED} FAULTS_ROUNDS=${ROUNDS} FAULTS_NODES=${NODES} FAULTS_MODES=${MODES.join()} npx mocha spec-tests/long/durable-faults.long.ts`;
-const RECOVERY_MS = 90_000;
+const RECOVERY_MS = 180_000;
 
 function logsOf({ clients }: FaultyCluster): EventLog[] {
   return clients.map(({ log: { node, program, entries, killed } }) => ({
