@@ -46,7 +46,7 @@ export interface ServiceDisk {
 /** A disk whose requests never complete, for an engine that is only created to be checked. */
 export const IDLE_DISK: ServiceDisk = { submit: () => undefined };
 
-/** The name of a service's directory in the state directory. */
-export function diskDirectoryOf(service: string): string {
-  return `${service}.durable`;
+/** The name of a service's directory in the state directory, which several nodes may share. */
+export function diskDirectoryOf(service: string, nodeId: number): string {
+  return `${service}.node${nodeId}.durable`;
 }

@@ -34,6 +34,7 @@ export const ControlRequest = {
 
 /** Where a node keeps its durable state, and how far the log of each service must reach to have all acknowledged changes. */
 export interface DurableState {
+  readonly nodeId: number;
   readonly stateDir: string;
   /** Its device and inode: the path may mean another directory outside the daemon's container. */
   readonly identity: string;

@@ -42,7 +42,7 @@ describe('chorale backup and chorale restore', () => {
     expect((await client.map.set('other', 1)).revision).to.be.above(revision);
 
     const second = await make(2);
-    await succeeds(second, 'restore', '--state-dir', second.stateDirectory(1), file);
+    await succeeds(second, 'restore', '--state-dir', second.stateDirectory(1), '--node', '1', file);
     await second.formed();
     await using other = await open(second, 2);
     expect((await other.map.get('color')).value).to.equal('red');

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { onlyNodeOf } from '../../core/cli/backup/files.js';
 import { checkBackup, restoreBackup } from '../../core/cli/backup/restore-backup.js';
 import { takeBackup } from '../../core/cli/backup/take-backup.js';
 import type { BackupOptions } from '../../core/cli/backup/take-backup.js';
@@ -25,7 +26,7 @@ describe('a backup', () => {
   beforeEach(() => {
     root = mkdtempSync(join(tmpdir(), 'chorale-backup-'));
     [file, source, target] = ['backup', 'source', 'target'].map((name) => join(root, name)) as [string, string, string];
-    for (const directory of [join(source, 'test.durable'), target]) mkdirSync(directory, { recursive: true });
+    for (const directory of [join(source, 'test.node1.durable'), target]) mkdirSync(directory, { recursive: true });
     const bench = new LogBench();
     bench.open();
     bench.store('one');
@@ -33,17 +34,17 @@ describe('a backup', () => {
     bench.store('two', 'three');
     bench.log.append(1, bytesOf('four'));
     bench.store();
-    for (const [path, bytes] of bench.files) writeFileSync(join(source, path.replace('/', '.durable/')), bytes);
+    for (const [path, bytes] of bench.files) writeFileSync(join(source, path.replace('/', '.node1.durable/')), bytes);
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
   const take = (more: Partial<BackupOptions> = {}) =>
-    takeBackup({ file, stateDir: source, timeoutMs: 0, progress, ...more });
-  const restore = (replace = false) => restoreBackup({ file, stateDir: target, replace, progress });
+    takeBackup({ file, stateDir: source, nodeId: 1, timeoutMs: 0, progress, ...more });
+  const restore = (replace = false) => restoreBackup({ file, stateDir: target, nodeId: 1, replace, progress });
 
   function restored(): LogBench {
     const bench = new LogBench();
-    const directory = join(target, 'test.durable');
+    const directory = join(target, 'test.node1.durable');
     for (const name of readdirSync(directory))
       bench.disk.volume.put(`test/${name}`, readFileSync(join(directory, name)));
     expect(bench.open()).to.deep.equal({ state: 'intact' });
@@ -70,9 +71,18 @@ describe('a backup', () => {
     expect(await refusal(take({ services: [{ service: 'test', index: 4 }] }))).to.include(
       'the disk has change 3, and the cluster has 4',
     );
-    writeFileSync(join(source, 'test.durable/snapshot-00000001'), 'rot', { flag: 'r+' });
+    writeFileSync(join(source, 'test.node1.durable/snapshot-00000001'), 'rot', { flag: 'r+' });
     expect(await refusal(take())).to.match(/^CommandError: .*snapshot-00000001 is damaged/);
     expect([readFileSync(file, 'utf8'), readdirSync(root)]).to.deep.equal(['previous', ['backup', 'source', 'target']]);
+  });
+
+  it('needs the id of the node if several share the state directory', async () => {
+    expect(await onlyNodeOf(source)).to.equal(1);
+    writeFileSync(join(source, 'ringid_2'), '');
+    expect(await refusal(onlyNodeOf(source)))
+      .to.include('the nodes 1, 2')
+      .and.to.include('--node');
+    expect(await refusal(take({ nodeId: 2 }))).to.include('no durable state of node 2');
   });
 
   it('replaces existing state only on request, and keeps it', async () => {
@@ -83,7 +93,7 @@ describe('a backup', () => {
     const { kept } = await restore(true);
     expect(readdirSync(target).map((name) => join(target, name))).to.have.members([
       ...kept,
-      join(target, 'test.durable'),
+      join(target, 'test.node1.durable'),
     ]);
     expect(kept).to.have.length(2);
   });

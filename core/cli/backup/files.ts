@@ -1,3 +1,4 @@
+import { readdir } from 'node:fs/promises';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import type { Steps } from '../../replication/storage/steps.js';
 import { CommandError } from '../commands/context.js';
@@ -29,4 +30,21 @@ export function progressOf(say: (line: string) => void): (bytes: number) => void
     saidAt = performance.now();
     say(`${Math.round(bytes / 2 ** 20)} MiB ...`);
   };
+}
+
+export function namesIn(stateDir: string): Promise<string[]> {
+  return readdir(stateDir).catch((error) => {
+    throw explainedAs('the state directory cannot be read (it needs the user that runs the daemon, or root)', error);
+  });
+}
+
+/** The id of the one node that has used the state directory. */
+export async function onlyNodeOf(stateDir: string): Promise<number> {
+  const names = await namesIn(stateDir);
+  const ids = [
+    ...new Set(names.flatMap((name) => /(?<=^ringid_)\d+$|(?<=\.node)\d+(?=\.durable$)/.exec(name)?.[0] ?? [])),
+  ];
+  if (ids.length === 1) return Number(ids[0]);
+  const found = ids.length === 0 ? 'no node' : `the nodes ${ids.sort().join(', ')}`;
+  throw failed(`${stateDir} has files of ${found}: give the node's id with --node`);
 }

@@ -12,14 +12,11 @@ import { SegmentWriter, bodiesOfEntries } from '../../replication/storage/segmen
 import { writeSnapshot } from '../../replication/storage/snapshot-file.js';
 import { BackupReader, Section } from './backup-file.js';
 import type { BackupTrailer, ServiceHeader } from './backup-file.js';
-import { explainedAs, failed, perform } from './files.js';
-import { servicesIn } from './take-backup.js';
+import { explainedAs, failed, namesIn, perform } from './files.js';
 
 const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 const STAGED = '.restoring';
 const REPLACED = '.replaced-';
-/** The copy of the `cluster.` keys that is shared with earlier releases. It would be merged into the restored map. */
-const CLUSTER_MAP_COPY = /^clustermap\.(node\d+\.)?keys-/;
 
 export interface BackupContents extends BackupTrailer {
   readonly services: DurableState['services'];
@@ -28,6 +25,7 @@ export interface BackupContents extends BackupTrailer {
 export interface RestoreOptions {
   readonly file: string;
   readonly stateDir: string;
+  readonly nodeId: number;
   /** Existing state is moved aside. Otherwise it is an error. */
   readonly replace: boolean;
   readonly progress: (bytes: number) => void;
@@ -45,9 +43,9 @@ export function checkBackup(file: string): Promise<BackupContents> {
 
 /** Writes the services' directories beside their places, and renames them once the whole backup has been read. */
 export async function restoreBackup(options: RestoreOptions): Promise<BackupContents & { readonly kept: string[] }> {
-  const { file, stateDir, replace } = options;
-  const directoryOf = (service: string): string => join(stateDir, diskDirectoryOf(service));
-  await servicesIn(stateDir);
+  const { file, stateDir, nodeId, replace } = options;
+  const directoryOf = (service: string): string => join(stateDir, diskDirectoryOf(service, nodeId));
+  const names = await namesIn(stateDir);
   const staged: string[] = [];
   try {
     const contents = await readBackup(file, async (reader, header) => {
@@ -69,8 +67,10 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupCont
       if (existsSync(directory)) await moveAside(directory);
       await rename(directory + STAGED, directory);
     }
-    for (const name of await readdir(stateDir)) {
-      if (CLUSTER_MAP_COPY.test(name) && !name.includes(REPLACED)) await moveAside(join(stateDir, name));
+    // The copy of the `cluster.` keys that is shared with earlier releases would be merged into the restored map.
+    for (const name of names) {
+      const isCopy = [`clustermap.node${nodeId}.keys-`, 'clustermap.keys-'].some((prefix) => name.startsWith(prefix));
+      if (isCopy && !name.includes(REPLACED)) await moveAside(join(stateDir, name));
     }
     await syncDirectory(stateDir);
     return { ...contents, kept };

@@ -1,4 +1,4 @@
-import { open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { diskDirectoryOf } from '../../base/service-disk.js';
@@ -10,7 +10,7 @@ import { COMMIT_DELAY_MS } from '../../replication/storage/log-writer.js';
 import { Recovery } from '../../replication/storage/recovery.js';
 import { SnapshotCursor } from '../../replication/storage/snapshot-file.js';
 import { BackupWriter, Section } from './backup-file.js';
-import { explainedAs, failed, perform } from './files.js';
+import { explainedAs, failed, namesIn, perform } from './files.js';
 
 /** A running node may compact its log during each attempt, however long the attempt takes. */
 const MIN_ATTEMPTS = 3;
@@ -18,6 +18,7 @@ const MIN_ATTEMPTS = 3;
 export interface BackupOptions {
   readonly file: string;
   readonly stateDir: string;
+  readonly nodeId: number;
   /** Of a running node: the backup must reach these indices. Without them, it takes all that a stopped node has. */
   readonly services?: DurableState['services'];
   readonly timeoutMs: number;
@@ -31,10 +32,14 @@ export interface BackupSummary {
 
 /** Copies the logs in a state directory to one file, which appears atomically. The daemon does none of the work. */
 export async function takeBackup(options: BackupOptions): Promise<BackupSummary> {
-  const { file, stateDir } = options;
-  const found = await servicesIn(stateDir);
+  const { file, stateDir, nodeId } = options;
+  const suffix = diskDirectoryOf('', nodeId);
+  const found = (await namesIn(stateDir)).flatMap((name) =>
+    name.endsWith(suffix) ? [name.slice(0, -suffix.length)] : [],
+  );
   const services = options.services ?? found.map((service) => ({ service, index: undefined }));
-  if (services.length === 0) throw failed(`there is no durable state in ${stateDir}: check the state directory`);
+  if (services.length === 0)
+    throw failed(`there is no durable state of node ${nodeId} in ${stateDir}: check the state directory`);
   const temporary = `${file}.${process.pid}.new`;
   try {
     if ((await stat(file).catch(() => undefined))?.isFile() === false) {
@@ -57,15 +62,6 @@ export async function takeBackup(options: BackupOptions): Promise<BackupSummary>
   }
 }
 
-/** The services that have a directory. */
-export async function servicesIn(stateDir: string): Promise<string[]> {
-  const suffix = diskDirectoryOf('');
-  const names = await readdir(stateDir).catch((error) => {
-    throw explainedAs('the state directory cannot be read (it needs the user that runs the daemon, or root)', error);
-  });
-  return names.flatMap((name) => (name.endsWith(suffix) ? [name.slice(0, -suffix.length)] : [])).sort();
-}
-
 /** Returns the index of the last change in the copy. */
 async function copy(
   service: string,
@@ -73,7 +69,7 @@ async function copy(
   writer: BackupWriter,
   options: BackupOptions,
 ): Promise<number> {
-  const directory = join(options.stateDir, diskDirectoryOf(service));
+  const directory = join(options.stateDir, diskDirectoryOf(service, options.nodeId));
   const disk = new DirectoryDisk(directory);
   const start = writer.size;
   const deadline = performance.now() + options.timeoutMs;

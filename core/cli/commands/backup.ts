@@ -4,19 +4,32 @@ import { ControlClient } from '../../client/control-client.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { identityOf } from '../../platform/directory-disk.js';
 import type { DurableState } from '../../protocol/control.js';
-import { failed, progressOf } from '../backup/files.js';
+import { failed, onlyNodeOf, progressOf } from '../backup/files.js';
 import type { CommandFamily } from './command-io.js';
-import { explained, socketOf, timeoutOf, withControl } from './context.js';
+import { CommandError, explained, socketOf, timeoutOf, withControl } from './context.js';
 import type { DaemonChoice } from './context.js';
-import { done, withExamples, withJson } from './options.js';
+import { CommandExit } from './exit-codes.js';
+import { done, positive, withExamples, withJson } from './options.js';
 import type { JsonOption } from './options.js';
 
-interface RestoreFlags extends JsonOption {
-  readonly config: string;
+interface BackupFlags extends JsonOption {
   readonly stateDir?: string;
+  readonly node?: number;
+}
+
+interface RestoreFlags extends BackupFlags {
+  readonly config: string;
   readonly replace?: true;
   readonly check?: true;
 }
+
+interface Target {
+  readonly stateDir: string;
+  readonly nodeId: number;
+  readonly instance?: string;
+}
+
+const NODE_OPTION = 'with --state-dir: the node, unless exactly one has used the directory';
 
 export const backupFamily: CommandFamily = (program, { io, daemon }) => {
   const progress = progressOf((line) => io.err(line));
@@ -33,10 +46,11 @@ export const backupFamily: CommandFamily = (program, { io, daemon }) => {
       .option(
         '--state-dir <directory>',
         'ask no daemon: take what a stopped node has in this directory, which may be out of date',
-      ),
-  ).action(async (file: string, options: JsonOption & { readonly stateDir?: string }) => {
+      )
+      .option('--node <id>', NODE_OPTION, positive),
+  ).action(async (file: string, options: BackupFlags) => {
     const { takeBackup } = await import('../backup/take-backup.js');
-    const source = options.stateDir === undefined ? await currentState(daemon()) : { stateDir: options.stateDir };
+    const source = (await namedDirectory(options)) ?? (await currentState(daemon()));
     const summary = await takeBackup({ file, ...source, timeoutMs: timeoutOf(daemon()), progress });
     const text = `wrote ${file}, ${summary.bytes} bytes: ${servicesText(summary.services)}`;
     done(io, options, text, { file, ...summary });
@@ -56,6 +70,7 @@ export const backupFamily: CommandFamily = (program, { io, daemon }) => {
       .argument('<file>', 'a file that "chorale backup" wrote')
       .option('-c, --config <file>', 'the configuration that names the state directory', DEFAULT_CONFIG_FILE)
       .option('--state-dir <directory>', 'the state directory, instead of that of the configuration')
+      .option('--node <id>', NODE_OPTION, positive)
       .option('--replace', 'rename the existing durable state, instead of refusing')
       .option('--check', 'only verify the file, and print what it contains'),
   ).action(async (file: string, options: RestoreFlags) => {
@@ -65,9 +80,10 @@ export const backupFamily: CommandFamily = (program, { io, daemon }) => {
       const text = `${file} is a complete backup of ${printable(contents.takenAt)}: ${servicesText(contents.services)}`;
       return done(io, options, text, { file, ...contents });
     }
-    const { stateDir, instance } = await targetOf(options, daemon());
+    const { stateDir, nodeId, instance }: Target =
+      (await namedDirectory(options)) ?? (await configured(options.config, daemon()));
     await refuseRunningNode(stateDir, { ...daemon(), ...(instance !== undefined && { instance }) });
-    const restored = await restoreBackup({ file, stateDir, replace: options.replace === true, progress });
+    const restored = await restoreBackup({ file, stateDir, nodeId, replace: options.replace === true, progress });
     const lines = [
       `restored the backup of ${printable(restored.takenAt)} to ${stateDir}: ${servicesText(restored.services)}`,
       ...restored.kept.map((directory) => `the previous state is in ${directory}`),
@@ -96,17 +112,20 @@ async function currentState(choice: DaemonChoice): Promise<DurableState> {
   );
 }
 
-async function targetOf(
-  options: RestoreFlags,
-  { instance }: DaemonChoice,
-): Promise<{ stateDir: string; instance?: string }> {
-  if (options.stateDir !== undefined) return { stateDir: options.stateDir };
+async function namedDirectory({ stateDir, node }: BackupFlags): Promise<Target | undefined> {
+  if (stateDir !== undefined) return { stateDir, nodeId: node ?? (await onlyNodeOf(stateDir)) };
+  if (node !== undefined) throw new CommandError(CommandExit.USAGE, '--node needs --state-dir');
+  return undefined;
+}
+
+async function configured(file: string, { instance }: DaemonChoice): Promise<Target> {
   const [{ loadConfig }, { thisHost }, { usable }] = await Promise.all([
     import('../../config/load.js'),
     import('../../config/host.js'),
     import('./config/usable.js'),
   ]);
-  return (await usable(loadConfig(options.config, thisHost(instance)))).config.system;
+  const { config } = await usable(loadConfig(file, thisHost(instance)));
+  return { ...config.system, nodeId: config.localNode.nodeId };
 }
 
 async function refuseRunningNode(stateDir: string, choice: DaemonChoice): Promise<void> {

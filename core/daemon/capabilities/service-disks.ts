@@ -6,7 +6,7 @@ import { DirectoryDisk } from '../../platform/directory-disk.js';
 import type { EventPorts } from './event-ports.js';
 
 /** The capability `disk`. A service's directory outlives its engine, so that the next engine can wait for pending writes. */
-export function localDisks(stateDir: string, ports: EventPorts): (user: CapabilityUser) => ServiceDisk {
+export function localDisks(stateDir: string, nodeId: number, ports: EventPorts): (user: CapabilityUser) => ServiceDisk {
   const disks = new Map<string, DirectoryDisk>();
   return (user) => {
     let disk: DirectoryDisk | undefined;
@@ -19,7 +19,7 @@ export function localDisks(stateDir: string, ports: EventPorts): (user: Capabili
       submit: (request, done) => {
         if (hasEnded) return;
         if (disk === undefined) {
-          disk = disks.get(user.service) ?? new DirectoryDisk(join(stateDir, diskDirectoryOf(user.service)));
+          disk = disks.get(user.service) ?? new DirectoryDisk(join(stateDir, diskDirectoryOf(user.service, nodeId)));
           disks.set(user.service, disk);
         }
         const port = ports.open(user, 'a disk request', done);

@@ -80,7 +80,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
             daemon.get(recorderPart).command('backup', null, () => settle(currentIndices(node.host))),
           );
           const stateDir = resolve(daemon.config.system.stateDir);
-          return { stateDir, identity: await identityOf(stateDir), services };
+          return { nodeId: node.nodeId, stateDir, identity: await identityOf(stateDir), services };
         },
         leave: async () => {
           // Delayed so that the response is sent before the sockets close.

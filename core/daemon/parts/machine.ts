@@ -62,7 +62,9 @@ export const capabilitiesPart = definePart(
     const { ports } = daemon.get(portsPart);
     // A node that is given a disk, as for a check of the configuration, must leave the state directory alone.
     const usesStateDir = daemon.get(dependencies.options).disk === undefined;
-    const disk = usesStateDir ? localDisks(daemon.config.system.stateDir, ports) : () => IDLE_DISK;
+    const disk = usesStateDir
+      ? localDisks(daemon.config.system.stateDir, daemon.config.localNode.nodeId, ports)
+      : () => IDLE_DISK;
     return { capabilities: { ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper), disk } };
   },
   (daemon) => ({ capabilities: replayedCapabilities(daemon.map, daemon.get(portsPart).ports) }),
