@@ -1,0 +1,163 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { connect } from 'chorale';
+import type { Cluster, ConnectOptions } from 'chorale';
+import { expect } from 'chai';
+import { freePort } from '../../core/platform/loopback-layout.js';
+import { Lines } from '../cli/lines.js';
+import { CHORALE, CHORALED, TestCluster, TestDaemon, start } from '../cli/processes.js';
+import { testProgram } from '../cli/program.js';
+import { programFile } from '../support/program-file.js';
+
+const ROOT = resolve(import.meta.dirname, '../..');
+const SATELLITE = 1001;
+const PATIENT = { timeoutMs: 120_000, sessionTimeoutMs: 120_000 };
+
+function programsOf(page: string): string[] {
+  return [...readFileSync(join(ROOT, page), 'utf8').matchAll(/```js\n([^]*?)```/g)].map((block) => block[1]!);
+}
+
+const nextEvent = (client: Cluster, event: 'available' | 'disconnected'): Promise<unknown> =>
+  new Promise((resolve) => client.once(event, resolve as () => void));
+
+describe('connect() on real daemons', () => {
+  let cluster: TestCluster;
+  const daemons = new Map<number, TestDaemon>();
+  const cleanUps: (() => unknown)[] = [];
+  const file = (name: string): string => join(cluster.directory, name);
+  const socketOf = (node: number): string =>
+    node === SATELLITE ? file('satellite/choraled.sock') : join(cluster.runDirectory, `choraled-n${node}.sock`);
+
+  async function client(node: number, options: ConnectOptions = {}): Promise<Cluster> {
+    const opened = await connect({ path: socketOf(node), ...PATIENT, ...options });
+    cleanUps.push(() => opened.close());
+    return opened;
+  }
+
+  /** Runs plain JavaScript on a node. */
+  function program(node: number, code: string) {
+    const child = spawn(process.execPath, [...programFile(CHORALE).slice(0, -1), '--input-type=module', '-e', code], {
+      cwd: ROOT,
+      env: { ...process.env, CHORALE_SOCKET: socketOf(node) },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    const closed = once(child, 'close').then(([exitCode]) => exitCode as number | null);
+    cleanUps.push(() => (child.kill('SIGKILL'), closed));
+    return { child, closed, lines: new Lines(child.stdout) };
+  }
+
+  async function restart(node: number, signal: NodeJS.Signals): Promise<void> {
+    daemons.get(node)!.child.kill(signal);
+    await daemons.get(node)!.ended();
+    daemons.set(node, cluster.start(node));
+    await daemons.get(node)!.synchronized();
+  }
+
+  async function deleted(reader: Cluster, key: string): Promise<void> {
+    for await (const { value } of reader.map.watch(key)) if (value === undefined) return;
+  }
+
+  before(async () => {
+    cluster = await TestCluster.make({ nodes: 3, quorum: ['provider: corosync_votequorum'] });
+    const port = await freePort(['127.0.0.1', '127.0.0.2', '127.0.0.3']);
+    const { run: chorale } = testProgram();
+    await chorale('keygen', '-k', file('ring.key'));
+    await chorale('keygen', '-k', file('ring.key'), '--satellites', `${SATELLITE}`, '--out', file('keys'));
+    for (const node of [1, 2, 3]) {
+      appendFileSync(
+        cluster.configFile(node),
+        `satellites {\nkeyfile: ${file('ring.key')}\nnodeids: 1000-1999\nport: ${port}\n}\n`,
+      );
+    }
+    mkdirSync(file('satellite-state'));
+    const sections = [
+      'totem {\nversion: 2\ncluster_name: test\n}',
+      `satellite {\nnodeid: ${SATELLITE}\nname: web\nkeyfile: ${file(`keys/satellite-${SATELLITE}.key`)}\nparents: 127.0.0.1:${port}\n}`,
+      `system {\nstate_dir: ${file('satellite-state')}\n}\nlogging {\nto_stderr: yes\nto_syslog: no\n}\n`,
+    ];
+    writeFileSync(file('satellite.conf'), sections.join('\n'));
+    for (const daemon of await cluster.formed()) daemons.set(daemon.id, daemon);
+    const child = start(CHORALED, ['-f', '-c', file('satellite.conf')], { CHORALE_RUN_DIR: file('satellite') });
+    cluster.daemons.push(new TestDaemon(SATELLITE, child));
+    await cluster.daemons.at(-1)!.log.find(/This node is within the primary component/);
+  });
+  afterEach(() => Promise.all(cleanUps.splice(0).map((cleanUp) => cleanUp())));
+  after(() => cluster.close());
+
+  it("runs the guide's tour as written", async () => {
+    const given = `
+      const signal = AbortSignal.timeout(120_000), say = (...words) => console.log(JSON.stringify(words));
+      const schedule = (token) => say('leads', token > 0), write = (token) => say('locks', token > 0);
+      const use = say, work = say, show = (members) => (say(members.map(({ name }) => name)), process.exit());`;
+    // The loops are endless, so each is left after its first round.
+    const tour = programsOf('docs/programming/applications.md')[1]!
+      .replace('use(change.value);', '{ use(change.value); break; }')
+      .replace('job.done();', 'job.done(); break;');
+    const { lines, closed } = program(SATELLITE, given + tour);
+    expect(await closed).to.equal(0);
+    expect(lines.all.join('')).to.equal('["leads",true]["locks",true]["red"][{"paint":"fence"}][["n1","n2","n3"]]');
+  });
+
+  it('lets a program exit that waits for nothing, and deletes its session keys', async () => {
+    const reader = await client(2);
+    const topics = programsOf('docs/programming/topics.md')[0]!;
+    for (const node of [1, SATELLITE]) {
+      const { lines, closed } = program(
+        node,
+        `${topics}await cluster.map.set('here', 1, { session: true });`.replace(
+          'connect()',
+          `connect(${JSON.stringify(PATIENT)})`,
+        ),
+      );
+      expect([await closed, lines.all]).to.deep.equal([0, [`node ${node} says hello`]]);
+      await reader.map.get('here');
+      await deleted(reader, 'here');
+    }
+  });
+
+  it('carries many values of 1 MiB to and from a satellite', async () => {
+    const [near, far] = [await client(2), await client(SATELLITE)];
+    const large = Buffer.alloc(1 << 20, 'chorale');
+    const subscription = near.topic<Uint8Array>('large').subscribe();
+    await subscription.ready;
+    await Promise.all([far.map.set('large', large), far.topic('large').publish(large)]);
+    expect(large.equals((await subscription.next()).value.data)).to.equal(true);
+    for (const { value } of await Promise.all(Array.from({ length: 20 }, () => far.map.get('large')))) {
+      expect(large.equals(value as Uint8Array)).to.equal(true);
+    }
+  });
+
+  it("keeps the README's application running while each daemon is restarted or killed", async () => {
+    const [application] = programsOf('README.md');
+    expect(application).to.equal(programsOf('docs/programming/applications.md')[0]);
+    const copies = [1, SATELLITE].map((node) => program(node, application!));
+    await Promise.all(copies.map(({ lines }) => lines.find(/painting it/)));
+    const [onRing, onSatellite] = [await client(1), await client(SATELLITE)];
+    const events: string[] = [];
+    for (const one of [onRing, onSatellite]) {
+      await one.map.set(`at/${one.nodeId}`, true, { session: true });
+      one.on('expired', () => events.push('expired'));
+    }
+    // Each addition must count once, whichever moment the daemon ends in.
+    let isRunning = true;
+    const add = async (one: Cluster): Promise<number> => {
+      let count = 0;
+      for (; isRunning; count += 8) await Promise.all(Array.from({ length: 8 }, () => one.queue('counted').add(count)));
+      return count;
+    };
+    const added = Promise.all([add(onRing), add(onSatellite)]);
+    await Promise.all([nextEvent(onRing, 'disconnected'), restart(1, 'SIGTERM')]);
+    await restart(2, 'SIGKILL');
+    await restart(3, 'SIGKILL');
+    await Promise.all([nextEvent(onRing, 'available'), restart(1, 'SIGKILL')]);
+    isRunning = false;
+    const [one, other] = await added;
+    expect((await onRing.queue('counted').stats()).ready).to.equal(one + other);
+    expect([events, (await onSatellite.map.list('at/')).length]).to.deep.equal([[], 2]);
+    await onRing.map.set('color', 'blue');
+    await Promise.any(copies.map(({ lines }) => lines.find(/painting it blue/)));
+    expect(copies.map(({ child }) => child.exitCode)).to.deep.equal([null, null]);
+  });
+});
