@@ -16,6 +16,7 @@ const SLOW = [
   'spec-tests/embedded/nodes.test.ts',
   'spec-tests/net/{native-loader,verbs,verbs-ring}.test.ts',
   'spec-tests/recorder/daemon.test.ts',
+  'spec-tests/management/commands.test.ts',
 ];
 const isCi = process.env['CI'] === 'true';
 

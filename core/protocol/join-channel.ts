@@ -32,14 +32,14 @@ export function parseToken(text: string): JoinToken | undefined {
   return identity === undefined ? undefined : { identity, key: Buffer.from(key!, 'hex') };
 }
 
-/** What the joining host sends, in this order. */
+/** The messages of the joining host, in this order. */
 export type JoinerMessage =
   /** `addresses` is by link number, and empty where the cluster has no link. */
   | { readonly kind: 'request'; readonly name: string; readonly addresses: readonly string[] }
   /** The host has stopped waiting for its vote. Closing the connection means the same. */
   | { readonly kind: 'cancel' };
 
-/** What the node sends, in this order. `refused` can replace any of them, and ends the exchange. */
+/** The messages of the node, in this order. `refused` can replace any of them, and ends the exchange. */
 export type SponsorMessage =
   /** The node's own addresses, as in `request`. */
   | { readonly kind: 'offer'; readonly clusterName: string; readonly addresses: readonly string[] }

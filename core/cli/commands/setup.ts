@@ -104,6 +104,7 @@ export const setupFamily: CommandFamily = (program, context) => {
 function withHostOptions(command: Command): Command {
   return withJson(command)
     .option('--name <name>', 'the name of this node (default: the instance, or the host name)')
+    .option('-i, --instance <name>', 'the name of this daemon, if several run on this host')
     .option('-c, --config <file>', 'the file to write; the key goes beside it', DEFAULT_CONFIG_FILE)
     .option('--state-dir <directory>', 'the state directory (default with --config: "state" beside the file)')
     .option('-f, --force', 'replace an existing configuration, and keep a backup of it');

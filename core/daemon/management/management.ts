@@ -13,7 +13,7 @@ import { keyIdOf, withSecret } from '../encryption/secret.js';
 import { dependencies } from '../parts/dependencies.js';
 import { portsPart } from '../parts/machine.js';
 import type { ManagementPart } from '../parts/management.js';
-import { networkPart } from '../parts/network.js';
+import { cfgOf, networkPart } from '../parts/network.js';
 import type { Composition, Part } from '../parts/part.js';
 import { reloadPart } from '../parts/reload.js';
 import { managedConfigOf } from './capability.js';
@@ -25,7 +25,7 @@ import { NodeConfig } from './node-config.js';
 /** The service and its capability. A replay has no `work`. */
 export function serviceOf(daemon: Composition, work?: ConfigWork): Part {
   return {
-    services: [managementPlugin((member) => isChorale(daemon.node.host, member))],
+    services: [managementPlugin({ isChorale: (member) => isChorale(daemon.node.host, member), isInUse: () => (cfgOf(daemon)?.trackers ?? 0) > 0 })],
     capabilities: { [MANAGED_CONFIG]: (user) => managedConfigOf(user, daemon.get(portsPart).ports, work) },
   };
 }
@@ -57,6 +57,10 @@ class Management {
         for (const part of daemon.parts) await part.checkReload?.(next);
       },
       reload: () => daemon.get(reloadPart).request(),
+      isSettled: () =>
+        daemon.node.host.services.every(
+          ({ running, durability }) => !running || !durability || durability.isSettled || durability.status.state === 'unavailable',
+        ),
       shutdown: (reason) => daemon.get(dependencies.shutdown)(0, reason),
     });
     const text = async () => (await this.config.textInUse()).bytes;

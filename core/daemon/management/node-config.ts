@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { ConfigText } from '../../config/config-text.js';
@@ -19,6 +20,8 @@ import { editNodelist, summaryOf } from './edits.js';
 /** Bounds a node's answer on the ring. */
 const MAX_PROBLEM_LENGTH = 2000;
 const MAX_NOTES = 20;
+const SETTLE_MS = 5000;
+const POLL_MS = 50;
 /** Lets the answer to "chorale node remove" out before the sockets close. */
 const RETIRE_DELAY_MS = 100;
 
@@ -29,6 +32,8 @@ export interface NodeConfigDependencies {
   /** Rejects if a reload to this configuration would. */
   checkReload(next: ClusterConfig): Promise<void>;
   reload(): Promise<unknown>;
+  /** No durable service is still changing its voters. */
+  isSettled(): boolean;
   shutdown(reason: string): void;
   readonly log: Logger;
 }
@@ -106,6 +111,7 @@ export class NodeConfig implements ConfigWork {
       try {
         await this.file.install(version);
         await this.dependencies.reload();
+        await this.settled();
         this.announce(0);
         return undefined;
       } catch (error) {
@@ -164,6 +170,11 @@ export class NodeConfig implements ConfigWork {
     const { keySource, cryptoCipher } = next.totem;
     if (keySource !== undefined) withSecret(keySource, cryptoCipher, () => undefined);
     return { summary: summaryOf(next), notes: notApplied };
+  }
+
+  /** Durable services take over one nodelist at a time, and need a leaving node for that. */
+  private async settled(): Promise<void> {
+    for (let waited = 0; waited < SETTLE_MS && !this.dependencies.isSettled(); waited += POLL_MS) await delay(POLL_MS);
   }
 
   private announce(promised: number): void {

@@ -102,6 +102,11 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     this.clients.disconnect(client);
   }
 
+  /** The programs that are asked before a shutdown. */
+  get trackers(): number {
+    return this.clients.trackers;
+  }
+
   get refused(): number {
     return this.refusals.count;
   }

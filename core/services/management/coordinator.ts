@@ -27,6 +27,8 @@ interface Proposal {
   readonly version: number;
   readonly change: Change;
   readonly participants: readonly number[];
+  /** The nodes whose reply is needed. A node that is being removed votes too, but prepares and installs nothing. */
+  awaited: readonly number[];
   /** The votes, and after the commit the reports of installation. */
   readonly replies: Map<number, Message>;
   deadline: number;
@@ -78,7 +80,7 @@ export class Coordinator {
   /** A vote on this node's proposal, or a report of its installation. */
   replied(message: Message, sender: number): void {
     const { proposal } = this;
-    if (message.proposal !== proposal?.number || !proposal.participants.includes(sender)) return;
+    if (message.proposal !== proposal?.number || !proposal.awaited.includes(sender)) return;
     if (proposal.isCommitted === (message.step === Step.INSTALLED)) proposal.replies.set(sender, message);
   }
 
@@ -104,14 +106,15 @@ export class Coordinator {
     const version = Math.max(view.nextVersion, job.request.kind === 'push' ? job.request.version : 0);
     const participants = participantsOf(change, view);
     const deadline = this.clock.now() + STEP_TIMEOUT_MS;
+    const awaited = change.kind === ChangeKind.DEMOTE ? [...participants, change.nodeId] : participants;
     const replies = new Map<number, Message>();
-    this.proposal = { job, number, version, change, participants, replies, deadline, notes: [], isCommitted: false };
+    this.proposal = { job, number, version, change, participants, awaited, replies, deadline, notes: [], isCommitted: false };
     this.send(Step.PROPOSE, { proposal: number, version, base: view.latest.version, change });
   }
 
   private review(proposal: Proposal, { view, quorate, nodeId }: Situation): void {
     const { job, change, replies } = proposal;
-    const silent = proposal.participants.filter((node) => !replies.has(node));
+    const silent = proposal.awaited.filter((node) => !replies.has(node));
     if (silent.length > 0 && this.clock.now() < proposal.deadline) return;
     const problems = byNode(
       [...replies].flatMap(([node, { problem }]) => (problem ? [[node, problem] as const] : [])),
@@ -130,12 +133,13 @@ export class Coordinator {
   }
 
   private commit(proposal: Proposal, view: RingView): void {
-    const votes = [...proposal.replies];
+    const votes = preparedBy(proposal);
     proposal.notes = byNode(
       votes.flatMap(([node, { notes }]) => notes.map((note) => [node, note] as const)),
       view,
     );
     proposal.isCommitted = true;
+    proposal.awaited = proposal.participants;
     proposal.deadline = this.clock.now() + STEP_TIMEOUT_MS;
     proposal.replies.clear();
     this.send(Step.COMMIT, { proposal: proposal.number, summary: votes[0]![1].summary! });
@@ -159,11 +163,15 @@ function applied(view: RingView, nodeId: number, notes: readonly string[]): Outc
   return { kind: 'applied', version: view.latest.version, nodeId, notes };
 }
 
-function objectionOf({ change, replies }: Proposal, view: RingView): string | undefined {
-  const votes = [...replies];
+function preparedBy({ replies, participants }: Proposal): [node: number, vote: Message][] {
+  return participants.map((node) => [node, replies.get(node)!]);
+}
+
+function objectionOf(proposal: Proposal, view: RingView): string | undefined {
+  const votes = preparedBy(proposal);
   const [first, { summary }] = votes[0]!;
   const others = votes.filter(([, vote]) => !sameNodes(vote.summary!, summary!)).map(([node]) => node);
-  if (others.length === 0) return objectionTo(change, summary!, view);
+  if (others.length === 0) return objectionTo(proposal.change, summary!, view);
   return `the nodelist of ${view.names(others)} differs from that of ${view.names([first])}: push the right file with "chorale config push"`;
 }
 

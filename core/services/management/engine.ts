@@ -20,6 +20,7 @@ import { changeOf, participantsOf, sameVotes } from './rules.js';
 
 /** The interval at which timeouts are checked while something is pending. */
 const POLL_MS = 250;
+const IN_USE = 'Pacemaker or another program that tracks cfg runs there, and its peers would fence the node: stop it first';
 const EMPTY = { proposal: 0, nodeId: 0, version: 0, base: 0, problem: '', notes: [] };
 
 export interface ManagementDependencies {
@@ -31,6 +32,8 @@ export interface ManagementDependencies {
   /** Makes the quorum provider count these votes from now on. */
   useVotes(votes: ReadonlyMap<number, number>, expectedVotes: number): void;
   isChorale(member: number): boolean;
+  /** A local program, such as Pacemaker, has asked to be consulted before this node shuts down. */
+  isInUse(): boolean;
 }
 
 /** A delivered proposal that is not decided. */
@@ -183,6 +186,9 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     }
     const open = { sender, number, version, change: change!, participants: participantsOf(change!, view) };
     this.open = open;
+    if (open.change.kind === ChangeKind.DEMOTE && open.change.nodeId === nodeId) {
+      this.send(Step.VOTE, { proposal: number, nodeId: sender, problem: this.dependencies.isInUse() ? IN_USE : '' });
+    }
     if (!open.participants.includes(nodeId)) return;
     this.config.prepare(version, open.change, (prepared) => {
       if (this.open !== open) return;
@@ -261,7 +267,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     this.coordinator.advance(situation, this.open !== undefined);
     const view = this.settledView();
     if (view !== undefined) this.catchUp.advance(view);
-    if (view?.behind.length === 0 && !view.staying.includes(nodeId) && !this.hasResigned) {
+    if (view?.behind.length === 0 && view.isRemoved(nodeId) && !this.hasResigned) {
       this.hasResigned = true;
       this.send(Step.RESIGN);
     }

@@ -6,9 +6,10 @@ import type { VotequorumEngine } from '../votequorum/index.js';
 import { MANAGED_CONFIG } from './contract.js';
 import type { ManagedConfig } from './contract.js';
 import { ManagementEngine } from './engine.js';
+import type { ManagementDependencies } from './engine.js';
 
 /** The plugin that changes the configuration file of all nodes together. */
-export function managementPlugin(isChorale: (member: number) => boolean): Plugin {
+export function managementPlugin(node: Pick<ManagementDependencies, 'isChorale' | 'isInUse'>): Plugin {
   return definePlugin({
     name: 'management',
     version: '1.0.0',
@@ -25,7 +26,7 @@ export function managementPlugin(isChorale: (member: number) => boolean): Plugin
         config: capability<ManagedConfig>(MANAGED_CONFIG),
         quorum: capability<QuorumEngine>('quorum'),
         useVotes: (votes, expectedVotes) => votequorum.useVotes(votes, expectedVotes),
-        isChorale,
+        ...node,
       });
     },
   });

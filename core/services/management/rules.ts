@@ -34,7 +34,9 @@ export function planOf(request: Request, situation: Situation): Plan {
   if (plan.kind !== 'propose') return plan;
   // A pushed file replaces any version. An edit of the nodelist needs the latest.
   const { change } = plan;
-  const needed = change.kind === ChangeKind.REPLACE ? [nodeId] : [nodeId, ...participantsOf(change, view)];
+  const participants = participantsOf(change, view);
+  if (participants.length === 0) return refuse('no node that stays in the cluster is running: start one first');
+  const needed = change.kind === ChangeKind.REPLACE ? [nodeId] : [nodeId, ...participants];
   const behind = view.behind.filter((node) => needed.includes(node));
   if (behind.length === 0) return plan;
   return wait(`${view.names(behind)} has not taken over version ${view.latest.version} of the file: see the log there`);

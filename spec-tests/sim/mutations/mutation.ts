@@ -23,6 +23,7 @@ export interface Mutation {
    * Selects a scenario instead of the simulator's own runs: `services` (service-run.ts), `restarts` (restart-run.ts), `applications`
    * (application-run.ts), `cman` (cman-run.ts), `votes` (cman-votes-run.ts), `clustermap`, `durablemap` and `upgrade`
    * (cluster-map-run.ts), `map` (map-run.ts), `durable` (durable-run.ts), `locks` (lock-run.ts), `satellites`
+   * (cluster-map-run.ts), `map` (map-run.ts), `management` (management-run.ts), `durable` (durable-run.ts), `satellites`
    * (satellite-run.ts), `groups` (group-run.ts), `slow` (slow-satellite-run.ts) or `events` (event-run.ts).
    */
   readonly runs?:
@@ -38,6 +39,7 @@ export interface Mutation {
     | 'durable'
     | 'sessions'
     | 'locks'
+    | 'management'
     | 'satellites'
     | 'groups'
     | 'slow'

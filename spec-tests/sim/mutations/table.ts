@@ -6,6 +6,7 @@ import { cmanMutations } from './catalog/cman.js';
 import { durableMutations } from './catalog/durable.js';
 import { failoverMutations } from './catalog/failover.js';
 import { linkMutations } from './catalog/links.js';
+import { managementMutations } from './catalog/management.js';
 import { membershipMutations } from './catalog/membership.js';
 import { orderingMutations } from './catalog/ordering.js';
 import { packingMutations } from './catalog/packing.js';
@@ -34,6 +35,7 @@ export const mutations: readonly Mutation[] = [
   ...mapMutations,
   ...durableMutations,
   ...lockMutations,
+  ...managementMutations,
   ...satelliteMutations,
   ...satelliteGroupMutations,
 ];

@@ -71,6 +71,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       events,
       slow,
     ]);
+    await import('./management-run.js');
     if (patched !== undefined && !('mutated' in globalThis)) {
       throw new Error(`mutation ${id}: its file is not part of the simulated node`);
     }
@@ -82,6 +83,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       applications: async () => (await applications).runApplications(seed),
       cman: async () => (await cman).runCman(seed),
       votes: async () => (await votes).runVotes(seed),
+      management: async () => (await import('./management-run.js')).runManagement(seed),
       clustermap: async () => (await clusterMap).runClusterMap(seed),
       durablemap: async () => (await clusterMap).runClusterMap(seed, 'durable'),
       upgrade: async () => (await clusterMap).runClusterMap(seed, 'upgraded'),

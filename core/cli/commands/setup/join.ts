@@ -9,7 +9,8 @@ import { CommandError, timeoutOf } from '../context.js';
 import { CommandExit } from '../exit-codes.js';
 import { done } from '../options.js';
 import { addressesFor, localAddressOf } from './addresses.js';
-import { LocalNode, POLL_MS, failed } from './local-node.js';
+import { POLL_MS, isRunning } from './local-daemon.js';
+import { LocalNode, failed } from './local-node.js';
 import type { HostOptions } from './local-node.js';
 import { readNodeRows } from './node-rows.js';
 import type { NodeRow } from './node-rows.js';
@@ -20,6 +21,7 @@ const ANSWER_MS = 150_000;
 const CANCEL_MS = 30_000;
 /** After this time without an answer the command says what it waits for. */
 const PROGRESS_MS = 3000;
+const INTERRUPTED = 'the join was interrupted';
 const MAX_TOKEN_INPUT = 1024;
 
 export interface JoinOptions extends HostOptions {
@@ -39,9 +41,10 @@ export async function join(target: string, options: JoinOptions, context: Comman
   const interrupted = context.io.untilInterrupted();
   const within = (ms: number): AbortSignal => {
     const either = new AbortController();
-    setTimeout(() => either.abort(), ms).unref();
-    interrupted.addEventListener('abort', () => either.abort());
-    return interrupted.aborted ? interrupted : either.signal;
+    setTimeout(() => either.abort('the node has not answered'), ms).unref();
+    interrupted.addEventListener('abort', () => either.abort(INTERRUPTED));
+    if (interrupted.aborted) either.abort(INTERRUPTED);
+    return either.signal;
   };
   try {
     const { clusterName, addresses: theirs } = await link.next('offer', within(timeoutOf(node.daemon)));
@@ -59,18 +62,14 @@ export async function join(target: string, options: JoinOptions, context: Comman
       const file = new ConfigText(Buffer.from(text, 'base64'), node.file);
       const config = await node.write(file, key === undefined ? undefined : Buffer.from(key, 'base64'), nodeId);
       await node.start();
-      await untilJoined(node, config, until);
+      await untilJoined(node, config, options.start, until);
     } catch (error) {
-      await cancel(link, node, nodeId, interrupted.aborted ? 'interrupted' : messageOf(error));
+      await cancel(link, node, nodeId, interrupted.aborted ? INTERRUPTED : messageOf(error));
     }
     const nodes = (await readNodeRows(node.daemon)).filter(({ votes }) => votes > 0).length;
     const joined = `${node.name} has joined the cluster ${clusterName} as node ${nodeId}. The cluster has ${nodes} nodes.`;
     const hint = nodes === 2 ? '\nTwo nodes need each other for quorum: add a third to tolerate a failure.' : '';
     done(context.io, options, `${joined}${hint}`, { cluster: clusterName, nodeId, name: node.name, links, nodes });
-  } catch (error) {
-    throw interrupted.aborted && !/\n/.test(messageOf(error))
-      ? failed('interrupted; the cluster undoes the join')
-      : error;
   } finally {
     link.close();
   }
@@ -92,11 +91,12 @@ async function tokenOf(option: string, stdin: StandardInput): Promise<JoinToken>
 }
 
 /** Resolves when this node has its vote, and all members run the file that says so. */
-async function untilJoined(node: LocalNode, { localNode, totem }: ClusterConfig, until: AbortSignal): Promise<void> {
+async function untilJoined(node: LocalNode, { localNode, totem }: ClusterConfig, isStarted: boolean, until: AbortSignal): Promise<void> {
   node.say('Waiting for the node to get on the ring.');
   let rows: NodeRow[] = [];
   while (!until.aborted) {
     rows = await readNodeRows(node.daemon).catch(() => []);
+    if (rows.length === 0 && isStarted && !(await isRunning(node.daemon))) break;
     const own = rows.find(({ nodeId }) => nodeId === localNode.nodeId);
     const isBehind = ({ state, version = 0 }: NodeRow): boolean => state === 'up' && version < own!.version!;
     if (own?.state === 'up' && !rows.some(isBehind)) return;

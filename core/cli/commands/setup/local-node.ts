@@ -1,11 +1,9 @@
 import { execFile } from 'node:child_process';
-import { accessSync, constants, existsSync, readFileSync, readdirSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { messageOf } from '../../../base/errors.js';
-import { ControlClient } from '../../../client/control-client.js';
 import type { ConfigText } from '../../../config/config-text.js';
 import { DEFAULT_CONFIG_FILE } from '../../../config/default-file.js';
 import { thisHost } from '../../../config/host.js';
@@ -15,18 +13,17 @@ import type { ClusterConfig } from '../../../config/model.js';
 import { packageFolder } from '../../../platform/package-folder.js';
 import { runningCorosync } from '../../../platform/running-corosync.js';
 import { socketPath } from '../../../protocol/socket-path.js';
-import { disableAndStopNode, enableAndStartNode, isSystemdRunning } from '../../systemd/node-unit.js';
+import { disableAndStopNode, enableAndStartNode } from '../../systemd/node-unit.js';
 import type { CommandContext } from '../command-io.js';
 import { CommandError } from '../context.js';
 import type { DaemonChoice } from '../context.js';
 import { CommandExit } from '../exit-codes.js';
 import type { JsonOption } from '../options.js';
+import { askDaemon, isRunning, isUnitOf, untilStopped } from './local-daemon.js';
 import { NewFiles } from './new-files.js';
 
-/** What an earlier cluster has left in the state directory, which must not be merged into the state of this one. */
+/** The entries of the state directory that belong to an earlier cluster, and must not be merged into the state of this one. */
 const CLUSTER_STATE = /^(?!.*\.bak$)(.*\.durable|ev_tracking|clustermap\..*)$/;
-const STOP_MS = 15_000;
-export const POLL_MS = 100;
 
 export interface HostOptions extends JsonOption {
   readonly name?: string;
@@ -43,12 +40,6 @@ export function checkName(name: string, what: string): void {
   if (isPlainName(name)) return;
   const text = `${what} must be 1 to 63 letters, digits, dots, dashes or underscores, the first a letter or digit`;
   throw new CommandError(CommandExit.USAGE, text);
-}
-
-/** Whether the daemon that these options select is the one that systemd's unit runs. */
-export function isUnitOf({ instance, socket }: DaemonChoice): boolean {
-  const isDefault = instance === undefined && socket === undefined && !process.env['CHORALE_RUN_DIR'];
-  return isDefault && process.getuid?.() === 0 && isSystemdRunning();
 }
 
 /** The files and the daemon of the node that `init` or `join` sets up on this host. */
@@ -99,7 +90,7 @@ export class LocalNode {
     }
     const isLeftOver = await this.isLeftOver();
     if (isLeftOver) await this.stop();
-    if (await this.isRunning()) {
+    if (await isRunning(this.daemon)) {
       throw failed(
         'a daemon is already running here: remove this node from its cluster ("chorale node remove") or stop it',
       );
@@ -158,28 +149,15 @@ export class LocalNode {
   async undo(): Promise<void> {
     if (this.wasStarted)
       await this.stop().catch((error: unknown) => this.say(`Cannot stop the daemon: ${messageOf(error)}`));
+    // A daemon that had got on the ring has renamed its file on removal.
+    if (this.wasStarted && !existsSync(this.file)) rmSync(`${this.file}.removed`, { force: true });
     this.files.undo();
   }
 
   private async stop(): Promise<void> {
     if (this.isUnit) await disableAndStopNode(this.say);
-    await this.ask((control) => control.leave());
-    for (const end = Date.now() + STOP_MS; Date.now() < end && (await this.isRunning());) await delay(POLL_MS);
-  }
-
-  private async isRunning(): Promise<boolean> {
-    return (await this.ask(async () => true)) === true;
-  }
-
-  /** Undefined if no daemon answers. */
-  async ask<Result>(work: (control: ControlClient) => Promise<Result>): Promise<Result | undefined> {
-    const control = await ControlClient.connect({ path: this.daemon.socket! }).catch(() => undefined);
-    return (
-      control &&
-      work(control)
-        .catch(() => undefined)
-        .finally(() => control.close())
-    );
+    await askDaemon(this.daemon, (control) => control.leave());
+    await untilStopped(this.daemon);
   }
 
   /** The file is that of a join that was killed before the node got on the ring. */
@@ -187,7 +165,7 @@ export class LocalNode {
     const { config } = await loadConfig(this.file, thisHost()).catch(() => ({ config: undefined }));
     const state = config?.entries.find(({ path }) => path === `nodelist.node.${config.localNode.position}.state`);
     if (state?.value !== 'joining') return false;
-    return ((await this.ask((control) => control.status()))?.members.length ?? 0) <= 1;
+    return ((await askDaemon(this.daemon, (control) => control.status()))?.members.length ?? 0) <= 1;
   }
 
   private otherUserOfKey(): string | undefined {

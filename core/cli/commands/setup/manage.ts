@@ -1,8 +1,7 @@
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { messageOf } from '../../../base/errors.js';
 import { printable } from '../../../base/printable.js';
-import { DEFAULT_CONFIG_FILE } from '../../../config/default-file.js';
 import { MAX_MANAGED_BYTES } from '../../../config/managed.js';
 import { DEFAULT_JOIN_PORT } from '../../../protocol/join-channel.js';
 import type { ManageReplies, ManageRequest } from '../../../protocol/management.js';
@@ -13,7 +12,8 @@ import { withControl } from '../context.js';
 import { done, show } from '../options.js';
 import type { JsonOption } from '../options.js';
 import { tableLines } from '../table.js';
-import { failed, isUnitOf } from './local-node.js';
+import { isUnitOf, untilStopped } from './local-daemon.js';
+import { failed } from './local-node.js';
 import { readNodeRows } from './node-rows.js';
 
 /** Longer than the daemon takes to give up, so that the command reports a definite result. */
@@ -48,17 +48,16 @@ export async function removeNode(name: string, options: JsonOption, context: Com
   const { io, daemon } = context;
   const nodeId = await nodeIdOf(daemon(), name);
   const { version, isLocal } = await ask({ kind: 'remove', nodeId }, context);
-  if (isLocal && isUnitOf(daemon()) && (await isRetired())) await disableAndStopNode(io.err);
+  if (isLocal && isUnitOf(daemon())) await disableUnit(context);
   const rest = isLocal ? '' : ' On that host, keep the daemon from starting at boot.';
   const text = `Removed node ${nodeId} from the cluster.${rest}\nThe host still has the key: see "Key rotation" in docs/operating/encryption.md.`;
   done(io, options, text, { nodeId, version });
 }
 
-/** Stopping the unit at once could end the daemon before it has renamed its file. */
-async function isRetired(): Promise<boolean> {
-  for (let tries = 0; tries < 50 && existsSync(DEFAULT_CONFIG_FILE); tries++)
-    await new Promise((wake) => setTimeout(wake, 100));
-  return !existsSync(DEFAULT_CONFIG_FILE);
+/** Waits for the daemon's own exit first, so that it can rename its file. */
+async function disableUnit({ io, daemon }: CommandContext): Promise<void> {
+  await untilStopped(daemon());
+  await disableAndStopNode(io.err).catch((error: unknown) => io.err(`Cannot disable the unit: ${messageOf(error)}`));
 }
 
 export async function issueTokens(options: TokenOptions, context: CommandContext): Promise<void> {

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import { connect } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
+import { messageOf } from '../../../base/errors.js';
 import { MAX_MANAGED_BYTES } from '../../../config/managed.js';
 import { DEFAULT_JOIN_PORT, TLS_OPTIONS, readLines, sendLine } from '../../../protocol/join-channel.js';
 import type { JoinToken, JoinerMessage, SponsorMessage } from '../../../protocol/join-channel.js';
@@ -76,7 +77,7 @@ export class SponsorLink {
     if (message?.kind === kind) return message as SponsorMessage & { kind: Kind };
     if (message?.kind === 'refused') throw failed(`the cluster refuses: ${message.reason}`);
     if (message !== undefined) throw failed('the node speaks another protocol: install the same version of Chorale');
-    throw failed(until.aborted ? 'the node has not answered' : 'the node has closed the connection: see its log');
+    throw failed(until.aborted ? messageOf(until.reason) : 'the node has closed the connection: see its log');
   }
 
   close(): void {

@@ -1,0 +1,213 @@
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { createServer } from 'node:tls';
+import { expect } from 'chai';
+import { SponsorLink, endpointOf } from '../../core/cli/commands/setup/sponsor-link.js';
+import { ControlClient } from '../../core/client/control-client.js';
+import { freePort, temporaryDirectory } from '../../core/platform/loopback-layout.js';
+import { newToken, parseToken } from '../../core/protocol/join-channel.js';
+import { CHORALE, TestCluster, processesWith, run, start } from '../cli/processes.js';
+import { eventually } from '../support/wait.js';
+
+const addressOf = (id: number): string => `127.0.36.${id}`;
+const soon = (): AbortSignal => AbortSignal.timeout(60_000);
+const failureOf = (work: Promise<unknown>): Promise<string> => work.then(() => 'no failure', (error: Error) => error.message);
+
+describe('management: init, join, node and config push on real daemons', () => {
+  let directory: string;
+  let port: number;
+  let tokens: string[];
+
+  const env = () => ({ CHORALE_RUN_DIR: join(directory, 'run') });
+  const fileOf = (id: number): string => join(directory, `n${id}`, 'corosync.conf');
+  const textOf = (id: number): string => readFileSync(fileOf(id), 'utf8');
+  const pidOf = (id: number): number => Number(readFileSync(join(directory, `run/choraled-n${id}.pid`), 'utf8'));
+  const hostArguments = (id: number): string[] => ['-i', `n${id}`, '-c', fileOf(id), '--link', addressOf(id), '--timeout', '60'];
+  const joinArguments = (id: number, token: string) => ['join', `${addressOf(1)}:${port}`, '--token', token, ...hostArguments(id)];
+  const chorale = (id: number, ...args: string[]) => run(CHORALE, ['-i', `n${id}`, ...args], env());
+  async function control<T>(id: number, work: (client: ControlClient) => Promise<T>): Promise<T> {
+    const client = await ControlClient.connect({ path: join(directory, `run/choraled-n${id}.sock`), timeoutMs: 60_000 });
+    return work(client).finally(() => client.close());
+  }
+  async function issue(lifetimeMs = 600_000): Promise<string> {
+    const [token] = (await control(1, (client) => client.manage({ kind: 'tokens', count: 1, lifetimeMs }))).tokens;
+    tokens.push(token!);
+    return token!;
+  }
+  const open = (token: string) => SponsorLink.open(addressOf(1), port, parseToken(token)!, 60_000);
+  const push = (id: number, text: string, allowDown = false) =>
+    control(id, (client) => client.manage({ kind: 'push', text: Buffer.from(text).toString('base64'), allowDown }));
+  const logOf = async (id: number) => (await chorale(id, 'blackbox')).stdout;
+
+  before(async () => {
+    directory = await temporaryDirectory('chorale-join-');
+    port = await freePort([1, 2, 3].map(addressOf));
+  });
+  after(() => {
+    for (const pid of processesWith(directory)) process.kill(pid, 'SIGKILL');
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+  });
+
+  it('creates a cluster, and replaces an existing file only with --force', async () => {
+    const ringPort = await freePort([1, 2, 3].map(addressOf));
+    mkdirSync(join(directory, 'n1/state/old.durable'), { recursive: true });
+    writeFileSync(fileOf(1), '# old\n');
+    // Long timeouts, because the test must hold on a busy machine.
+    const settings = ['totem.host_timeout=20000', 'totem.token=20000', `totem.interface.mcastport=${ringPort}`, 'logging.to_syslog=no'];
+    settings.push('system.sched_rr=no', 'system.flight_recorder=yes', `system.join_port=${port}`);
+    const args = ['init', 'shop', ...hostArguments(1), ...settings.flatMap((one) => ['--set', one]), '--json'];
+    expect((await run(CHORALE, args, env())).stderr).to.include('--force');
+    const { code, stdout, stderr } = await run(CHORALE, [...args, '--force'], env());
+    expect(code, stderr).to.equal(0);
+    ({ tokens } = JSON.parse(stdout) as { tokens: string[] });
+    expect(tokens).to.have.length(2);
+    expect(statSync(join(directory, 'n1/authkey')).mode & 0o777).to.equal(0o400);
+    expect(readdirSync(join(directory, 'n1')).join()).to.match(/corosync\.conf\..*\.bak/);
+    expect(existsSync(join(directory, 'n1/state/old.durable'))).to.equal(false);
+  });
+
+  it('refuses wrong and expired tokens, a taken name and a bad address, and changes nothing', async () => {
+    const before = textOf(1);
+    expect(await failureOf(open(`${tokens[0]!.slice(0, 9)}${'0'.repeat(32)}`))).to.include('does not accept the token');
+    const expired = await issue(1);
+    await eventually('the expiry', async () => /does not accept/.test(await failureOf(open(expired).then((link) => link.close()))));
+    for (const [name, address, reason] of [
+      ['n1', addressOf(2), 'has a node n1'],
+      ['n2', addressOf(1), 'is that of node id 1 already'],
+      ['n2', `${addressOf(2)}\n}`, 'one address on each link'],
+      ['n2\n}', addressOf(2), 'name of the node is not valid'],
+    ] as const) {
+      const link = await open(await issue());
+      await link.next('offer', soon());
+      link.send({ kind: 'request', name, addresses: [address] });
+      expect(await failureOf(link.next('accepted', soon()))).to.include(reason);
+      link.close();
+    }
+    expect(textOf(1)).to.equal(before);
+  });
+
+  it('undoes a join whose command is killed after it got the key, which has spent the token', async () => {
+    const token = await issue();
+    const command = start(CHORALE, [...joinArguments(2, token), '--no-start'], env());
+    await eventually('the file', () => existsSync(fileOf(2)) && textOf(2).includes('state: joining'));
+    command.kill('SIGKILL');
+    await eventually('the rollback', () => !textOf(1).includes('n2'));
+    expect(await failureOf(open(token))).to.include('does not accept the token');
+  });
+
+  it('undoes a join that times out, on both sides', async () => {
+    const { code, stderr } = await run(CHORALE, [...joinArguments(3, await issue()), '--no-start', '--wait', '0.1'], env());
+    expect([code, stderr.includes('undone, here and in the cluster')], stderr).to.deep.equal([1, true]);
+    expect([existsSync(join(directory, 'n3')), textOf(1).includes('n3')]).to.deep.equal([false, false]);
+  });
+
+  it('joins two hosts at once, keeps comments and quorum, and then closes the port', async () => {
+    appendFileSync(fileOf(1), '# a remark\n');
+    const results = await Promise.all([
+      run(CHORALE, joinArguments(2, tokens[0]!), env()),
+      run(CHORALE, joinArguments(3, '-'), env(), `${tokens[1]}\n`),
+    ]);
+    for (const { code, stderr } of results) expect(code, stderr).to.equal(0);
+    const rows = JSON.parse((await chorale(1, 'node', 'list', '--json')).stdout) as { state: string; votes: number }[];
+    expect(rows.map(({ state, votes }) => `${state} ${votes}`)).to.deep.equal(['up 1', 'up 1', 'up 1']);
+    for (const id of [1, 2, 3]) expect(textOf(id)).to.include('# a remark').and.include(`instance: n${id}`);
+    expect(await logOf(1)).not.to.match(/lost quorum|non-primary/);
+    await chorale(1, 'node', 'token', '--revoke');
+    await eventually('the closed port', async () => {
+      const socket = connect(port, addressOf(1));
+      return /ECONNREFUSED/.test(await failureOf(once(socket, 'connect').finally(() => socket.destroy())));
+    });
+  });
+
+  it('pushes a file to all nodes, or to none', async () => {
+    const before = [1, 2, 3].map(textOf);
+    const edited = textOf(2).replace('token: 20000', '# slower\n  token: 21000');
+    expect(await failureOf(push(2, edited.replace('21000', 'soon')))).to.match(/n1, n[23], n[23]: .*totem.token: "soon"/);
+    expect(await failureOf(push(2, edited.replace('token: 21000', `key: ${'k'.repeat(200)}`)))).to.include('keyfile');
+    // A directory in the place of the new file fails the write, also for root.
+    const obstacle = `${fileOf(3)}.${Number(/config_version: (\d+)/.exec(edited)![1]) + 1}.prepared`;
+    mkdirSync(obstacle);
+    expect(await failureOf(push(2, edited))).to.match(/no node was changed:\nn3: .* cannot be replaced/);
+    rmSync(obstacle, { recursive: true });
+    expect([1, 2, 3].map(textOf)).to.deep.equal(before);
+    writeFileSync(fileOf(2), edited);
+    expect(await failureOf(control(1, (client) => client.manage({ kind: 'remove', nodeId: 1 })))).to.include('edits that are not in use');
+    expect((await chorale(2, 'config', 'push')).code).to.equal(0);
+    for (const id of [1, 2, 3]) expect(textOf(id)).to.include('# slower\n  token: 21000').and.include(`n${id}/authkey`);
+    expect((await chorale(3, 'cmap', 'get', '--quiet', 'totem.token')).stdout).to.equal('21000\n');
+    expect(await failureOf(push(2, before[1]!))).to.include('has moved on');
+  });
+
+  it('updates a node that was down during a push', async () => {
+    const pid = pidOf(3);
+    await control(3, (client) => client.leave());
+    await eventually('the end', () => !processesWith(fileOf(3)).includes(pid));
+    await eventually('the ring', async () => (await control(1, (client) => client.status())).members.length === 2);
+    await push(1, `${textOf(1)}# while down\n`, true);
+    execFileSync(process.execPath, ['dist/core/cli/choraled.js', '-c', fileOf(3)], { env: { ...process.env, ...env() } });
+    await eventually('the update', () => textOf(3).includes('# while down'));
+  });
+
+  it('shows no token and no key in the log, cmap or a dump', async () => {
+    const outputs = [await logOf(1), (await chorale(1, 'dump')).stdout, (await chorale(1, 'cmap', 'list')).stdout];
+    expectNoSecrets(Buffer.from(outputs.join()));
+  });
+
+  it('removes a remote node and the local one', async () => {
+    expect((await chorale(1, 'node', 'remove', 'n3')).code).to.equal(0);
+    expect((await chorale(1, 'node', 'remove', 'n1')).code).to.equal(0);
+    await eventually('both ends', () => [1, 3].every((id) => processesWith(fileOf(id)).length === 0 && !textOf(2).includes(`name: n${id}`)));
+    for (const id of [1, 3]) expect([existsSync(fileOf(id)), existsSync(`${fileOf(id)}.removed`)]).to.deep.equal([false, true]);
+    expect(await logOf(2)).not.to.match(/lost quorum|non-primary/);
+  });
+
+  it('has recorded all of that without secrets, and replays it', async () => {
+    const recording = join(directory, 'n1/state/flight-recorder');
+    expectNoSecrets(readFileSync(recording));
+    const { code, stdout, stderr } = await run(CHORALE, ['replay', '--verify', recording]);
+    expect(code, stderr).to.equal(0);
+    expect(stdout).to.include('n1 is leaving');
+  });
+
+  function expectNoSecrets(bytes: Buffer): void {
+    const secrets = [readFileSync(join(directory, 'n1/authkey')), ...tokens.map((token) => Buffer.from(parseToken(token)!.key))];
+    for (const secret of secrets) {
+      for (const form of [secret, secret.toString('hex'), secret.toString('base64')]) expect(bytes.includes(form)).to.equal(false);
+    }
+  }
+});
+
+describe('management: the joining host', () => {
+  it('refuses a server with another key', async () => {
+    const server = createServer({ minVersion: 'TLSv1.3', pskCallback: () => newToken().key }).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const failure = await failureOf(SponsorLink.open('127.0.0.1', (server.address() as AddressInfo).port, newToken(), 60_000));
+    server.close();
+    expect(failure).to.include('does not accept the token');
+  });
+
+  it('reads names, ports and IPv6 addresses', () => {
+    const endpoints = ['n1', 'n1:7000', '2001:db8::1', '[2001:db8::1]:7000'].map(endpointOf);
+    expect(endpoints.map(({ host, port }) => `${host} ${port}`)).to.deep.equal(['n1 5421', 'n1 7000', '2001:db8::1 5421', '2001:db8::1 7000']);
+    expect(() => endpointOf('n1:70000')).to.throw('HOST:PORT');
+  });
+});
+
+describe('management: a cluster that has not opted in', () => {
+  it('refuses the commands, and says how to opt in', async () => {
+    const cluster = await TestCluster.make();
+    try {
+      await cluster.formed();
+      for (const args of [['node', 'token'], ['config', 'push']]) {
+        const { code, stderr } = await cluster.command(1, ...args);
+        expect([code, stderr.includes('manage_config: yes')], stderr).to.deep.equal([1, true]);
+      }
+    } finally {
+      await cluster.close();
+    }
+  });
+});

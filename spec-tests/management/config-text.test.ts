@@ -1,0 +1,77 @@
+import { expect } from 'chai';
+import { ConfigText } from '../../core/config/config-text.js';
+import { useHostSettings } from '../../core/config/managed.js';
+
+const FILE = `# Our cluster { really }
+totem {
+\tversion: 2
+\t# token: 1
+\ttoken: 3000
+}
+nodelist {
+    # Rack A
+    node {
+        ring0_addr: 2001:db8::1
+        # } not the end
+    }
+    # Rack B
+    node {
+        ring0_addr: 2001:db8::2
+    }
+    # Spare
+}
+`;
+
+function edited(bytes: Buffer | string, edit: (text: ConfigText) => void): Buffer {
+  const text = new ConfigText(Buffer.from(bytes), 'corosync.conf');
+  edit(text);
+  return text.bytes;
+}
+
+describe('management: editing corosync.conf', () => {
+  it('changes, adds and deletes keys, and touches no other line', () => {
+    const result = edited(FILE, (text) => {
+      text.set('totem.token', 5000);
+      text.set('totem.version', undefined);
+      text.set('totem.interface.mcastport', 7000);
+      text.set('system.sched_rr', 'no');
+    });
+    const expected = FILE.replace('\tversion: 2\n', '').replace('3000\n', '5000\n\tinterface {\n\t  mcastport: 7000\n\t}\n');
+    expect(result.toString()).to.equal(`${expected}system {\n  sched_rr: no\n}\n`);
+  });
+
+  it("adds a node in the file's indentation, and removing it restores the file", () => {
+    const added = edited(FILE, (text) => {
+      text.addNode([['ring0_addr', '2001:db8::3']]);
+      text.setInNode(2, 'quorum_votes', 0);
+    });
+    const section = '    node {\n        ring0_addr: 2001:db8::3\n        quorum_votes: 0\n    }\n';
+    expect(added.toString()).to.equal(FILE.replace('# Spare\n', `# Spare\n${section}`));
+    expect(edited(added, (text) => text.removeNode(2)).toString()).to.equal(FILE);
+  });
+
+  it('keeps the comments around a removed node', () => {
+    const result = edited(FILE, (text) => text.removeNode(0)).toString();
+    expect(result).to.include('nodelist {\n    # Rack A\n    # Rack B\n    node {\n        ring0_addr: 2001:db8::2\n');
+  });
+
+  it('keeps CRLF, Latin-1 beside UTF-8, and a missing last newline', () => {
+    const comments = Buffer.concat([Buffer.from('# Größe\r\n'), Buffer.from('# Größe\r\n', 'latin1')]);
+    const file = (lines: string) => Buffer.concat([comments, Buffer.from(`totem {\r\n  version: 2\r\n${lines}}`)]);
+    expect(edited(file(''), (text) => text.set('totem.token', 1))).to.deep.equal(file('  token: 1\r\n'));
+  });
+
+  it('writes a UTF-16 file as UTF-8', () => {
+    expect(edited(Buffer.from(`\ufeff${FILE}`, 'utf16le'), () => undefined).toString()).to.equal(FILE);
+  });
+
+  it("replaces another host's paths with this one's", () => {
+    const file = 'totem {\n  keyfile: /a/key\n}\nsystem {\n  instance: a\n}\n';
+    const result = edited(file, (text) => useHostSettings(text, (path) => (path === 'totem.keyfile' ? '/b/key' : undefined)));
+    expect(result.toString()).to.equal('totem {\n  keyfile: /b/key\n}\nsystem {\n}\n');
+  });
+
+  it('refuses a file with wrong syntax, and names the line', () => {
+    expect(() => edited('totem {\n  token 1\n}\n', () => undefined)).to.throw(/corosync.conf:2: .*write "token: 1"/);
+  });
+});

@@ -1,0 +1,147 @@
+import { expect } from 'chai';
+import type { Outcome } from '../../core/services/management/contract.js';
+import { JOIN_TIMEOUT_MS } from '../../core/services/management/coordinator.js';
+import { runManagement } from '../sim/mutations/management-run.js';
+import { times } from '../support/effort.js';
+import { ManagedCluster, activeNode } from './managed-cluster.js';
+
+describe('management: changes of a simulated cluster', () => {
+  let cluster: ManagedCluster;
+  afterEach(() => cluster.sim.close());
+
+  async function formed(size: number, prepare?: () => void): Promise<void> {
+    cluster = new ManagedCluster(size);
+    prepare?.();
+    cluster.start();
+    await cluster.sim.formed(...cluster.running);
+  }
+  async function down(...nodeIds: number[]): Promise<void> {
+    for (const nodeId of nodeIds) cluster.crash(nodeId);
+    await cluster.sim.formed(...cluster.running);
+  }
+  const textOf = (outcome: Outcome | undefined) => (outcome?.kind === 'applied' ? 'applied' : `${outcome?.kind}: ${outcome?.reason}`);
+  const resultOf = async (work: Promise<Outcome | undefined>) => textOf(await cluster.sim.settled(work));
+  const remove = (at: number, nodeId: number) => resultOf(cluster.request(at, { kind: 'remove', nodeId }));
+  const votesAt = (nodeId: number) => cluster.host(nodeId).file!.nodes.map((node) => `${node.nodeId}:${node.votes}`).join(' ');
+  const labelsAt = (nodeId: number) => cluster.host(nodeId).daemon!.running.labels.join();
+
+  it('grows from one node to two and back without a moment of lost quorum', async () => {
+    await formed(1);
+    expect(await resultOf(cluster.admit(1, 'n2'))).to.equal('applied');
+    expect(votesAt(1)).to.equal('1:1 2:0');
+    cluster.start(2);
+    await cluster.sim.until(() => votesAt(1) === '1:1 2:1' && votesAt(2) === votesAt(1), 'the vote');
+    expect(await remove(1, 1)).to.equal('applied');
+    await cluster.sim.until(() => votesAt(2) === '2:1', 'the removal');
+    expect([cluster.running, cluster.host(1).file, cluster.isQuorate(2)]).to.deep.equal([[2], undefined, true]);
+    expect(cluster.losses).to.deep.equal([]);
+  });
+
+  it('keeps quorum and removes a host that dies on the ring before it has its vote', async () => {
+    await formed(1);
+    await resultOf(cluster.admit(1, 'n2'));
+    cluster.host(2).trouble = 'prepare';
+    cluster.start(2);
+    await cluster.sim.formed(1, 2);
+    await down(2);
+    await cluster.sim.until(() => votesAt(1) === '1:1', 'the rollback', JOIN_TIMEOUT_MS + 1000);
+    expect(cluster.losses).to.deep.equal([]);
+  });
+
+  it('completes a join whose sponsor has died', async () => {
+    await formed(3);
+    await resultOf(cluster.admit(1, 'n4'));
+    await down(1);
+    cluster.start(4);
+    await cluster.sim.until(() => votesAt(2) === '1:1 2:1 3:1 4:1', 'the vote');
+  });
+
+  it('takes two simultaneous joins in turn', async () => {
+    await formed(2);
+    for (const sponsor of [1, 2]) void cluster.admit(sponsor, `via ${sponsor}`).then(() => cluster.start());
+    await cluster.sim.until(() => votesAt(1) === '1:1 2:1 3:1 4:1', 'both votes');
+    for (const { nodes } of cluster.installed) expect(nodes.filter(({ votes }) => votes === 0)).to.have.length.below(2);
+  });
+
+  it('refuses changes while a node is down, and updates it after a push that allows that', async () => {
+    await formed(3);
+    await down(3);
+    expect(await resultOf(cluster.push(1, 'a'))).to.match(/^refused: n3 is down.*--allow-down/);
+    expect(await resultOf(cluster.admit(1, 'n4'))).to.match(/^refused: n3 is down/);
+    expect(await remove(1, 2)).to.match(/^refused: the cluster would lose quorum, with 1 of 2 votes/);
+    expect(cluster.installed).to.deep.equal([]);
+    expect(await resultOf(cluster.push(1, 'a', true))).to.equal('applied');
+    cluster.start(3);
+    await cluster.sim.until(() => labelsAt(3) === 'a', 'the update');
+  });
+
+  for (const [trouble, reason] of [['prepare', 'the disk is full'], ['hangs', 'no answer']] as const) {
+    it(`changes no node if one fails with "${reason}", and can still remove that one`, async () => {
+      await formed(3);
+      await cluster.sim.run(100);
+      cluster.host(3).trouble = trouble;
+      expect(await resultOf(cluster.push(1, 'a'))).to.include(`refused: n3: ${reason}`);
+      expect(cluster.installed).to.deep.equal([]);
+      expect(await remove(2, 3)).to.equal('applied');
+      expect([votesAt(1), votesAt(2), cluster.running]).to.deep.equal(['1:1 2:1', '1:1 2:1', [1, 2]]);
+    });
+  }
+
+  it('reports a node that fails after the commit, which then retries', async () => {
+    await formed(3);
+    cluster.host(2).trouble = 'install';
+    expect(await resultOf(cluster.push(1, 'a'))).to.match(/^unconfirmed: version 2 .*committed[^]*n2: the rename failed/);
+    await cluster.sim.run(1000);
+    cluster.host(2).trouble = undefined;
+    await cluster.sim.until(() => labelsAt(2) === 'a', 'the retry');
+  });
+
+  it('refuses to remove a node on which Pacemaker runs', async () => {
+    await formed(3);
+    cluster.host(3).isInUse = true;
+    expect(await remove(1, 3)).to.include('refused: n3: Pacemaker');
+    expect(cluster.installed).to.deep.equal([]);
+  });
+
+  it('removes dead nodes one after another', async () => {
+    await formed(5);
+    await down(4, 5);
+    expect([await remove(1, 5), await remove(2, 4)]).to.deep.equal(['applied', 'applied']);
+    await down(3);
+    expect([votesAt(1), cluster.isQuorate(1)]).to.deep.equal(['1:1 2:1 3:1', true]);
+  });
+
+  it('keeps quorum when a host joins with the id of a node that left a larger cluster', async () => {
+    await formed(3);
+    await remove(1, 3);
+    await resultOf(cluster.admit(1, 'new'));
+    await remove(2, 1);
+    cluster.start(3);
+    await cluster.sim.until(() => votesAt(2) === '2:1 3:1', 'the vote');
+    expect(cluster.losses).to.deep.equal([]);
+  });
+
+  it('refuses a pushed nodelist that removes a node, moves two votes or costs quorum, and the removal of the last node', async () => {
+    await formed(1);
+    const push = (...nodeIds: number[]) => resultOf(cluster.push(1, 'a', false, { nodes: nodeIds.map(activeNode) }));
+    expect(await push(2)).to.include('the file lacks n1');
+    expect(await push(1, 2, 3)).to.include('adds or removes 2 votes');
+    expect(await push(1, 2)).to.include('would lose quorum');
+    expect(await remove(1, 1)).to.include('n1 is the last node');
+    expect(cluster.installed).to.deep.equal([]);
+  });
+
+  for (const [program, text] of [['corosync', 'n3 runs Corosync'], ['released', 'n3 runs an earlier release']] as const) {
+    it(`refuses with "${text}"`, async () => {
+      await formed(3, () => (cluster.host(3).program = program));
+      const results = [await resultOf(cluster.push(1, 'a')), await resultOf(cluster.admit(1, 'n4')), await remove(1, 2)];
+      for (const result of results) expect(result).to.include(`refused: ${text}`);
+    });
+  }
+});
+
+describe('management: random changes and faults', () => {
+  for (let seed = 1; seed <= times(96); seed++) {
+    it(`seed ${seed}`, async () => expect((await runManagement(seed)).violations).to.deep.equal([]));
+  }
+});

@@ -1,0 +1,268 @@
+import type { Timer } from '../../core/base/clock.js';
+import type { Plugin, PluginContext } from '../../core/host/plugin.js';
+import { Icmap, StatisticsMap, ValueType, cmapPlugin } from '../../core/services/cmap/index.js';
+import { MANAGED_CONFIG } from '../../core/services/management/contract.js';
+import type { ConfigEvent, ManagedConfig, Outcome, Request } from '../../core/services/management/contract.js';
+import { managementPlugin } from '../../core/services/management/index.js';
+import { ChangeKind, NodeState } from '../../core/services/management/messages.proto.js';
+import type { Change, ListedNode, Summary } from '../../core/services/management/messages.proto.js';
+import { quorumPlugin } from '../../core/services/quorum/index.js';
+import type { QuorumEngine } from '../../core/services/quorum/index.js';
+import { votequorumPlugin } from '../../core/services/votequorum/index.js';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { Conditions, NetworkFault } from '../../core/sim/conditions.js';
+import { Random } from '../../core/sim/random.js';
+import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { FakeClock } from '../support/fake-clock.js';
+
+export const HOSTS = [1, 2, 3, 4, 5, 6];
+const RELOADING = 'config.totemconfig_reload_in_progress';
+
+/** A configuration file: the nodelist, and a label for each edit that was pushed. */
+export interface File {
+  readonly version: number;
+  readonly nodes: readonly ListedNode[];
+  readonly labels: readonly string[];
+}
+
+export const activeNode = (nodeId: number): ListedNode => ({ nodeId, name: `n${nodeId}`, votes: 1, state: NodeState.ACTIVE });
+
+export interface Host {
+  file: File | undefined;
+  readonly prepared: Map<number, File>;
+  /** The step at which the disk fails. */
+  trouble?: 'prepare' | 'install' | 'hangs' | undefined;
+  /** The daemon lacks the service. */
+  program?: 'corosync' | 'released';
+  isInUse?: boolean;
+  daemon: Daemon | undefined;
+}
+
+/** Simulated nodes with votequorum, the management service and a file each. A node drops the packets of nodes that it does not list. */
+export class ManagedCluster {
+  readonly sim: SimulatedCluster;
+  readonly hosts = new Map<number, Host>(HOSTS.map((id) => [id, { file: undefined, prepared: new Map(), daemon: undefined }]));
+  /** Every file that a node has installed. */
+  readonly installed: File[] = [];
+  /** The nodes that lost quorum while they had a vote, once for each time. */
+  readonly losses: number[] = [];
+  readonly random: Random;
+  private cut: NetworkFault | undefined;
+
+  constructor(size: number, seed = 1) {
+    const file = { version: 1, nodes: HOSTS.slice(0, size).map(activeNode), labels: [] };
+    for (const { nodeId } of file.nodes) this.host(nodeId).file = file;
+    this.random = new Random(seed, 'files');
+    this.sim = new SimulatedCluster({
+      nodes: HOSTS,
+      seed,
+      parameters: QUICK_RING,
+      plugins: (nodeId) => this.host(nodeId).daemon!.plugins(),
+      capabilities: (nodeId) => ({ [MANAGED_CONFIG]: () => this.host(nodeId).daemon }),
+    });
+  }
+
+  host(nodeId: number): Host {
+    return this.hosts.get(nodeId)!;
+  }
+
+  get running(): number[] {
+    return HOSTS.filter((nodeId) => this.host(nodeId).daemon !== undefined);
+  }
+
+  /** Starts these hosts, or all that have a file. */
+  start(...nodeIds: number[]): void {
+    for (const nodeId of nodeIds.length > 0 ? nodeIds : HOSTS) {
+      const host = this.host(nodeId);
+      if (host.file === undefined || host.daemon !== undefined) continue;
+      host.daemon = new Daemon(this, nodeId, host.file);
+      this.applyNodelists();
+      this.sim.start(nodeId);
+    }
+  }
+
+  crash(nodeId: number): void {
+    const host = this.host(nodeId);
+    host.daemon?.end();
+    host.daemon = undefined;
+    this.sim.crash(nodeId);
+  }
+
+  /** Resolves to undefined if the node dies first. */
+  request(nodeId: number, request: Request): Promise<Outcome | undefined> {
+    return this.host(nodeId).daemon!.request(request);
+  }
+
+  /** Pushes a node's running file with one more label. */
+  push(nodeId: number, label: string, allowDown = false, edit: Partial<File> = {}): Promise<Outcome | undefined> {
+    const { running } = this.host(nodeId).daemon!;
+    const file = { ...running, labels: [...running.labels, label], ...edit };
+    return this.request(nodeId, { kind: 'push', text: JSON.stringify(file), version: file.version, allowDown });
+  }
+
+  /** Has a host listed, and gives it the file. Its daemon is not started. */
+  async admit(sponsor: number, name: string): Promise<Outcome | undefined> {
+    const outcome = await this.request(sponsor, { kind: 'add', name, addresses: [] });
+    if (outcome?.kind !== 'applied' || !this.hosts.has(outcome.nodeId)) return outcome;
+    this.crash(outcome.nodeId);
+    this.hosts.set(outcome.nodeId, { file: this.host(sponsor).file, prepared: new Map(), daemon: undefined });
+    return outcome;
+  }
+
+  isQuorate(nodeId: number): boolean {
+    return (this.sim.node(nodeId).host.service('quorum')!.engine as QuorumEngine).quorate;
+  }
+
+  applyNodelists(): void {
+    const { conditions } = this.sim as unknown as { conditions: Conditions };
+    const lists = (a: number, b: number) => this.host(a).daemon?.running.nodes.some(({ nodeId }) => nodeId === b) ?? true;
+    const pairs = HOSTS.flatMap((a) => HOSTS.map((b): [number, number] => [a, b]));
+    const links = pairs.filter(([a, b]) => a !== b && !(lists(a, b) && lists(b, a)));
+    if (this.cut !== undefined) conditions.end(this.cut);
+    this.cut = { kind: 'cut', links: links.map(([a, b]) => [a - 1, b - 1]) };
+    conditions.begin(this.cut);
+  }
+}
+
+/** The daemon's part on one host, for one run of the node. Each disk operation takes up to 20 ms. */
+class Daemon implements ManagedConfig {
+  private readonly map = new Icmap();
+  private readonly waiting = new Map<number, (outcome: Outcome | undefined) => void>();
+  private readonly steps: (() => void)[] = [];
+  private listener!: (event: ConfigEvent) => void;
+  private timer!: Timer;
+  private requests = 0;
+
+  constructor(
+    private readonly cluster: ManagedCluster,
+    private readonly nodeId: number,
+    public running: File,
+  ) {}
+
+  private get host(): Host {
+    return this.cluster.host(this.nodeId);
+  }
+
+  plugins(): Plugin[] {
+    const { cluster, map, nodeId } = this;
+    this.publish();
+    const statistics = new StatisticsMap(new FakeClock(), () => undefined);
+    const plugin = managementPlugin({ isChorale: (member) => cluster.host(member).program !== 'corosync', isInUse: () => this.host.isInUse === true });
+    const create = (context: PluginContext) => {
+      this.timer = context.clock.timer(() => this.step());
+      const quorum = context.capability<QuorumEngine>('quorum');
+      let wasQuorate = false;
+      quorum.onReport(({ quorate }) => {
+        if (wasQuorate && !quorate && map.u32(`nodelist.node.${nodeId}.quorum_votes`)) cluster.losses.push(nodeId);
+        wasQuorate = quorate;
+      });
+      return plugin.create!(context);
+    };
+    const cmap = cmapPlugin({ map, statistics, entries: [], addressOf: String, shutdown: () => undefined });
+    return [cmap, quorumPlugin(true), votequorumPlugin(), ...(this.host.program ? [] : [{ ...plugin, create }])];
+  }
+
+  request(request: Request): Promise<Outcome | undefined> {
+    return new Promise((resolve) => {
+      this.waiting.set(++this.requests, resolve);
+      this.listener({ kind: 'request', id: this.requests, request });
+    });
+  }
+
+  end(): void {
+    for (const resolve of this.waiting.values()) resolve(undefined);
+    this.steps.length = 0;
+  }
+
+  follow(listener: (event: ConfigEvent) => void): void {
+    this.listener = listener;
+    this.later(() => this.announce(Math.max(0, ...this.host.prepared.keys())));
+  }
+
+  answer(id: number, outcome: Outcome): void {
+    this.waiting.get(id)?.(outcome);
+  }
+
+  prepare: ManagedConfig['prepare'] = (version, change, done) =>
+    this.later(() => {
+      if (this.host.trouble === 'prepare') return done({ problem: 'the disk is full' });
+      const file = { ...changed(this.running, change), version };
+      this.host.prepared.set(version, file);
+      done({ summary: summaryOf(file), notes: [] });
+    });
+
+  /** The rename and the reload are separate steps, so that a crash can come between them. */
+  install: ManagedConfig['install'] = (version, done) =>
+    this.later(() => {
+      const { host, cluster } = this;
+      const file = host.prepared.get(version);
+      if (host.trouble === 'install' || file === undefined) return done('the rename failed');
+      cluster.installed.push((host.file = file));
+      for (const old of host.prepared.keys()) if (old <= version) host.prepared.delete(old);
+      this.steps.unshift(() => {
+        this.running = file;
+        this.publish();
+        cluster.applyNodelists();
+        this.announce(0);
+        done(undefined);
+      });
+    });
+
+  discard(version: number): void {
+    this.later(() => this.host.prepared.delete(version));
+  }
+
+  read(done: (text: string) => void): void {
+    this.later(() => done(JSON.stringify(this.running)));
+  }
+
+  retire(): void {
+    const { host, cluster, nodeId } = this;
+    host.file = undefined;
+    const timer = cluster.sim.program(nodeId).clock.timer(() => {
+      if (host.daemon !== this) return;
+      void cluster.sim.node(nodeId).leave().then(() => host.daemon === this && cluster.crash(nodeId));
+    });
+    timer.start(10);
+  }
+
+  private later(step: () => void): void {
+    this.steps.push(step);
+    if (!this.timer.running) this.timer.start(this.cluster.random.logUniform(0.1, 20));
+  }
+
+  private step(): void {
+    if (this.host.trouble !== 'hangs') this.steps.shift()?.();
+    if (this.steps.length > 0) this.timer.start(this.host.trouble ? 500 : this.cluster.random.logUniform(0.1, 20));
+  }
+
+  private announce(promised: number): void {
+    this.listener({ kind: 'running', summary: summaryOf(this.running), promised });
+  }
+
+  private publish(): void {
+    const { map } = this;
+    map.setNumber(RELOADING, ValueType.U8, 1);
+    for (const key of [...map.keys('nodelist.node.')]) map.delete(key);
+    for (const { nodeId, votes } of this.running.nodes) {
+      map.setNumber(`nodelist.node.${nodeId}.nodeid`, ValueType.U32, nodeId);
+      map.setNumber(`nodelist.node.${nodeId}.quorum_votes`, ValueType.U32, votes);
+    }
+    map.setNumber('nodelist.local_node_pos', ValueType.U32, this.nodeId);
+    map.setNumber(RELOADING, ValueType.U8, 0);
+  }
+}
+
+function summaryOf({ version, nodes }: File): Summary {
+  return { version, nodes: [...nodes], expectedVotes: nodes.reduce((sum, { votes }) => sum + votes, 0) };
+}
+
+function changed(file: File, { kind, text, nodeId, name }: Change): File {
+  if (kind === ChangeKind.REPLACE) return JSON.parse(text) as File;
+  const node = file.nodes.find((one) => one.nodeId === nodeId)!;
+  const others = file.nodes.filter((one) => one !== node);
+  if (kind === ChangeKind.ADD) others.push({ nodeId, name, votes: 0, state: NodeState.JOINING });
+  if (kind === ChangeKind.PROMOTE) others.push({ ...node, votes: 1, state: NodeState.ACTIVE });
+  if (kind === ChangeKind.DEMOTE) others.push({ ...node, votes: 0, state: NodeState.LEAVING });
+  return { ...file, nodes: others.sort((a, b) => a.nodeId - b.nodeId) };
+}
