@@ -147,6 +147,39 @@ describe('the Debian package, on Debian 12', function () {
     });
   });
 
+  describe('with "chorale init" and "chorale join"', () => {
+    before(async () => {
+      await newHosts(...HOSTS);
+      // n1 and n2 are bare hosts. n3 keeps Corosync and its example file.
+      const bare = 'dpkg --purge --force-depends corosync pacemaker && rm -f /etc/corosync/corosync.conf';
+      await Promise.all([1, 2].map((host) => hosts.exec(host, bare)));
+    });
+
+    it('has three encrypted nodes with two links in under a minute', async () => {
+      const began = performance.now();
+      const printed = await run('chorale init shop --link 10.77.0.1 --link 10.78.0.1');
+      const [second, third] = printed.match(/chorale join .*/g)!;
+      await hosts.exec(2, second!);
+      await hosts.exec(3, `${third} --force`);
+      const status = await run('chorale status');
+      expect(performance.now() - began).to.be.below(60_000);
+      expect(status).to.include('quorate: 3 of 3 votes').and.match(/^encryption +aes/m);
+      await hosts.untilShown(1, 'chorale status | grep -c "^link [01] .* 2 of 2 other nodes reached"', '2\n');
+    });
+
+    it('runs on Chorale after a restart of the hosts, also where Corosync is installed', async () => {
+      await hosts.restart(...HOSTS);
+      await hosts.untilShown(1, 'chorale status', 'quorate: 3 of 3 votes');
+      expect(await engineOf(3)).to.equal('Chorale');
+    });
+
+    it('does not start a node at boot that has removed itself', async () => {
+      await hosts.exec(3, 'chorale node remove n3');
+      expect(await stateOf(3, 'is-enabled corosync')).to.equal('disabled');
+      expect(await engineOf(3)).to.equal(undefined);
+    });
+  });
+
   describe('with pcs', () => {
     before(async () => {
       await newHosts(...HOSTS);
