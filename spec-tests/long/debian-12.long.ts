@@ -163,7 +163,9 @@ describe('the Debian package, on Debian 12', function () {
       await hosts.exec(3, `${third} --force`);
       const status = await run('chorale status');
       expect(performance.now() - began).to.be.below(60_000);
-      expect(status).to.include('quorate: 3 of 3 votes').and.match(/^encryption +aes/m);
+      expect(status)
+        .to.include('quorate: 3 of 3 votes')
+        .and.match(/^encryption +aes/m);
       await hosts.untilShown(1, 'chorale status | grep -c "^link [01] .* 2 of 2 other nodes reached"', '2\n');
     });
 

@@ -63,6 +63,7 @@ export const SYSTEM_DIRECTIVES = [
     own: true,
     status: 'ignored',
     note: 'The daemon has no JIT warm-up.',
+    harmless: ['no'],
   },
   {
     path: 'system.busy_poll',
