@@ -21,9 +21,9 @@ import { warningsOf } from '../protocol/node-warnings.js';
 import { ok, problem, unchecked, warning } from './finding.js';
 import type { Check, Finding } from './finding.js';
 import { diskFinding, fileFindings } from './node-findings.js';
-import { peerFindings } from './peer-findings.js';
+import { peersFindings } from './peer-findings.js';
 import { askDaemon } from './ports.js';
-import { interfaceOf, ownLinks, surveyPeers } from './survey.js';
+import { interfaceOf, ownLinks, surveyPeers, withLaterStatus } from './survey.js';
 import type { Surveyor } from './survey.js';
 
 export type { Finding, Status } from './finding.js';
@@ -63,6 +63,8 @@ export async function examine(options: DoctorOptions): Promise<Diagnosis> {
   if (config.nodes.length > 1) options.probing?.(config.nodes.length - 1);
   const [own, peers] = await Promise.all([ownFileFindings(surveyor), surveyPeers(surveyor)]);
   keys?.wipe();
+  const later = daemon.overview && (await localDaemon(options)).overview;
+  const ofPeers = peersFindings(surveyor, peers.map((peer) => withLaterStatus(peer, later)));
   const nodes = config.nodes.map((node) => ({
     nodeId: node.nodeId,
     ...(node.name !== undefined && { name: node.name }),
@@ -71,7 +73,7 @@ export async function examine(options: DoctorOptions): Promise<Diagnosis> {
   return {
     file: config.file,
     nodes,
-    findings: [...local, ...own, ...peers.flatMap((peer) => peerFindings(surveyor, peer))],
+    findings: [...local, ...own, ...ofPeers],
   };
 }
 

@@ -42,7 +42,7 @@ function mtuFinding({ totem }: ClusterConfig, { interfaceMtu }: LinkSurvey, mtu:
     return problem('mtu', text, `${raise}, or set "${directive}: ${mtu}" on all nodes`);
   }
   if (needed > 0) return ok('mtu', `${passes}, enough for totem.${directive}`);
-  const text = `only ${passes}, and the interface's MTU is ${interfaceMtu}: knet adapts, but traffic stalls until it has`;
+  const text = `only ${passes}, and the interface's MTU is ${interfaceMtu}: traffic stalls until knet has adapted, which Corosync may fail to do`;
   return warning('mtu', text, `${raise}, or lower the interface's MTU to ${mtu}`);
 }
 

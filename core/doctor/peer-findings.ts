@@ -5,12 +5,22 @@ import { diskFinding, fileFindings, settingsFinding } from './node-findings.js';
 import { pathFindings } from './path-findings.js';
 import type { LinkSurvey, PeerSurvey, Surveyor } from './survey.js';
 
+/** `isPathBroken`: the MTU or the round trip to some peer breaks the ring, for the other peers too. */
+type Context = Surveyor & { readonly isPathBroken: boolean };
+
 const SAME_KEY =
   'copy one key file to all nodes, give them the same transport, crypto_cipher and crypto_hash, and restart';
 const SAME_FILE = 'copy its file here, and compare the two with "chorale config FILE FILE"';
 
-/** Interprets the observations of one peer. */
-export function peerFindings(surveyor: Surveyor, peer: PeerSurvey): Finding[] {
+/** Interprets the observations of the peers. */
+export function peersFindings(surveyor: Surveyor, peers: readonly PeerSurvey[]): Finding[] {
+  const { config, keys } = surveyor;
+  const paths = peers.flatMap(({ links }) => links.flatMap((link) => pathFindings(config, keys, link)));
+  const isPathBroken = paths.some(({ status }) => status === 'problem');
+  return peers.flatMap((peer) => peerFindings({ ...surveyor, isPathBroken }, peer));
+}
+
+function peerFindings(surveyor: Context, peer: PeerSurvey): Finding[] {
   const { config, keys } = surveyor;
   const report = peer.links.map((link) => link.report).find((one) => typeof one === 'object');
   const key = keyFinding(surveyor, peer, report);
@@ -38,7 +48,7 @@ function isUnreachable(link: LinkSurvey, peer: PeerSurvey): boolean {
 }
 
 function ringPortFinding(
-  { config, overview, isStopped }: Surveyor,
+  { config, overview, isStopped, isPathBroken }: Context,
   peer: PeerSurvey,
   link: LinkSurvey,
   keyDiffers: boolean,
@@ -80,6 +90,10 @@ function ringPortFinding(
     const text = `only a running choraled can tell whether ${where} is open${arrive}`;
     const remedy = isStopped ? 'start choraled here, and run this command again' : 'see "corosync-cfgtool -s"';
     return unchecked('ring-port', text, remedy);
+  }
+  // Without knet, only membership shows that the port is open.
+  if (config.totem.transport !== 'knet' && isPathBroken) {
+    return unchecked('ring-port', `${where} cannot be checked while no ring holds`, 'correct the MTU or the timeouts first');
   }
   if (runs) return problem('ring-port', `its daemon runs, but packets to or from ${where} are dropped`, open);
   const text = `${where} does not answer: a firewall drops the packets, or the node ignores this one`;

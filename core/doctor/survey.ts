@@ -58,6 +58,20 @@ const GREETING_TIMEOUTS_MS = [100, 200, 400, 800, 1600];
 /** The MTU of an interface that does not tell its own. */
 const DEFAULT_MTU = 1500;
 
+/** A ring that was just forming, or a link that was just coming up, is no fault: adds what a later status shows to work. */
+export function withLaterStatus(peer: PeerSurvey, later: Overview | undefined): PeerSurvey {
+  const { nodeId } = peer.node;
+  const links = peer.links.map((link) => {
+    const view = linkView(later, link.link, nodeId);
+    return view?.up === true ? { ...link, view } : link;
+  });
+  return { ...peer, links, isMember: peer.isMember || later?.status.members.includes(nodeId) === true };
+}
+
+function linkView(overview: Overview | undefined, link: number, nodeId: number): LinkHostView | undefined {
+  return overview?.links.find((one) => one.link === link)?.hosts.find((host) => host.nodeId === nodeId);
+}
+
 export function ownLinks({ totem }: ClusterConfig): { link: number; localAddress: string; port: number }[] {
   const links = totem.links ?? [{ ...totem.interface, link: 0 }];
   return links.map(({ link, bindAddress, mcastPort }) => ({ link, localAddress: bindAddress, port: mcastPort }));
@@ -105,7 +119,7 @@ async function surveyLink(
 ): Promise<LinkSurvey> {
   const { link, localAddress, address } = route;
   const interfaceMtu = interfaceOf(localAddress)?.mtu || DEFAULT_MTU;
-  const view = overview?.links.find((one) => one.link === link)?.hosts.find((host) => host.nodeId === nodeId);
+  const view = linkView(overview, link, nodeId);
   const heard = port?.listenTo(address);
   const ringProbes = async (): Promise<[answered?: Path | undefined, udp?: NoAnswer]> => {
     if (view?.up ?? isMember) return [];

@@ -221,8 +221,8 @@ describe('chorale doctor on laboratory hosts', function () {
       execFileSync('ip', ['-n', `${process.env['NETLAB']}-hub`, 'link', 'set', 'p0-2', 'mtu', '1300']);
     create(UDPU);
     narrow();
-    lab.start('chorale', 'corosync', 'chorale');
-    await lab.oneRing();
+    const [failing] = lab.start('chorale', 'corosync', 'chorale');
+    await failing!.output.find(/FAILED TO RECEIVE/, 0, failing!.name);
     expectFaults(
       await doctor(1),
       /^2 problem mtu: only packets of up to 130\d bytes pass, and totem.netmtu is 1500.* "netmtu: 130\d"/,
@@ -232,7 +232,7 @@ describe('chorale doctor on laboratory hosts', function () {
     create(KNET);
     narrow();
     lab.firewall(2, 'icmp type echo-request drop');
-    const [first] = lab.start('chorale', 'corosync');
+    const [first] = lab.start('chorale', 'chorale');
     await lab.oneRing();
     const adapts = /^2 warning mtu: only packets of up to 1[23]\d\d bytes pass/;
     expectFaults(await doctor(3), STOPPED, adapts);
