@@ -18,6 +18,7 @@ import { checkConfiguration } from '../daemon/process/check.js';
 import { hostWarnings } from '../daemon/process/requirements.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { warningsOf } from '../protocol/node-warnings.js';
+import { socketPath } from '../protocol/socket-path.js';
 import { ok, problem, unchecked, warning } from './finding.js';
 import type { Check, Finding } from './finding.js';
 import { diskFinding, fileFindings } from './node-findings.js';
@@ -46,6 +47,8 @@ export interface Diagnosis {
   readonly findings: readonly Finding[];
 }
 
+const ROOT_RUN_DIRECTORY = '/run/chorale';
+
 type LocalDaemon = Pick<Surveyor, 'overview' | 'isStopped'> & { readonly findings: Finding[] };
 
 export async function examine(options: DoctorOptions): Promise<Diagnosis> {
@@ -64,7 +67,10 @@ export async function examine(options: DoctorOptions): Promise<Diagnosis> {
   const [own, peers] = await Promise.all([ownFileFindings(surveyor), surveyPeers(surveyor)]);
   keys?.wipe();
   const later = daemon.overview && (await localDaemon(options)).overview;
-  const ofPeers = peersFindings(surveyor, peers.map((peer) => withLaterStatus(peer, later)));
+  const ofPeers = peersFindings(
+    surveyor,
+    peers.map((peer) => withLaterStatus(peer, later)),
+  );
   const nodes = config.nodes.map((node) => ({
     nodeId: node.nodeId,
     ...(node.name !== undefined && { name: node.name }),
@@ -96,7 +102,9 @@ async function localDaemon({ socket: path, timeoutMs, instance }: DoctorOptions)
       isStopped,
       findings: [finding],
     });
-    if (error.code === CsErrorCode.ERR_ACCESS) {
+    // Other users look for a daemon in a run directory of their own.
+    const isRoots = process.getuid!() !== 0 && path === socketPath() && existsSync(ROOT_RUN_DIRECTORY);
+    if (error.code === CsErrorCode.ERR_ACCESS || (error.code === CsErrorCode.ERR_LIBRARY && isRoots)) {
       return without(unchecked('daemon', 'this user may not connect to the daemon', 'run this command as root'));
     }
     if (error.code !== CsErrorCode.ERR_LIBRARY || control !== undefined) {
@@ -131,12 +139,15 @@ async function load(file: string, instance: string | undefined): Promise<LoadedC
 /** Without a daemon these are the checks of `choraled -t`, which include a dry run of the start. */
 async function hostFindings(
   { config, warnings }: LoadedConfig,
-  { isStopped }: Surveyor,
+  { isStopped, overview }: Surveyor,
   { instance }: DoctorOptions,
 ): Promise<Finding[]> {
+  // The key file has a finding of its own.
+  const isFault = (line: string): boolean =>
+    !line.startsWith(`${config.file}: good`) && !line.startsWith('the key file ');
   const lines = isStopped
-    ? (await checkConfiguration(config.file, instance)).lines.filter((line) => !line.startsWith(`${config.file}: good`))
-    : [...warnings, ...hostWarnings(config, { instance })].map((text) => `warning: ${text}`);
+    ? (await checkConfiguration(config.file, instance)).lines.filter(isFault)
+    : [...warnings, ...(overview ? hostWarnings(config, { instance }) : [])].map((text) => `warning: ${text}`);
   const findings = lines.map((line) =>
     configurationFinding(line.startsWith('warning: ') ? warning : problem, line.replace(/^warning: /, '')),
   );
@@ -185,9 +196,10 @@ async function ownFileFindings({ config, keys, overview, isStopped }: Surveyor):
   const { stateDir } = config.system;
   if (overview === undefined || config.satellite !== undefined) {
     // The dry run reports a missing directory, unless the daemon would create it.
-    return (isStopped || process.getuid!() === 0) && existsSync(stateDir)
-      ? [diskFinding(await diskSpace(stateDir))]
-      : [];
+    if (!existsSync(stateDir)) return [];
+    const isOwn = isStopped || overview !== undefined || process.getuid!() === 0;
+    const notOwn = unchecked('state-directory', `${stateDir} may belong to another user`, 'run this command as root');
+    return [isOwn ? diskFinding(await diskSpace(stateDir)) : notOwn];
   }
   const [own] = ownLinks(config);
   const answer = await askDaemon({ ...own!, address: own!.localAddress });
@@ -203,8 +215,5 @@ async function ownFileFindings({ config, keys, overview, isStopped }: Surveyor):
           'the daemon does not tell whether it uses the present file',
           'run "chorale reload" if in doubt',
         );
-  return [
-    ...(isAbsolute(config.file) ? [files] : []),
-    ...(process.getuid!() === 0 ? [diskFinding(await diskSpace(stateDir))] : []),
-  ];
+  return [...(isAbsolute(config.file) ? [files] : []), diskFinding(await diskSpace(stateDir))];
 }

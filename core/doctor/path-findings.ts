@@ -3,19 +3,21 @@ import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { payloadBytes } from '../knet/sizes.js';
 import { ok, problem, unchecked, warning } from './finding.js';
 import type { Finding } from './finding.js';
+import { MAX_IP_BYTES } from './path.js';
 import type { Path } from './path.js';
 import type { LinkSurvey } from './survey.js';
 
 /** Fewer lost probes may be chance. */
 const MIN_LOST = 2;
+const CIPHER_BLOCK = 16;
 
 /** The MTU and the round trip of one link, by ICMP if it passes and otherwise by knet's own packets. */
 export function pathFindings(config: ClusterConfig, keys: KeyRing | undefined, link: LinkSurvey): Finding[] {
   const { echo, answered, view } = link;
   const path = typeof echo === 'object' ? echo : answered;
   if (path !== undefined) {
-    // A firewall may treat large UDP packets differently, or limit the rate of ICMP.
-    const mtu = Math.min(path.mtu, answered?.mtu ?? Infinity);
+    // A firewall may treat large UDP packets differently, or limit the rate of ICMP. knet's probes are exact to a cipher block.
+    const mtu = answered !== undefined && answered.mtu + CIPHER_BLOCK <= path.mtu ? answered.mtu : path.mtu;
     return [
       mtuFinding(config, link, mtu),
       roundTripFinding(config, path.roundTripMs),
@@ -36,7 +38,7 @@ function mtuFinding({ totem }: ClusterConfig, { interfaceMtu }: LinkSurvey, mtu:
   const passes = `packets of up to ${mtu} bytes pass`;
   const raise = 'raise the MTU of the switches, tunnels and interfaces in between';
   const [directive, needed] = totem.transport === 'knet' ? ['knet_mtu', totem.knetMtu] : ['netmtu', totem.netMtu];
-  if (mtu >= Math.min(interfaceMtu, 65_535)) return ok('mtu', passes);
+  if (mtu >= Math.min(interfaceMtu, MAX_IP_BYTES)) return ok('mtu', passes);
   if (mtu < needed) {
     const text = `only ${passes}, and totem.${directive} is ${needed}: large messages do not arrive`;
     return problem('mtu', text, `${raise}, or set "${directive}: ${mtu}" on all nodes`);

@@ -22,7 +22,7 @@ const SLACK_MS = 250;
 const SIZES_PER_ROUND = 12;
 /** A size counts as too large after this many losses. */
 const ATTEMPTS = 3;
-const MAX_IP_BYTES = 65_535;
+export const MAX_IP_BYTES = 65_535;
 
 /** Undefined if nothing answers. It sends some 100 packets. */
 export async function measurePath(probe: Probe, interfaceMtu: number): Promise<Path | undefined> {

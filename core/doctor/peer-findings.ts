@@ -88,12 +88,17 @@ function ringPortFinding(
   if (overview === undefined && (heard === undefined || config.totem.transport !== 'knet')) {
     const arrive = heard !== undefined && heard.readable > 0 ? ', but its packets arrive here' : '';
     const text = `only a running choraled can tell whether ${where} is open${arrive}`;
-    const remedy = isStopped ? 'start choraled here, and run this command again' : 'see "corosync-cfgtool -s"';
+    const otherwise = 'run this command as root; with Corosync see "corosync-cfgtool -s"';
+    const remedy = isStopped ? 'start choraled here, and run this command again' : otherwise;
     return unchecked('ring-port', text, remedy);
   }
   // Without knet, only membership shows that the port is open.
   if (config.totem.transport !== 'knet' && isPathBroken) {
-    return unchecked('ring-port', `${where} cannot be checked while no ring holds`, 'correct the MTU or the timeouts first');
+    return unchecked(
+      'ring-port',
+      `${where} cannot be checked while no ring holds`,
+      'correct the MTU or the timeouts first',
+    );
   }
   if (runs) return problem('ring-port', `its daemon runs, but packets to or from ${where} are dropped`, open);
   const text = `${where} does not answer: a firewall drops the packets, or the node ignores this one`;
@@ -108,13 +113,17 @@ function differsInProtocol(transport: string, cipher: string, { settings }: Node
   return settings['totem.transport'] !== transport || settings['totem.crypto_cipher'] !== cipher;
 }
 
-/** Corosync has no TCP port, so a refusal is normal. */
-function tcpFindings(peer: PeerSurvey, { address, port, tcp }: LinkSurvey): Finding[] {
+function tcpFindings(peer: PeerSurvey, link: LinkSurvey): Finding[] {
+  const { address, port, tcp } = link;
   const where = `TCP port ${port} of ${address}`;
   const remedy = `allow TCP port ${port} between the nodes`;
   const isChorale = peer.links.some((one) => one.tcp === 'chorale');
   if (tcp === 'chorale') return [ok('tcp-port', `Chorale answers on ${where}`)];
-  if (tcp === 'closed' || tcp === 'mute' || (tcp === 'refused' && !isChorale)) return [];
+  if (tcp === 'closed' || tcp === 'mute') return [];
+  if (tcp === 'refused' && !isChorale) {
+    const text = `${where} refuses connections, which is normal if the node runs Corosync`;
+    return works(link, peer) ? [unchecked('tcp-port', text, `if it runs Chorale, ${remedy}`)] : [];
+  }
   const text = `${where} is blocked, so a killed daemon is detected only by timeouts`;
   return [warning('tcp-port', text, isChorale ? remedy : `${remedy}; Corosync does not need it`)];
 }

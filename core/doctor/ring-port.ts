@@ -5,7 +5,7 @@ import { isIPv6 } from 'node:net';
 import type { ClusterConfig } from '../config/model.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { KnetPacket, PacketType, writePmtud } from '../knet/packet.js';
-import { probeBytes } from '../knet/sizes.js';
+import { encryptedBytes, probeBytes } from '../knet/sizes.js';
 import { canonicalAddress, withScope } from '../net/failure-detector/options.js';
 import { PendingProbes } from './path.js';
 import type { Probe } from './path.js';
@@ -72,6 +72,13 @@ export class RingPort {
         writePmtud(new DataView(bytes.buffer), 0, { host: config.localNode.nodeId, link: own.link, size: number });
         this.send(this.isEncrypted ? keys.cryptor.encrypt(bytes) : bytes, address);
       }, timeoutMs);
+  }
+
+  /** The size of the IP packet that a probe of about this size is: block ciphers round it down. */
+  exactSize(ipBytes: number, address: string): number {
+    const [family, headerBytes] = isIPv6(address) ? ([6, 48] as const) : ([4, 28] as const);
+    const { overhead } = this.keys;
+    return headerBytes + encryptedBytes(probeBytes(ipBytes, family, overhead), overhead);
   }
 
   close(): void {

@@ -9,7 +9,7 @@ import { loadNative } from '../platform/native.js';
 import type { LinkHostView } from '../protocol/control.proto.js';
 import type { Overview } from '../protocol/overview.js';
 import { echoPath } from './echo.js';
-import { SMALL_BYTES, measurePath } from './path.js';
+import { MAX_IP_BYTES, SMALL_BYTES, measurePath } from './path.js';
 import type { Path } from './path.js';
 import { askDaemon, knockAtRingPort } from './ports.js';
 import type { NoAnswer, Route, TcpAnswer } from './ports.js';
@@ -124,7 +124,11 @@ async function surveyLink(
   const ringProbes = async (): Promise<[answered?: Path | undefined, udp?: NoAnswer]> => {
     if (view?.up ?? isMember) return [];
     const answers = port !== undefined && (await greet(config, link, port, address, heard!));
-    if (answers) return [await measurePath(port.probeOf(address), interfaceMtu)];
+    if (answers) {
+      const path = await measurePath(port.probeOf(address), interfaceMtu);
+      const isLimited = path !== undefined && path.mtu < Math.min(interfaceMtu, MAX_IP_BYTES);
+      return [isLimited ? { ...path, mtu: port.exactSize(path.mtu, address) } : path];
+    }
     return heard !== undefined && heard.readable + heard.unreadable > 0
       ? []
       : [undefined, await knockAtRingPort(route)];

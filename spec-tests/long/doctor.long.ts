@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { ControlClient } from '../../core/client/control-client.js';
@@ -12,6 +12,7 @@ import { Lab, namespaceOf, needsLab } from '../interop/lab.js';
 import type { Daemon, Kind } from '../interop/lab.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
+import { releasedDaemon } from './releases.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
 const KNET = { nodes: 3, transport: 'knet', encryption: ['aes256', 'sha256'], token: 3000 } as const;
@@ -139,6 +140,32 @@ describe('chorale doctor on laboratory hosts', function () {
     });
   }
 
+  it('leaves the ring and the failure detector of a released peer alone', async () => {
+    const [first] = create(KNET).start('chorale');
+    const released = Object.assign(lab.daemon(2, 'chorale'), { program: releasedDaemon('4eb924b') }).start();
+    const ring = await lab.oneRing();
+    const isWatched = async () => (await overviewOf(first!)).failover!.members.some(({ process }) => process);
+    await eventually('the liveness connection', isWatched);
+    const result = await doctor(1);
+    expectFaults(result, /^3 problem ring-port: nothing listens/);
+    expect(result.findings.map(lineOf).join('\n')).to.match(/^2 unchecked settings: .*older versions/m);
+    expect([await isWatched(), await first!.on([1, 2]), await released.on([1, 2])]).to.deep.equal([true, ring, ring]);
+  });
+
+  it('says what an ordinary user cannot check, and raises no false alarm', async () => {
+    create({ ...KNET, nodes: 2 }).start('chorale', 'chorale');
+    await lab.oneRing();
+    chmodSync(lab.file('.'), 0o755);
+    const asNobody = `setpriv --reuid=65534 --regid=65534 --clear-groups env -u CHORALE_RUN_DIR -u XDG_RUNTIME_DIR`;
+    const result = await doctor(
+      1,
+      `exec ${asNobody} ${process.execPath} ${CHORALE} doctor --json -c ${lab.configuration}`,
+    );
+    expectFaults(result);
+    const checks = result.findings.filter(({ status }) => status === 'unchecked').map(({ check }) => check);
+    expect(checks).to.include.members(['daemon', 'key', 'ring-port', 'mtu', 'settings']);
+  });
+
   it('tells a stopped daemon from a host that is down', async () => {
     await create(KNET).start('chorale')[0]!.on([1]);
     lab.cut(3, 0);
@@ -234,7 +261,7 @@ describe('chorale doctor on laboratory hosts', function () {
     lab.firewall(2, 'icmp type echo-request drop');
     const [first] = lab.start('chorale', 'chorale');
     await lab.oneRing();
-    const adapts = /^2 warning mtu: only packets of up to 1[23]\d\d bytes pass/;
+    const adapts = /^2 warning mtu: only packets of up to 12[89]\d bytes pass/;
     expectFaults(await doctor(3), STOPPED, adapts);
     await first!.output.find(/PMTUD link change for host: 2/, 0, first!.name);
     expectFaults(await doctor(1), adapts, /^3 problem ring-port: nothing listens/);
