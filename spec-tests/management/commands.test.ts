@@ -1,6 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -15,7 +24,11 @@ import { eventually } from '../support/wait.js';
 
 const addressOf = (id: number): string => `127.0.36.${id}`;
 const soon = (): AbortSignal => AbortSignal.timeout(60_000);
-const failureOf = (work: Promise<unknown>): Promise<string> => work.then(() => 'no failure', (error: Error) => error.message);
+const failureOf = (work: Promise<unknown>): Promise<string> =>
+  work.then(
+    () => 'no failure',
+    (error: Error) => error.message,
+  );
 
 describe('management: init, join, node and config push on real daemons', () => {
   let directory: string;
@@ -26,11 +39,29 @@ describe('management: init, join, node and config push on real daemons', () => {
   const fileOf = (id: number): string => join(directory, `n${id}`, 'corosync.conf');
   const textOf = (id: number): string => readFileSync(fileOf(id), 'utf8');
   const pidOf = (id: number): number => Number(readFileSync(join(directory, `run/choraled-n${id}.pid`), 'utf8'));
-  const hostArguments = (id: number): string[] => ['-i', `n${id}`, '-c', fileOf(id), '--link', addressOf(id), '--timeout', '60'];
-  const joinArguments = (id: number, token: string) => ['join', `${addressOf(1)}:${port}`, '--token', token, ...hostArguments(id)];
+  const hostArguments = (id: number): string[] => [
+    '-i',
+    `n${id}`,
+    '-c',
+    fileOf(id),
+    '--link',
+    addressOf(id),
+    '--timeout',
+    '60',
+  ];
+  const joinArguments = (id: number, token: string) => [
+    'join',
+    `${addressOf(1)}:${port}`,
+    '--token',
+    token,
+    ...hostArguments(id),
+  ];
   const chorale = (id: number, ...args: string[]) => run(CHORALE, ['-i', `n${id}`, ...args], env());
   async function control<T>(id: number, work: (client: ControlClient) => Promise<T>): Promise<T> {
-    const client = await ControlClient.connect({ path: join(directory, `run/choraled-n${id}.sock`), timeoutMs: 60_000 });
+    const client = await ControlClient.connect({
+      path: join(directory, `run/choraled-n${id}.sock`),
+      timeoutMs: 60_000,
+    });
     return work(client).finally(() => client.close());
   }
   async function issue(lifetimeMs = 600_000): Promise<string> {
@@ -57,7 +88,12 @@ describe('management: init, join, node and config push on real daemons', () => {
     mkdirSync(join(directory, 'n1/state/old.durable'), { recursive: true });
     writeFileSync(fileOf(1), '# old\n');
     // Long timeouts, because the test must hold on a busy machine.
-    const settings = ['totem.host_timeout=20000', 'totem.token=20000', `totem.interface.mcastport=${ringPort}`, 'logging.to_syslog=no'];
+    const settings = [
+      'totem.host_timeout=20000',
+      'totem.token=20000',
+      `totem.interface.mcastport=${ringPort}`,
+      'logging.to_syslog=no',
+    ];
     settings.push('system.sched_rr=no', 'system.flight_recorder=yes', `system.join_port=${port}`);
     const args = ['init', 'shop', ...hostArguments(1), ...settings.flatMap((one) => ['--set', one]), '--json'];
     expect((await run(CHORALE, args, env())).stderr).to.include('--force');
@@ -74,7 +110,9 @@ describe('management: init, join, node and config push on real daemons', () => {
     const before = textOf(1);
     expect(await failureOf(open(`${tokens[0]!.slice(0, 9)}${'0'.repeat(32)}`))).to.include('does not accept the token');
     const expired = await issue(1);
-    await eventually('the expiry', async () => /does not accept/.test(await failureOf(open(expired).then((link) => link.close()))));
+    await eventually('the expiry', async () =>
+      /does not accept/.test(await failureOf(open(expired).then((link) => link.close()))),
+    );
     for (const [name, address, reason] of [
       ['n1', addressOf(2), 'has a node n1'],
       ['n2', addressOf(1), 'is that of node id 1 already'],
@@ -100,7 +138,11 @@ describe('management: init, join, node and config push on real daemons', () => {
   });
 
   it('undoes a join that times out, on both sides', async () => {
-    const { code, stderr } = await run(CHORALE, [...joinArguments(3, await issue()), '--no-start', '--wait', '0.1'], env());
+    const { code, stderr } = await run(
+      CHORALE,
+      [...joinArguments(3, await issue()), '--no-start', '--wait', '0.1'],
+      env(),
+    );
     expect([code, stderr.includes('undone, here and in the cluster')], stderr).to.deep.equal([1, true]);
     expect([existsSync(join(directory, 'n3')), textOf(1).includes('n3')]).to.deep.equal([false, false]);
   });
@@ -126,7 +168,9 @@ describe('management: init, join, node and config push on real daemons', () => {
   it('pushes a file to all nodes, or to none', async () => {
     const before = [1, 2, 3].map(textOf);
     const edited = textOf(2).replace('token: 20000', '# slower\n  token: 21000');
-    expect(await failureOf(push(2, edited.replace('21000', 'soon')))).to.match(/n1, n[23], n[23]: .*totem.token: "soon"/);
+    expect(await failureOf(push(2, edited.replace('21000', 'soon')))).to.match(
+      /n1, n[23], n[23]: .*totem.token: "soon"/,
+    );
     expect(await failureOf(push(2, edited.replace('token: 21000', `key: ${'k'.repeat(200)}`)))).to.include('keyfile');
     // A directory in the place of the new file fails the write, also for root.
     const obstacle = `${fileOf(3)}.${Number(/config_version: (\d+)/.exec(edited)![1]) + 1}.prepared`;
@@ -135,7 +179,9 @@ describe('management: init, join, node and config push on real daemons', () => {
     rmSync(obstacle, { recursive: true });
     expect([1, 2, 3].map(textOf)).to.deep.equal(before);
     writeFileSync(fileOf(2), edited);
-    expect(await failureOf(control(1, (client) => client.manage({ kind: 'remove', nodeId: 1 })))).to.include('edits that are not in use');
+    expect(await failureOf(control(1, (client) => client.manage({ kind: 'remove', nodeId: 1 })))).to.include(
+      'edits that are not in use',
+    );
     expect((await chorale(2, 'config', 'push')).code).to.equal(0);
     for (const id of [1, 2, 3]) expect(textOf(id)).to.include('# slower\n  token: 21000').and.include(`n${id}/authkey`);
     expect((await chorale(3, 'cmap', 'get', '--quiet', 'totem.token')).stdout).to.equal('21000\n');
@@ -148,7 +194,9 @@ describe('management: init, join, node and config push on real daemons', () => {
     await eventually('the end', () => !processesWith(fileOf(3)).includes(pid));
     await eventually('the ring', async () => (await control(1, (client) => client.status())).members.length === 2);
     await push(1, `${textOf(1)}# while down\n`, true);
-    execFileSync(process.execPath, ['dist/core/cli/choraled.js', '-c', fileOf(3)], { env: { ...process.env, ...env() } });
+    execFileSync(process.execPath, ['dist/core/cli/choraled.js', '-c', fileOf(3)], {
+      env: { ...process.env, ...env() },
+    });
     await eventually('the update', () => textOf(3).includes('# while down'));
   });
 
@@ -160,8 +208,11 @@ describe('management: init, join, node and config push on real daemons', () => {
   it('removes a remote node and the local one', async () => {
     expect((await chorale(1, 'node', 'remove', 'n3')).code).to.equal(0);
     expect((await chorale(1, 'node', 'remove', 'n1')).code).to.equal(0);
-    await eventually('both ends', () => [1, 3].every((id) => processesWith(fileOf(id)).length === 0 && !textOf(2).includes(`name: n${id}`)));
-    for (const id of [1, 3]) expect([existsSync(fileOf(id)), existsSync(`${fileOf(id)}.removed`)]).to.deep.equal([false, true]);
+    await eventually('both ends', () =>
+      [1, 3].every((id) => processesWith(fileOf(id)).length === 0 && !textOf(2).includes(`name: n${id}`)),
+    );
+    for (const id of [1, 3])
+      expect([existsSync(fileOf(id)), existsSync(`${fileOf(id)}.removed`)]).to.deep.equal([false, true]);
     expect(await logOf(2)).not.to.match(/lost quorum|non-primary/);
   });
 
@@ -174,9 +225,13 @@ describe('management: init, join, node and config push on real daemons', () => {
   });
 
   function expectNoSecrets(bytes: Buffer): void {
-    const secrets = [readFileSync(join(directory, 'n1/authkey')), ...tokens.map((token) => Buffer.from(parseToken(token)!.key))];
+    const secrets = [
+      readFileSync(join(directory, 'n1/authkey')),
+      ...tokens.map((token) => Buffer.from(parseToken(token)!.key)),
+    ];
     for (const secret of secrets) {
-      for (const form of [secret, secret.toString('hex'), secret.toString('base64')]) expect(bytes.includes(form)).to.equal(false);
+      for (const form of [secret, secret.toString('hex'), secret.toString('base64')])
+        expect(bytes.includes(form)).to.equal(false);
     }
   }
 });
@@ -185,14 +240,21 @@ describe('management: the joining host', () => {
   it('refuses a server with another key', async () => {
     const server = createServer({ minVersion: 'TLSv1.3', pskCallback: () => newToken().key }).listen(0, '127.0.0.1');
     await once(server, 'listening');
-    const failure = await failureOf(SponsorLink.open('127.0.0.1', (server.address() as AddressInfo).port, newToken(), 60_000));
+    const failure = await failureOf(
+      SponsorLink.open('127.0.0.1', (server.address() as AddressInfo).port, newToken(), 60_000),
+    );
     server.close();
     expect(failure).to.include('does not accept the token');
   });
 
   it('reads names, ports and IPv6 addresses', () => {
     const endpoints = ['n1', 'n1:7000', '2001:db8::1', '[2001:db8::1]:7000'].map(endpointOf);
-    expect(endpoints.map(({ host, port }) => `${host} ${port}`)).to.deep.equal(['n1 5421', 'n1 7000', '2001:db8::1 5421', '2001:db8::1 7000']);
+    expect(endpoints.map(({ host, port }) => `${host} ${port}`)).to.deep.equal([
+      'n1 5421',
+      'n1 7000',
+      '2001:db8::1 5421',
+      '2001:db8::1 7000',
+    ]);
     expect(() => endpointOf('n1:70000')).to.throw('HOST:PORT');
   });
 });
@@ -202,7 +264,10 @@ describe('management: a cluster that has not opted in', () => {
     const cluster = await TestCluster.make();
     try {
       await cluster.formed();
-      for (const args of [['node', 'token'], ['config', 'push']]) {
+      for (const args of [
+        ['node', 'token'],
+        ['config', 'push'],
+      ]) {
         const { code, stderr } = await cluster.command(1, ...args);
         expect([code, stderr.includes('manage_config: yes')], stderr).to.deep.equal([1, true]);
       }

@@ -36,7 +36,10 @@ describe('management: editing corosync.conf', () => {
       text.set('totem.interface.mcastport', 7000);
       text.set('system.sched_rr', 'no');
     });
-    const expected = FILE.replace('\tversion: 2\n', '').replace('3000\n', '5000\n\tinterface {\n\t  mcastport: 7000\n\t}\n');
+    const expected = FILE.replace('\tversion: 2\n', '').replace(
+      '3000\n',
+      '5000\n\tinterface {\n\t  mcastport: 7000\n\t}\n',
+    );
     expect(result.toString()).to.equal(`${expected}system {\n  sched_rr: no\n}\n`);
   });
 
@@ -67,7 +70,9 @@ describe('management: editing corosync.conf', () => {
 
   it("replaces another host's paths with this one's", () => {
     const file = 'totem {\n  keyfile: /a/key\n}\nsystem {\n  instance: a\n}\n';
-    const result = edited(file, (text) => useHostSettings(text, (path) => (path === 'totem.keyfile' ? '/b/key' : undefined)));
+    const result = edited(file, (text) =>
+      useHostSettings(text, (path) => (path === 'totem.keyfile' ? '/b/key' : undefined)),
+    );
     expect(result.toString()).to.equal('totem {\n  keyfile: /b/key\n}\nsystem {\n}\n');
   });
 

@@ -19,10 +19,15 @@ describe('management: changes of a simulated cluster', () => {
     for (const nodeId of nodeIds) cluster.crash(nodeId);
     await cluster.sim.formed(...cluster.running);
   }
-  const textOf = (outcome: Outcome | undefined) => (outcome?.kind === 'applied' ? 'applied' : `${outcome?.kind}: ${outcome?.reason}`);
+  const textOf = (outcome: Outcome | undefined) =>
+    outcome?.kind === 'applied' ? 'applied' : `${outcome?.kind}: ${outcome?.reason}`;
   const resultOf = async (work: Promise<Outcome | undefined>) => textOf(await cluster.sim.settled(work));
   const remove = (at: number, nodeId: number) => resultOf(cluster.request(at, { kind: 'remove', nodeId }));
-  const votesAt = (nodeId: number) => cluster.host(nodeId).file!.nodes.map((node) => `${node.nodeId}:${node.votes}`).join(' ');
+  const votesAt = (nodeId: number) =>
+    cluster
+      .host(nodeId)
+      .file!.nodes.map((node) => `${node.nodeId}:${node.votes}`)
+      .join(' ');
   const labelsAt = (nodeId: number) => cluster.host(nodeId).daemon!.running.labels.join();
 
   it('grows from one node to two and back without a moment of lost quorum', async () => {
@@ -75,7 +80,10 @@ describe('management: changes of a simulated cluster', () => {
     await cluster.sim.until(() => labelsAt(3) === 'a', 'the update');
   });
 
-  for (const [trouble, reason] of [['prepare', 'the disk is full'], ['hangs', 'no answer']] as const) {
+  for (const [trouble, reason] of [
+    ['prepare', 'the disk is full'],
+    ['hangs', 'no answer'],
+  ] as const) {
     it(`changes no node if one fails with "${reason}", and can still remove that one`, async () => {
       await formed(3);
       await cluster.sim.run(100);
@@ -90,7 +98,9 @@ describe('management: changes of a simulated cluster', () => {
   it('reports a node that fails after the commit, which then retries', async () => {
     await formed(3);
     cluster.host(2).trouble = 'install';
-    expect(await resultOf(cluster.push(1, 'a'))).to.match(/^unconfirmed: version 2 .*committed[^]*n2: the rename failed/);
+    expect(await resultOf(cluster.push(1, 'a'))).to.match(
+      /^unconfirmed: version 2 .*committed[^]*n2: the rename failed/,
+    );
     await cluster.sim.run(1000);
     cluster.host(2).trouble = undefined;
     await cluster.sim.until(() => labelsAt(2) === 'a', 'the retry');
@@ -131,10 +141,17 @@ describe('management: changes of a simulated cluster', () => {
     expect(cluster.installed).to.deep.equal([]);
   });
 
-  for (const [program, text] of [['corosync', 'n3 runs Corosync'], ['released', 'n3 runs an earlier release']] as const) {
+  for (const [program, text] of [
+    ['corosync', 'n3 runs Corosync'],
+    ['released', 'n3 runs an earlier release'],
+  ] as const) {
     it(`refuses with "${text}"`, async () => {
       await formed(3, () => (cluster.host(3).program = program));
-      const results = [await resultOf(cluster.push(1, 'a')), await resultOf(cluster.admit(1, 'n4')), await remove(1, 2)];
+      const results = [
+        await resultOf(cluster.push(1, 'a')),
+        await resultOf(cluster.admit(1, 'n4')),
+        await remove(1, 2),
+      ];
       for (const result of results) expect(result).to.include(`refused: ${text}`);
     });
   }

@@ -25,7 +25,12 @@ export interface File {
   readonly labels: readonly string[];
 }
 
-export const activeNode = (nodeId: number): ListedNode => ({ nodeId, name: `n${nodeId}`, votes: 1, state: NodeState.ACTIVE });
+export const activeNode = (nodeId: number): ListedNode => ({
+  nodeId,
+  name: `n${nodeId}`,
+  votes: 1,
+  state: NodeState.ACTIVE,
+});
 
 export interface Host {
   file: File | undefined;
@@ -41,7 +46,9 @@ export interface Host {
 /** Simulated nodes with votequorum, the management service and a file each. A node drops the packets of nodes that it does not list. */
 export class ManagedCluster {
   readonly sim: SimulatedCluster;
-  readonly hosts = new Map<number, Host>(HOSTS.map((id) => [id, { file: undefined, prepared: new Map(), daemon: undefined }]));
+  readonly hosts = new Map<number, Host>(
+    HOSTS.map((id) => [id, { file: undefined, prepared: new Map(), daemon: undefined }]),
+  );
   /** Every file that a node has installed. */
   readonly installed: File[] = [];
   /** The nodes that lost quorum while they had a vote, once for each time. */
@@ -115,7 +122,8 @@ export class ManagedCluster {
 
   applyNodelists(): void {
     const { conditions } = this.sim as unknown as { conditions: Conditions };
-    const lists = (a: number, b: number) => this.host(a).daemon?.running.nodes.some(({ nodeId }) => nodeId === b) ?? true;
+    const lists = (a: number, b: number) =>
+      this.host(a).daemon?.running.nodes.some(({ nodeId }) => nodeId === b) ?? true;
     const pairs = HOSTS.flatMap((a) => HOSTS.map((b): [number, number] => [a, b]));
     const links = pairs.filter(([a, b]) => a !== b && !(lists(a, b) && lists(b, a)));
     if (this.cut !== undefined) conditions.end(this.cut);
@@ -147,7 +155,10 @@ class Daemon implements ManagedConfig {
     const { cluster, map, nodeId } = this;
     this.publish();
     const statistics = new StatisticsMap(new FakeClock(), () => undefined);
-    const plugin = managementPlugin({ isChorale: (member) => cluster.host(member).program !== 'corosync', isInUse: () => this.host.isInUse === true });
+    const plugin = managementPlugin({
+      isChorale: (member) => cluster.host(member).program !== 'corosync',
+      isInUse: () => this.host.isInUse === true,
+    });
     const create = (context: PluginContext) => {
       this.timer = context.clock.timer(() => this.step());
       const quorum = context.capability<QuorumEngine>('quorum');
@@ -221,7 +232,10 @@ class Daemon implements ManagedConfig {
     host.file = undefined;
     const timer = cluster.sim.program(nodeId).clock.timer(() => {
       if (host.daemon !== this) return;
-      void cluster.sim.node(nodeId).leave().then(() => host.daemon === this && cluster.crash(nodeId));
+      void cluster.sim
+        .node(nodeId)
+        .leave()
+        .then(() => host.daemon === this && cluster.crash(nodeId));
     });
     timer.start(10);
   }

@@ -25,7 +25,12 @@ import { NodeConfig } from './node-config.js';
 /** The service and its capability. A replay has no `work`. */
 export function serviceOf(daemon: Composition, work?: ConfigWork): Part {
   return {
-    services: [managementPlugin({ isChorale: (member) => isChorale(daemon.node.host, member), isInUse: () => (cfgOf(daemon)?.trackers ?? 0) > 0 })],
+    services: [
+      managementPlugin({
+        isChorale: (member) => isChorale(daemon.node.host, member),
+        isInUse: () => (cfgOf(daemon)?.trackers ?? 0) > 0,
+      }),
+    ],
     capabilities: { [MANAGED_CONFIG]: (user) => managedConfigOf(user, daemon.get(portsPart).ports, work) },
   };
 }
@@ -59,7 +64,8 @@ class Management {
       reload: () => daemon.get(reloadPart).request(),
       isSettled: () =>
         daemon.node.host.services.every(
-          ({ running, durability }) => !running || !durability || durability.isSettled || durability.status.state === 'unavailable',
+          ({ running, durability }) =>
+            !running || !durability || durability.isSettled || durability.status.state === 'unavailable',
         ),
       shutdown: (reason) => daemon.get(dependencies.shutdown)(0, reason),
     });

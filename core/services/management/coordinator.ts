@@ -108,7 +108,18 @@ export class Coordinator {
     const deadline = this.clock.now() + STEP_TIMEOUT_MS;
     const awaited = change.kind === ChangeKind.DEMOTE ? [...participants, change.nodeId] : participants;
     const replies = new Map<number, Message>();
-    this.proposal = { job, number, version, change, participants, awaited, replies, deadline, notes: [], isCommitted: false };
+    this.proposal = {
+      job,
+      number,
+      version,
+      change,
+      participants,
+      awaited,
+      replies,
+      deadline,
+      notes: [],
+      isCommitted: false,
+    };
     this.send(Step.PROPOSE, { proposal: number, version, base: view.latest.version, change });
   }
 

@@ -20,7 +20,8 @@ import { changeOf, participantsOf, sameVotes } from './rules.js';
 
 /** The interval at which timeouts are checked while something is pending. */
 const POLL_MS = 250;
-const IN_USE = 'Pacemaker or another program that tracks cfg runs there, and its peers would fence the node: stop it first';
+const IN_USE =
+  'Pacemaker or another program that tracks cfg runs there, and its peers would fence the node: stop it first';
 const EMPTY = { proposal: 0, nodeId: 0, version: 0, base: 0, problem: '', notes: [] };
 
 export interface ManagementDependencies {

@@ -54,7 +54,9 @@ export class RingView {
   /** Files of one version can differ by hand, so an unlisted member counts as removed only by a newer version. */
   isRemoved(member: number): boolean {
     const node = this.listed(member);
-    return node === undefined ? this.states.get(member)!.summary.version < this.latest.version : node.state === NodeState.LEAVING;
+    return node === undefined
+      ? this.states.get(member)!.summary.version < this.latest.version
+      : node.state === NodeState.LEAVING;
   }
 
   listed(nodeId: number): ListedNode | undefined {

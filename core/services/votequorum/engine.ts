@@ -275,7 +275,8 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   /** Counts the votes of a changed nodelist. All members must call it at the same point in the total order. */
   useVotes(votes: ReadonlyMap<number, number>, expectedVotes: number): void {
     // Also the records of absent nodes: they count again for a moment when their id returns to the ring.
-    for (const node of this.electorate.nodes) Object.assign(node, { votes: votes.get(node.nodeId) ?? 0, expectedVotes });
+    for (const node of this.electorate.nodes)
+      Object.assign(node, { votes: votes.get(node.nodeId) ?? 0, expectedVotes });
     this.options = { ...this.options, votesById: votes, votes: this.us.votes, expectedVotes };
     this.counting.expectVotes(expectedVotes);
   }

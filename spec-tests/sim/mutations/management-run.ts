@@ -42,7 +42,8 @@ class ManagementRun extends ClusterRun {
     managed.start();
     await cluster.formed(...managed.running);
     for (let step = 0; step < STEPS; step++) {
-      if (random.chance(0.2)) managed.host(random.pick(HOSTS)).trouble = this.isCalm ? 'prepare' : random.pick(['prepare', 'install']);
+      if (random.chance(0.2))
+        managed.host(random.pick(HOSTS)).trouble = this.isCalm ? 'prepare' : random.pick(['prepare', 'install']);
       for (let left = random.pick([1, 1, 2]); left > 0; left--) this.requests.push(this.request());
       await cluster.run(random.logUniform(2, BREAKS_MS));
       if (!this.isCalm) await (random.chance(0.25) ? this.interruptCommit() : this.harm());
@@ -51,10 +52,14 @@ class ManagementRun extends ClusterRun {
       if (random.chance(0.6)) await this.repair(SETTLES_MS);
     }
     await this.repair(SETTLES_MS);
-    await cluster.until(() => this.disagreement() === undefined, 'agreement', 2 * JOIN_TIMEOUT_MS).catch(() => undefined);
+    await cluster
+      .until(() => this.disagreement() === undefined, 'agreement', 2 * JOIN_TIMEOUT_MS)
+      .catch(() => undefined);
     await cluster.settled(Promise.all(this.requests));
     await this.repair(SETTLES_MS);
-    await cluster.until(() => this.disagreement() === undefined, 'agreement', 2 * JOIN_TIMEOUT_MS).catch(() => undefined);
+    await cluster
+      .until(() => this.disagreement() === undefined, 'agreement', 2 * JOIN_TIMEOUT_MS)
+      .catch(() => undefined);
     this.check();
   }
 
@@ -89,7 +94,8 @@ class ManagementRun extends ClusterRun {
     const { cluster, managed } = this;
     const { length } = managed.installed;
     this.requests.push(this.request());
-    for (let waited = 0; waited < BREAKS_MS && managed.installed.length === length; waited += 0.25) await cluster.run(0.25);
+    for (let waited = 0; waited < BREAKS_MS && managed.installed.length === length; waited += 0.25)
+      await cluster.run(0.25);
     const ahead = managed.running.filter((node) => managed.host(node).file === managed.installed[length]);
     for (const node of managed.running) if (!ahead.includes(node)) managed.crash(node);
     this.part(ahead);
@@ -102,7 +108,8 @@ class ManagementRun extends ClusterRun {
     const { managed, random } = this;
     const chance = random.below(10);
     if (chance < 4) this.part(HOSTS.filter(() => random.chance(0.4)));
-    else if (chance < 8) for (const node of managed.running) if (random.chance(chance === 7 ? 0.8 : 0.3)) managed.crash(node);
+    else if (chance < 8)
+      for (const node of managed.running) if (random.chance(chance === 7 ? 0.8 : 0.3)) managed.crash(node);
     if (chance === 7) managed.start(...HOSTS.filter(() => random.chance(0.7)));
   }
 
@@ -147,10 +154,12 @@ class ManagementRun extends ClusterRun {
     if (this.isCalm && losses.length > 0) this.violate('config: a change costs no quorum', `lost on ${losses.join()}`);
     for (const file of installed) {
       const first = installed.find(({ version }) => version === file.version);
-      if (JSON.stringify(first) !== JSON.stringify(file)) this.violate('config: a version is one file', `${file.version}`);
+      if (JSON.stringify(first) !== JSON.stringify(file))
+        this.violate('config: a version is one file', `${file.version}`);
     }
     for (const [label, kind] of this.outcomes) {
-      if (kind === 'applied' && !this.latest.labels.includes(label)) this.violate('config: no applied push is lost', label);
+      if (kind === 'applied' && !this.latest.labels.includes(label))
+        this.violate('config: no applied push is lost', label);
       if (kind === 'refused' && installed.some(({ labels }) => labels.includes(label))) {
         this.violate('config: a refused push changes no node', label);
       }

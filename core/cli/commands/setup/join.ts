@@ -91,7 +91,12 @@ async function tokenOf(option: string, stdin: StandardInput): Promise<JoinToken>
 }
 
 /** Resolves when this node has its vote, and all members run the file that says so. */
-async function untilJoined(node: LocalNode, { localNode, totem }: ClusterConfig, isStarted: boolean, until: AbortSignal): Promise<void> {
+async function untilJoined(
+  node: LocalNode,
+  { localNode, totem }: ClusterConfig,
+  isStarted: boolean,
+  until: AbortSignal,
+): Promise<void> {
   node.say('Waiting for the node to get on the ring.');
   let rows: NodeRow[] = [];
   while (!until.aborted) {

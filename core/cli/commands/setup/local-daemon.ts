@@ -15,9 +15,17 @@ export function isUnitOf({ instance, socket }: DaemonChoice): boolean {
 }
 
 /** Undefined if no daemon answers. */
-export async function askDaemon<Result>(daemon: DaemonChoice, work: (control: ControlClient) => Promise<Result>): Promise<Result | undefined> {
+export async function askDaemon<Result>(
+  daemon: DaemonChoice,
+  work: (control: ControlClient) => Promise<Result>,
+): Promise<Result | undefined> {
   const control = await ControlClient.connect({ path: socketOf(daemon) }).catch(() => undefined);
-  return control && work(control).catch(() => undefined).finally(() => control.close());
+  return (
+    control &&
+    work(control)
+      .catch(() => undefined)
+      .finally(() => control.close())
+  );
 }
 
 /** A daemon that is too busy to answer still runs. */
@@ -31,5 +39,5 @@ export async function isRunning(daemon: DaemonChoice): Promise<boolean> {
 }
 
 export async function untilStopped(daemon: DaemonChoice): Promise<void> {
-  for (const end = Date.now() + STOP_MS; Date.now() < end && (await isRunning(daemon)); ) await delay(POLL_MS);
+  for (const end = Date.now() + STOP_MS; Date.now() < end && (await isRunning(daemon));) await delay(POLL_MS);
 }
