@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   appendFileSync,
@@ -19,7 +18,7 @@ import { SponsorLink, endpointOf } from '../../core/cli/commands/setup/sponsor-l
 import { ControlClient } from '../../core/client/control-client.js';
 import { freePort, temporaryDirectory } from '../../core/platform/loopback-layout.js';
 import { newToken, parseToken } from '../../core/protocol/join-channel.js';
-import { CHORALE, TestCluster, processesWith, run, start } from '../cli/processes.js';
+import { CHORALE, CHORALED, TestCluster, processesWith, run, start } from '../cli/processes.js';
 import { eventually } from '../support/wait.js';
 
 const addressOf = (id: number): string => `127.0.36.${id}`;
@@ -194,9 +193,7 @@ describe('management: init, join, node and config push on real daemons', () => {
     await eventually('the end', () => !processesWith(fileOf(3)).includes(pid));
     await eventually('the ring', async () => (await control(1, (client) => client.status())).members.length === 2);
     await push(1, `${textOf(1)}# while down\n`, true);
-    execFileSync(process.execPath, ['dist/core/cli/choraled.js', '-c', fileOf(3)], {
-      env: { ...process.env, ...env() },
-    });
+    expect((await run(CHORALED, ['-c', fileOf(3)], env())).code).to.equal(0);
     await eventually('the update', () => textOf(3).includes('# while down'));
   });
 
