@@ -60,7 +60,7 @@ export const OUTPUT_WINDOW_BYTES = 4 * FRAGMENT_BYTES;
 /** Bytes as they are. */
 export const Raw: Codec<Uint8Array> = {
   encode: (bytes) => bytes,
-  decode: (bytes) => bytes.slice(),
+  decode: (bytes) => new Uint8Array(bytes),
   view: (bytes) => bytes,
 };
 

@@ -117,6 +117,15 @@ describe('connect() on real daemons', () => {
     }
   });
 
+  it('does not time out a call whose result came while the program was busy', async () => {
+    const one = await client(1);
+    await one.map.set('busy', 1);
+    const read = one.map.get('busy', { timeoutMs: 100 });
+    await new Promise(setImmediate);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1500);
+    expect((await read).value).to.equal(1);
+  });
+
   it('carries many values of 1 MiB to and from a satellite', async () => {
     const [near, far] = [await client(2), await client(SATELLITE)];
     const large = Buffer.alloc(1 << 20, 'chorale');

@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events';
 import { expect } from 'chai';
 import type { SessionClient, SessionEvent } from '../../core/client/session/session-client.js';
 import type { ClusterError } from '../../core/protocol/cluster-error.js';
@@ -194,6 +195,27 @@ describe('sessions', () => {
     expect(await Promise.all([waiting, unsent])).to.deep.equal(['enough', 'enough']);
     expect(await cluster.settled(append(client, 'next'))).to.equal(2);
     expect(cluster.ledger(1).waiting).to.equal(0);
+  });
+
+  it('many calls with one signal add one listener to it, and leave none', async () => {
+    const client = await attached();
+    const { signal } = new AbortController();
+    const calls = Promise.all(Array.from({ length: 20 }, () => append(client, 'x', { signal })));
+    expect(getEventListeners(signal, 'abort')).to.have.length(1);
+    await cluster.settled(calls);
+    expect(getEventListeners(signal, 'abort')).to.have.length(0);
+  });
+
+  it('calls fail at once where the other members lack the service, unless the cluster has served the client', async () => {
+    const before = await attached({ timeoutMs: 1000 });
+    for (const node of [2, 3]) cluster.node(node).host.unload('ledger');
+    cluster.node(1).reform();
+    await cluster.until(() => !before.isAvailable, 'the end of the service');
+    await cluster.formed(1, 2, 3);
+    const after = await cluster.client(1);
+    const error = await cluster.settled(after.call(Ledger.length, {}).catch((thrown: ClusterError) => thrown));
+    expect(error).to.include({ code: 'NOT_SUPPORTED' }).and.have.property('message').that.contains('nodes 2, 3');
+    expect(await cluster.settled(append(before, 'x'))).to.equal('UNAVAILABLE');
   });
 
   it('with full disks a change fails with the cause, and reads go on', async () => {

@@ -30,7 +30,9 @@ export class Members {
     checkOptions('members.watch', options, { signal: 'signal' });
     const link = this.#link;
     const left = new AbortController();
-    const signal = options?.signal === undefined ? left.signal : AbortSignal.any([left.signal, options.signal]);
+    const { signal } = left;
+    if (options?.signal?.aborted) left.abort();
+    else options?.signal?.addEventListener('abort', () => left.abort(), { signal });
     const changes = (async function* () {
       try {
         for (let members: Member[] = []; ;) {
@@ -39,6 +41,8 @@ export class Members {
         }
       } catch (thrown) {
         if (!link.isClosed && !signal.aborted) throw thrown;
+      } finally {
+        left.abort();
       }
     })();
     // A generator's own `return` would wait for the next change.

@@ -1,4 +1,3 @@
-import type { Clock, Timer } from '../../base/clock.js';
 import { viewed } from '../../protocol/operations.js';
 import { ClusterError } from '../../protocol/sessions.js';
 import type { SessionOperation } from '../../protocol/sessions.js';
@@ -28,7 +27,6 @@ export class PendingCall<R = unknown> {
   /** The whole request has been sent at least once. */
   wasSent = false;
   isSettled = false;
-  private readonly aborted = (): void => this.fail(this.options.signal!.reason);
 
   constructor(
     readonly operation: Omit<SessionOperation<unknown, R>, 'request'>,
@@ -39,9 +37,7 @@ export class PendingCall<R = unknown> {
     private readonly reject: (reason: unknown) => void,
     /** Called before the promise is settled. `isAnswered` is false if the caller has given up. */
     private readonly settled: (call: PendingCall, isAnswered: boolean) => void,
-  ) {
-    options.signal?.addEventListener('abort', this.aborted);
-  }
+  ) {}
 
   answer({ error, body }: OutputEntry): void {
     if (this.isSettled) return;
@@ -68,65 +64,6 @@ export class PendingCall<R = unknown> {
 
   private settle(isAnswered: boolean): void {
     this.isSettled = true;
-    this.options.signal?.removeEventListener('abort', this.aborted);
     this.settled(this as PendingCall, isAnswered);
-  }
-}
-
-/** Many calls that time out together are found by few scans. */
-const SCAN_INTERVAL_MS = 5;
-
-/** The timeouts of all pending calls, on one timer. */
-export class Deadlines {
-  readonly calls = new Set<PendingCall>();
-  private readonly timer: Timer;
-  private due = Infinity;
-  /** When the last call of each kind was answered. A long queue that moves is no outage. */
-  private readonly progress = { change: -Infinity, read: -Infinity, query: -Infinity, broadcast: -Infinity };
-
-  constructor(
-    private readonly clock: Clock,
-    private readonly defaultMs: number,
-    private readonly timedOut: (call: PendingCall, afterMs: number) => void,
-  ) {
-    this.timer = clock.timer(() => this.scan());
-  }
-
-  add(call: PendingCall): void {
-    this.calls.add(call);
-    this.arm(this.deadlineOf(call), call.began);
-  }
-
-  remove(call: PendingCall, isAnswered: boolean): void {
-    this.calls.delete(call);
-    const { kind } = call.operation;
-    if (isAnswered && kind !== 'query') this.progress[kind] = this.clock.now();
-  }
-
-  stop(): void {
-    this.timer.stop();
-  }
-
-  private deadlineOf({ began, options, operation }: PendingCall): number {
-    if (options.timeoutMs !== undefined) return began + options.timeoutMs;
-    return Math.max(began, this.progress[operation.kind]) + this.defaultMs;
-  }
-
-  private arm(at: number, now: number): void {
-    if (at >= this.due) return;
-    this.due = at;
-    this.timer.start(Math.max(0, at - now));
-  }
-
-  private scan(): void {
-    const now = this.clock.now();
-    this.due = Infinity;
-    let next = Infinity;
-    for (const call of this.calls) {
-      const deadline = this.deadlineOf(call);
-      if (deadline <= now) this.timedOut(call, call.options.timeoutMs ?? this.defaultMs);
-      else next = Math.min(next, deadline);
-    }
-    this.arm(Math.max(next, now + SCAN_INTERVAL_MS), now);
   }
 }

@@ -7,12 +7,13 @@ import { CallBatch, ChangeBatch, EntryKind } from '../../protocol/sessions.proto
 import type { Attached, NodeState, OutputEntry } from '../../protocol/sessions.proto.js';
 import type { SessionBindings, SessionOptions } from './bindings.js';
 import { CallQueue } from './call-queue.js';
-import { Deadlines, PendingCall } from './call.js';
+import { PendingCall } from './call.js';
 import type { CallOptions } from './call.js';
 import { ChangeQueue } from './change-queue.js';
 import type { Channel } from './channel.js';
 import { Connector } from './connector.js';
 import { causeOf, closedError } from './errors.js';
+import { PendingCalls } from './pending-calls.js';
 
 export type { SessionBindings, SessionOptions } from './bindings.js';
 
@@ -47,15 +48,15 @@ export class SessionClient {
   isAvailable = false;
   /** Why calls cannot complete at present. */
   private trouble = '';
-  /** The members of the ring lack the service, so calls fail at once. */
-  private isUnsupported = false;
+  /** Until the cluster has served this client once, a lack of the service on other members fails calls at once. */
+  private support: 'unknown' | 'lacking' | 'seen' = 'unknown';
   private readonly connector: Connector;
   private attachment = 0;
   private attaching: 'unused' | 'wanted' | 'sent' | 'attached' = 'unused';
   private incarnation: number | undefined;
   private readonly changes = new ChangeQueue();
   private readonly calls = { read: new CallQueue(), query: new CallQueue(), broadcast: new CallQueue() };
-  private readonly deadlines: Deadlines;
+  private readonly pending: PendingCalls;
   private readonly retryTimer: Timer;
   private readonly listeners = new Map<SessionEvent, Set<(reason: string) => void>>();
   private readonly notices = new Map<number, (body: Uint8Array) => void>();
@@ -71,13 +72,8 @@ export class SessionClient {
     private readonly options: SessionOptions = {},
   ) {
     const clock = (this.clock = bindings.clock);
-    const word = (): string =>
-      bindings.entropy
-        .below(2 ** 32)
-        .toString(16)
-        .padStart(8, '0');
-    this.id = word() + word() + word();
-    this.deadlines = new Deadlines(clock, this.timeoutMs, (call, afterMs) => this.timedOut(call, afterMs));
+    this.id = [0, 1, 2].map(() => bindings.entropy.below(2 ** 32).toString(16)).join('-');
+    this.pending = new PendingCalls(clock, this.timeoutMs, (call, afterMs) => this.timedOut(call, afterMs));
     this.connector = new Connector(service, bindings, {
       entries: (entries) => this.entriesCame(entries),
       refused: (reason) => {
@@ -130,15 +126,10 @@ export class SessionClient {
     return new Promise((resolve, reject) => {
       if (this.isClosed) throw closedError();
       options.signal?.throwIfAborted();
-      const needsCluster = operation.kind === 'change' || operation.kind === 'read';
-      if (needsCluster && this.isUnsupported && this.isConnected) throw new ClusterError('NOT_SUPPORTED', this.trouble);
       const body = operation.request.encode(request);
       const limit = MAX_REQUEST_BYTES[operation.kind];
       if (body.length > limit) {
-        throw new ClusterError(
-          'LIMIT_EXCEEDED',
-          `the request has ${body.length} bytes, and the limit is ${limit}: split it`,
-        );
+        throw new ClusterError('LIMIT_EXCEEDED', `a request may have ${limit} bytes, not ${body.length}: split it`);
       }
       const call = new PendingCall<R>(operation, body, options, this.clock.now(), resolve, reject, this.settled);
       this.start(call as PendingCall);
@@ -174,7 +165,7 @@ export class SessionClient {
     const canEnd = this.isAvailable && this.attaching !== 'unused';
     const ended = canEnd ? this.call(END, {}, { timeoutMs: CLOSE_MS }).catch(() => undefined) : Promise.resolve();
     this.closing = ended.then(() => this.end());
-    for (const call of this.deadlines.calls) {
+    for (const call of this.pending.calls) {
       if (call.options.perAttachment === true) call.fail(closedError());
       else if (call.operation.kind !== 'change') call.giveUp('CLOSED', 'the client was closed');
     }
@@ -185,8 +176,8 @@ export class SessionClient {
 
   private async end(): Promise<void> {
     this.isEnded = true;
-    for (const call of this.deadlines.calls) call.giveUp('CLOSED', 'the client was closed');
-    this.deadlines.stop();
+    for (const call of this.pending.calls) call.giveUp('CLOSED', 'the client was closed');
+    this.pending.stop();
     this.retryTimer.stop();
     this.connector.close();
     this.isConnected = this.isAvailable = false;
@@ -196,7 +187,7 @@ export class SessionClient {
 
   private start(call: PendingCall): void {
     if (call.options.background !== true) this.wait(1);
-    this.deadlines.add(call);
+    this.pending.add(call);
     if (call.operation.kind === 'change') {
       if (this.attaching === 'unused') this.attaching = 'wanted';
       this.changes.add(call);
@@ -208,7 +199,7 @@ export class SessionClient {
   }
 
   private readonly settled = (call: PendingCall, isAnswered: boolean): void => {
-    this.deadlines.remove(call, isAnswered);
+    this.pending.remove(call, isAnswered);
     if (call.operation.kind === 'change') {
       if (!call.wasSent) this.changes.abandoned();
     } else if (this.calls[call.operation.kind].remove(call) && !isAnswered) {
@@ -240,6 +231,12 @@ export class SessionClient {
     if (channel === undefined || !this.isConnected) return;
     this.sendCalls(channel, 'query');
     this.sendCalls(channel, 'broadcast');
+    if (this.support === 'lacking') {
+      for (const call of this.pending.calls) {
+        if (call.operation.kind === 'change' || call.operation.kind === 'read')
+          call.giveUp('NOT_SUPPORTED', this.trouble);
+      }
+    }
     if (!this.isAvailable) return;
     if (this.attaching === 'wanted') {
       this.attachment++;
@@ -266,16 +263,8 @@ export class SessionClient {
     const { name: program = '', sessionTimeoutMs: timeoutMs = DEFAULT_SESSION_TIMEOUT_MS } = this.options;
     const { acknowledged, sent } = this.changes;
     const { id: session, attachment } = this;
-    this.connector.channel?.send(Requests.attach, {
-      session,
-      attachment,
-      acknowledged,
-      sent,
-      timeoutMs,
-      program,
-      pid: 0,
-      satellite: 0,
-    });
+    const request = { session, attachment, acknowledged, sent, timeoutMs, program, pid: 0, satellite: 0 };
+    this.connector.channel?.send(Requests.attach, request);
   }
 
   private resend(): void {
@@ -295,7 +284,7 @@ export class SessionClient {
     this.isConnected = false;
     this.unavailable(reason);
     if (!wasConnected) return;
-    for (const call of this.deadlines.calls) {
+    for (const call of this.pending.calls) {
       const isOnce = call.options.perConnection === true || call.operation.kind === 'broadcast';
       if (isOnce && call.wasSent) call.giveUp('DETACHED', reason);
     }
@@ -324,7 +313,7 @@ export class SessionClient {
     if (available) this.isAvailable = true;
     else this.unavailable(reason);
     this.trouble = reason;
-    this.isUnsupported = unsupported;
+    if (this.support !== 'seen') this.support = available ? 'seen' : unsupported ? 'lacking' : 'unknown';
     if (!wasConnected) this.emit('connected');
     if (available && !wasAvailable) {
       if (wasConnected) this.calls.query.rewind();
@@ -358,7 +347,7 @@ export class SessionClient {
     const wasAttached = this.isAttached;
     this.attaching = 'wanted';
     if (!wasAttached) return;
-    for (const call of this.deadlines.calls) {
+    for (const call of this.pending.calls) {
       if (call.options.perAttachment === true) call.fail(new ClusterError('DETACHED', reason));
     }
     this.emit('detached', reason);
