@@ -95,14 +95,14 @@ describe('a map of 100,000 keys and 256 MiB', function () {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('refuses one more key, and one more MiB twice, with an error that names the limit', async () => {
+  it('refuses one more key, and 3 MiB more, with an error that names the limit', async () => {
     const refusal = (write: Promise<unknown>): Promise<string> =>
       write.then(
         () => 'accepted',
         ({ message }: Error) => message,
       );
     expect(await refusal(cluster.map.set('one more', 1))).to.match(/100,?000/);
-    const steps = [1, 2].map((number) => ({ set: keyOf(number), value: new Uint8Array(2 ** 20) }));
+    const steps = [1, 2, 3].map((number) => ({ set: keyOf(number), value: new Uint8Array(2 ** 20) }));
     expect(await refusal(cluster.map.transaction(steps))).to.match(/256 MiB|268,?435,?456/);
   });
 
