@@ -147,6 +147,21 @@ describe('the flight recorder of choraled', function () {
     expect(again).to.include('outside output got welcome ').and.to.deep.equal(outside(daemon.log.all));
   });
 
+  it('replays a node that read its durable state from disk, changed it, and was backed up', async () => {
+    const [daemon] = await cluster.formed();
+    well(await cluster.command(1, 'map', 'set', 'before', 'read from disk'));
+    await daemon!.kill();
+    const restarted = cluster.start(1);
+    await restarted.isWith(cluster, [1, 2, 3]);
+    well(await cluster.command(1, 'backup', join(cluster.directory, 'backup')));
+    well(await cluster.command(1, 'map', 'set', 'after', 'written'));
+    restarted.child.kill('SIGTERM');
+    await restarted.ended();
+    const replayed = await replay(1, '--json');
+    well(replayed);
+    expect(JSON.stringify(eventsOf(replayed).at(-2))).to.include('"map":{"keys":2,');
+  });
+
   it('keeps the recording before it, stops where it is told to, and shows the state there', async () => {
     for (let life = 0; life < 2; life++) {
       const daemon = cluster.start(1);

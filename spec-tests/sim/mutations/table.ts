@@ -4,6 +4,7 @@ import { lockMutations } from './catalog/locks.js';
 import { mapMutations } from './catalog/map.js';
 import { cmanMutations } from './catalog/cman.js';
 import { durableMutations } from './catalog/durable.js';
+import { storageMutations } from './catalog/storage.js';
 import { failoverMutations } from './catalog/failover.js';
 import { linkMutations } from './catalog/links.js';
 import { managementMutations } from './catalog/management.js';
@@ -34,6 +35,7 @@ export const mutations: readonly Mutation[] = [
   ...clusterMapMutations,
   ...mapMutations,
   ...durableMutations,
+  ...storageMutations,
   ...lockMutations,
   ...managementMutations,
   ...satelliteMutations,
