@@ -1,4 +1,4 @@
-import { close, constants, open, writev } from 'node:fs';
+import { close, constants, fdatasync, open, writev } from 'node:fs';
 import { mkdir, open as openHandle, readdir, rename, rm, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -20,6 +20,7 @@ type Done = (result: DiskResult) => void;
 
 interface OpenFile {
   readonly fd: number;
+  readonly needsSync: boolean;
   isBusy: boolean;
 }
 
@@ -100,7 +101,15 @@ export class DirectoryDisk implements ServiceDisk {
       });
       await syncDirectory(dirname(this.directory));
     }
-    const fd = await promisify(open)(this.path(name), O_WRONLY | O_DSYNC | REGULAR | (mayCreate ? O_CREAT : 0), 0o600);
+    const openWith = (flags: number): Promise<number> =>
+      promisify(open)(this.path(name), O_WRONLY | REGULAR | (mayCreate ? O_CREAT : 0) | flags, 0o600);
+    let needsSync = false;
+    const fd = await openWith(O_DSYNC).catch((error: NodeJS.ErrnoException) => {
+      // Some containers and file systems refuse the flag.
+      needsSync = error.code === 'EINVAL';
+      if (!needsSync) throw error;
+      return openWith(0);
+    });
     try {
       if (mayCreate) await syncDirectory(this.directory);
     } catch (error) {
@@ -108,7 +117,7 @@ export class DirectoryDisk implements ServiceDisk {
       throw error;
     }
     for (const [other, { isBusy }] of this.files) if (this.files.size >= OPEN_FILES && !isBusy) this.close(other);
-    this.files.set(name, { fd, isBusy: true });
+    this.files.set(name, { fd, needsSync, isBusy: true });
   }
 
   private write({ name, offset, parts }: Write, done: Done): void {
@@ -116,13 +125,18 @@ export class DirectoryDisk implements ServiceDisk {
     file.isBusy = true;
     let length = 0;
     for (const part of parts) length += part.length;
-    writev(file.fd, parts, offset, (error, written) => {
+    const finish = (cause: string | undefined): void => {
       file.isBusy = false;
-      if (error === null && written === length) return done(OK);
+      if (cause === undefined) return done(OK);
       // The next attempt opens the file again, in case its file system was remounted.
       this.close(name);
-      const cause = error?.message ?? `only ${written} of ${length} bytes were written; the disk may be full`;
       done({ error: `${cause} (${this.path(name)})` });
+    };
+    writev(file.fd, parts, offset, (error, written) => {
+      if (error !== null) finish(error.message);
+      else if (written < length) finish(`only ${written} of ${length} bytes were written; the disk may be full`);
+      else if (file.needsSync) fdatasync(file.fd, (failure) => finish(failure?.message));
+      else finish(undefined);
     });
   }
 

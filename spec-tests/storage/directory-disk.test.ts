@@ -1,4 +1,5 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import fs, { existsSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -60,6 +61,34 @@ describe("a service's disk", () => {
     expect(existsSync(directory)).to.equal(false);
     await submit(real, write('a', 0, 'x'));
     expect([directory, join(directory, 'a')].map((path) => statSync(path).mode & 0o777)).to.deep.equal([0o700, 0o600]);
+  });
+
+  it('syncs each write, with fdatasync where O_DSYNC is refused', async () => {
+    const { open, fdatasync } = fs;
+    const calls: string[] = [];
+    const refusingOpen = (
+      path: string,
+      flags: number,
+      mode: number,
+      done: (error: Error | null, fd: number) => void,
+    ): void => {
+      if ((flags & fs.constants.O_DSYNC) === 0) return open(path, flags, mode, done);
+      calls.push('O_DSYNC');
+      done(Object.assign(new Error('EINVAL'), { code: 'EINVAL' }), 0);
+    };
+    const noteSync = (fd: number, done: fs.NoParamCallback): void => {
+      calls.push('fdatasync');
+      fdatasync(fd, done);
+    };
+    Object.assign(fs, { open: refusingOpen, fdatasync: noteSync });
+    syncBuiltinESMExports();
+    try {
+      for (const offset of [0, 1]) expect(await submit(real, write('a', offset, 'x'))).to.deep.equal({});
+    } finally {
+      Object.assign(fs, { open, fdatasync });
+      syncBuiltinESMExports();
+    }
+    expect(calls).to.deep.equal(['O_DSYNC', 'fdatasync', 'fdatasync']);
   });
 
   it('writes nothing outside its directory', async () => {

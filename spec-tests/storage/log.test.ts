@@ -60,7 +60,7 @@ describe('the durable log', () => {
 
   it('writes the entries of a turn at once, and those that arrive during a write with the next', () => {
     const bench = opened();
-    bench.store('first');
+    bench.store('first', 'second');
     const before = bench.writes;
     const durable: number[] = [];
     bench.onDurable = () => void durable.push(bench.log.durableIndex);
@@ -69,14 +69,15 @@ describe('the durable log', () => {
       bench.run(0.01);
     }
     bench.run(10);
-    expect([bench.writes - before, durable]).to.deep.equal([2, [11, 51]]);
+    expect([bench.writes - before, durable]).to.deep.equal([2, [12, 52]]);
   });
 
   it('does not report an entry as durable because of the write of the entry that it replaced', () => {
     const bench = opened();
     bench.store('a');
+    const before = bench.writes;
     bench.log.append(1, bytesOf('old'));
-    bench.log.flush();
+    expect(bench.writes).to.equal(before + 1);
     bench.log.truncate(1);
     bench.log.append(2, bytesOf('new'));
     bench.wait((done) => (bench.onDurable = done));

@@ -208,11 +208,6 @@ export class DurableLog {
     this.writer.sync(done);
   }
 
-  /** Starts the next write now, and not in the next turn. */
-  flush(): void {
-    this.writer.flush();
-  }
-
   /**
    * Empties the log at a committed position, for a state that came from elsewhere. The files keep the old state, and nothing is durable,
    * until a snapshot has replaced them atomically, together with the later entries and the metadata.

@@ -41,6 +41,8 @@ export class LogWriter {
   private replaced: string[] = [];
   private lastFile = 0;
   private isWriting = false;
+  /** The last batch had at most one record, so the next one is unlikely to gain from waiting for the end of the turn. */
+  private comeSingly = false;
   private isCommitDue = false;
   private storedCommit = 0;
   private storedSnapshot = 0;
@@ -97,7 +99,8 @@ export class LogWriter {
   added(): void {
     if (this.generation === undefined) return this.queue.clear();
     if (this.queue.isOpenBatchFull) this.closeBatch();
-    if (!this.isWriting && !this.nextTurn.running) this.nextTurn.start(0);
+    if (this.comeSingly) this.flush();
+    else if (!this.isWriting && !this.nextTurn.running) this.nextTurn.start(0);
   }
 
   truncated(index: number): void {
@@ -214,6 +217,7 @@ export class LogWriter {
     }
     const hasGrown = lastIndex > this.durableIndex;
     if (hasGrown) this.durableIndex = lastIndex;
+    this.comeSingly = sequence <= this.durableSequence + 1;
     this.durableSequence = sequence;
     // The disk works on the next batch while the owner reacts.
     this.flush();
