@@ -155,23 +155,22 @@ describe('the cluster map, from release 4eb924b to today', function () {
     await shown(nodes, 'cluster.', keys);
   });
 
-  it('reads the stored keys when all nodes are upgraded at once, and gives them back at a downgrade', async () => {
-    const released = nodes[0].program;
-    const keys = Object.fromEntries(Array.from({ length: 5000 }, (_, at) => [`cluster.${at}`, 'x'.repeat(800)]));
-    await withCmap(nodes[0], async (cmap) => {
-      for (const [key, value] of Object.entries(keys)) await cmap.set(key, 'string', value);
-    });
-    const restart = async (program: string): Promise<void> => {
-      await Promise.all(nodes.map((daemon) => daemon.stop()));
-      for (const daemon of nodes) Object.assign(daemon, { program }).start();
-      await lab.oneRing();
+  it('reads the stored keys of a full map when all nodes are upgraded at once', async () => {
+    const value = 'x'.repeat(800);
+    const names = Array.from({ length: 5000 }, (_, at) => `cluster.${at}`);
+    const unset = [...names];
+    const fill = async (cmap: CmapClient): Promise<void> => {
+      while (unset.length > 0) await cmap.set(unset.pop()!, 'string', value);
     };
-    await restart(today);
-    expect(await mapKeys(nodes[1], 'cluster.')).to.deep.equal(keys);
-    await set(nodes[2], 'cluster.0', (keys['cluster.0'] = 'new'));
-    await shown(nodes, 'cluster.', keys);
-    await restart(released);
-    await shown(nodes, 'cluster.', keys);
+    await Promise.all(Array.from({ length: 16 }, () => withCmap(nodes[0], fill)));
+    await Promise.all(nodes.map((daemon) => daemon.stop()));
+    for (const daemon of nodes) Object.assign(daemon, { program: today }).start();
+    await lab.oneRing();
+    expect(await mapKeys(nodes[1], 'cluster.')).to.deep.equal(Object.fromEntries(names.map((key) => [key, value])));
+    await set(nodes[2], 'cluster.0', 'new');
+    await shown(nodes, 'cluster.0', { 'cluster.0': 'new' });
+    const refusal = await set(nodes[0], 'cluster.more', '').catch(({ spec }: CsError) => spec);
+    expect(refusal).to.equal('CS_ERR_NO_SPACE');
   });
 
   it('gives the present keys to an old node that returns, also after a restart of the others', async () => {

@@ -169,7 +169,7 @@ describe("cmap's keys in the durable map", () => {
     expect(seen).to.deep.equal([]);
   });
 
-  it('are taken over from a downgraded cluster, with the changes made there', async () => {
+  it('take over the changes that old nodes made while no durable map ran', async () => {
     bench = await Bench.formed();
     const { cluster } = bench;
     const restart = async (old: readonly number[]): Promise<void> => {

@@ -107,6 +107,12 @@ describe('cmap: keys of the cluster, at their limits', () => {
       stored.close();
     }
     for (const nodeId of [1, 2]) expect(on(nodeId).load()).to.deep.equal(colored(`of ${nodeId}`));
+
+    // Node 1 was downgraded for a while.
+    const later = { ...colored('of 1').version, ring: 8 };
+    saved.set('keys-web', Stored.encode({ version: later, entries: records, whole: true }));
+    expect(on(1).load()).to.deep.equal(new SharedMap(later, entries));
+    expect(on(2).load()).to.deep.equal(colored('of 2'));
   });
 
   it('survive whatever comes from the ring', async () => {

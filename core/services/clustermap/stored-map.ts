@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { Store } from '../../base/store.js';
 import { Stored } from './messages.proto.js';
-import { SharedMap } from './shared-map.js';
+import { compareVersions, SharedMap } from './shared-map.js';
 
 /** Writes are coalesced: the delay is 200 ms, plus 1 ms per 2 KiB of the map. */
 const WRITE_DELAY_MS = 200;
@@ -14,7 +14,7 @@ const MAX_KEY_LENGTH = 112;
 /** Persists the map in the state directory across restarts. */
 export class StoredMap {
   private readonly key: string;
-  /** Earlier releases had one file for all nodes that share a state directory. It is read until this node has its own. */
+  /** Earlier releases had one file for all nodes that share a state directory. */
   private readonly sharedKey: string;
   private readonly timer: Timer;
   private changed: SharedMap | undefined;
@@ -31,12 +31,18 @@ export class StoredMap {
     this.timer = clock.timer(() => this.write());
   }
 
-  /** Returns an empty map if the file is missing or unreadable, because the other nodes have the map too. */
+  /** The node may have run an earlier release again since it wrote its own file. */
   load(): SharedMap {
-    let { key } = this;
+    const [own, shared] = [this.read(this.key), this.read(this.sharedKey)];
+    if (own === undefined || shared === undefined) return own ?? shared ?? new SharedMap();
+    return own.version.history === shared.version.history && compareVersions(shared.version, own.version) > 0 ? shared : own;
+  }
+
+  /** Returns an empty map if the file is unreadable, because the other nodes have the map too. */
+  private read(key: string): SharedMap | undefined {
     try {
-      const bytes = this.store.load(key) ?? this.store.load((key = this.sharedKey));
-      if (bytes === undefined) return new SharedMap();
+      const bytes = this.store.load(key);
+      if (bytes === undefined) return undefined;
       const { version, entries, whole } = Stored.decode(bytes);
       if (version === undefined || !whole) throw new Error('the file is truncated');
       return new SharedMap(version, new Map(entries.map((record) => SharedMap.read(record))));
