@@ -12,6 +12,8 @@ const SLOW = [
   'spec-tests/cli/backup.test.ts',
   'spec-tests/cli/lock-queue.test.ts',
   'spec-tests/coordination/daemons.test.ts',
+  'spec-tests/cli/map.test.ts',
+  'spec-tests/coordination/map-heavy.test.ts',
   'spec-tests/direct/peers.test.ts',
   'spec-tests/embedded/nodes.test.ts',
   'spec-tests/net/{native-loader,verbs,verbs-ring}.test.ts',

@@ -34,6 +34,11 @@ export class MapWorkload {
     );
   }
 
+  async get(map: DurableMap): Promise<void> {
+    const key = KEYS[this.below(KEYS.length)]!;
+    await this.read(async () => [await map.get<string>(key)]);
+  }
+
   /** Reads all keys, as the last call. */
   async finish(map: DurableMap): Promise<boolean> {
     return (await this.read(async () => complete(await map.list<string>(PREFIX)))) !== undefined;

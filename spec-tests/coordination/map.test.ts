@@ -1,48 +1,16 @@
 import { expect } from 'chai';
-import { connect } from '../../core/client/cluster/index.js';
-import type { Cluster, ClusterError, MapEntry, SessionOptions } from '../../core/client/cluster/index.js';
 import { Action } from '../../core/protocol/coordination/map.proto.js';
 import { encodeValue } from '../../core/protocol/coordination/values.js';
 import { SortedKeys } from '../../core/services/coordination/map/sorted-keys.js';
 import { MapState } from '../../core/services/coordination/map/state.js';
 import { checkTransaction } from '../../core/services/coordination/map/transaction.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { runMap } from '../sim/mutations/map-run.js';
-import { times } from '../support/effort.js';
 import { seededRandom } from '../support/ring-fake.js';
+import { failure, pairs, take, test } from './map-bench.js';
 
 const MIB = 1024 * 1024;
 
 describe('the map', () => {
-  let cluster: SimulatedCluster;
-  const client = (node: number, options?: SessionOptions): Promise<Cluster> => connect(cluster.program(node), options);
-  const failure = (call: Promise<unknown>): Promise<string> =>
-    call.then(
-      () => 'none',
-      ({ code, message }: ClusterError) => `${code}: ${message}`,
-    );
-  const sleep = (ms: number): Promise<void> =>
-    new Promise((resolve) => cluster.program(2).clock.timer(resolve).start(ms));
-  const take = async <T>(watch: AsyncIterator<T>, count: number): Promise<T[]> => {
-    const items: T[] = [];
-    while (items.length < count) items.push((await watch.next()).value as T);
-    return items;
-  };
-  const pairs = (entries: readonly MapEntry<unknown>[]): unknown[] => entries.map(({ key, value }) => [key, value]);
-  /** A test with a client on node 1 and one on node 2, in virtual time. */
-  const test = (title: string, body: (one: Cluster, two: Cluster) => Promise<void>): unknown =>
-    it(title, async () => {
-      cluster = new SimulatedCluster({ nodes: [1, 2, 3] });
-      try {
-        cluster.start();
-        await cluster.formed(1, 2, 3);
-        await cluster.settled((async () => body(await client(1), await client(2)))());
-      } finally {
-        cluster.close();
-      }
-    });
-
-  test('returns each value with its type and revision, on any node', async ({ map }, other) => {
+  test('returns each value with its type and revision, on any node', async ({ one: { map }, two: other }) => {
     expect(await map.get('key')).to.deep.equal({ key: 'key', value: undefined, revision: 0 });
     for (const value of ['', 'text', '7', 7, null, false, { a: [1] }, new Uint8Array(0), new Uint8Array([0, 255])]) {
       const { revision } = await map.set('key', value);
@@ -52,7 +20,7 @@ describe('the map', () => {
     expect((await other.map.get('key')).revision).to.equal(0);
   });
 
-  test('applies a conditional write only at the given revision', async ({ map }, other) => {
+  test('applies a conditional write only at the given revision', async ({ one: { map }, two: other }) => {
     const { revision } = await map.set('key', 1, { ifRevision: 0 });
     expect(await failure(other.map.set('key', 2, { ifRevision: 0 }))).to.match(/^CONFLICT: "key" has revision \d+/);
     await other.map.set('key', 2, { ifRevision: revision });
@@ -61,7 +29,7 @@ describe('the map', () => {
     expect((await map.get('key')).value).to.equal(5);
   });
 
-  test('applies all steps of a transaction at one revision, or none', async ({ map }) => {
+  test('applies all steps of a transaction at one revision, or none', async ({ one: { map } }) => {
     await map.set('old', 1);
     const steps = [{ set: 'a', value: 1 }, { delete: 'old' }, { set: 'b', value: 2 }];
     expect(await failure(map.transaction([...steps, { check: 'old', ifRevision: 0 }]))).to.match(/^CONFLICT/);
@@ -74,7 +42,7 @@ describe('the map', () => {
     ]);
   });
 
-  test('lists many pages as they were at one revision', async ({ map }, other) => {
+  test('lists many pages as they were at one revision', async ({ one: { map }, two: other }) => {
     const keys = Array.from({ length: 12 }, (_, at) => `big/${at + 10}`);
     const setAll = (round: number): Promise<unknown> =>
       other.map.transaction(['big/0', 'big/z'].map((key) => ({ set: key, value: round })));
@@ -92,7 +60,7 @@ describe('the map', () => {
     await writing;
   });
 
-  test('deletes a key after its time, unless it is set again', async ({ map }, other) => {
+  test('deletes a key after its time, unless it is set again', async ({ sleep, one: { map }, two: other }) => {
     await Promise.all(['ends', 'extended', 'kept'].map((key) => map.set(key, 1, { ttlMs: 1000 })));
     await sleep(900);
     await Promise.all([map.set('extended', 1, { ttlMs: 1000 }), map.set('kept', 1)]);
@@ -103,7 +71,7 @@ describe('the map', () => {
     expect((await other.map.list()).map(({ key }) => key)).to.deep.equal(['kept']);
   });
 
-  test('deletes session keys with their client, but not with a restart of its daemon', async (one, two) => {
+  test('deletes session keys with their client, but not with a restart of its daemon', async ({ cluster, client, one, two }) => {
     const three = await client(3, { sessionTimeoutMs: 2000 });
     await Promise.all([one.map.set('1', 1, { session: true }), three.map.set('3', 3, { session: true })]);
     await one.map.set('taken', 1, { session: true });
@@ -119,7 +87,7 @@ describe('the map', () => {
     expect(pairs(await two.map.list())).to.deep.equal([['taken', 2]]);
   });
 
-  test('watches from the present value, and without a gap through a restart and a partition', async (one, { map }) => {
+  test('watches from the present value, and without a gap through a restart and a partition', async ({ cluster, one, two: { map } }) => {
     const watch = one.map.watch<number>('key');
     expect(await take(watch, 1)).to.deep.equal([{ key: 'key', value: undefined, revision: 0 }]);
     const seen = take(watch, 7);
@@ -138,7 +106,7 @@ describe('the map', () => {
     expect(await take(map.watch('key', { afterRevision: revision }), 6)).to.deep.equal(changes.slice(1));
   });
 
-  test('ends a waiting watch at its signal, its return and the close of the client', async (one) => {
+  test('ends a waiting watch at its signal, its return and the close of the client', async ({ cluster, sleep, one }) => {
     const stop = new AbortController();
     const watches = [{ signal: stop.signal }, {}, {}].map((options) => one.map.watch('', { prefix: true, ...options }));
     const [first, second, third] = watches.map((watch) => watch.next());
@@ -152,24 +120,24 @@ describe('the map', () => {
     expect((await third!).done).to.equal(true);
   });
 
-  test('ends a watch that has missed changes with an error, and keeps one that has not', async ({ map }) => {
-    await Promise.all([map.set('changed', 1), map.set('unchanged', 1)]);
-    const watches = [map.watch('changed'), map.watch('unchanged'), map.watch('quiet/', { prefix: true })];
-    await Promise.all(watches.slice(0, 2).map((watch) => watch.next()));
-    const quiet = watches[2]!.next();
-    await map.set('changed', 2);
-    for (let count = 0; count < 33; count++) await map.set('large', new Uint8Array(MIB));
-    expect(await failure(watches[0]!.next())).to.match(/^COMPACTED: .*32 MiB/);
-    const unchanged = watches[1]!.next();
-    await sleep(10);
-    await Promise.all([map.set('unchanged', 2), map.set('quiet/key', 3)]);
-    expect([(await unchanged).value, (await quiet).value].map(({ value }: MapEntry) => value)).to.deep.equal([2, 3]);
-    expect(await failure(map.watch('key', { afterRevision: 2 ** 52 }).next())).to.match(
-      /^COMPACTED: .*not from this cluster/,
-    );
+  test('ends a watch whose changes were lost, and keeps one from before them', async ({ cluster, sleep, one: { map } }) => {
+    const { revision: kept } = await map.set('key', 1);
+    await sleep(100);
+    cluster.crash(3);
+    const { revision: lost } = await map.set('key', 2);
+    for (const node of [1, 2]) {
+      cluster.crash(node);
+      cluster.disk(node).clear();
+    }
+    cluster.start();
+    await sleep(5000);
+    await new Promise((resolve) => cluster.node(3).host.service('coordination')!.durability!.acceptLoss(resolve));
+    expect(await failure(map.watch('key', { afterRevision: lost }).next())).to.match(/^COMPACTED: .*accepted a loss/);
+    await map.set('key', 3);
+    expect(pairs(await take(map.watch('key', { afterRevision: kept }), 1))).to.deep.equal([['key', 3]]);
   });
 
-  test('refuses bad arguments, and names each limit', async ({ map }) => {
+  test('refuses bad arguments, and names each limit', async ({ one: { map } }) => {
     const calls: [Promise<unknown>, RegExp][] = [
       [map.get(''), /^INVALID_ARGUMENT: .*empty/],
       [map.set('key', undefined), /^INVALID_ARGUMENT/],
@@ -236,11 +204,4 @@ describe("the map's state", () => {
     }
     expect([...keys.from('15')]).to.deep.equal([...expected].filter((key) => key >= '15').sort());
   });
-});
-
-describe('the map under faults', () => {
-  it('is linearizable, and every watch has all changes', async () => {
-    for (let seed = 1; seed <= times(48); seed++)
-      expect((await runMap(seed)).violations, `seed ${seed}`).to.deep.equal([]);
-  }).timeout(600_000);
 });

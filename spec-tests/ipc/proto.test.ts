@@ -18,6 +18,7 @@ describe('codecs from .proto files', () => {
     'core/protocol/control.proto',
     'core/protocol/satellites.proto',
     'core/protocol/sessions.proto',
+    'core/protocol/coordination/map.proto',
     'core/protocol/coordination/members.proto',
     'core/protocol/coordination/topics.proto',
     'core/replication/messages.proto',

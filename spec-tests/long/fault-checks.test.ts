@@ -154,15 +154,10 @@ describe('the checks of the fault runs', () => {
       expect(check(changes, ['xy', 'x'])).to.deep.equal(['the maps of nodes 1 and 2 differ in y']);
     });
 
-    it('loses an acknowledged change only with a node that is killed before it could store it', () => {
+    it('loses no acknowledged change, not even with a node that is killed at once', () => {
       const changes = [set('x', 'unknown'), set('x', 'acknowledged')];
-      const exits = (at: number, isKill = true): History['exits'] => [{ node: 2, at, isKill }];
-      const lost = ['change x was acknowledged at 1.010 s and is lost'];
-      const pauses = [{ node: 2, from: 1100, to: 9500, isFreeze: false }];
-      expect(check(changes, [''], { exits: exits(1500) })).to.deep.equal([]);
-      expect(check(changes, [''], { exits: exits(9000), pauses })).to.deep.equal([]);
-      for (const more of [[], exits(500), exits(9000), exits(1500, false)]) {
-        expect(check(changes, [''], { exits: more })).to.deep.equal(lost);
+      for (const exits of [[], [{ node: 2, at: 1500, isKill: true }]]) {
+        expect(check(changes, [''], { exits })).to.deep.equal(['change x was acknowledged at 1.010 s and is lost']);
       }
     });
 

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { connect } from '../../core/client/cluster/index.js';
-import type { ClusterError, DurableMap } from '../../core/client/cluster/index.js';
-import { runClusterMap } from '../sim/mutations/cluster-map-run.js';
-import { times } from '../support/effort.js';
+import type { DurableMap } from '../../core/client/cluster/index.js';
+import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import { Bench, NODES, WRITTEN_MS } from './cluster-map-bench.js';
 
 describe("cmap's keys in the durable map", () => {
@@ -74,22 +73,6 @@ describe("cmap's keys in the durable map", () => {
     expect(await revision()).to.equal(11n);
   });
 
-  it("share cmap's limit of 5000 keys", async () => {
-    bench = await Bench.formed();
-    const map = await mapOf(1);
-    const fill = (part: number): Promise<unknown> =>
-      map.transaction(Array.from({ length: 1000 }, (_, at) => ({ set: `cluster.${part}.${at}`, value: at })));
-    await done(Promise.all([0, 1, 2, 3, 4].map(fill)));
-    const { code, message } = (await done(map.set('cluster.more', 1).catch((error: unknown) => error))) as ClusterError;
-    expect(`${code} ${message}`).to.match(/^LIMIT_EXCEEDED .*5000 keys/);
-    expect(await bench.refusal(bench.cmap(2).set('cluster.more', 'u8', 1))).to.equal('CS_ERR_NO_SPACE');
-    await bench.cluster.run(2000);
-    expect(bench.cluster.node(3).host.service('clustermap')!.dump()).to.nested.include({
-      keys: 5001,
-      'durable.differing': 0,
-    });
-  });
-
   it('keep an acknowledged write when one of its two nodes is killed and returns on the other side', async () => {
     bench = await Bench.formed();
     const { cluster } = bench;
@@ -104,6 +87,37 @@ describe("cmap's keys in the durable map", () => {
     await join(1, NODES);
     expect(await bench.values('cluster.first')).to.deep.equal(['kept', 'kept', 'kept']);
     expect(await keys(1)).to.deep.equal({ first: 'kept', second: 'kept' });
+  });
+
+  it('can be changed by a lone node whose operator has lowered the expected votes, and join the durable map later', async () => {
+    bench = await Bench.formed();
+    const { cluster } = bench;
+    await bench.set(1, 'cluster.first', 'all');
+    for (const node of [2, 3]) cluster.crash(node);
+    await cluster.formed(1);
+    await done(new VotequorumClient(cluster.node(1).connect('votequorum')).setExpected(1));
+    await cluster.run(WRITTEN_MS);
+    await bench.set(1, 'cluster.second', 'alone');
+    expect(await bench.isCurrent(1)).to.equal(1);
+    cluster.start(2);
+    await join(3, NODES);
+    expect(await keys(2)).to.deep.equal({ first: 'all', second: 'alone' });
+  });
+
+  it('refuse writes on a majority that has lost the disk with the last changes', async () => {
+    bench = await Bench.formed();
+    const { cluster } = bench;
+    cluster.crash(3);
+    await cluster.formed(1, 2);
+    await bench.set(1, 'cluster.color', 'red');
+    for (const node of [1, 2]) cluster.crash(node);
+    cluster.disk(2).clear();
+    cluster.start(2);
+    await join(3, [2, 3]);
+    expect(await bench.isCurrent(3)).to.equal(0);
+    expect(await bench.refusal(bench.cmap(3).set('cluster.color', 'string', 'blue'))).to.equal('CS_ERR_FAILED_OPERATION');
+    await join(1, NODES);
+    expect(await bench.values('cluster.color')).to.deep.equal(['red', 'red', 'red']);
   });
 
   it('are shared with old nodes, and all kept, while the nodes are upgraded one by one', async () => {
@@ -187,12 +201,4 @@ describe("cmap's keys in the durable map", () => {
     await restart([]);
     expect(await keys(1)).to.deep.equal({ changed: 'old', kept: 'new' });
   });
-
-  for (const nodes of ['durable', 'upgraded'] as const) {
-    it(`keep every acknowledged change under faults, on ${nodes} nodes`, async () => {
-      for (let seed = 1; seed <= times(32); seed++) {
-        expect((await runClusterMap(seed, nodes)).violations, `seed ${seed}`).to.deep.equal([]);
-      }
-    }).timeout(600_000);
-  }
 });

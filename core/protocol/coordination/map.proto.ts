@@ -570,6 +570,42 @@ function readCmapCounters(reader: protobuf.Reader, length: number): CmapCounters
   return message;
 }
 
+/** The revisions between these two were skipped at a restore or an accepted loss. */
+export interface Gap {
+  after: number;
+  before: number;
+}
+
+export const Gap = codec('Gap', writeGap, readGap, false);
+
+function writeGap(writer: protobuf.Writer, message: Gap): void {
+  if (message.after !== 0) writer.uint32(8).uint64(whole(message.after));
+  if (message.before !== 0) writer.uint32(16).uint64(whole(message.before));
+}
+
+function readGap(reader: protobuf.Reader, length: number): Gap {
+  const end = reader.pos + length;
+  const message: Gap = {
+    after: 0,
+    before: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.after = whole(reader.uint64());
+        break;
+      case 16:
+        message.before = whole(reader.uint64());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 /** A snapshot record. It has one of these groups of fields. */
 export interface MapRecord {
   entry?: Item;
@@ -578,6 +614,7 @@ export interface MapRecord {
   compacted?: number;
   counters?: CmapCounters;
   cmapKey?: CmapKey;
+  gaps: Gap[];
 }
 
 export const MapRecord = codec('MapRecord', writeMapRecord, readMapRecord, true);
@@ -589,12 +626,14 @@ function writeMapRecord(writer: protobuf.Writer, message: MapRecord): void {
   if (message.compacted !== undefined) writer.uint32(32).uint64(whole(message.compacted));
   if (message.counters !== undefined) nested(writer.uint32(42), message.counters, writeCmapCounters);
   if (message.cmapKey !== undefined) nested(writer.uint32(50), message.cmapKey, writeCmapKey);
+  for (const one of message.gaps) nested(writer.uint32(58), one, writeGap);
 }
 
 function readMapRecord(reader: protobuf.Reader, length: number): MapRecord {
   const end = reader.pos + length;
   const message: MapRecord = {
     session: '',
+    gaps: [],
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -616,6 +655,9 @@ function readMapRecord(reader: protobuf.Reader, length: number): MapRecord {
         break;
       case 50:
         message.cmapKey = readCmapKey(reader, reader.uint32());
+        break;
+      case 58:
+        message.gaps.push(readGap(reader, reader.uint32()));
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -142,6 +142,8 @@ export interface Part<S> extends LocalPart {
   /** The program has exited, or the session was detached for longer than its timeout. A client that returns attaches the same id again. */
   sessionEnded?(session: Session): void;
   expired?(key: string): void;
+  /** After a restore or an accepted loss the revision has jumped from `last`. Clients may have seen lost changes beyond that. */
+  revisionsSkipped?(last: number): void;
 }
 
 /** Creates a part. The state's type is the part's own business. */

@@ -124,8 +124,10 @@ export class SessionEngine extends DurableEngine<SessionState> {
   protected override activated({ revision = 0 }: Activation): void {
     const { counters } = this.state;
     const era = Math.floor(revision / ERA);
+    const before = counters.revision;
     counters.revision += (era - counters.era) * ERA;
     counters.era = era;
+    if (counters.revision > before) this.each((part) => part.revisionsSkipped?.(before));
   }
 
   /** The clients have missed the results and notices of the changes in the snapshot. */

@@ -72,7 +72,7 @@ export class Bridge implements DurableListener {
   }
 
   close(): void {
-    this.durable.listener = undefined;
+    if (this.durable.listener === this) this.durable.listener = undefined;
     this.timer.stop();
     this.exporter.reset();
     this.importer.close();

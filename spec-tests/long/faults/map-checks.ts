@@ -1,15 +1,11 @@
 import { entriesOf, timeText } from './history.js';
-import type { History, MapChange } from './history.js';
-import { runningMs } from './spans.js';
-
-/** A node stores a change within 2 s (docs/programming/cluster-map.md); the rest is for a busy disk. */
-const STORED_MS = 3000;
+import type { History } from './history.js';
 
 /** All nodes end with one map: it has the acknowledged changes, and no refused one. Followers see the changes in one order. */
 export function clusterMap(history: History): string[] {
   // A change is recorded before it is requested, and again with its result.
   const changes = new Map(entriesOf(history, 'set').map(({ entry }) => [entry.change, entry]));
-  const durable = [...changes.values()].filter((one) => one.result === 'acknowledged' && !mayBeLost(history, one));
+  const durable = [...changes.values()].filter((one) => one.result === 'acknowledged');
   const [first, ...others] = history.maps;
   const kept = new Set(first?.changes);
   const seen = new Set([...kept, ...entriesOf(history, 'notified').map(({ entry }) => entry.change)]);
@@ -29,13 +25,6 @@ export function clusterMap(history: History): string[] {
     }),
     ...followersOrder(history, new Set(durable.map(({ change }) => change))),
   ];
-}
-
-/** The manual admits the loss if a node is killed before it has stored the change. */
-function mayBeLost(history: History, { from, to }: MapChange): boolean {
-  return history.exits.some(({ node, at, isKill }) => {
-    return isKill && at >= from && runningMs(history, [node], { from: to, to: at }) <= STORED_MS;
-  });
 }
 
 /** A follower may skip values while its node is away, and see one again when a change that was never acknowledged is undone. */

@@ -113,14 +113,17 @@ class ClusterMapRun extends ClusterRun {
   private async harm(): Promise<void> {
     const { cluster, random, nodeIds, running } = this;
     const chance = random.below(10);
-    if (chance < 5) {
+    if (this.nodes === 'durable' && random.chance(0.3)) {
+      await cluster.run(random.logUniform(1, BREAKS_MS));
+      await this.restart();
+    } else if (chance < 5) {
       this.part(nodeIds.filter(() => random.chance(0.5)));
     } else if (chance < 8 && running.size > 1) {
       this.crash(random.pick([...running.keys()]));
     } else if (chance === 8) {
       cluster.lose(random.logUniform(0.01, 0.3));
     } else if (chance === 9) {
-      if (this.nodes !== 'durable') await cluster.run(SETTLES_MS);
+      await cluster.run(SETTLES_MS);
       await this.restart();
     }
   }

@@ -54,6 +54,9 @@ class MapRun extends ClusterRun {
       await cluster.run(random.logUniform(0.01, BREAKS_MS));
       this.harm();
       await cluster.run(random.logUniform(1, SETTLES_MS));
+      // A node that is cut off must not answer from its own state.
+      work.push(...clients.map(({ map }) => this.watched(() => workload.get(map))));
+      await cluster.run(1);
       if (random.chance(0.6)) await this.heal();
     }
     await this.heal();

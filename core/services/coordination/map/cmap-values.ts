@@ -1,20 +1,21 @@
+import { concat } from '../../../base/bytes.js';
 import { isCmapKey } from '../../../base/cmap-key.js';
 import {
   isNumeric,
   numberValue,
   readNumber,
-  stringValue,
   textOf,
   VALUE_LIMIT,
   ValueType,
 } from '../../../protocol/cmap.js';
 import type { CmapValue, NumericType } from '../../../protocol/cmap.js';
 import { quoted } from '../../../protocol/coordination/map.js';
-import { decodeValue, encodeValue } from '../../../protocol/coordination/values.js';
+import { encodeValue, ValueTag } from '../../../protocol/coordination/values.js';
 import { ClusterError } from '../../../protocol/sessions.js';
 
 /** A number keeps the key's present type if that can hold it, and otherwise takes the first of these that can. */
 const NUMBER_TYPES = [ValueType.I32, ValueType.I64] as const;
+const MAX_NUMBER_LENGTH = 32;
 
 export function isClusterKey(key: string): boolean {
   return key.startsWith('cluster.');
@@ -22,10 +23,15 @@ export function isClusterKey(key: string): boolean {
 
 /** A cmap value as the map's clients see it. A number that JSON cannot hold becomes its text. */
 export function fromCmap(value: CmapValue): Uint8Array {
-  if (!isNumeric(value.type)) return encodeValue(value.type === ValueType.STRING ? textOf(value) : value.bytes);
+  // A small Buffer would keep its whole pool in memory.
+  return new Uint8Array(encodeValue(plain(value)));
+}
+
+function plain(value: CmapValue): unknown {
+  if (!isNumeric(value.type)) return value.type === ValueType.STRING ? textOf(value) : value.bytes;
   const number = readNumber(value);
   const fits = typeof number === 'bigint' ? Number.isSafeInteger(Number(number)) : Number.isFinite(number);
-  return encodeValue(fits ? Number(number) : String(number));
+  return fits ? Number(number) : String(number);
 }
 
 /** An encoded value as cmap's clients see it. Throws if cmap cannot hold the key or the value. */
@@ -37,7 +43,7 @@ export function toCmap(key: string, encoded: Uint8Array, old: CmapValue | undefi
       `${quoted(key)} must have at most 255 characters of a-z A-Z 0-9 . _ - / : because ${rule}`,
     );
   }
-  const value = converted(decodeValue(encoded), old);
+  const value = converted(encoded, old);
   const isText = value.type === ValueType.STRING;
   if (isText && value.bytes.indexOf(0) < value.bytes.length - 1) {
     throw new ClusterError(
@@ -53,9 +59,12 @@ export function toCmap(key: string, encoded: Uint8Array, old: CmapValue | undefi
   );
 }
 
-function converted(value: unknown, old: CmapValue | undefined): CmapValue {
-  if (value instanceof Uint8Array) return { type: ValueType.BINARY, bytes: new Uint8Array(value) };
-  if (typeof value !== 'number') return stringValue(typeof value === 'string' ? value : JSON.stringify(value));
+/** JSON is not parsed: a client's malformed value must not stop the engine. */
+function converted(encoded: Uint8Array, old: CmapValue | undefined): CmapValue {
+  const body = encoded.subarray(1);
+  if (encoded[0] === ValueTag.BYTES) return { type: ValueType.BINARY, bytes: new Uint8Array(body) };
+  const value = encoded[0] === ValueTag.JSON ? parseFloat(String.fromCharCode(...body.subarray(0, MAX_NUMBER_LENGTH))) : NaN;
+  if (!Number.isFinite(value)) return { type: ValueType.STRING, bytes: concat([body, new Uint8Array(1)]) };
   const types: NumericType[] =
     old !== undefined && isNumeric(old.type) ? [old.type, ...NUMBER_TYPES] : [...NUMBER_TYPES];
   return numberValue(types.find((type) => holds(type, value)) ?? ValueType.DOUBLE, value);

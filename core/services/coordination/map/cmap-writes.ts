@@ -69,10 +69,14 @@ export class CmapWrites implements DurableKeys {
     else if (old === undefined) return ERR_NOT_EXIST;
     else if (change === Change.ADJUST) value = adjustedValue(old, step);
     if (value === undefined && change !== Change.DELETE) return ERR_INVALID_PARAM;
-    if (value !== undefined && old !== undefined && sameValue(value, old)) return OK;
+    if (value !== undefined && old !== undefined && sameValue(value, old) && this.isPermanent(key)) return OK;
     if (value !== undefined && !this.hasRoom(key, value, old)) return ERR_NO_SPACE;
     this.put(key, value, this.host.nextRevision(), false);
     return OK;
+  }
+
+  private isPermanent(key: string): boolean {
+    return this.host.state.entries.get(key)?.session === '' && this.host.timerRemaining(key) === undefined;
   }
 
   private hasRoom(key: string, value: CmapValue, old: CmapValue | undefined): boolean {

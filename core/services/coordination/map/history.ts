@@ -1,4 +1,4 @@
-import type { Item } from '../../../protocol/coordination/map.proto.js';
+import type { Gap, Item } from '../../../protocol/coordination/map.proto.js';
 import { firstWhere } from './sorted-keys.js';
 
 /** Watches can resume within the latest changes, up to these limits. */
@@ -9,6 +9,8 @@ export const MAX_HISTORY_BYTES = 32 * 1024 * 1024;
 export class History {
   /** Changes up to this revision may have been dropped. */
   compacted = 0;
+  /** Clients that come from one of these have seen changes that are lost. */
+  readonly gaps: Gap[] = [];
   private changes: (Item | undefined)[] = [];
   private first = 0;
   private bytes = 0;

@@ -48,6 +48,11 @@ export class MapPart implements Part<MapState> {
     this.remove(key);
   }
 
+  revisionsSkipped(last: number): void {
+    this.host.state.history.gaps.push({ after: last, before: this.host.revision });
+    this.reads.replaced();
+  }
+
   replaced(): void {
     this.reads.replaced();
     this.clusterKeys.listener?.replaced();

@@ -13,6 +13,7 @@ const PAGE_BYTES = 256 * 1024;
 const PAGE_ITEMS = 2000;
 /** A waiting poll is answered when this share of the history has been replaced, so that a quiet watch stays resumable. */
 const REFRESH_SHARE = 1 / 8;
+const REMEDY = 'Start a new watch, which begins with the present values';
 
 interface Waiting {
   readonly poll: Poll;
@@ -65,7 +66,7 @@ export class MapReads {
     this.wakeAll(revision - 1);
   }
 
-  /** A snapshot has replaced the state, so the polls may have missed changes. */
+  /** The state was replaced, so the polls may have missed changes. */
   replaced(): void {
     this.wakeAll(0);
   }
@@ -106,12 +107,16 @@ export class MapReads {
   private changesAfter({ key, prefix }: Poll, after: number): Page {
     const { state, revision } = this.host;
     const items: Item[] = [];
+    if (state.history.gaps.some((gap) => after > gap.after && after < gap.before)) {
+      const text = `revision ${after} was lost when the cluster was restored from a backup, or the operator accepted a loss`;
+      throw new ClusterError('COMPACTED', `${text}. ${REMEDY}`);
+    }
     // A key that is still as it was has missed nothing, however short the history is.
     if (!prefix && (state.entries.get(key)?.revision ?? Infinity) <= after) return { items, revision, more: false };
     if (after < state.history.compacted) {
       const text =
         `the changes of ${quoted(key)} after revision ${after} are no longer kept: the history has the last ${MAX_HISTORY_CHANGES} ` +
-        `changes or ${MAX_HISTORY_BYTES / 2 ** 20} MiB. Start a new watch, which begins with the present values`;
+        `changes or ${MAX_HISTORY_BYTES / 2 ** 20} MiB. ${REMEDY}`;
       throw new ClusterError('COMPACTED', text);
     }
     let bytes = 0;

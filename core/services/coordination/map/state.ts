@@ -45,11 +45,11 @@ export class MapState {
   snapshot(): Iterable<Uint8Array> {
     const { count, confirmed, forgotten, lastImport, shared } = this.cluster;
     const head = { compacted: this.history.compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
-    return records({ ...head, session: '' }, [...this.entries.values()], this.history.all(), this.cluster.records());
+    return records({ ...head, session: '', gaps: [...this.history.gaps] }, [...this.entries.values()], this.history.all(), this.cluster.records());
   }
 
   load(bytes: Uint8Array): void {
-    const { entry, session, change, compacted, counters, cmapKey } = MapRecord.view(bytes);
+    const { entry, session, change, compacted, counters, gaps, cmapKey } = MapRecord.view(bytes);
     if (entry !== undefined)
       this.put({ key: entry.key, value: entry.value.slice(), revision: entry.revision, session });
     if (change !== undefined) {
@@ -57,6 +57,7 @@ export class MapState {
       this.history.add(present?.revision === change.revision ? present : { ...change, value: change.value.slice() });
     }
     if (compacted !== undefined) this.history.compacted = compacted;
+    this.history.gaps.push(...gaps);
     if (counters !== undefined) Object.assign(this.cluster, counters);
     if (cmapKey !== undefined) this.cluster.load(cmapKey);
   }
@@ -64,7 +65,7 @@ export class MapState {
 
 function* records(head: MapRecord, entries: Entry[], changes: Item[], cmapKeys: CmapKey[]): Iterable<Uint8Array> {
   yield MapRecord.encode(head);
-  for (const entry of entries) yield MapRecord.encode({ entry, session: entry.session });
-  for (const change of changes) yield MapRecord.encode({ change, session: '' });
-  for (const cmapKey of cmapKeys) yield MapRecord.encode({ cmapKey, session: '' });
+  for (const entry of entries) yield MapRecord.encode({ entry, session: entry.session, gaps: [] });
+  for (const change of changes) yield MapRecord.encode({ change, session: '', gaps: [] });
+  for (const cmapKey of cmapKeys) yield MapRecord.encode({ cmapKey, session: '', gaps: [] });
 }
