@@ -10,7 +10,10 @@ import { failure, test } from './map-bench.js';
 const MIB = 1024 * 1024;
 
 describe('the map at its limits', () => {
-  test('ends a watch that has missed changes with an error, and keeps one that has not', async ({ sleep, one: { map } }) => {
+  test('ends a watch that has missed changes with an error, and keeps one that has not', async ({
+    sleep,
+    one: { map },
+  }) => {
     await Promise.all([map.set('changed', 1), map.set('unchanged', 1)]);
     const watches = [map.watch('changed'), map.watch('unchanged'), map.watch('quiet/', { prefix: true })];
     await Promise.all(watches.slice(0, 2).map((watch) => watch.next()));
@@ -32,10 +35,15 @@ describe('the map at its limits', () => {
       map.transaction(Array.from({ length: 1000 }, (_, at) => ({ set: `cluster.${part}.${at}`, value: at })));
     await Promise.all([0, 1, 2, 3, 4].map(fill));
     expect(await failure(map.set('cluster.more', 1))).to.match(/^LIMIT_EXCEEDED: .*5000 keys/);
-    const refusal = await cmapOf(cluster, 2).set('cluster.more', 'u8', 1).catch(({ spec }: CsError) => spec);
+    const refusal = await cmapOf(cluster, 2)
+      .set('cluster.more', 'u8', 1)
+      .catch(({ spec }: CsError) => spec);
     expect(refusal).to.equal('CS_ERR_NO_SPACE');
     await sleep(2000);
-    expect(cluster.node(3).host.service('clustermap')!.dump()).to.nested.include({ keys: 5001, 'durable.differing': 0 });
+    expect(cluster.node(3).host.service('clustermap')!.dump()).to.nested.include({
+      keys: 5001,
+      'durable.differing': 0,
+    });
   });
 });
 
@@ -43,7 +51,8 @@ describe('the map under faults', function () {
   this.timeout(1_800_000);
 
   it('is linearizable, and every watch has all changes', async () => {
-    for (let seed = 1; seed <= times(48); seed++) expect((await runMap(seed)).violations, `seed ${seed}`).to.deep.equal([]);
+    for (let seed = 1; seed <= times(48); seed++)
+      expect((await runMap(seed)).violations, `seed ${seed}`).to.deep.equal([]);
   });
 
   for (const nodes of ['durable', 'upgraded'] as const) {

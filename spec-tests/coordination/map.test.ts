@@ -71,7 +71,12 @@ describe('the map', () => {
     expect((await other.map.list()).map(({ key }) => key)).to.deep.equal(['kept']);
   });
 
-  test('deletes session keys with their client, but not with a restart of its daemon', async ({ cluster, client, one, two }) => {
+  test('deletes session keys with their client, but not with a restart of its daemon', async ({
+    cluster,
+    client,
+    one,
+    two,
+  }) => {
     const three = await client(3, { sessionTimeoutMs: 2000 });
     await Promise.all([one.map.set('1', 1, { session: true }), three.map.set('3', 3, { session: true })]);
     await one.map.set('taken', 1, { session: true });
@@ -87,7 +92,11 @@ describe('the map', () => {
     expect(pairs(await two.map.list())).to.deep.equal([['taken', 2]]);
   });
 
-  test('watches from the present value, and without a gap through a restart and a partition', async ({ cluster, one, two: { map } }) => {
+  test('watches from the present value, and without a gap through a restart and a partition', async ({
+    cluster,
+    one,
+    two: { map },
+  }) => {
     const watch = one.map.watch<number>('key');
     expect(await take(watch, 1)).to.deep.equal([{ key: 'key', value: undefined, revision: 0 }]);
     const seen = take(watch, 7);
@@ -106,7 +115,11 @@ describe('the map', () => {
     expect(await take(map.watch('key', { afterRevision: revision }), 6)).to.deep.equal(changes.slice(1));
   });
 
-  test('ends a waiting watch at its signal, its return and the close of the client', async ({ cluster, sleep, one }) => {
+  test('ends a waiting watch at its signal, its return and the close of the client', async ({
+    cluster,
+    sleep,
+    one,
+  }) => {
     const stop = new AbortController();
     const watches = [{ signal: stop.signal }, {}, {}].map((options) => one.map.watch('', { prefix: true, ...options }));
     const [first, second, third] = watches.map((watch) => watch.next());
@@ -120,7 +133,11 @@ describe('the map', () => {
     expect((await third!).done).to.equal(true);
   });
 
-  test('ends a watch whose changes were lost, and keeps one from before them', async ({ cluster, sleep, one: { map } }) => {
+  test('ends a watch whose changes were lost, and keeps one from before them', async ({
+    cluster,
+    sleep,
+    one: { map },
+  }) => {
     const { revision: kept } = await map.set('key', 1);
     await sleep(100);
     cluster.crash(3);

@@ -95,7 +95,11 @@ describe("cmap's keys in the durable map", () => {
     await bench.set(1, 'cluster.first', 'all');
     for (const node of [2, 3]) cluster.crash(node);
     await cluster.formed(1);
-    await done(new VotequorumClient(cluster.node(1).connect('votequorum')).setExpected(1));
+    await done(
+      new VotequorumClient(cluster.node(1).connect('votequorum'), { clock: cluster.program(1).clock }).setExpectedVotes(
+        1,
+      ),
+    );
     await cluster.run(WRITTEN_MS);
     await bench.set(1, 'cluster.second', 'alone');
     expect(await bench.isCurrent(1)).to.equal(1);
@@ -115,9 +119,23 @@ describe("cmap's keys in the durable map", () => {
     cluster.start(2);
     await join(3, [2, 3]);
     expect(await bench.isCurrent(3)).to.equal(0);
-    expect(await bench.refusal(bench.cmap(3).set('cluster.color', 'string', 'blue'))).to.equal('CS_ERR_FAILED_OPERATION');
+    expect(await bench.refusal(bench.cmap(3).set('cluster.color', 'string', 'blue'))).to.equal(
+      'CS_ERR_FAILED_OPERATION',
+    );
     await join(1, NODES);
     expect(await bench.values('cluster.color')).to.deep.equal(['red', 'red', 'red']);
+  });
+
+  it('work from memory on nodes whose disks have never been writable, and become durable when they are', async () => {
+    bench = new Bench(true);
+    const { cluster } = bench;
+    for (const node of NODES) cluster.disk(node).trouble = 'full';
+    cluster.start();
+    await cluster.run(5000);
+    await bench.set(1, 'cluster.color', 'red');
+    for (const node of NODES) cluster.disk(node).trouble = undefined;
+    await cluster.run(5000);
+    expect(await keys(2)).to.deep.equal({ color: 'red' });
   });
 
   it('are shared with old nodes, and all kept, while the nodes are upgraded one by one', async () => {

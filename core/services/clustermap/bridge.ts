@@ -174,9 +174,10 @@ export class Bridge implements DurableListener {
   private get mayFallBack(): boolean {
     const { isUpgraded, offers } = this.copy.agreement()!;
     const { keys, availability, configuredNodes } = this.durable;
+    // Keys that were never durable go on working where the state directories cannot be written at all.
     const isUnused = keys.count === 0 && this.copy.map().marker === 0;
-    const lacksDisks = availability.reason === 'waiting' || availability.reason === 'disks';
-    return !isUpgraded || isUnused || !lacksDisks || 2 * offers.length <= configuredNodes;
+    const lacksDisks = availability.reason === 'waiting' || (availability.reason === 'disks' && !isUnused);
+    return !isUpgraded || !lacksDisks || 2 * offers.length <= configuredNodes;
   }
 
   private schedule(): void {

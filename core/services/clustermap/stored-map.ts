@@ -35,7 +35,9 @@ export class StoredMap {
   load(): SharedMap {
     const [own, shared] = [this.read(this.key), this.read(this.sharedKey)];
     if (own === undefined || shared === undefined) return own ?? shared ?? new SharedMap();
-    return own.version.history === shared.version.history && compareVersions(shared.version, own.version) > 0 ? shared : own;
+    return own.version.history === shared.version.history && compareVersions(shared.version, own.version) > 0
+      ? shared
+      : own;
   }
 
   /** Returns an empty map if the file is unreadable, because the other nodes have the map too. */

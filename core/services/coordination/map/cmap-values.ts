@@ -1,13 +1,6 @@
 import { concat } from '../../../base/bytes.js';
 import { isCmapKey } from '../../../base/cmap-key.js';
-import {
-  isNumeric,
-  numberValue,
-  readNumber,
-  textOf,
-  VALUE_LIMIT,
-  ValueType,
-} from '../../../protocol/cmap.js';
+import { isNumeric, numberValue, readNumber, textOf, VALUE_LIMIT, ValueType } from '../../../protocol/cmap.js';
 import type { CmapValue, NumericType } from '../../../protocol/cmap.js';
 import { quoted } from '../../../protocol/coordination/map.js';
 import { encodeValue, ValueTag } from '../../../protocol/coordination/values.js';
@@ -63,7 +56,8 @@ export function toCmap(key: string, encoded: Uint8Array, old: CmapValue | undefi
 function converted(encoded: Uint8Array, old: CmapValue | undefined): CmapValue {
   const body = encoded.subarray(1);
   if (encoded[0] === ValueTag.BYTES) return { type: ValueType.BINARY, bytes: new Uint8Array(body) };
-  const value = encoded[0] === ValueTag.JSON ? parseFloat(String.fromCharCode(...body.subarray(0, MAX_NUMBER_LENGTH))) : NaN;
+  const value =
+    encoded[0] === ValueTag.JSON ? parseFloat(String.fromCharCode(...body.subarray(0, MAX_NUMBER_LENGTH))) : NaN;
   if (!Number.isFinite(value)) return { type: ValueType.STRING, bytes: concat([body, new Uint8Array(1)]) };
   const types: NumericType[] =
     old !== undefined && isNumeric(old.type) ? [old.type, ...NUMBER_TYPES] : [...NUMBER_TYPES];

@@ -45,7 +45,12 @@ export class MapState {
   snapshot(): Iterable<Uint8Array> {
     const { count, confirmed, forgotten, lastImport, shared } = this.cluster;
     const head = { compacted: this.history.compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
-    return records({ ...head, session: '', gaps: [...this.history.gaps] }, [...this.entries.values()], this.history.all(), this.cluster.records());
+    return records(
+      { ...head, session: '', gaps: [...this.history.gaps] },
+      [...this.entries.values()],
+      this.history.all(),
+      this.cluster.records(),
+    );
   }
 
   load(bytes: Uint8Array): void {
