@@ -109,6 +109,7 @@ export async function buildConfig(
 function withInstance(environment: Environment, instance: string): Environment {
   return {
     instance,
+    ...(environment.nodeName !== undefined && { nodeName: environment.nodeName }),
     ...(environment.anyHost === true && { anyHost: true }),
     hostname: environment.hostname,
     workingDirectory: environment.workingDirectory,

@@ -1,4 +1,4 @@
-/** What a daemon tells `chorale doctor` on the nodes of its nodelist, over the TCP port of its failure detector. */
+/** The report that a daemon gives to `chorale doctor` on the nodes of its nodelist, over the TCP port of its failure detector. */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { access, constants, statfs } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
@@ -35,7 +35,9 @@ export interface NodeReport {
   readonly disk: DiskSpace;
 }
 
-const SHARED = /^(?:totem\.(?!key)|nodelist\.node\(|quorum\.(?!device\.(?:net|heuristics)\.)|service\..*\.ver$)/;
+/** The nodelist has resolved addresses, which show the effect of `ip_version`. */
+const SHARED =
+  /^(?:totem\.(?!key|ip_version|crypto_model)|nodelist\.node\(|quorum\.(?!device\.(?:net|heuristics)\.)|service\..*\.ver$)/;
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;

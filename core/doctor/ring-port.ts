@@ -10,7 +10,7 @@ import { canonicalAddress, withScope } from '../net/failure-detector/options.js'
 import { PendingProbes } from './path.js';
 import type { Probe } from './path.js';
 
-/** What has arrived from one peer. */
+/** The packets that have arrived from one peer. */
 export interface Heard {
   /** Packets that are valid with this node's key and transport, and others. */
   readable: number;

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { startNode } from 'chorale';
 import type { StartNodeOptions } from 'chorale';
 import { settingsOf } from '../../core/client/embedded/options.js';
+import { embeddedConfig } from '../../core/daemon/embedded/config.js';
 
 const key = 'sixteen or more characters';
 const nodes = { a: '127.0.0.1', b: '127.0.0.2' };
@@ -40,6 +41,13 @@ describe('the options of startNode', () => {
       expect(error.message).to.match(message);
     });
   }
+
+  it('selects the node by its name, whatever the instance is called', async () => {
+    for (const instance of ['other', 'a']) {
+      const { config } = await embeddedConfig({ ...settingsOf({ name: 'b', nodes, instance }), stateDir: '/' });
+      expect([config.localNode.name, config.system.instance]).to.deep.equal(['b', instance]);
+    }
+  });
 
   it('keeps the id of a node and the expanded key, on which stored state and running clusters depend', () => {
     const settings = settingsOf({ name: 'a', nodes: { c: '127.0.0.3', b: '127.0.0.2', a: '127.0.0.1' }, key });

@@ -29,7 +29,7 @@ function sectionsOf({ nodes, port, key, stateDir, totem, services, instance, log
     const byLink = Object.fromEntries(addresses.map((address, link) => [`ring${link}_addr`, address]));
     return of('node', { nodeid: id, name, ...byLink });
   });
-  const defaults = { version: 2, cluster_name: 'chorale', transport: 'knet', ip_version: 'ipv4-6', host_timeout: 500 };
+  const defaults = { version: 2, cluster_name: 'chorale', transport: 'knet', host_timeout: 500 };
   return section('', ORIGIN, [
     of('totem', { ...defaults, ...encryption, ...totem }, links),
     of('nodelist', {}, nodelist),
