@@ -42,7 +42,7 @@ export function broadcast<Q>(id: number, request: Codec<Q>): SessionOperation<Q,
 
 /** The size at which requests and output are split. */
 export const FRAGMENT_BYTES = 256 * 1024;
-/** The largest encoded request. A broadcast has to fit one message of the ring. */
+/** The largest encoded request. */
 export const MAX_REQUEST_BYTES = {
   change: 4 * 1024 * 1024,
   read: FRAGMENT_BYTES,

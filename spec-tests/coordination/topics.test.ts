@@ -2,6 +2,8 @@ import { connect } from 'chorale';
 import type { Cluster, ClusterError, Message, Subscription } from 'chorale';
 import { SimulatedCluster } from 'chorale/testing';
 import { expect } from 'chai';
+import { BroadcastPieces } from '../../core/replication/sessions/broadcasts.js';
+import { maxMessageBytes } from '../../core/totem/pg/packet.js';
 
 /** Reads a stream in the background. */
 function collect<T>(stream: AsyncIterable<T>): { seen: T[]; ended: Promise<unknown> } {
@@ -132,5 +134,21 @@ describe('topics and members', () => {
     expect(await Promise.all(ends[1]!)).to.deep.equal([undefined, undefined]);
     await simulated.settled(client.close());
     expect(await Promise.all(ends[2]!)).to.deep.equal([undefined, undefined]);
+  });
+});
+
+describe('a large broadcast', () => {
+  const batches = [1, 2].map((fill) => new Uint8Array((1 << 20) + 400).fill(fill));
+  const sender = new BroadcastPieces();
+  const [first, second] = batches.map((batch) => sender.split('1.a.1', batch));
+
+  it('fits the messages of a ring with the largest frames', () => {
+    for (const { bytes } of first!) expect(bytes.length + 1000).to.be.below(maxMessageBytes(65507));
+  });
+
+  it('is dropped whole by a node that has missed a piece', () => {
+    const receiver = new BroadcastPieces();
+    for (const piece of [first![0]!, ...second!.slice(1)]) expect(receiver.join(piece, 1)).to.equal(undefined);
+    expect(Buffer.compare(second!.map((piece) => receiver.join(piece, 1)).at(-1)!, batches[1]!)).to.equal(0);
   });
 });

@@ -50,37 +50,34 @@ function readCommand(reader: protobuf.Reader, length: number): Command {
   return message;
 }
 
+/** One piece of an encoded CallBatch. */
 export interface Broadcast {
   owner: string;
-  /** An encoded CallBatch. */
-  batch: Uint8Array;
+  bytes: Uint8Array;
+  /** The sending node's number for the batch. */
+  number: number;
+  index: number;
+  count: number;
 }
 
-export const Broadcast = {
-  ...codec('Broadcast', writeBroadcast, readBroadcast, true),
-  parts(message: Broadcast): Uint8Array[] {
-    const writer = protobuf.Writer.create();
-    writeBroadcastHead(writer, message);
-    const tail = toBytes(message.batch, 'Broadcast.batch');
-    if (tail.length > 0) writer.uint32(18).uint32(tail.length);
-    return [writer.finish(), tail];
-  },
-};
+export const Broadcast = codec('Broadcast', writeBroadcast, readBroadcast, true);
 
 function writeBroadcast(writer: protobuf.Writer, message: Broadcast): void {
-  writeBroadcastHead(writer, message);
-  unlessEmpty(writer, 18, toBytes(message.batch, 'Broadcast.batch'));
-}
-
-function writeBroadcastHead(writer: protobuf.Writer, message: Broadcast): void {
   if (message.owner !== '') writer.uint32(10).string(message.owner);
+  unlessEmpty(writer, 18, toBytes(message.bytes, 'Broadcast.bytes'));
+  if (message.number !== 0) writer.uint32(24).uint64(whole(message.number));
+  if (message.index !== 0) writer.uint32(32).uint32(message.index);
+  if (message.count !== 0) writer.uint32(40).uint32(message.count);
 }
 
 function readBroadcast(reader: protobuf.Reader, length: number): Broadcast {
   const end = reader.pos + length;
   const message: Broadcast = {
     owner: '',
-    batch: noBytes,
+    bytes: noBytes,
+    number: 0,
+    index: 0,
+    count: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -89,7 +86,16 @@ function readBroadcast(reader: protobuf.Reader, length: number): Broadcast {
         message.owner = reader.string();
         break;
       case 18:
-        message.batch = bytesOf(reader);
+        message.bytes = bytesOf(reader);
+        break;
+      case 24:
+        message.number = whole(reader.uint64());
+        break;
+      case 32:
+        message.index = reader.uint32();
+        break;
+      case 40:
+        message.count = reader.uint32();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -11,6 +11,7 @@ import { DISKS_FAIL } from '../durable/requests.js';
 import type { OwnerId } from '../owner.js';
 import { LATER } from '../replicated-engine.js';
 import type { Activation, EngineIdentity, OrderedContext } from '../replicated-engine.js';
+import { BroadcastPieces } from './broadcasts.js';
 import type { ClientEnd } from './client-end.js';
 import { ClientEnds } from './client-ends.js';
 import { Broadcast, Command, Exited } from './messages.proto.js';
@@ -54,6 +55,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
   private readonly parts = new Parts();
   private readonly ends = new ClientEnds(this.parts, this.log, (owner) => this.state.sessions.byOwner.get(owner));
   private readonly table = new SessionTable(this.effects());
+  private readonly pieces = new BroadcastPieces();
   /** Changes wait here for the log and not in the client's connection, where they would delay its queries. */
   private forwarded: Forwarded[] = [];
   private isWaitingForRoom = false;
@@ -195,7 +197,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       const batch = end.whole(last);
       CallBatch.view(batch);
       ends.charge(end, batch.length);
-      this.command(Ordered.broadcast, { owner: end.owner, batch });
+      for (const piece of this.pieces.split(end.owner, batch)) this.command(Ordered.broadcast, piece);
     });
     serve(Requests.read, (last, end) => {
       const { calls } = CallBatch.view(end.whole(last));
@@ -221,8 +223,10 @@ export class SessionEngine extends DurableEngine<SessionState> {
     serve(Ordered.changes, (batch, context) => table.changes(ChangeBatch.view(batch), context.owner, context));
     serve(Ordered.exited, ({ owner }) => table.exited(owner));
     serve(Ordered.command, ({ operation, body }, context) => parts.command(operation, body, context));
-    this.serveVolatile(Ordered.broadcast, ({ owner, batch }) => {
-      const end = ends.byOwner.get(owner);
+    this.serveVolatile(Ordered.broadcast, (piece, _to, sender) => {
+      const batch = this.pieces.join(piece, sender);
+      if (batch === undefined) return LATER;
+      const end = ends.byOwner.get(piece.owner);
       if (end !== undefined) ends.charge(end, -batch.length);
       ends.batched(() => CallBatch.view(batch).calls.forEach((call) => parts.broadcast(call, end)));
       return LATER;
