@@ -24,6 +24,8 @@ export interface DiskFile {
 /** Plain data, so that the flight recorder can write it. */
 export interface DiskResult {
   readonly error?: string;
+  /** The error is that the file does not exist, so repeating the request is useless. */
+  readonly isMissing?: boolean;
   /** Of `list`. */
   readonly files?: readonly DiskFile[];
   /** Of `read`. */

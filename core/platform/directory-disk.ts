@@ -13,6 +13,8 @@ const REGULAR = O_NOFOLLOW | O_NONBLOCK;
 const FILE_NAME = /^[a-z0-9][a-z0-9.-]*$/;
 /** The files that stay open for writing: a log segment, a snapshot and a new segment. */
 const OPEN_FILES = 3;
+/** A file is opened again after this time, because writes to a file that somebody has deleted succeed. */
+const REOPEN_MS = 1000;
 const OK: DiskResult = {};
 
 type Write = Extract<DiskRequest, { op: 'write' }>;
@@ -21,6 +23,7 @@ type Done = (result: DiskResult) => void;
 interface OpenFile {
   readonly fd: number;
   readonly needsSync: boolean;
+  openUntil: number;
   isBusy: boolean;
 }
 
@@ -47,10 +50,13 @@ export class DirectoryDisk implements ServiceDisk {
       if (--this.running === 0 && this.whenIdle.length > 0) for (const next of this.whenIdle.splice(0)) next();
       done(result);
     };
-    if (request.op === 'write' && this.files.has(request.name)) return this.write(request, finish);
+    const isOpen = request.op === 'write' && performance.now() < (this.files.get(request.name)?.openUntil ?? 0);
+    if (isOpen) return this.write(request, finish);
     // Outside the promise chain, an exception of `done` is not mistaken for an error of the disk.
     const later: Done = (result) => process.nextTick(finish, result);
-    this.perform(request).then(later, (error) => later({ error: messageOf(error) }));
+    this.perform(request).then(later, (error: NodeJS.ErrnoException) =>
+      later({ error: messageOf(error), isMissing: error.code === 'ENOENT' }),
+    );
   }
 
   /** Closes the open files once no request is in progress. The disk remains usable. */
@@ -95,7 +101,10 @@ export class DirectoryDisk implements ServiceDisk {
   }
 
   private async open(name: string, mayCreate: boolean): Promise<void> {
+    this.close(name);
     if (mayCreate) {
+      // If the directory was deleted, it is about to exist again without the other files.
+      for (const file of this.files.values()) file.openUntil = 0;
       await mkdir(this.directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'EEXIST') throw error;
       });
@@ -117,7 +126,7 @@ export class DirectoryDisk implements ServiceDisk {
       throw error;
     }
     for (const [other, { isBusy }] of this.files) if (this.files.size >= OPEN_FILES && !isBusy) this.close(other);
-    this.files.set(name, { fd, needsSync, isBusy: true });
+    this.files.set(name, { fd, needsSync, openUntil: performance.now() + REOPEN_MS, isBusy: true });
   }
 
   private write({ name, offset, parts }: Write, done: Done): void {

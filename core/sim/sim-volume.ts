@@ -205,7 +205,7 @@ export class SimVolume {
 }
 
 function missing(path: string): DiskResult {
-  return { error: `ENOENT: no such file: ${path}` };
+  return { error: `ENOENT: no such file: ${path}`, isMissing: true };
 }
 
 /** Runs actions after a delay. It reuses timers, because a virtual clock keeps each one. */

@@ -2,6 +2,7 @@ import fs, { existsSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSyn
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { DiskRequest, DiskResult, ServiceDisk } from '../../core/base/service-disk.js';
 import { DirectoryDisk } from '../../core/platform/directory-disk.js';
@@ -89,6 +90,15 @@ describe("a service's disk", () => {
       syncBuiltinESMExports();
     }
     expect(calls).to.deep.equal(['O_DSYNC', 'fdatasync', 'fdatasync']);
+  });
+
+  it('notices that an open file was deleted: within a second, or when it creates another', async () => {
+    for (const createsOther of [true, false]) {
+      await submit(real, write('a', 0, 'x'));
+      rmSync(directory, { recursive: true });
+      await (createsOther ? submit(real, write('b', 0, 'x')) : sleep(1010));
+      expect((await submit(real, write('a', 1, 'x'))).isMissing).to.equal(true);
+    }
   });
 
   it('writes nothing outside its directory', async () => {

@@ -138,6 +138,22 @@ describe('the durable log', () => {
     expect(bench.lines[0]).to.match(/^warning .* is failing: ENOSPC/);
   });
 
+  it('writes everything again if its files are deleted', () => {
+    const bench = opened();
+    bench.store('a');
+    bench.disk.clear();
+    bench.log.append(1, bytesOf('b'));
+    bench.run(10);
+    expect([bench.log.health.state, bench.log.durableIndex, bench.log.wantsSnapshot]).to.deep.equal([
+      'failing',
+      1,
+      true,
+    ]);
+    save(bench, ['a']);
+    expect(bench.log.health.state).to.equal('ok');
+    expect([bench.open(true).state, bench.loaded, bench.entries]).to.deep.equal(['intact', ['a'], ['b']]);
+  });
+
   it('reports a disk that hangs after a second, and its recovery', () => {
     const bench = opened();
     bench.disk.trouble = 'hangs';

@@ -78,6 +78,7 @@ export class DurableLog {
     this.writer = new LogWriter(options, this.limits.segmentBytes, {
       checkpoint: () => ({ last: this.last, snapshot: this.snapshotFile, metadata: this.ownerMetadata }),
       committed: () => this.committedIndex,
+      detach: () => this.detach(),
     });
   }
 

@@ -21,6 +21,8 @@ const EMPTY: Checkpoint = { last: ORIGIN, snapshot: NO_SNAPSHOT, metadata: new U
 interface LogState {
   checkpoint(): Checkpoint;
   committed(): number;
+  /** Somebody has deleted the files. */
+  detach(): void;
 }
 
 /** Brings a log's files up to date, with one write at a time. What is added meanwhile shares the next write. */
@@ -57,10 +59,19 @@ export class LogWriter {
   ) {
     const { disk, clock, log } = options;
     this.obsolete = new ObsoleteFiles(disk);
-    this.disk = new MonitoredDisk(disk, clock, log, () => {
-      this.finishOpening();
-      options.onHealth?.();
-    });
+    this.disk = new MonitoredDisk(
+      disk,
+      clock,
+      log,
+      () => {
+        this.finishOpening();
+        options.onHealth?.();
+      },
+      () => {
+        state.detach();
+        if (this.opened === undefined) options.onHealth?.();
+      },
+    );
     this.nextTurn = clock.timer(() => {
       this.flush();
       this.callWaiters();

@@ -32,6 +32,7 @@ export class MonitoredDisk implements ServiceDisk {
     private readonly clock: Clock,
     private readonly log: Logger,
     private readonly changed: () => void,
+    private readonly fileMissing: () => void,
   ) {
     this.slow = clock.timer(() => this.checkSpeed());
     this.retry = clock.timer(() => (this.isAbandoned ? this.finish({ error: this.writeError! }) : this.attempt()));
@@ -68,6 +69,7 @@ export class MonitoredDisk implements ServiceDisk {
     // After a failed sync the kernel may have dropped the pages, so the same bytes are written again.
     if (result.error === undefined) this.finish(result);
     else this.retry.start(RETRY_MS);
+    if (result.isMissing === true && !this.isAbandoned) this.fileMissing();
     this.update();
   };
 
