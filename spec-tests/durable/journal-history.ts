@@ -5,6 +5,7 @@ import type { Line, Tip } from './journal.js';
 export const DurableProperty = {
   SAME: 'durable: all nodes apply the same changes',
   KEPT: 'durable: no acknowledged change is lost',
+  STORED: 'durable: an acknowledged change is on enough disks',
   ONCE: 'durable: a change takes effect once, and a refused one never',
   LINEARIZABLE: 'durable: reads and changes are linearizable',
   SERVES: 'durable: the service recovers',

@@ -100,6 +100,10 @@ export class JournalEngine extends DurableEngine<State> {
     return { ...this.availability, mayServe: this.mayServe, generation: this.generation };
   }
 
+  note(line: Line): void {
+    this.command(Operations.append, line);
+  }
+
   protected stage(): State {
     return { lines: [], held: new Map() };
   }

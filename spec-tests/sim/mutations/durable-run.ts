@@ -6,22 +6,20 @@ import type { JournalClient } from '../../durable/journal-cluster.js';
 import { DurableProperty, JournalHistory } from '../../durable/journal-history.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
+import { SETTLES_MS, episodesOf } from './durable-episodes.js';
 
-const STEPS = 14;
-/** Long enough for a new ring and its election. */
-const SETTLES_MS = 3000;
+const EPISODES = 2;
+const STEPS = 8;
 /** Calls of one client in a burst. Bursts begin just before faults, and when a node begins to serve. */
 const CALLS = 4;
 
-interface Kind {
+export interface Kind {
   readonly sizes: readonly number[];
   readonly quorum?: Readonly<Record<string, number>>;
   readonly votes?: 'weighted' | 'changing' | 'unlisted';
   /** Quorum itself is not exclusive under partitions or pauses: it relies on fencing. */
   readonly onlyCrashes?: boolean;
   readonly isUnanimous?: boolean;
-  /** Half of the steps are `rotate`. */
-  readonly rotates?: boolean;
 }
 
 const KINDS: readonly Kind[] = [
@@ -30,7 +28,7 @@ const KINDS: readonly Kind[] = [
   { sizes: [3, 4, 5], votes: 'changing' },
   { sizes: [2, 4], quorum: { auto_tie_breaker: 1 }, isUnanimous: true },
   { sizes: [1, 2, 3, 4], quorum: {}, votes: 'weighted' },
-  { sizes: [3], rotates: true },
+  { sizes: [3] },
   { sizes: [2], quorum: { two_node: 1, wait_for_all: 0 }, onlyCrashes: true, isUnanimous: true },
   { sizes: [3], quorum: { expected_votes: 3 }, votes: 'unlisted' },
 ];
@@ -43,12 +41,12 @@ export function runDurable(seed: number): Promise<ServiceRunResult> {
   return new DurableRun(seed).play(DurableProperty.SERVES);
 }
 
-class DurableRun extends ClusterRun {
-  protected readonly nodeIds: readonly number[];
-  protected readonly cluster: JournalCluster;
-  private readonly random: Random;
-  private readonly kind: Kind;
-  private readonly history = new JournalHistory((property, text) => this.violate(property, text));
+export class DurableRun extends ClusterRun {
+  readonly nodeIds: readonly number[];
+  readonly cluster: JournalCluster;
+  readonly random: Random;
+  readonly kind: Kind;
+  readonly history = new JournalHistory((property, text) => this.violate(property, text));
   private readonly clock: Clock;
   private readonly running = new Set<number>();
   private readonly paused = new Set<number>();
@@ -96,8 +94,12 @@ class DurableRun extends ClusterRun {
       for (const node of nodeIds) this.crash(node);
     }
     await this.recover('at first');
+    for (const episode of random.shuffled(episodesOf(this)).slice(0, EPISODES)) {
+      this.isCalm = true;
+      await episode(this, random.shuffled(nodeIds));
+      if (this.violations.length === 0) await this.recover(`after the episode ${episode.name}`);
+    }
     for (let step = 0; step < STEPS && this.violations.length === 0; step++) {
-      if (this.kind.rotates && step % 2 === 0) await this.rotate();
       for (const node of this.running) void this.burst(node);
       await cluster.run(random.logUniform(0.05, 30));
       this.harm();
@@ -113,31 +115,28 @@ class DurableRun extends ClusterRun {
     await this.recover('after a power loss');
   }
 
-  /** Each pair of three nodes forms a ring in turn. The first pair's epoch is cut short by a crash, so its successor must outrank it. */
-  private async rotate(): Promise<void> {
-    const { cluster, random } = this;
-    const [a, b, c] = random.shuffled(this.nodeIds) as [number, number, number];
-    const { volume } = cluster.disk(b);
-    const { latencyMs } = volume;
-    await this.recover('before a rotation');
-    this.isCalm = true;
-    volume.latencyMs = 100;
-    this.part([a, b]);
-    await cluster.until(() => cluster.node(a).members.length === 2, 'the first pair');
-    await cluster.run(random.uniform(20, 250));
-    this.crash(b);
-    volume.latencyMs = latencyMs;
-    this.start(b);
-    for (const pair of [
-      [b, c],
-      [a, c],
-    ]) {
-      this.part(pair);
-      await cluster.run(SETTLES_MS);
-      void this.burst(c);
-      await cluster.run(300);
-    }
-    this.isCalm = false;
+  /** Every running node gets a burst of calls, when the faults so far have had their effect. */
+  async settleAndCall(): Promise<void> {
+    await this.cluster.run(SETTLES_MS);
+    for (const node of this.running) void this.burst(node);
+    await this.cluster.run(300);
+  }
+
+  /** Sends a line that no client waits for. */
+  note(node: number): void {
+    this.cluster.engine(node).note({ text: `${++this.lines}` });
+  }
+
+  setVotes(votes: ReadonlyMap<number, number>): void {
+    for (const node of this.nodeIds) this.votes.set(node, votes);
+  }
+
+  override violate(property: string, text: string): void {
+    super.violate(property, text);
+  }
+
+  override part(side: number[]): void {
+    super.part(side);
   }
 
   private changed(node: number, state: string): void {
@@ -156,7 +155,7 @@ class DurableRun extends ClusterRun {
     return this.running.has(node) && this.cluster.durability(node).status.counts;
   }
 
-  private async burst(node: number): Promise<void> {
+  async burst(node: number): Promise<void> {
     const { random, history } = this;
     if (!this.running.has(node) || this.paused.has(node) || !this.cluster.node(node).hub.ready) return;
     const client = this.cluster.client(node);
@@ -169,9 +168,8 @@ class DurableRun extends ClusterRun {
     if (!this.paused.has(node)) client.close();
   }
 
-  private append(client: JournalClient): Promise<boolean> {
-    const padding = this.random.chance(0.02) ? 'x'.repeat(this.random.pick([2000, 40_000])) : '';
-    return this.history.append(client, { text: `${++this.lines}`, padding });
+  append(client: JournalClient, bytes = this.random.chance(0.02) ? this.random.pick([2000, 40_000]) : 0): Promise<boolean> {
+    return this.history.append(client, { text: `${++this.lines}`, padding: 'x'.repeat(bytes) });
   }
 
   private harm(): void {
@@ -224,12 +222,12 @@ class DurableRun extends ClusterRun {
     }
   }
 
-  private start(node: number): void {
+  start(node: number): void {
     this.cluster.start(node);
     this.running.add(node);
   }
 
-  private crash(node: number): void {
+  crash(node: number): void {
     if (!this.running.delete(node)) return;
     this.paused.delete(node);
     this.cluster.crash(node);

@@ -1,6 +1,6 @@
 import type { Mutation } from '../mutation.js';
 
-const SAFETY = ['durable: all nodes', 'durable: no acknowledged', 'durable: a change takes', 'durable: reads'];
+const SAFETY = ['durable: all nodes', 'durable: no acknowledged', 'durable: an acknowledged', 'durable: a change takes', 'durable: reads'];
 const LIVENESS = ['durable: the service recovers'];
 
 function mutation(
