@@ -36,6 +36,15 @@ export function unavailable(reason: UnavailableReason, text: string): Availabili
 
 export const NO_QUORUM = unavailable('no-quorum', 'this node has no quorum; start or reconnect the missing nodes');
 
+export const LOADING = recovering('this node is reading its state from disk');
+export const ELECTING = recovering('the members are agreeing on the latest state');
+export const CATCHING_UP = recovering('this node is catching up with the others');
+
+export function foreignState(service: string, node: number): Availability {
+  const text = `node ${node} has the state of another cluster or of a backup; to discard it, run there:`;
+  return unavailable('conflict', `${text} chorale accept-loss ${service}`);
+}
+
 export function nodeList(nodes: readonly number[]): string {
   return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`;
 }

@@ -6,7 +6,7 @@ import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { bodyOf } from '../../protocol/packet.js';
 import type { LogLimits } from '../storage/durable-log.js';
-import { NO_QUORUM, SERVING, recovering, unavailable } from './availability.js';
+import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { Continuity } from './continuity.js';
 import { elect } from './election.js';
@@ -17,21 +17,15 @@ import { Promised, Report, Round } from './messages.proto.js';
 import { DISKS_FAIL, Requests } from './requests.js';
 import { Rounds } from './rounds.js';
 import type { DurableService } from './service.js';
+import { areConfigured, standingOf } from './standing.js';
+import type { Standing } from './standing.js';
 import { needsOperator, statusOf } from './status.js';
-import { meetsEveryMajority, sameVoters, votersOf } from './voters.js';
+import { meetsEveryMajority } from './voters.js';
 import { EPOCH_BYTES, Fn, decodeFetch, decodeReport, doubleAt, pair } from './wire.js';
 
 /** The interval at which the configuration is compared with the last report. Unanimous voters also watch for their own pauses. */
 const CHECK_MS = 1000;
 const UNANIMOUS_CHECK_MS = 250;
-
-const LOADING = recovering('this node is reading its state from disk');
-const ELECTING = recovering('the members are agreeing on the latest state');
-const CATCHING_UP = recovering('this node is catching up with the others');
-
-/** The parts of a report whose change calls for a new round. */
-type Standing = Pick<Report, 'loading' | 'quorate' | 'ownVotes' | 'disjointQuorums' | 'diskFails' | 'acceptsLoss'> &
-  Required<Pick<Report, 'configured'>>;
 
 /** One node's part in durable replication. docs/internals/durable-replication.md describes the protocol. */
 export class Replica<S> implements Durability {
@@ -119,10 +113,7 @@ export class Replica<S> implements Durability {
 
   get isSettled(): boolean {
     const voters = this.epoch?.plan.start.voters;
-    if (!this.isServing || voters === undefined) return false;
-    const { configured, disjointQuorums } = this.standing();
-    if (voters.unanimous) return disjointQuorums && voters.nodes.every((node) => configured.nodes.includes(node));
-    return !disjointQuorums && (configured.nodes.length === 0 || sameVoters(voters, configured));
+    return this.isServing && voters !== undefined && areConfigured(voters, this.standing());
   }
 
   get status(): DurabilityStatus {
@@ -187,17 +178,7 @@ export class Replica<S> implements Durability {
   }
 
   private standing(): Standing {
-    const { votes, ownVotes, expectedVotes, disjoint } = this.cluster.rules();
-    return {
-      loading: this.copy.isLoading,
-      quorate: this.context.quorum.quorate,
-      configured: votersOf(votes, votes.size === 0 ? expectedVotes : 0),
-      ownVotes,
-      disjointQuorums: disjoint,
-      // A majority goes on without a disk. Only unanimous voters have to be replaced.
-      diskFails: disjoint && this.copy.log.health.state !== 'ok',
-      acceptsLoss: this.accepted !== undefined,
-    };
+    return standingOf(this.cluster.rules(), this.context.quorum.quorate, this.copy, this.accepted !== undefined);
   }
 
   private report(): Uint8Array {
@@ -271,10 +252,7 @@ export class Replica<S> implements Durability {
     if (plan === undefined) this.verdict = outcome as Availability;
     else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan);
     else if (this.reported!.loading) this.verdict = LOADING;
-    else {
-      const text = `node ${context.nodeId} has the state of another cluster or of a backup; to discard it, run there:`;
-      this.verdict = unavailable('conflict', `${text} chorale accept-loss ${service.name}`);
-    }
+    else this.verdict = foreignState(service.name, context.nodeId);
     if (!context.quorum.quorate) this.verdict = NO_QUORUM;
     const { verdict } = this;
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isUsed))

@@ -13,7 +13,7 @@ export function episodesOf({ kind, nodeIds }: DurableRun): Episode[] {
   if (kind.isUnanimous) return [oneDiskWorks, staleNodeReturns];
   if (kind.votes === 'weighted') return [];
   if (kind.votes === 'changing') return [votersChange, votersChange];
-  return [oneDiskWorks, ...(nodeIds.length === 3 ? [pairsTakeTurns, copyIsLost, changeIsOvertaken] : [])];
+  return [oneDiskWorks, sidesDeliverApart, pausedNodeReads, ...(nodeIds.length === 3 ? [pairsTakeTurns, copyIsLost, changeIsOvertaken] : [])];
 }
 
 /** One node stores changes that the others lose with their power. They go on without it. */
@@ -70,7 +70,10 @@ async function crashInElection(run: DurableRun, nodes: number[], begin: () => Pr
   await begin();
   await run.cluster.run(run.random.uniform(0.3, 2.2) * SLOW_DISK_MS);
   for (const [at, node] of nodes.entries()) {
+    // The write in progress is lost.
+    run.cluster.disk(node).trouble = 'full';
     run.crash(node);
+    run.cluster.disk(node).trouble = undefined;
     volumes[at]!.latencyMs = latencies[at]!;
     run.start(node);
   }
@@ -100,6 +103,30 @@ async function changeIsOvertaken(run: DurableRun, [node, other]: number[]): Prom
   run.part([node!]);
   await cluster.run(SETTLES_MS);
   for (let line = 0; line < 4; line++) await cluster.settled(run.append(cluster.client(other!), 2000));
+}
+
+/** A busy ring loses frames and then splits, so that each side delivers its own messages past those that it lacks. */
+async function sidesDeliverApart(run: DurableRun, nodes: number[]): Promise<void> {
+  const { cluster } = run;
+  cluster.lose(0.3);
+  for (let line = 0; line < 15; line++) {
+    for (const node of nodes) run.note(node);
+    await cluster.run(0.3);
+  }
+  run.part(nodes.slice(0, 1));
+  cluster.lose(0);
+  await run.settleAndCall();
+}
+
+/** A node wakes from a pause with a token of its old ring, and with a read that began after the others had gone on. */
+async function pausedNodeReads(run: DurableRun, [node, other]: number[]): Promise<void> {
+  const { cluster, history } = run;
+  const client = cluster.client(node!);
+  cluster.pause(node!);
+  await cluster.run(SETTLES_MS);
+  await cluster.settled(run.append(cluster.client(other!)));
+  void history.read(client);
+  cluster.resume(node!);
 }
 
 /** Half of the nodes go on alone and then stop. The other half returns first. */

@@ -8,7 +8,7 @@ import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 import { SETTLES_MS, episodesOf } from './durable-episodes.js';
 
-const EPISODES = 2;
+const EPISODES = 3;
 const STEPS = 8;
 /** Calls of one client in a burst. Bursts begin just before faults, and when a node begins to serve. */
 const CALLS = 4;

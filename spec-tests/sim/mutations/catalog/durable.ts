@@ -159,4 +159,11 @@ export const durableMutations: readonly Mutation[] = [
     'this.reads.add({ run, fail: () => refuse(...this.refusal) });',
     'run();',
   ),
+  mutation(
+    'reads-after-an-agreed-barrier',
+    'a barrier shows that all members are still on the ring',
+    'replica.ts',
+    'Guarantee.SAFE',
+    'Guarantee.AGREED',
+  ),
 ];

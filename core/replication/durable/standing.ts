@@ -1,0 +1,29 @@
+import type { QuorumRules } from '../../host/durability.js';
+import type { LocalCopy } from './local-copy.js';
+import type { Report, Voters } from './messages.proto.js';
+import { sameVoters, votersOf } from './voters.js';
+
+/** The parts of a report whose change calls for a new round. */
+export type Standing = Pick<Report, 'loading' | 'quorate' | 'ownVotes' | 'disjointQuorums' | 'diskFails' | 'acceptsLoss'> &
+  Required<Pick<Report, 'configured'>>;
+
+export function standingOf<S>(rules: QuorumRules, quorate: boolean, copy: LocalCopy<S>, acceptsLoss: boolean): Standing {
+  const { votes, ownVotes, expectedVotes, disjoint } = rules;
+  return {
+    loading: copy.isLoading,
+    quorate,
+    configured: votersOf(votes, votes.size === 0 ? expectedVotes : 0),
+    ownVotes,
+    disjointQuorums: disjoint,
+    // A majority goes on without a disk. Only unanimous voters have to be replaced.
+    diskFails: disjoint && copy.log.health.state !== 'ok',
+    acceptsLoss,
+  };
+}
+
+/** Whether these voters are the ones that a node's configuration asks for. */
+export function areConfigured(voters: Voters, { configured, disjointQuorums }: Standing): boolean {
+  if (voters.unanimous !== disjointQuorums) return false;
+  if (configured.nodes.length === 0) return true;
+  return voters.unanimous ? voters.nodes.every((node) => configured.nodes.includes(node)) : sameVoters(voters, configured);
+}
