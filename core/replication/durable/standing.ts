@@ -4,10 +4,18 @@ import type { Report, Voters } from './messages.proto.js';
 import { sameVoters, votersOf } from './voters.js';
 
 /** The parts of a report whose change calls for a new round. */
-export type Standing = Pick<Report, 'loading' | 'quorate' | 'ownVotes' | 'disjointQuorums' | 'diskFails' | 'acceptsLoss'> &
+export type Standing = Pick<
+  Report,
+  'loading' | 'quorate' | 'ownVotes' | 'disjointQuorums' | 'diskFails' | 'acceptsLoss'
+> &
   Required<Pick<Report, 'configured'>>;
 
-export function standingOf<S>(rules: QuorumRules, quorate: boolean, copy: LocalCopy<S>, acceptsLoss: boolean): Standing {
+export function standingOf<S>(
+  rules: QuorumRules,
+  quorate: boolean,
+  copy: LocalCopy<S>,
+  acceptsLoss: boolean,
+): Standing {
   const { votes, ownVotes, expectedVotes, disjoint } = rules;
   return {
     loading: copy.isLoading,
@@ -25,5 +33,7 @@ export function standingOf<S>(rules: QuorumRules, quorate: boolean, copy: LocalC
 export function areConfigured(voters: Voters, { configured, disjointQuorums }: Standing): boolean {
   if (voters.unanimous !== disjointQuorums) return false;
   if (configured.nodes.length === 0) return true;
-  return voters.unanimous ? voters.nodes.every((node) => configured.nodes.includes(node)) : sameVoters(voters, configured);
+  return voters.unanimous
+    ? voters.nodes.every((node) => configured.nodes.includes(node))
+    : sameVoters(voters, configured);
 }

@@ -13,7 +13,12 @@ export function episodesOf({ kind, nodeIds }: DurableRun): Episode[] {
   if (kind.isUnanimous) return [oneDiskWorks, staleNodeReturns];
   if (kind.votes === 'weighted') return [];
   if (kind.votes === 'changing') return [votersChange, votersChange];
-  return [oneDiskWorks, sidesDeliverApart, pausedNodeReads, ...(nodeIds.length === 3 ? [pairsTakeTurns, copyIsLost, changeIsOvertaken] : [])];
+  return [
+    oneDiskWorks,
+    sidesDeliverApart,
+    pausedNodeReads,
+    ...(nodeIds.length === 3 ? [pairsTakeTurns, copyIsLost, changeIsOvertaken] : []),
+  ];
 }
 
 /** One node stores changes that the others lose with their power. They go on without it. */

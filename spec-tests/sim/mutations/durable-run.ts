@@ -168,7 +168,10 @@ export class DurableRun extends ClusterRun {
     if (!this.paused.has(node)) client.close();
   }
 
-  append(client: JournalClient, bytes = this.random.chance(0.02) ? this.random.pick([2000, 40_000]) : 0): Promise<boolean> {
+  append(
+    client: JournalClient,
+    bytes = this.random.chance(0.02) ? this.random.pick([2000, 40_000]) : 0,
+  ): Promise<boolean> {
     return this.history.append(client, { text: `${++this.lines}`, padding: 'x'.repeat(bytes) });
   }
 

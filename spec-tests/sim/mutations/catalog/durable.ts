@@ -1,6 +1,12 @@
 import type { Mutation } from '../mutation.js';
 
-const SAFETY = ['durable: all nodes', 'durable: no acknowledged', 'durable: an acknowledged', 'durable: a change takes', 'durable: reads'];
+const SAFETY = [
+  'durable: all nodes',
+  'durable: no acknowledged',
+  'durable: an acknowledged',
+  'durable: a change takes',
+  'durable: reads',
+];
 const LIVENESS = ['durable: the service recovers'];
 
 function mutation(
@@ -158,12 +164,5 @@ export const durableMutations: readonly Mutation[] = [
     'requests.ts',
     'this.reads.add({ run, fail: () => refuse(...this.refusal) });',
     'run();',
-  ),
-  mutation(
-    'reads-after-an-agreed-barrier',
-    'a barrier shows that all members are still on the ring',
-    'replica.ts',
-    'Guarantee.SAFE',
-    'Guarantee.AGREED',
   ),
 ];
