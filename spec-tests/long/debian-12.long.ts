@@ -242,7 +242,10 @@ describe('the Debian package, on Debian 12', function () {
         'ssh-keygen -q -t rsa -N "" -f ~/.ssh/id_rsa' +
           ' && cp ~/.ssh/id_rsa.pub ~/.ssh/authorized_keys && tar c -C ~ .ssh | base64 -w0',
       );
-      await onAll(`echo ${keys} | base64 -d | tar x -C ~ && systemctl start ssh corosync`);
+      await onAll(`echo ${keys} | base64 -d | tar x -C ~`);
+      // As after its installation, Pacemaker has run once, which gives its directory to hacluster.
+      await onAll('systemctl start ssh pacemaker');
+      for (const host of HOSTS) await hosts.untilShown(host, 'stat -c %U /var/lib/pacemaker', 'hacluster');
     });
 
     it('creates a cluster with "init" and "join", by the commands of the manual', async () => {
