@@ -1,28 +1,7 @@
 /** The messages between a program and the thread of its embedded node. */
 import type { MessagePort } from 'node:worker_threads';
-import type { Severity } from '../base/logger.js';
 
-export interface EmbeddedPeer {
-  readonly id: number;
-  readonly name: string;
-  /** One for each link. */
-  readonly addresses: readonly string[];
-}
-
-/** The validated options of `startNode`: the thread's `workerData`. */
-export interface EmbeddedSettings {
-  readonly self: EmbeddedPeer;
-  readonly nodes: readonly EmbeddedPeer[];
-  readonly port: number;
-  /** Missing: packets are not encrypted. */
-  readonly key?: Uint8Array;
-  /** An absolute path. */
-  readonly stateDir: string;
-  readonly totem: Readonly<Record<string, string>>;
-  readonly services: readonly string[];
-  readonly instance?: string;
-  readonly logLevel: Severity;
-}
+export type { EmbeddedPeer, EmbeddedSettings } from './embedded-settings.js';
 
 export type StartFailure = 'INVALID_ARGUMENT' | 'ADDRESS_IN_USE' | 'STATE_DIR_IN_USE' | 'START_FAILED';
 

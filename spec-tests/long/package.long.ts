@@ -25,5 +25,6 @@ describe(`the package${SLICE_TITLE}`, () => {
     });
     expect(status, `${stdout}${stderr}`).to.equal(0);
     expect(stdout.match(/^result: all nodes delivered the same order/gm), stdout).to.have.length(versions.length);
+    expect(stdout.match(/^the client reads red$/gm), stdout).to.have.length(versions.length);
   });
 });

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { SEVERITIES } from '../../base/logger.js';
 import type { Severity } from '../../base/logger.js';
-import type { EmbeddedPeer, EmbeddedSettings } from '../../protocol/embedded.js';
+import type { EmbeddedPeer, EmbeddedSettings } from '../../protocol/embedded-settings.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 
 /** An IP address or a host name, or one for each of up to eight links. */

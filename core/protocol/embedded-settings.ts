@@ -1,0 +1,24 @@
+/** Apart from the messages, so that the public types of `startNode` do not depend on Node's. */
+import type { Severity } from '../base/logger.js';
+
+export interface EmbeddedPeer {
+  readonly id: number;
+  readonly name: string;
+  /** One for each link. */
+  readonly addresses: readonly string[];
+}
+
+/** The validated options of `startNode`: the thread's `workerData`. */
+export interface EmbeddedSettings {
+  readonly self: EmbeddedPeer;
+  readonly nodes: readonly EmbeddedPeer[];
+  readonly port: number;
+  /** Missing: packets are not encrypted. */
+  readonly key?: Uint8Array;
+  /** An absolute path. */
+  readonly stateDir: string;
+  readonly totem: Readonly<Record<string, string>>;
+  readonly services: readonly string[];
+  readonly instance?: string;
+  readonly logLevel: Severity;
+}
