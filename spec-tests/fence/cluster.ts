@@ -3,6 +3,7 @@ import type { Capabilities, ClusterElement, Files, Plugin, Processes } from 'cho
 import { SimulatedCluster, SimulatedProcesses } from 'chorale/testing';
 import type { SimulatedProcess } from 'chorale/testing';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
+import type { RingParameters } from '../../core/totem/srp/parameters.js';
 import amfPlugin from '../../plugins/amf/index.js';
 import { configurationOf } from '../../plugins/fence/configuration/document.js';
 import { FenceEngine } from '../../plugins/fence/engine.js';
@@ -21,6 +22,7 @@ export interface AgentRun {
   readonly target: number;
   readonly action: string;
   readonly process: SimulatedProcess;
+  hasActed: boolean;
 }
 
 /** `late`: it switches at once, and exits long afterwards. */
@@ -29,6 +31,9 @@ export type AgentBehaviour = 'works' | 'fails' | 'hangs' | 'late';
 export interface FenceClusterOptions {
   readonly nodes?: number;
   readonly seed?: number;
+  readonly parameters?: RingParameters;
+  /** False: every partition is quorate, as with `two_node`. */
+  readonly hasQuorum?: boolean;
   /** The attributes of `fence_daemon`. */
   readonly daemon?: Attributes;
   /** The children of a `clusternode`. Default: one method with the device `power`. */
@@ -64,6 +69,7 @@ export class FenceCluster {
   behaviour: (run: AgentRun) => AgentBehaviour = () => 'works';
   /** Called when an agent has switched a node off or cut it off. */
   switched: (run: AgentRun) => void = () => undefined;
+  workStarted: (nodeId: number) => void = () => undefined;
   private readonly frozen = new Set<number>();
   private readonly reloads = new Map<number, () => void>();
 
@@ -72,8 +78,8 @@ export class FenceCluster {
     this.cluster = new SimulatedCluster({
       nodes: this.ids,
       seed: options.seed ?? 1,
-      coreServices: true,
-      parameters: DEFAULT_RING_PARAMETERS,
+      coreServices: options.hasQuorum ?? true,
+      parameters: options.parameters ?? DEFAULT_RING_PARAMETERS,
       plugins: (nodeId) => [
         ...(options.plugins?.(nodeId) ?? []),
         this.plugin(nodeId),
@@ -208,6 +214,7 @@ export class FenceCluster {
           ...inner,
           start: (command, listener) => {
             const running = inner.start(command, listener);
+            if (command.program === '/work') this.workStarted(nodeId);
             if (command.input !== undefined) this.runAgent(nodeId, processes.started.at(-1)!);
             // A real process reports its end after the call has returned.
             return { signal: (name) => this.after(nodeId, 1, () => running.signal(name)) };
@@ -229,6 +236,7 @@ export class FenceCluster {
       target: Number(port),
       action,
       process,
+      hasActed: false,
     };
     this.runs.push(run);
     const behaviour = this.behaviour(run);
@@ -246,6 +254,7 @@ export class FenceCluster {
 
   private act(run: AgentRun): number {
     const { device: name, action, target, process } = run;
+    run.hasActed = true;
     if (action === 'list') process.print(this.ids.map((id) => `${id},host ${id}\n`).join(''));
     if (action === 'status') return (name === 'fabric' ? this.cutOff.has(target) : !this.up.has(target)) ? 2 : 0;
     if (action === 'on' && name === 'fabric') this.cutOff.delete(target);

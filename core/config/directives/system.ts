@@ -62,6 +62,7 @@ export const SYSTEM_DIRECTIVES = [
     meaning: 'Run a JIT warm-up before joining.',
     own: true,
     status: 'ignored',
+    harmless: ['no'],
     note: 'The daemon has no JIT warm-up.',
     harmless: ['no'],
   },

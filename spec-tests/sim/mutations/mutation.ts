@@ -32,6 +32,7 @@ export interface Mutation {
     | 'applications'
     | 'cman'
     | 'votes'
+    | 'fence'
     | 'clustermap'
     | 'durablemap'
     | 'upgrade'

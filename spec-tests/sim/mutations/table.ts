@@ -6,6 +6,7 @@ import { cmanMutations } from './catalog/cman.js';
 import { durableMutations } from './catalog/durable.js';
 import { storageMutations } from './catalog/storage.js';
 import { failoverMutations } from './catalog/failover.js';
+import { fenceMutations } from './catalog/fence.js';
 import { linkMutations } from './catalog/links.js';
 import { managementMutations } from './catalog/management.js';
 import { membershipMutations } from './catalog/membership.js';
@@ -31,6 +32,7 @@ export const mutations: readonly Mutation[] = [
   ...failoverMutations,
   ...applicationMutations,
   ...cmanMutations,
+  ...fenceMutations,
   ...sessionMutations,
   ...clusterMapMutations,
   ...mapMutations,

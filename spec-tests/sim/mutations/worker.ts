@@ -35,6 +35,7 @@ process.once('message', ({ patched }: WorkerStart) => {
   const restarts = import('./restart-run.js');
   const applications = import('./application-run.js');
   const cman = import('./cman-run.js');
+  const fence = import('./fence-run.js');
   const votes = import('./cman-votes-run.js');
   const clusterMap = import('./cluster-map-run.js');
   const map = import('./map-run.js');
@@ -61,6 +62,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       applications,
       cman,
       votes,
+      fence,
       clusterMap,
       map,
       durable,
@@ -82,6 +84,7 @@ process.once('message', ({ patched }: WorkerStart) => {
       restarts: async () => (await restarts).runRestarts(seed),
       applications: async () => (await applications).runApplications(seed),
       cman: async () => (await cman).runCman(seed),
+      fence: async () => (await fence).runFence(seed),
       votes: async () => (await votes).runVotes(seed),
       management: async () => (await import('./management-run.js')).runManagement(seed),
       clustermap: async () => (await clusterMap).runClusterMap(seed),
