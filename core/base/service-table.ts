@@ -41,4 +41,5 @@ export const BUNDLED_COMMANDS: readonly (readonly [command: string, plugin: stri
   ['cman', 'chorale/cman'],
   ['qdisk', 'chorale/cman'],
   ['amf', 'chorale/amf'],
+  ['fence', 'chorale/fence'],
 ];

@@ -1,6 +1,7 @@
 import { definePlugin } from 'chorale/sdk/engine';
 import { sourceOf } from './configuration/source.js';
 import { FenceEngine } from './engine.js';
+import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
 
 export * from './client.js';
@@ -14,4 +15,6 @@ export default definePlugin({
   requires: ['configuration', 'files', 'machine', 'processes'],
   ringExtensions: ['membershipHints'],
   create: (context) => new FenceEngine(context, sourceOf(context.capability('configuration'))),
+  commands: { fence: new URL('./cli/index.js', import.meta.url) },
+  monitoring,
 });

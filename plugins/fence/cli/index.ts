@@ -1,0 +1,166 @@
+import { userInfo } from 'node:os';
+import { createInterface } from 'node:readline/promises';
+import { CommandError, CommandExit, done, followService, printable, show, tableLines, withExamples, withJson, withService } from 'chorale/sdk/cli';
+import type { Command, CommandContext, CommandFamily, CommandIo, JsonOption } from 'chorale/sdk/cli';
+import { CsError, SaError } from 'chorale/sdk/library';
+import type { ConnectOptions } from 'chorale/sdk/library';
+import { openFence } from '../client.js';
+import type { FenceClient, PortStatus } from '../client.js';
+import { warningsOf } from '../warnings.js';
+import { historyLines, statusLines } from './lines.js';
+
+const fenceFamily: CommandFamily = (program, context) => {
+  const fence = program
+    .command('fence')
+    .summary('fencing (STONITH)')
+    .description('Shows and controls the fence service, chorale/fence, which switches failed nodes off before their work moves.');
+  withExamples(fence, [
+    ['Test all devices without switching anything:', ['chorale fence check']],
+    ['Let the cluster go on after you have switched a node off by hand:', ['chorale fence ack n3']],
+  ]);
+  addShowing(fence, context);
+  addSwitching(fence, context);
+  addDevices(fence, context);
+};
+
+export default fenceFamily;
+
+function addShowing(fence: Command, { io, daemon, finish }: CommandContext): void {
+  withJson(fence.command('status', { isDefault: true }))
+    .summary('nodes, pending fencing and devices (the default)')
+    .description('Shows the state of each node and device. It exits with 4 if there is a warning.')
+    .action(async (json: JsonOption) => {
+      const status = await withService(daemon(), open, (client) => asCsError(client.status()));
+      const warnings = warningsOf(status);
+      show(io, json, { ...status, warnings }, () => statusLines(status, warnings, io.style).join('\n'));
+      if (warnings.length > 0) finish(CommandExit.UNHEALTHY);
+    });
+  withJson(fence.command('history'))
+    .summary('past fencing')
+    .description('Shows the last 500 events, oldest first. The history lasts as long as one node runs.')
+    .action(async (json: JsonOption) => {
+      const [events, { nodes }] = await withService(daemon(), open, (client) =>
+        asCsError(Promise.all([client.history(), client.status()])),
+      );
+      show(io, json, events, () => historyLines(events, nodes, io.style).join('\n'));
+    });
+}
+
+function addSwitching(fence: Command, context: CommandContext): void {
+  const { io } = context;
+  withJson(fence.command('node'))
+    .summary('fence a node now')
+    .description("Runs the node's fence methods from another node, and waits for the result.")
+    .argument('<node>', 'its name or id')
+    .option('--since <seconds>', 'the time of its failure, in seconds since 1970: a later fencing is not repeated')
+    .action(async (node: string, options: JsonOption & { readonly since?: string }) => {
+      const since = options.since === undefined ? undefined : new Date(1000 * Number(options.since));
+      if (since !== undefined && !(since.getTime() >= 0))
+        throw new CommandError(CommandExit.USAGE, '--since takes a number of seconds since 1970');
+      if (!options.json) io.err(`fencing ${node} ...`);
+      await withAgents(context, (client) => client.fence(node, { by: caller(), ...(since && { since }) }));
+      done(io, options, `${node} is fenced`);
+    });
+  withJson(fence.command('unfence'))
+    .summary("enable a node's fabric ports")
+    .description("Runs the node's unfence devices. On a node that was fenced and kept running, it also lets that node work again.")
+    .argument('[node]', 'its name or id; default: this node')
+    .action(async (node: string | undefined, json: JsonOption) => {
+      await withAgents(context, (client) => client.unfence(node));
+      done(io, json, `${node ?? 'this node'} is unfenced`);
+    });
+  withJson(fence.command('ack'))
+    .summary('declare that a node is off')
+    .description('Ends the fencing of a node that you have switched off by hand. If it still runs, its work will run twice.')
+    .argument('<node>', 'its name or id')
+    .option('-y, --yes', 'do not ask on a terminal')
+    .action(async (node: string, options: JsonOption & { readonly yes?: true }) => {
+      if (!options.yes && io.stdin.isTTY) await confirm(io, node);
+      await withAgents(context, (client) => client.acknowledge(node, { by: caller() }));
+      done(io, options, `${node} counts as fenced`);
+    });
+}
+
+function addDevices(fence: Command, context: CommandContext): void {
+  const { io, finish } = context;
+  const columns = (...titles: string[]) => titles.map((title) => ({ title }));
+  withJson(fence.command('list'))
+    .summary("a device's ports and their aliases")
+    .description('Asks a device, or each one, for its ports.')
+    .argument('[device]', 'its name; default: all devices')
+    .action(async (device: string | undefined, json: JsonOption) => {
+      const ports = await withAgents(context, async (client) => {
+        const names = device === undefined ? (await client.status()).devices.map(({ name }) => name) : [device];
+        const lists = names.map(async (name) => (await client.ports(name)).map((port) => ({ device: name, ...port })));
+        return (await Promise.all(lists)).flat();
+      });
+      const rows = ports.map(({ device: name, port, alias }) => [name, port, alias].map(printable));
+      show(io, json, ports, () => tableLines(columns('device', 'port', 'alias'), rows, io.style).join('\n'));
+    });
+  withJson(fence.command('check'))
+    .summary('test every device, without switching anything')
+    .description("Asks every device, from this node, for the status of each node's port. It exits with 1 if one fails, or a node has no method.")
+    .action(async (json: JsonOption) => {
+      const ports: PortStatus[] = [];
+      const problems = await withAgents(context, async (client) => {
+        const status = await client.status();
+        for (const { name, methods } of status.nodes) {
+          if (!json.json && methods.length > 0) io.err(`checking ${printable(name)} ...`);
+          if (methods.length > 0) ports.push(...(await client.portStatus(name)));
+        }
+        return [...status.problems, ...portProblems(ports, status.nodes)];
+      });
+      const rows = ports.map(({ node, method, device, status }) => [node, method, device, status].map(printable));
+      show(io, json, { ports, problems }, () =>
+        [
+          ...tableLines(columns('node', 'method', 'device', 'status'), rows, io.style),
+          ...problems.map((text) => `${io.style.yellow('!')} ${printable(text)}`),
+        ].join('\n'),
+      );
+      if (problems.length > 0) finish(CommandExit.FAILED);
+    });
+}
+
+function portProblems(ports: readonly PortStatus[], nodes: Awaited<ReturnType<FenceClient['status']>>['nodes']): string[] {
+  return nodes.flatMap(({ name, methods, state, isOnRing }) => {
+    if (methods.length === 0) return [`${name} has no fence method`];
+    return ports
+      .filter(({ node }) => node === name)
+      .flatMap(({ device, status, error }) => {
+        if (status === 'error') return [`${name}: ${error!}`];
+        // An agent reports success for a port that is off already.
+        const isWrong = status === 'off' && isOnRing && state === 'member';
+        return isWrong ? [`${name} runs, but its port on ${device} is off: check the port's name`] : [];
+      });
+  });
+}
+
+async function confirm(io: CommandIo, node: string): Promise<void> {
+  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  io.err(`If ${node} is not off, two nodes will run its work, and shared storage may be destroyed.`);
+  const answer = await terminal.question(`Is ${node} off? Type "yes": `).finally(() => terminal.close());
+  if (answer.trim() !== 'yes') throw new CommandError(CommandExit.FAILED, 'nothing was acknowledged');
+}
+
+function caller(): string {
+  const user = process.env['SUDO_USER'] ?? (process.getuid!() === 0 ? 'root' : userInfo().username);
+  return `${user} (chorale fence)`;
+}
+
+/** Agents have their own timeouts, which are longer than that of a command. */
+function withAgents<T>({ daemon }: CommandContext, work: (client: FenceClient) => Promise<T>): Promise<T> {
+  return followService(daemon(), open, (client) => asCsError(work(client)));
+}
+
+function open(where: ConnectOptions): Promise<FenceClient> {
+  return asCsError(openFence(where));
+}
+
+/** Commands explain a CsError, which has the same codes. */
+async function asCsError<T>(work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    throw error instanceof SaError ? new CsError(error.code, error.advice) : error;
+  }
+}
