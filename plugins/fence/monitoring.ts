@@ -26,7 +26,9 @@ export const monitoring: PluginMonitoring<FenceEngine> = {
       type: 'gauge',
       help: 'The time at which a node was last fenced',
       samples: ({ status }) =>
-        status.nodes.flatMap(({ name, lastFence }) => (lastFence ? [[{ node: name }, lastFence.timeMs / 1000] as const] : [])),
+        status.nodes.flatMap(({ name, lastFence }) =>
+          lastFence ? [[{ node: name }, lastFence.timeMs / 1000] as const] : [],
+        ),
     },
     {
       name: 'device_up',

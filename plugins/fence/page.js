@@ -6,7 +6,10 @@ const MAX_EVENTS = 10;
 export default function draw({ nodes, devices, history }, { el, table, state }) {
   const timeOf = (timeMs) => new Date(timeMs).toLocaleString();
   const nameOf = (id) => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
-  const deviceOf = (name) => [state(devices.find((one) => one.name === name).error === '' ? 'plain' : 'bad', name), ' '];
+  const deviceOf = (name) => [
+    state(devices.find((one) => one.name === name).error === '' ? 'plain' : 'bad', name),
+    ' ',
+  ];
   const rows = nodes.map(({ name, state: how, victim, methods, lastFence }) => [
     name,
     state(BADGES[how], victim === undefined ? how : STAGES[victim.stage]),
@@ -16,7 +19,9 @@ export default function draw({ nodes, devices, history }, { el, table, state }) 
   const events = history
     .slice(-MAX_EVENTS)
     .toReversed()
-    .map(({ timeMs, nodeId, kind, text }) => el('li', {}, el('time', {}, timeOf(timeMs)), ` ${nameOf(nodeId)} ${kind}: ${text}`));
+    .map(({ timeMs, nodeId, kind, text }) =>
+      el('li', {}, el('time', {}, timeOf(timeMs)), ` ${nameOf(nodeId)} ${kind}: ${text}`),
+    );
   return [
     el('h2', {}, 'Fencing'),
     table(['Node', 'State', 'Devices', 'Last fenced'], rows),

@@ -13,7 +13,11 @@ export function stateText({ state, victim, isOnRing, hasService }: FenceNodeStat
 /** The conditions that need an operator. */
 export function warningsOf(status: FenceStatus): string[] {
   const { nodes, devices, problems, unfenceError } = status;
-  const namesOf = (wanted: (node: FenceNodeStatus) => boolean): string => nodes.filter(wanted).map(({ name }) => name).join(', ');
+  const namesOf = (wanted: (node: FenceNodeStatus) => boolean): string =>
+    nodes
+      .filter(wanted)
+      .map(({ name }) => name)
+      .join(', ');
   const unprotected = namesOf(({ methods }) => methods.length === 0);
   const outside = namesOf(({ state, isOnRing }) => isOnRing && state === 'outside');
   return [
@@ -21,7 +25,9 @@ export function warningsOf(status: FenceStatus): string[] {
     ...(unfenceError === '' ? [] : [`this node cannot unfence itself, and takes no work: ${unfenceError}`]),
     ...devices.flatMap(({ name, error }) => (error === '' ? [] : `fence device ${name} fails: ${error}`)),
     ...problems.map((problem) => `fencing is misconfigured: ${problem}`),
-    ...(unprotected === '' ? [] : [`no fence method for ${unprotected}: after a failure, work waits for "chorale fence ack"`]),
+    ...(unprotected === ''
+      ? []
+      : [`no fence method for ${unprotected}: after a failure, work waits for "chorale fence ack"`]),
     ...(outside === '' ? [] : [`not in the fence domain: ${outside}; load chorale/fence there`]),
   ];
 }
@@ -29,7 +35,9 @@ export function warningsOf(status: FenceStatus): string[] {
 function nodeWarnings(node: FenceNodeStatus, status: FenceStatus): string[] {
   const { name, state, victim, isOnRing } = node;
   if (state === 'fenced' && isOnRing)
-    return [`${name} is fenced but still on the ring, and takes no work: restart it, or run "chorale fence unfence" on it`];
+    return [
+      `${name} is fenced but still on the ring, and takes no work: restart it, or run "chorale fence unfence" on it`,
+    ];
   if (victim === undefined) return [];
   if (victim.failures === 0) return [`${name} is not fenced yet, and its work waits: ${stateText(node, status)}`];
   return [

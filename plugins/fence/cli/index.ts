@@ -1,6 +1,17 @@
 import { userInfo } from 'node:os';
 import { createInterface } from 'node:readline/promises';
-import { CommandError, CommandExit, done, followService, printable, show, tableLines, withExamples, withJson, withService } from 'chorale/sdk/cli';
+import {
+  CommandError,
+  CommandExit,
+  done,
+  followService,
+  printable,
+  show,
+  tableLines,
+  withExamples,
+  withJson,
+  withService,
+} from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CommandIo, JsonOption } from 'chorale/sdk/cli';
 import { CsError, SaError } from 'chorale/sdk/library';
 import type { ConnectOptions } from 'chorale/sdk/library';
@@ -13,7 +24,9 @@ const fenceFamily: CommandFamily = (program, context) => {
   const fence = program
     .command('fence')
     .summary('fencing (STONITH)')
-    .description('Shows and controls the fence service, chorale/fence, which switches failed nodes off before their work moves.');
+    .description(
+      'Shows and controls the fence service, chorale/fence, which switches failed nodes off before their work moves.',
+    );
   withExamples(fence, [
     ['Test all devices without switching anything:', ['chorale fence check']],
     ['Let the cluster go on after you have switched a node off by hand:', ['chorale fence ack n3']],
@@ -63,7 +76,9 @@ function addSwitching(fence: Command, context: CommandContext): void {
     });
   withJson(fence.command('unfence'))
     .summary("enable a node's fabric ports")
-    .description("Runs the node's unfence devices. On a node that was fenced and kept running, it also lets that node work again.")
+    .description(
+      "Runs the node's unfence devices. On a node that was fenced and kept running, it also lets that node work again.",
+    )
     .argument('[node]', 'its name or id; default: this node')
     .action(async (node: string | undefined, json: JsonOption) => {
       await withAgents(context, (client) => client.unfence(node));
@@ -71,7 +86,9 @@ function addSwitching(fence: Command, context: CommandContext): void {
     });
   withJson(fence.command('ack'))
     .summary('declare that a node is off')
-    .description('Ends the fencing of a node that you have switched off by hand. If it still runs, its work will run twice.')
+    .description(
+      'Ends the fencing of a node that you have switched off by hand. If it still runs, its work will run twice.',
+    )
     .argument('<node>', 'its name or id')
     .option('-y, --yes', 'do not ask on a terminal')
     .action(async (node: string, options: JsonOption & { readonly yes?: true }) => {
@@ -99,7 +116,9 @@ function addDevices(fence: Command, context: CommandContext): void {
     });
   withJson(fence.command('check'))
     .summary('test every device, without switching anything')
-    .description("Asks every device, from this node, for the status of each node's port. It exits with 1 if one fails, or a node has no method.")
+    .description(
+      "Asks every device, from this node, for the status of each node's port. It exits with 1 if one fails, or a node has no method.",
+    )
     .action(async (json: JsonOption) => {
       const ports: PortStatus[] = [];
       const problems = await withAgents(context, async (client) => {
@@ -121,7 +140,10 @@ function addDevices(fence: Command, context: CommandContext): void {
     });
 }
 
-function portProblems(ports: readonly PortStatus[], nodes: Awaited<ReturnType<FenceClient['status']>>['nodes']): string[] {
+function portProblems(
+  ports: readonly PortStatus[],
+  nodes: Awaited<ReturnType<FenceClient['status']>>['nodes'],
+): string[] {
   return nodes.flatMap(({ name, methods, state, isOnRing }) => {
     if (methods.length === 0) return [`${name} has no fence method`];
     return ports

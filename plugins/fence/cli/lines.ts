@@ -39,5 +39,7 @@ export function historyLines(events: readonly FenceEvent[], nodes: readonly Fenc
     nameOf(reporter),
     printable(text),
   ]);
-  return rows.length === 0 ? ['no node has been fenced'] : tableLines(columns('time', 'node', 'event', 'from', ''), rows, style);
+  return rows.length === 0
+    ? ['no node has been fenced']
+    : tableLines(columns('time', 'node', 'event', 'from', ''), rows, style);
 }

@@ -45,7 +45,11 @@ class FenceRun extends ClusterRun {
     const nodes = seed % 7 === 0 ? 2 : seed % 4 < 2 ? 5 : 3;
     this.usesFabric = seed % 3 === 0 && nodes > 2;
     this.failDelayMs = seed % 2 === 0 ? FAIL_DELAY_MS : 0;
-    const daemon = { post_join_delay: `${JOIN_DELAY_MS / 1000}`, post_fail_delay: `${this.failDelayMs / 1000}`, agent_timeout: '8' };
+    const daemon = {
+      post_join_delay: `${JOIN_DELAY_MS / 1000}`,
+      post_fail_delay: `${this.failDelayMs / 1000}`,
+      agent_timeout: '8',
+    };
     const fabric = (id: number) => [
       methods([device('fabric', { port: `${id}`, action: 'off' })]),
       ['unfence', {}, [device('fabric', { port: `${id}`, action: 'on' })]] as const,
@@ -82,7 +86,8 @@ class FenceRun extends ClusterRun {
     await world.until(() => world.active.length === 1, 'work');
     this.part([1]);
     await this.wait(20_000, 21_000);
-    if ([...world.up].join() !== '1' || world.switches.length > 1) this.violate(RACE, `${world.switches.length} agents ran`);
+    if ([...world.up].join() !== '1' || world.switches.length > 1)
+      this.violate(RACE, `${world.switches.length} agents ran`);
     await world.until(() => world.active.length === 1, 'the takeover');
   }
 
@@ -165,7 +170,12 @@ class FenceRun extends ClusterRun {
     const { world, nodeIds } = this;
     const isSettled = (): boolean =>
       world.active.length === 1 &&
-      nodeIds.every((node) => world.up.has(node) && nodeIds.every((other) => world.engine(node).stateOf(other) === 'member') && world.engine(node).mayStartWork);
+      nodeIds.every(
+        (node) =>
+          world.up.has(node) &&
+          nodeIds.every((other) => world.engine(node).stateOf(other) === 'member') &&
+          world.engine(node).mayStartWork,
+      );
     for (let waited = 0, calm = 0; calm < 4; waited++) {
       if (waited > 120) throw new Error(`not settled: ${JSON.stringify(world.engine([...world.up][0]!).status.nodes)}`);
       for (const node of world.up) if (world.engine(node).isExcluded) world.powerOff(node);
@@ -206,9 +216,16 @@ class FenceRun extends ClusterRun {
       const [time = 0, property = DELAYS] = this.notBefore.get(target) ?? [];
       if (cluster.now < time) this.violate(property, text);
       const isRival = (other: AgentRun): boolean =>
-        other !== run && other.action !== 'on' && other.target === target && other.process.running && other.executor !== executor &&
-        world.up.has(other.executor) && world.processes.get(other.executor)!.started.includes(other.process) &&
-        other.process.signals.length === 0 && other.at > cluster.now - 1000 && cluster.node(other.executor).status.ringId === status.ringId;
+        other !== run &&
+        other.action !== 'on' &&
+        other.target === target &&
+        other.process.running &&
+        other.executor !== executor &&
+        world.up.has(other.executor) &&
+        world.processes.get(other.executor)!.started.includes(other.process) &&
+        other.process.signals.length === 0 &&
+        other.at > cluster.now - 1000 &&
+        cluster.node(other.executor).status.ringId === status.ringId;
       if (world.switches.some(isRival)) this.violate(ONE_EXECUTOR, text);
     }
     return this.isCalm ? 'works' : this.random.pick(BEHAVIOURS);
@@ -221,7 +238,9 @@ class FenceRun extends ClusterRun {
     if (others.length > 0 && !world.cutOff.has(node)) this.violate(ONE_ACTIVE, `${text}, and runs on ${others.join()}`);
     if (this.absent.size > 0) this.violate(STARTUP, text);
     const { started } = world.processes.get(node)!;
-    const hasUnfenced = world.runs.some(({ action, process, hasActed }) => action === 'on' && hasActed && started.includes(process));
+    const hasUnfenced = world.runs.some(
+      ({ action, process, hasActed }) => action === 'on' && hasActed && started.includes(process),
+    );
     if (this.usesFabric && !hasUnfenced) this.violate(UNFENCED, text);
   }
 }
