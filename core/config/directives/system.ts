@@ -64,7 +64,6 @@ export const SYSTEM_DIRECTIVES = [
     status: 'ignored',
     harmless: ['no'],
     note: 'The daemon has no JIT warm-up.',
-    harmless: ['no'],
   },
   {
     path: 'system.busy_poll',

@@ -228,6 +228,7 @@ class FenceRun extends ClusterRun {
         cluster.node(other.executor).status.ringId === status.ringId;
       if (world.switches.some(isRival)) this.violate(ONE_EXECUTOR, text);
     }
+    if (action === 'on' && this.random.chance(0.6)) return 'fails';
     return this.isCalm ? 'works' : this.random.pick(BEHAVIOURS);
   }
 
