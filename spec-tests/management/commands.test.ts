@@ -17,8 +17,9 @@ import { expect } from 'chai';
 import { SponsorLink, endpointOf } from '../../core/cli/commands/setup/sponsor-link.js';
 import { ControlClient } from '../../core/client/control-client.js';
 import { freePort, temporaryDirectory } from '../../core/platform/loopback-layout.js';
-import { newToken, parseToken } from '../../core/protocol/join-channel.js';
+import { formatToken, newToken, parseToken } from '../../core/protocol/join-channel.js';
 import { CHORALE, CHORALED, TestCluster, processesWith, run, start } from '../cli/processes.js';
+import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 
 const addressOf = (id: number): string => `127.0.36.${id}`;
@@ -127,6 +128,17 @@ describe('management: init, join, node and config push on real daemons', () => {
     expect(textOf(1)).to.equal(before);
   });
 
+  it('serves a host beside a hundred silent connections and one that is not TLS', async () => {
+    const others = Array.from({ length: 100 }, () => connect(port, addressOf(1)).on('error', () => undefined));
+    await Promise.all(others.map((socket) => once(socket, 'connect')));
+    others[99]!.write('GET / HTTP/1.0\r\n\r\n');
+    const link = await open(await issue());
+    expect((await link.next('offer', soon())).clusterName).to.equal('shop');
+    link.close();
+    await eventually('the handshake timeout', () => others.every((socket) => socket.resume().destroyed));
+    expect(await logOf(1)).to.include('tried to join without a valid token (64 attempts so far)');
+  });
+
   it('undoes a join whose command is killed after it got the key, which has spent the token', async () => {
     const token = await issue();
     const command = start(CHORALE, [...joinArguments(2, token), '--no-start'], env());
@@ -218,7 +230,7 @@ describe('management: init, join, node and config push on real daemons', () => {
     expectNoSecrets(readFileSync(recording));
     const { code, stdout, stderr } = await run(CHORALE, ['replay', '--verify', recording]);
     expect(code, stderr).to.equal(0);
-    expect(stdout).to.include('n1 is leaving');
+    expect(stdout, stdout.replace(/^[ {}].*\n/gm, '').slice(-2000)).to.include('n1 is leaving');
   });
 
   function expectNoSecrets(bytes: Buffer): void {
@@ -242,6 +254,29 @@ describe('management: the joining host', () => {
     );
     server.close();
     expect(failure).to.include('does not accept the token');
+  });
+
+  it('refuses a server with a certificate, even if the environment trusts every one', async () => {
+    const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=127.0.0.1 -keyout - -out -';
+    const pem = execFileSync('openssl', request.split(' '), { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
+    const server = createServer({ key: pem, cert: pem }).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const directory = await temporaryDirectory('chorale-join-');
+    const target = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const args = [
+      'join',
+      target,
+      '--token',
+      formatToken(newToken()),
+      '-i',
+      'n2',
+      '-c',
+      join(directory, 'corosync.conf'),
+    ];
+    const { stderr } = await run(CHORALE, args, { CHORALE_RUN_DIR: directory, NODE_TLS_REJECT_UNAUTHORIZED: '0' });
+    server.close();
+    rmSync(directory, { recursive: true });
+    expect(stderr).to.include('does not accept the token');
   });
 
   it('reads names, ports and IPv6 addresses', () => {
