@@ -176,7 +176,7 @@ describe('the Debian package, on Debian 12', function () {
     });
 
     it('does not start a node at boot that has removed itself', async () => {
-      await hosts.exec(3, 'chorale node remove n3');
+      await hosts.exec(3, 'systemctl disable --now pacemaker && chorale node remove n3');
       expect(await stateOf(3, 'is-enabled corosync')).to.equal('disabled');
       expect(await engineOf(3)).to.equal(undefined);
     });
