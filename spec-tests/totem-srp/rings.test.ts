@@ -146,6 +146,17 @@ describe('totem srp: several nodes', () => {
     expect(rings.violations()).to.deep.equal([]);
   });
 
+  it('a node receives nothing but can send: the others stay together, and it is back as soon as it receives', () => {
+    const rings = new Rings([1, 2, 3], { parameters: QUICK });
+    rings.until([1, 2, 3], 1000);
+    rings.lost = (from, to) => to === 1 && from !== 1;
+    rings.run(1500);
+    expectRareTries(rings, [2, 3]);
+    rings.lost = () => false;
+    rings.until([1, 2, 3], 1200);
+    expect(rings.violations()).to.deep.equal([]);
+  });
+
   it('half of the tokens are lost in one direction: after the first nobody waits for the next', () => {
     const rings = three();
     // Always the same ones: by chance the first could be lost again each time that it is sent.

@@ -58,6 +58,10 @@ export class ExcludedNodes {
   private readonly known = new Map<number, ExcludedNode>();
   /** The number of consecutive exclusions of each node, and the time of the last. */
   private readonly failures = new Map<number, { count: number; at: number }>();
+  /** The nodes whose frames have started or widened this GATHER. */
+  private readonly announced = new Set<number>();
+  /** Nodes that announced themselves and then sent no JOIN: how often in a row, and until when their frames start no merge. */
+  private readonly unanswered = new Map<number, { count: number; until: number }>();
   private readonly timer: Timer;
 
   constructor(private readonly ring: RingState) {
@@ -86,6 +90,7 @@ export class ExcludedNodes {
     const { ring, joinSenders } = this;
     if (from === ring.nodeId) return;
     this.failedLists.set(from, failedList);
+    this.unanswered.delete(from);
     if (sender === 0) {
       joinSenders.delete(from);
       this.known.delete(from);
@@ -128,9 +133,35 @@ export class ExcludedNodes {
     if (ring.members.length > 1) this.hasReceiveFailure = false;
     for (const node of joinSenders.keys())
       if (this.hasReceiveFailure || (failed.has(node) && this.rejectsRing(node))) this.exclude(node);
+    this.noteUnanswered();
     ring.isSilenced = known.size > 0 && ring.members.length === 1;
     if (ring.members.length < ring.nodes.size) this.timer.start(PROBE_MS);
     else this.timer.stop();
+  }
+
+  /**
+   * Whether a frame of another ring from this node starts a merge. A node that receives nothing keeps announcing itself and never
+   * answers, and each attempt would stop the ring until the consensus timeout. It sends a JOIN as soon as it receives a probe.
+   */
+  admitsForeign(node: number): boolean {
+    if (this.ignores(node) || this.ring.clock.now() < (this.unanswered.get(node)?.until ?? -Infinity)) return false;
+    this.announced.add(node);
+    return true;
+  }
+
+  /** Only a majority backs off, so two rings never wait for each other's JOIN. */
+  private noteUnanswered(): void {
+    const { ring, unanswered } = this;
+    if (2 * ring.members.length <= ring.nodes.size) unanswered.clear();
+    else {
+      for (const node of this.announced) {
+        if (!this.failed.has(node) || this.joinSenders.has(node)) continue;
+        const count = Math.min((unanswered.get(node)?.count ?? -1) + 1, BACKOFF.length - 1);
+        const backoffMs = BACKOFF[count]! * (ring.parameters.tokenMs + ring.parameters.consensusMs);
+        unanswered.set(node, { count, until: ring.clock.now() + backoffMs });
+      }
+    }
+    this.announced.clear();
   }
 
   /** Whether frames from this node are ignored: it is excluded and its backoff has not expired. */

@@ -179,7 +179,7 @@ export class Membership {
   /** Handles a foreign frame: one from a node of another ring. */
   foreign(from: number, what: string): void {
     const { ring } = this;
-    if (this.excluded.ignores(from)) {
+    if (!this.excluded.admitsForeign(from)) {
       ring.statistics.outsiders++;
     } else if (ring.phase === 'operational') {
       ring.procList.add(from);
