@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { connect } from '../../core/client/cluster/index.js';
 import type { Job, Queue } from '../../core/client/cluster/index.js';
-import { MAX_JOBS, MAX_QUEUED_BYTES } from '../../core/protocol/coordination/queues.js';
+import { MAX_JOBS, MAX_JOBS_PER_CHANGE, MAX_QUEUED_BYTES } from '../../core/protocol/coordination/queues.js';
+import { encodeValue } from '../../core/protocol/coordination/values.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { IdHeap } from '../../core/services/coordination/queues/id-heap.js';
 import { JobTable } from '../../core/services/coordination/queues/job-table.js';
 import { QueuePart } from '../../core/services/coordination/queues/queue-part.js';
@@ -10,6 +12,8 @@ import { aborted, failure, scenario } from './scenario.js';
 
 /** The worker's loop stays open, so the job stays with it. */
 const next = async (queue: Queue): Promise<Job> => (await queue.take().next()).value as Job;
+const tablesOf = (cluster: SimulatedCluster): JobTable[] =>
+  [1, 2, 3].map((node) => (cluster.node(node).host.service('coordination')!.engine as SessionEngine).part(QueuePart).host.state);
 const EMPTY = { name: 'q', ready: 0, delayed: 0, active: 0, failed: 0, idleWorkers: 0 };
 
 describe('work queues', () => {
@@ -136,9 +140,7 @@ describe('work queues', () => {
     for (const call of calls) expect(await failure(call)).to.match(/^INVALID_ARGUMENT/);
     expect(() => one.queue('')).to.throw('must not be empty');
     await queue.add(1);
-    const tables = [1, 2, 3].map(
-      (node) => (cluster.node(node).host.service('coordination')!.engine as SessionEngine).part(QueuePart).host.state,
-    );
+    const tables = tablesOf(cluster);
     for (const table of tables) table.bytes = MAX_QUEUED_BYTES;
     expect(await failure(queue.add(2))).to.match(/^LIMIT_EXCEEDED: .*256 MiB/);
     for (const table of tables) Object.defineProperty(table.jobs, 'size', { value: MAX_JOBS });
@@ -164,6 +166,17 @@ describe('work queues', () => {
     ];
     expect(content(stage)).to.deep.equal(content(state));
     expect(await queue.stats()).to.deep.equal({ ...EMPTY, ready: 1, delayed: 1, active: 1, failed: 1 });
+  });
+
+  scenario('give many workers of one client large jobs at once, and clear a long queue', async ({ one, cluster }) => {
+    const queue = one.queue('q');
+    await Promise.all(Array.from({ length: MAX_JOBS_PER_CHANGE + 1 }, (_, at) => queue.add(at)));
+    // The network of the simulator would take long to carry so much.
+    const data = encodeValue(new Uint8Array(1 << 20));
+    for (const table of tablesOf(cluster)) for (const job of [...table.jobs.values()].slice(0, 70)) table.put({ ...job, data });
+    const jobs = await Promise.all(Array.from({ length: 70 }, () => next(queue)));
+    expect(jobs.map((job) => [job.attempt, (job.data as Uint8Array).length])).to.deep.equal(jobs.map(() => [1, 1 << 20]));
+    expect(await queue.clear()).to.equal(MAX_JOBS_PER_CHANGE + 1);
   });
 
   it('take the lowest id first', () => {

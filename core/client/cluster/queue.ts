@@ -1,4 +1,4 @@
-import { QueueOperations } from '../../protocol/coordination/queues.js';
+import { MAX_JOBS_PER_CHANGE, QueueOperations } from '../../protocol/coordination/queues.js';
 import { decodeValue, encodeValue } from '../../protocol/coordination/values.js';
 import type { Value } from '../../protocol/coordination/values.js';
 import { closedError } from '../session/errors.js';
@@ -153,7 +153,11 @@ export class Queue<T = Value> {
     if (id !== 'all' && !(Number.isSafeInteger(id) && id > 0)) throw invalid(`${call} needs the id of a job, or 'all'`);
     checkOptions(call, options, WAIT_OPTIONS);
     const request = { queue: this.name, ...(id !== 'all' && { id }) };
-    return (await this.#link.call(QueueOperations[call], request, options)).count;
+    let total = 0;
+    for (let count = MAX_JOBS_PER_CHANGE; count === MAX_JOBS_PER_CHANGE; total += count) {
+      ({ count } = await this.#link.call(QueueOperations[call], request, options));
+    }
+    return total;
   }
 }
 

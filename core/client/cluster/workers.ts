@@ -2,7 +2,7 @@ import type { Timer } from '../../base/clock.js';
 import { messageOf } from '../../base/errors.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import { MAX_ERROR_LENGTH, QueueNotices, QueueOperations } from '../../protocol/coordination/queues.js';
-import type { Delivery } from '../../protocol/coordination/queues.proto.js';
+import type { Delivery, JobData } from '../../protocol/coordination/queues.proto.js';
 import { decodeValue } from '../../protocol/coordination/values.js';
 import type { Value } from '../../protocol/coordination/values.js';
 import { closedError } from '../session/errors.js';
@@ -32,14 +32,14 @@ const KEEP_SENDING = { timeoutMs: Infinity, background: true } as const;
 
 /** @internal The workers of one client. Each asks for one job at a time. */
 export class Workers {
-  /** By the number of the request. They get undefined when the attachment has ended. */
+  /** By the number of the request. They get undefined if they must ask again. */
   private readonly waiting = new Map<number, (job: Job | undefined) => void>();
   /** The functions that abort the signals of open jobs. */
   private readonly open = new Map<Job, (reason: string) => void>();
   private lastTake = 0;
 
   constructor(private readonly link: SessionClient) {
-    link.onNotice(QueueNotices.delivery, (delivery) => this.waiting.get(delivery.take)?.(this.jobOf(delivery)));
+    link.onNotice(QueueNotices.delivery, (delivery) => this.delivered(delivery));
     link.on('detached', (reason) => {
       for (const lose of [...this.open.values()]) lose(reason);
       for (const wake of [...this.waiting.values()]) wake(undefined);
@@ -60,6 +60,15 @@ export class Workers {
           job.fail('the worker left its loop without calling done()').catch(() => undefined);
       }
     }
+  }
+
+  private delivered(delivery: Delivery): void {
+    const { take, id } = delivery;
+    if (delivery.data.length > 0) return this.waiting.get(take)?.(this.jobOf(delivery));
+    const arrived = ({ data }: JobData): void =>
+      this.waiting.get(take)?.(data.length === 0 ? undefined : this.jobOf({ ...delivery, data }));
+    // It fails only with the attachment, which wakes the worker too.
+    this.link.call(QueueOperations.data, { id }, { ...UNTIL_DETACHED, arrived }).catch(() => undefined);
   }
 
   private next(queue: string, stop: AbortSignal): Promise<Job | undefined> {

@@ -145,6 +145,7 @@ export interface Delivery {
   id: number;
   attempt: number;
   ackTimeoutMs: number;
+  /** Empty for a large job: the client asks for its JobData. */
   data: Uint8Array;
 }
 
@@ -196,6 +197,36 @@ function readDelivery(reader: protobuf.Reader, length: number): Delivery {
         message.ackTimeoutMs = reader.uint32();
         break;
       case 42:
+        message.data = bytesOf(reader);
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+export interface JobData {
+  /** Empty if the job has been removed. */
+  data: Uint8Array;
+}
+
+export const JobData = codec('JobData', writeJobData, readJobData, true);
+
+function writeJobData(writer: protobuf.Writer, message: JobData): void {
+  unlessEmpty(writer, 10, toBytes(message.data, 'JobData.data'));
+}
+
+function readJobData(reader: protobuf.Reader, length: number): JobData {
+  const end = reader.pos + length;
+  const message: JobData = {
+    data: noBytes,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
         message.data = bytesOf(reader);
         break;
       default:
@@ -383,7 +414,8 @@ function writeListQueues(writer: protobuf.Writer, message: ListQueues): void {
 
 function readListQueues(reader: protobuf.Reader, length: number): ListQueues {
   const end = reader.pos + length;
-  const message: ListQueues = {};
+  const message: ListQueues = {
+  };
   while (reader.pos < end) {
     const tag = reader.uint32();
     switch (tag) {

@@ -1,10 +1,11 @@
-import { Nothing, change, notice, read } from '../sessions.js';
+import { Nothing, change, notice, query, read } from '../sessions.js';
 import {
   AddJob,
   Delivery,
   FailedList,
   GiveBack,
   JobCount,
+  JobData,
   JobId,
   JobsDue,
   ListFailed,
@@ -25,6 +26,7 @@ export const QueueOperations = {
   clear: change(55, SelectJobs, JobCount),
   list: read(56, ListQueues, QueueList),
   failed: read(57, ListFailed, FailedList),
+  data: query(58, JobId, JobData),
 } as const;
 
 export const QueueNotices = { delivery: notice(48, Delivery) } as const;
@@ -33,6 +35,8 @@ export const QueueNotices = { delivery: notice(48, Delivery) } as const;
 export const MAX_JOBS = 250_000;
 export const MAX_QUEUED_BYTES = 256 * 1024 * 1024;
 export const MAX_IDLE_WORKERS = 100_000;
+/** One change retries or removes at most this many jobs, so that applying it does not block the daemon. */
+export const MAX_JOBS_PER_CHANGE = 5000;
 /** A longer description of a failure is cut off. */
 export const MAX_ERROR_LENGTH = 200;
 /** The backoff doubles with each attempt up to this, unless its first value is larger. */

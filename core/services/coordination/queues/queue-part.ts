@@ -3,6 +3,7 @@ import {
   MAX_ERROR_LENGTH,
   MAX_IDLE_WORKERS,
   MAX_JOBS,
+  MAX_JOBS_PER_CHANGE,
   MAX_QUEUED_BYTES,
   QueueNotices,
   QueueOperations,
@@ -30,6 +31,8 @@ const MIB = 1024 * 1024;
 /** A page of failed jobs ends at either limit. */
 const PAGE_JOBS = 5000;
 const PAGE_BYTES = MIB;
+/** Notices are not paced, so many large jobs at once would overflow a client's backlog. The answers to its queries are. */
+const MAX_INLINE_BYTES = 4096;
 const BLANK = JobRecord.decode(new Uint8Array(0));
 const REMEDY = 'add workers, or remove jobs with "chorale queue drop" or "chorale queue clear"';
 
@@ -70,8 +73,9 @@ export class QueuePart implements Part<JobTable> {
     host.serveChange(QueueOperations.drop, (request) => each(this.failed(request), (job) => this.delete(job)));
     host.serveChange(QueueOperations.clear, ({ queue }) => {
       const ids = host.state.queues.get(queue)?.jobs.flatMap((some) => [...some]) ?? [];
-      return each(ids, (id) => this.delete(host.state.jobs.get(id)!));
+      return each(ids.sort(ascending), (id) => this.delete(host.state.jobs.get(id)!));
     });
+    host.serveQuery(QueueOperations.data, ({ id }) => ({ data: (host.state.jobs.get(id) ?? BLANK).data }));
     host.serveRead(QueueOperations.list, ({ queue }) => ({
       queues: (queue === undefined ? [...host.state.queues.keys()] : [queue]).map((name) => this.entry(name)),
     }));
@@ -170,7 +174,8 @@ export class QueuePart implements Part<JobTable> {
     const match = host.state.match(queue);
     if (match === undefined) return;
     const [job, { session, take }] = match;
-    const { id, ackTimeoutMs, data } = job;
+    const { id, ackTimeoutMs } = job;
+    const { data } = job.data.length > MAX_INLINE_BYTES ? BLANK : job;
     const attempt = job.attempts + 1;
     this.move(job, { state: JobState.ACTIVE, attempts: attempt, session, take });
     host.notify(host.session(session)!, QueueNotices.delivery, { take, id, attempt, ackTimeoutMs, data });
@@ -195,7 +200,7 @@ export class QueuePart implements Part<JobTable> {
   private failed({ queue, id }: SelectJobs): Job[] {
     const { queues, jobs } = this.host.state;
     const failed = queues.get(queue)?.in(JobState.FAILED) ?? new Set<number>();
-    const ids = id === undefined ? [...failed].sort((a, b) => a - b) : [id].filter(() => failed.has(id));
+    const ids = id === undefined ? [...failed].sort(ascending) : [id].filter(() => failed.has(id));
     return ids.map((one) => jobs.get(one)!);
   }
 
@@ -243,8 +248,13 @@ function limit(text: string): ClusterError {
 }
 
 function each<T>(items: readonly T[], change: (item: T) => void): JobCount {
-  for (const item of items) change(item);
-  return { count: items.length };
+  const some = items.slice(0, MAX_JOBS_PER_CHANGE);
+  for (const item of some) change(item);
+  return { count: some.length };
+}
+
+function ascending(a: number, b: number): number {
+  return a - b;
 }
 
 function* encodeEach(jobs: readonly Job[], workers: readonly Worker[]): Iterable<Uint8Array> {
