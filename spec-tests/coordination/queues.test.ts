@@ -13,7 +13,9 @@ import { aborted, failure, scenario } from './scenario.js';
 /** The worker's loop stays open, so the job stays with it. */
 const next = async (queue: Queue): Promise<Job> => (await queue.take().next()).value as Job;
 const tablesOf = (cluster: SimulatedCluster): JobTable[] =>
-  [1, 2, 3].map((node) => (cluster.node(node).host.service('coordination')!.engine as SessionEngine).part(QueuePart).host.state);
+  [1, 2, 3].map(
+    (node) => (cluster.node(node).host.service('coordination')!.engine as SessionEngine).part(QueuePart).host.state,
+  );
 const EMPTY = { name: 'q', ready: 0, delayed: 0, active: 0, failed: 0, idleWorkers: 0 };
 
 describe('work queues', () => {
@@ -173,9 +175,12 @@ describe('work queues', () => {
     await Promise.all(Array.from({ length: MAX_JOBS_PER_CHANGE + 1 }, (_, at) => queue.add(at)));
     // The network of the simulator would take long to carry so much.
     const data = encodeValue(new Uint8Array(1 << 20));
-    for (const table of tablesOf(cluster)) for (const job of [...table.jobs.values()].slice(0, 70)) table.put({ ...job, data });
+    for (const table of tablesOf(cluster))
+      for (const job of [...table.jobs.values()].slice(0, 70)) table.put({ ...job, data });
     const jobs = await Promise.all(Array.from({ length: 70 }, () => next(queue)));
-    expect(jobs.map((job) => [job.attempt, (job.data as Uint8Array).length])).to.deep.equal(jobs.map(() => [1, 1 << 20]));
+    expect(jobs.map((job) => [job.attempt, (job.data as Uint8Array).length])).to.deep.equal(
+      jobs.map(() => [1, 1 << 20]),
+    );
     expect(await queue.clear()).to.equal(MAX_JOBS_PER_CHANGE + 1);
   });
 

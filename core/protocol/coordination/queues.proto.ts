@@ -414,8 +414,7 @@ function writeListQueues(writer: protobuf.Writer, message: ListQueues): void {
 
 function readListQueues(reader: protobuf.Reader, length: number): ListQueues {
   const end = reader.pos + length;
-  const message: ListQueues = {
-  };
+  const message: ListQueues = {};
   while (reader.pos < end) {
     const tag = reader.uint32();
     switch (tag) {
