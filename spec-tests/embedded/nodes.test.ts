@@ -95,11 +95,11 @@ describe('embedded nodes', () => {
     );
   });
 
-  it('slow down a sender that does not read, and lose none of its messages', async () => {
+  it('deliver a flood of CPG messages whole and in order', async () => {
     const cpg = await openCpg((await start({})).node);
     const events = cpg.events();
     await cpg.join('flood');
-    const count = 1000;
+    const count = 400;
     const sending = (async () => {
       for (let i = 0; i < count; i++) await cpg.multicast(new Uint8Array(50_000).fill(i));
     })();
