@@ -381,6 +381,20 @@ describe('a durable service', () => {
     });
   });
 
+  it('follows last_man_standing below a majority, and then waits for the last members', async () => {
+    await begin({ nodes: [1, 2, 3, 4], quorum: { last_man_standing: 1, last_man_standing_window: 500 } });
+    for (const node of [4, 3]) {
+      crash(node);
+      await cluster.run(4000);
+    }
+    await cluster.append(1, 'a');
+    crash(1, 2);
+    await cluster.together(2, 3, 4);
+    expect(await refusal(3)).to.match(/waiting for node 1,/);
+    await cluster.together(1, 2, 3, 4);
+    expect(cluster.engine(4).texts).to.deep.equal(['a']);
+  });
+
   describe('with two_node', () => {
     const options = { nodes: [1, 2], quorum: { two_node: 1, wait_for_all: 0 } };
 
