@@ -18,11 +18,11 @@ export interface LockOptions {
   readonly timeoutMs?: number | undefined;
   /** How much longer the next holder waits if this one loses the lock or exits without releasing it. Default: 0. */
   readonly lockDelayMs?: number | undefined;
-  /** What `leader(name)` tells about the holder, such as its address; up to 1 KiB. */
+  /** A value that `leader(name)` returns with the holder, such as its address; up to 1 KiB. */
   readonly value?: Value | undefined;
 }
 
-/** What a holder or a leader works with. */
+/** The argument of a holder's or a leader's work. */
 export interface Hold {
   /** The fencing token: larger than that of any earlier holder. */
   readonly token: number;

@@ -1,6 +1,6 @@
 import type { ClaimRecord } from '../../../protocol/coordination/locks.proto.js';
 
-/** What is known about a holder that has lost its lock. The less it is, the longer the next holder waits. */
+/** The evidence that a lost holder has stopped. The weaker it is, the longer the next holder waits. */
 export const Loss = {
   NONE: 0,
   /** The holder may not know. */
