@@ -4,6 +4,7 @@ import { SimulatedCluster } from 'chorale/testing';
 import { expect } from 'chai';
 import { BroadcastPieces } from '../../core/replication/sessions/broadcasts.js';
 import { maxMessageBytes } from '../../core/totem/pg/packet.js';
+import { onlyWhereAllIsRun } from '../support/effort.js';
 
 /** Reads a stream in the background. */
 function collect<T>(stream: AsyncIterable<T>): { seen: T[]; ended: Promise<unknown> } {
@@ -86,7 +87,8 @@ describe('topics and members', () => {
     expect(texts(seen)).to.deep.equal(['next']);
   });
 
-  it('a subscriber that does not read gets what was kept, and then OVERFLOW', async () => {
+  it('a subscriber that does not read gets what was kept, and then OVERFLOW', async function () {
+    onlyWhereAllIsRun(this);
     simulated.partition([1], [2, 3]);
     await simulated.formed(1);
     const subscription = await subscribed(clients[0]!);

@@ -16,15 +16,12 @@ import { QueuePart } from './queues/queue-part.js';
 /** The plugin that serves `connect()`. */
 export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin {
   const parts: PartFactory[] = [
-    // Part ids: 1 map, 2 locks, 3 queues, 4 members, 5 topics.
     (host) => new MapPart(host),
     (host) => new LockPart(host),
     (host) => new QueuePart(host),
-  ];
-  parts.push(
     (host) => new MembersPart(host, nodes),
     (host) => new TopicsPart(host),
-  );
+  ];
   return definePlugin({
     name: COORDINATION_SERVICE.name,
     version: '1.0.0',
