@@ -1,5 +1,8 @@
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { CommandError } from '../../core/cli/commands/context.js';
 import { Lines } from './lines.js';
@@ -49,6 +52,19 @@ describe('cli: map', () => {
     );
   });
 
+  it('runs the first example of docs/programming/map.md', async () => {
+    const page = readFileSync(new URL('../../docs/programming/map.md', import.meta.url), 'utf8');
+    const example = /```js\n(.*?)```/s.exec(page)![1]!.replace('connect()', "connect({ instance: 'n1' })");
+    const options = {
+      cwd: new URL('../../', import.meta.url),
+      env: { ...process.env, ...cluster.env },
+      timeout: 120_000,
+    };
+    const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', example], options);
+    expect(stdout).to.equal('red\n');
+    expect(await chorale('map', 'get', 'visits')).to.equal('1');
+  });
+
   it('watches a key through a kill of the daemon, whoever changes it', async () => {
     await chorale('cmap', 'set', 'cluster.color', 'str', 'red');
     const watch = start(CHORALE, ['-i', 'n1', 'map', 'watch', 'cluster.color', '-n', '3'], cluster.env);
@@ -61,5 +77,22 @@ describe('cli: map', () => {
     expect(await closed).to.deep.equal([0, null]);
     const changes = lines.all.map((line) => line.replace(/^\d+ cluster.color /, ''));
     expect(changes).to.deep.equal(['= red', '= blue', 'does not exist']);
+  });
+});
+
+describe('cli: map, with "cluster_map: no"', () => {
+  it("is separate from cmap's keys, which are local", async () => {
+    const cluster = await TestCluster.make();
+    const file = cluster.configFile(1);
+    writeFileSync(file, readFileSync(file, 'utf8').replace('system {', 'system {\ncluster_map: no'));
+    try {
+      await cluster.formed();
+      await cluster.command(1, 'map', 'set', 'cluster.color', 'red');
+      await cluster.command(1, 'cmap', 'set', 'cluster.size', 'u8', '1');
+      expect((await cluster.command(1, 'map', 'list')).stdout).to.equal('cluster.color = red\n');
+      expect((await cluster.command(1, 'cmap', 'list', 'cluster.')).stdout).to.equal('cluster.size (u8) = 1\n');
+    } finally {
+      await cluster.close();
+    }
   });
 });

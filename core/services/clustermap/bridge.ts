@@ -195,7 +195,7 @@ export class Bridge implements DurableListener {
     if (this.status === 'serving') this.importer.run(this.copy.map(), this.differing, !agreement.isUpgraded);
   }
 
-  /** Those that make room come first. */
+  /** The keys to export, beginning with those that make room. */
   private exports(): string[] {
     const growth = (key: string): number => cmapSize(key, this.durable.keys.get(key)) - cmapSize(key, this.copied(key));
     return [...this.differing].filter((key) => this.isNewer(key)).sort((a, b) => growth(a) - growth(b));
