@@ -16,8 +16,8 @@ import type { Event } from './events.js';
 const OUTAGE = ['UNAVAILABLE', 'OUTCOME_UNKNOWN', 'TIMEOUT', 'DETACHED', 'LOCK_LOST', 'JOB_LOST', 'COMPACTED'];
 /** Shorter than many faults, so that outcomes remain unknown. */
 const WAIT = { timeoutMs: 3000 };
-/** With it the logs are compacted every few seconds, and nodes that return need snapshots. */
-const BALLAST = new Uint8Array(200_000).fill(1);
+/** With it the logs are compacted during a run, and nodes that lose their disks need snapshots. */
+const BALLAST = new Uint8Array(50_000).fill(1);
 
 const { path, number } = JSON.parse(process.argv[2]!) as ProgramArguments;
 const random = new Random(number);
