@@ -113,6 +113,23 @@ describe('management: changes of a simulated cluster', () => {
     expect(cluster.installed).to.deep.equal([]);
   });
 
+  it('ends on one ring if a dead node returns after its removal was interrupted', async () => {
+    await formed(4);
+    await down(4);
+    void cluster.request(1, { kind: 'remove', nodeId: 4 });
+    const isDeletedAt = (nodeId: number): boolean => cluster.host(nodeId).file!.nodes.length === 3;
+    while (![1, 2, 3].some(isDeletedAt)) await cluster.sim.run(0.05);
+    const behind = [1, 2, 3].filter((nodeId) => !isDeletedAt(nodeId));
+    expect(behind).to.have.length(2);
+    for (const nodeId of behind) cluster.crash(nodeId);
+    cluster.sim.partition([...behind, 4]);
+    cluster.start();
+    await cluster.sim.run(5000);
+    cluster.sim.partition();
+    await cluster.sim.formed(1, 2, 3);
+    await cluster.sim.until(() => [1, 2, 3].every(isDeletedAt), 'the removal');
+  });
+
   it('removes dead nodes one after another', async () => {
     await formed(5);
     await down(4, 5);

@@ -106,7 +106,8 @@ export class Coordinator {
     const version = Math.max(view.nextVersion, job.request.kind === 'push' ? job.request.version : 0);
     const participants = participantsOf(change, view);
     const deadline = this.clock.now() + STEP_TIMEOUT_MS;
-    const awaited = change.kind === ChangeKind.DEMOTE ? [...participants, change.nodeId] : participants;
+    const isAsked = change.kind === ChangeKind.DEMOTE && view.members.includes(change.nodeId);
+    const awaited = isAsked ? [...participants, change.nodeId] : participants;
     const replies = new Map<number, Message>();
     this.proposal = {
       job,

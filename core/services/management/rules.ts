@@ -71,12 +71,22 @@ function stepOf(request: Request, view: RingView): Plan {
   if (node === undefined) return view.installing.size > 0 ? wait('') : { kind: 'done' };
   if (request.kind === 'abandon' && node.state === NodeState.ACTIVE)
     return refuse(`${view.names([nodeId])} has joined`);
-  if (!view.members.includes(nodeId)) return propose({ kind: ChangeKind.DELETE, nodeId });
+  if (!view.members.includes(nodeId)) return propose({ kind: stepForAbsent(node, view), nodeId });
   if (node.state === NodeState.LEAVING) return wait(`${view.names([nodeId])} has not left the ring: stop its daemon`);
   if (!view.latest.nodes.some((other) => other !== node && other.votes > 0)) {
     return refuse(`${view.names([nodeId])} is the last node: stop its daemon and delete its configuration instead`);
   }
   return propose({ kind: ChangeKind.DEMOTE, nodeId });
+}
+
+/**
+ * An absent node is marked first too: if it returns after an interrupted deletion, it then leaves, and does not keep the nodes that
+ * have deleted it out of the ring. A quorum that the operator has forced ends with the first change, so that one must do it all.
+ */
+function stepForAbsent(node: ListedNode, { latest, members }: RingView): ChangeKind {
+  const present = sum(latest.nodes.filter(({ nodeId }) => members.includes(nodeId)).map(({ votes }) => votes));
+  const staysQuorate = 2 * present > latest.expectedVotes - node.votes;
+  return node.state !== NodeState.LEAVING && staysQuorate ? ChangeKind.DEMOTE : ChangeKind.DELETE;
 }
 
 function pushOf({ text, version, allowDown }: Request & { kind: 'push' }, view: RingView): Plan {
