@@ -7,7 +7,7 @@ const DOCS = resolve(import.meta.dirname, '../../docs');
 /** A search in the words of a Corosync administrator, and the page that answers it. */
 const SEARCHES: readonly (readonly [words: string, page: string])[] = [
   ['split brain', 'concepts/quorum.md'],
-  ['STONITH', 'concepts/quorum.md'],
+  ['STONITH', 'operating/fencing.md'],
   ['two-node', 'concepts/quorum.md'],
   ['qdevice', 'concepts/quorum.md'],
   ['failure detection', 'concepts/failure-detection.md'],
