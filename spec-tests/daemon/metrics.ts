@@ -2,14 +2,20 @@ import { EXPORTER_METRICS } from '../../core/monitoring/http/metrics/exporter-me
 import { NODE_METRICS } from '../../core/monitoring/http/metrics/node-metrics.js';
 import { PROCESS_METRICS } from '../../core/monitoring/http/metrics/process-metrics.js';
 import { DURABLE_METRICS } from '../../core/monitoring/overview/durable-views.js';
-import { monitoring } from '../../plugins/amf/monitoring.js';
+import type { PluginMetric } from '../../core/host/plugin-monitoring.js';
+import { jobsMetric } from '../../core/services/coordination/queues/monitoring.js';
+import { monitoring as amf } from '../../plugins/amf/monitoring.js';
+import { monitoring as fence } from '../../plugins/fence/monitoring.js';
 
-const AMF_METRICS = monitoring.metrics!.map((one) => ({ ...one, name: `chorale_amf_${one.name}`, samples: () => [] }));
+const ofService = (service: string, metrics: readonly PluginMetric<never>[]) =>
+  metrics.map((one) => ({ ...one, name: `chorale_${service}_${one.name}`, samples: () => [] }));
 
 export const ALL_METRICS = [
   ...NODE_METRICS,
   ...DURABLE_METRICS.map((one) => ({ ...one, samples: () => [] })),
-  ...AMF_METRICS,
+  ...ofService('coordination', [jobsMetric]),
+  ...ofService('fence', fence.metrics!),
+  ...ofService('amf', amf.metrics!),
   ...EXPORTER_METRICS,
   ...PROCESS_METRICS,
 ];

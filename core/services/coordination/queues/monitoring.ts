@@ -26,7 +26,7 @@ const MAX_MEASURED_QUEUES = 100;
 export const jobsMetric: PluginMetric<SessionEngine> = {
   name: 'jobs',
   type: 'gauge',
-  help: `Jobs by work queue and state, for at most ${MAX_MEASURED_QUEUES} queues.`,
+  help: `Jobs by work queue and state, for at most ${MAX_MEASURED_QUEUES} queues`,
   samples(engine) {
     const samples: [Record<string, string>, number][] = [];
     let count = 0;
