@@ -14,7 +14,10 @@ export interface ClusterConf {
 /** The cmap key that holds cluster.conf as JSON. It is missing on a node that has a corosync.conf. */
 export const CLUSTER_DOCUMENT_KEY = 'cluster.document';
 
-/** Parses the value of `CLUSTER_DOCUMENT_KEY`. Throws an Error that names the invalid element. */
+/** The cmap key that holds the `fencing` section of a corosync.conf, as the equivalent elements of cluster.conf. */
+export const FENCING_DOCUMENT_KEY = 'fencing.document';
+
+/** Parses the value of either key. Throws an Error that names the invalid element. */
 export function parseClusterDocument(json: string): ClusterElement {
   let root: unknown;
   try {

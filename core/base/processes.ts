@@ -21,6 +21,11 @@ export interface ProcessCommand {
    * program may leave behind descendants that keep writing.
    */
   readonly output?: boolean;
+  /**
+   * With `output`: texts that are masked in it before it is reported or recorded. The first 256 KiB are then reported in one event,
+   * just before `ended`, and the rest is discarded.
+   */
+  readonly secrets?: readonly string[];
   /** With `output`: what its descendants print after it has ended is reported too, after `ended`. */
   readonly outputAfterEnd?: boolean;
   /** The program keeps running, unobserved, after the engine stops. Missing: it is killed then, with its descendants. */

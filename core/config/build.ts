@@ -2,6 +2,7 @@ import { dirname, isAbsolute, resolve } from 'node:path';
 import { numericId } from './collect.js';
 import { entriesOf } from './entries.js';
 import { encryptionOf } from './encryption.js';
+import { isFenceService, storeFencing } from './fencing.js';
 import { interfaceOf } from './interface.js';
 import { linksOf, warnOfLinkKeys } from './links.js';
 import { loggingOf } from './logging.js';
@@ -78,6 +79,8 @@ export async function buildConfig(
   const ports = (links ?? (link ? [link] : [])).map(({ mcastPort }) => mcastPort);
   const satellites =
     satellitesSection && list && satellitesOf(store, satellitesSection, list, tuning.tokenMs, ports, host, report);
+  const hasFencing = services.some(({ name }) => isFenceService(name));
+  if (list !== undefined && !satellite) storeFencing(collected.fencing ?? [], list.nodes, hasFencing, store, report);
   report.throwIfFailed();
   if (list === undefined || link === undefined || quorum === undefined) {
     throw new Error('an unusable nodelist was not reported');

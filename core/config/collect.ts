@@ -34,6 +34,8 @@ export interface Collected {
   readonly services: readonly ServiceSection[];
   /** The origins of the sections whose mere presence matters, by name. */
   readonly sections: ReadonlyMap<string, Origin>;
+  /** They are read when the nodes are known. */
+  readonly fencing?: readonly Section[];
 }
 
 /** Keys of an interface section that belong to its link; others are stored without a link number, as Corosync does. */
@@ -93,6 +95,7 @@ class Collector implements Collected {
   readonly namedIds: NamedId[] = [];
   readonly services: ServiceSection[] = [];
   readonly sections = new Map<string, Origin>();
+  readonly fencing: Section[] = [];
   private nodelist: Origin | undefined;
   /** Suppresses warnings for the individual keys of an unknown section. */
   private inUnknown = false;
@@ -119,6 +122,8 @@ class Collector implements Collected {
         return this.uidGidSection(section);
       case 'service':
         return this.serviceSection(section);
+      case 'fencing':
+        return this.fencingSection(section);
       case 'satellite':
       case 'satellites':
         this.sections.set(path, section.origin);
@@ -247,6 +252,13 @@ class Collector implements Collected {
       this.report.warn(secret ? { ...raw, value: HIDDEN } : raw, text);
     }
     this.store.set(entry, raw.origin);
+  }
+
+  /** A section of this name may also belong to a plugin or to another program, which read its keys from cmap. */
+  private fencingSection(section: Section): void {
+    const hasDevices = section.items.some((item) => item.kind === 'section' && item.name === 'device');
+    if (this.ofPlugins.has('fence') || (hasDevices && !this.ofPlugins.has('fencing'))) this.fencing.push(section);
+    else this.generic(section, 'fencing', 'fencing');
   }
 
   private interfaceSection(section: Section): void {

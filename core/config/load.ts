@@ -36,8 +36,7 @@ export async function loadConfig(
   const { directory } = source;
   const further = directory === undefined ? [] : await readUidGidDirectory(join(directory, 'uidgid.d'), report);
   const namedIds = [...collected.namedIds, ...further];
-  const { store, nodes, services, sections } = collected;
-  const config = await buildConfig({ store, nodes, services, sections, namedIds }, source.name, environment, report);
+  const config = await buildConfig({ ...collected, namedIds }, source.name, environment, report);
   return { config, warnings: report.firstWarnings };
 }
 

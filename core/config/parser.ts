@@ -1,3 +1,4 @@
+import { isSecretParameter } from '../base/passwords.js';
 import { joinPath, MAX_PATH_BYTES } from './directive-tree.js';
 import { findDirective, isSection } from './directives/index.js';
 import { trimInvisible, firstInvisible } from './text/invisible.js';
@@ -84,10 +85,21 @@ class Parser {
     this.loneWord = undefined;
     const brace = content.indexOf('{');
     const colon = content.indexOf(':');
+    if (this.isMalformedPassword(content)) {
+      const text = 'write a password as "KEY: VALUE" on its own line; for one that contains "{", use password_script';
+      return this.report.problem('parse', at(origin, this.innermost.path), text);
+    }
     if (brace >= 0) this.sectionStart(content.slice(0, brace), content.slice(brace + 1), origin, loneWord);
     else if (colon >= 0) this.assignment(content.slice(0, colon), content.slice(colon + 1), origin);
     else if (content.includes('}')) this.sectionEnd(content, origin);
     else this.unreadable(trimInvisible(content), origin);
+  }
+
+  /** The usual errors would quote the line. */
+  private isMalformedPassword(content: string): boolean {
+    if (this.open[1]?.path !== 'fencing' && !/^fencing\b/.test(content)) return false;
+    if (/^[\w-]+[ \t]*:[^{]*$/.test(content)) return false;
+    return content.split(/\W+/).slice(0, -1).some(isSecretParameter);
   }
 
   /** Web pages and word processors indent with Unicode spaces that Corosync does not accept. */

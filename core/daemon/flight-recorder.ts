@@ -1,5 +1,6 @@
 import type { Logger } from '../base/logger.js';
 import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
+import { isDocumentKey, withoutPasswords } from '../base/passwords.js';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { nodeClock } from '../platform/node-clock.js';
 import { messageOf } from '../base/errors.js';
@@ -58,8 +59,15 @@ export interface DaemonCommands {
   outside: OutsideEvent;
 }
 
-/** The configuration for a recording, with asterisks in place of an inline key: recordings end up in bug reports. */
+/** The configuration for a recording, with asterisks in place of an inline key and of passwords: recordings end up in bug reports. */
 export function withoutKey(config: ClusterConfig): ClusterConfig {
+  const entries = config.entries.map((entry) =>
+    entry.type === 'str' && isDocumentKey(entry.path) ? { ...entry, value: withoutPasswords(entry.value) } : entry,
+  );
+  return withoutInlineKey({ ...config, entries });
+}
+
+function withoutInlineKey(config: ClusterConfig): ClusterConfig {
   const key = config.entries.find(({ path }) => path === 'totem.key')?.value;
   if (typeof key !== 'string' || key === '') return config;
   const text = '*'.repeat(key.length);

@@ -23,6 +23,22 @@ export interface StatusSection {
   readonly fields?: Readonly<Record<string, string | number>>;
   /** They join the node's warnings, and so make `chorale status --check` fail. */
   readonly warnings?: readonly string[];
+  /** For `chorale notify`, which reports each id once. Of more than 100, the last count. */
+  readonly events?: readonly PluginEvent[];
+}
+
+/** A recent event, or a condition that lasts for as long as it is listed. */
+export interface PluginEvent {
+  /** That of an event is the same on all nodes. */
+  readonly id: string;
+  readonly state: string;
+  /** The node that it concerns, if any. */
+  readonly nodeId?: number;
+  /** The name of that node, or of another object. */
+  readonly subject: string;
+  readonly text: string;
+  /** Makes it a condition: the state that is reported at its end. */
+  readonly endState?: string;
 }
 
 export interface PluginMetric<Engine = ServiceEngine> {

@@ -1,5 +1,6 @@
 import type { ContainerModule } from './container.js';
 import type { Clock } from '../base/clock.js';
+import type { ConfigurationView } from '../base/configuration.js';
 import type { Entropy } from '../base/entropy.js';
 import type { Files } from '../base/files.js';
 import type { Logger } from '../base/logger.js';
@@ -60,6 +61,11 @@ export interface CheckedPlugin {
   readonly files: Files;
 }
 
+/** The default export of a plugin's `hostCheck` module. `choraled -t` fails if it reports an error. */
+export type HostCheck = (
+  configuration: Pick<ConfigurationView, 'get' | 'keys'>,
+) => Promise<{ readonly errors: readonly string[]; readonly warnings: readonly string[] }>;
+
 /** Describes a plugin and its requirements. `definePlugin` validates it. */
 export interface PluginManifest<Client = unknown> {
   /** The name shown in logs and status, usually the package name. */
@@ -85,6 +91,8 @@ export interface PluginManifest<Client = unknown> {
   readonly create?: (context: PluginContext) => ServiceEngine;
   /** For `choraled -t`: validates the files that the engine reads at startup, and returns one line per problem. */
   readonly check?: (about: CheckedPlugin) => readonly string[];
+  /** For checks that run programs: the module that exports a `HostCheck`. Only `choraled -t` imports it. */
+  readonly hostCheck?: URL;
   /** Creates the client API from a connection to the service. */
   readonly client?: (connection: ServiceConnection) => Client;
   /** By command name: the module whose default export adds it to `chorale` (see `chorale/sdk/cli`). The daemon never imports it. */
@@ -128,6 +136,7 @@ const FIELDS = [
   'module',
   'create',
   'check',
+  'hostCheck',
   'client',
   'commands',
   'monitoring',
@@ -182,6 +191,8 @@ export function checkManifest(value: unknown, where: string): asserts value is P
   if (manifest.client !== undefined && typeof manifest.client !== 'function') {
     throw bad('client', manifest.client, 'a function that creates the client from a connection');
   }
+  if (manifest.hostCheck !== undefined && !isFileUrl(manifest.hostCheck))
+    throw bad('hostCheck', manifest.hostCheck, FILE_URL);
   checkCommands(manifest.commands, bad);
   checkMonitoring(manifest.monitoring, bad);
 }

@@ -44,7 +44,20 @@ export interface ConnectionEvent extends EventBase {
   readonly program: string;
 }
 
-export type ClusterEvent = NodeEvent | QuorumEvent | LinkEvent | ConnectionEvent;
+/** A service reports an event of its own, such as a fencing. */
+export interface ServiceEvent extends EventBase {
+  readonly kind: 'service';
+  readonly service: string;
+  readonly state: string;
+  /** The node that it concerns; the reporting one if it concerns none. */
+  readonly nodeId: number;
+  /** The name of that node, or of another object such as a device. */
+  readonly name: string;
+  /** Given if all nodes report the event, and the same on each. */
+  readonly sharedId?: string;
+}
+
+export type ClusterEvent = NodeEvent | QuorumEvent | LinkEvent | ConnectionEvent | ServiceEvent;
 
 /** A destination for events. It never blocks, and reports its own send failures. */
 export interface Target {
@@ -66,6 +79,8 @@ export function lineOf(event: ClusterEvent): string {
       return `${local} ${event.state === 'quorate' ? 'is now quorate' : 'has lost quorum'}`;
     case 'link':
       return `${local} link ${event.link} to node ${event.nodeId} is now ${event.state}`;
+    case 'service':
+      return `${local} ${event.service}: ${event.name} ${event.state}${event.cause === undefined ? '' : `: ${event.cause}`}`;
     case 'connection':
       return `${local} ${event.program} is now ${event.state} ${event.state === 'connected' ? 'to' : 'from'} corosync`;
   }

@@ -11,6 +11,7 @@ import { ControlClient } from '../client/control-client.js';
 import { openQuorum } from '../client/quorum/index.js';
 import type { QuorumNodes } from '../client/quorum/index.js';
 import type { ClusterEvent, Warn } from './events.js';
+import { ServiceEvents } from './service-events.js';
 
 /** The first and the longest delay before reconnecting to the daemon. */
 const FIRST_WAIT_MS = 250;
@@ -49,7 +50,13 @@ export class ClusterWatch {
   /** The event being reported; the next one waits for it. */
   private reporting: Promise<void> = Promise.resolve();
 
-  constructor(private readonly options: WatchOptions) {}
+  private readonly serviceEvents: ServiceEvents;
+
+  constructor(private readonly options: WatchOptions) {
+    this.serviceEvents = new ServiceEvents(options.daemon, (event) =>
+      this.notify({ ...event, kind: 'service', nodeId: event.nodeId || this.localId }),
+    );
+  }
 
   /** Resolves when `signal` is aborted. */
   async run(): Promise<void> {
@@ -80,6 +87,7 @@ export class ClusterWatch {
       return client;
     };
     let stop: () => void = () => undefined;
+    const polling = new AbortController();
     try {
       this.localId = await (await opened(openCfg(daemon))).localNode();
       const map = await opened(openCmap(daemon));
@@ -93,9 +101,11 @@ export class ClusterWatch {
       });
       await this.followStatistics(stats);
       await quorum.trackStart({ signal });
+      void this.serviceEvents.poll(polling.signal);
       const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', (stop = () => resolve())));
       if (!signal.aborted) await Promise.race([aborted, ...clients.map(({ ended }) => ended)]);
     } finally {
+      polling.abort();
       signal.removeEventListener('abort', stop);
       for (const client of clients) client.close();
     }

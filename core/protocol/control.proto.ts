@@ -1658,6 +1658,8 @@ export interface PluginView {
   warnings: string[];
   /** Each with the URL of its module. */
   commands: NamedText[];
+  /** Missing if the service never has events for "chorale notify". */
+  notifications?: PluginEvents;
 }
 
 export const PluginView = codec('PluginView', writePluginView, readPluginView, false);
@@ -1667,6 +1669,7 @@ function writePluginView(writer: protobuf.Writer, message: PluginView): void {
   for (const one of message.fields) nested(writer.uint32(18), one, writeNamedText);
   for (const one of message.warnings) writer.uint32(26).string(one);
   for (const one of message.commands) nested(writer.uint32(34), one, writeNamedText);
+  if (message.notifications !== undefined) nested(writer.uint32(42), message.notifications, writePluginEvents);
 }
 
 function readPluginView(reader: protobuf.Reader, length: number): PluginView {
@@ -1691,6 +1694,99 @@ function readPluginView(reader: protobuf.Reader, length: number): PluginView {
         break;
       case 34:
         message.commands.push(readNamedText(reader, reader.uint32()));
+        break;
+      case 42:
+        message.notifications = readPluginEvents(reader, reader.uint32());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+export interface PluginEvents {
+  events: PluginEventView[];
+}
+
+export const PluginEvents = codec('PluginEvents', writePluginEvents, readPluginEvents, false);
+
+function writePluginEvents(writer: protobuf.Writer, message: PluginEvents): void {
+  for (const one of message.events) nested(writer.uint32(10), one, writePluginEventView);
+}
+
+function readPluginEvents(reader: protobuf.Reader, length: number): PluginEvents {
+  const end = reader.pos + length;
+  const message: PluginEvents = {
+    events: [],
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.events.push(readPluginEventView(reader, reader.uint32()));
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** See PluginEvent in core/host/plugin-monitoring.ts. */
+export interface PluginEventView {
+  id: string;
+  state: string;
+  nodeId: number;
+  subject: string;
+  text: string;
+  /** Empty for a past event. */
+  endState: string;
+}
+
+export const PluginEventView = codec('PluginEventView', writePluginEventView, readPluginEventView, false);
+
+function writePluginEventView(writer: protobuf.Writer, message: PluginEventView): void {
+  if (message.id !== '') writer.uint32(10).string(message.id);
+  if (message.state !== '') writer.uint32(18).string(message.state);
+  if (message.nodeId !== 0) writer.uint32(24).uint32(message.nodeId);
+  if (message.subject !== '') writer.uint32(34).string(message.subject);
+  if (message.text !== '') writer.uint32(42).string(message.text);
+  if (message.endState !== '') writer.uint32(50).string(message.endState);
+}
+
+function readPluginEventView(reader: protobuf.Reader, length: number): PluginEventView {
+  const end = reader.pos + length;
+  const message: PluginEventView = {
+    id: '',
+    state: '',
+    nodeId: 0,
+    subject: '',
+    text: '',
+    endState: '',
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.id = reader.string();
+        break;
+      case 18:
+        message.state = reader.string();
+        break;
+      case 24:
+        message.nodeId = reader.uint32();
+        break;
+      case 34:
+        message.subject = reader.string();
+        break;
+      case 42:
+        message.text = reader.string();
+        break;
+      case 50:
+        message.endState = reader.string();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

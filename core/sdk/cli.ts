@@ -10,6 +10,7 @@ export type { CommandContext, CommandFamily, CommandIo, Finish } from '../cli/co
 export { CommandError, followService, socketOf, withControl, withService } from '../cli/commands/context.js';
 export type { DaemonChoice } from '../cli/commands/context.js';
 export { CommandExit } from '../cli/commands/exit-codes.js';
+export type { HostCheck } from '../host/plugin.js';
 export { messageOf } from '../base/errors.js';
 
 // Options

@@ -26,6 +26,7 @@ import { logLineOf } from './event-text.js';
 import { Executor } from './executor.js';
 import { Announcement } from './messages.proto.js';
 import { NodeOperations, Operations, SERVICE, event } from './operations.js';
+import { otherFencersOf } from './other-fencers.js';
 import { DomainState } from './state.js';
 import type { FenceEvent } from './state.js';
 import { statusOf } from './status.js';
@@ -123,7 +124,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     this.command(NodeOperations.demand, { ring: domain.ring, node: nodeId });
   }
 
-  // For the monitoring and fenced's sockets
+  // For the monitoring
 
   get status(): FenceStatus {
     const { nodeId, state, domain, configuration, mayStartWork } = this;
@@ -131,6 +132,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
       ...{ nodeId, state, domain, configuration, mayStartWork },
       quorate: this.context.quorum.quorate,
       unfenceError: this.unfencing.error,
+      otherFencers: otherFencersOf(this.context),
       waitMsOf: (victim, one) => this.executor.waitMsOf(victim, one),
     });
   }
@@ -143,22 +145,10 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     return { ...this.status, history: this.history };
   }
 
-  /** Enters or leaves the fence domain. Returns false if the node must stay, because others have to fence it if it goes away. */
-  setJoined(joined: boolean): boolean {
-    if (!joined && this.hasKernelState) {
-      this.log.log('warning', 'This node has DLM lockspaces or GFS2 mounts, and is fenced if it leaves the ring');
-      return false;
-    }
-    this.wantsToJoin = joined;
-    this.command(NodeOperations.membership, { joined });
-    return true;
-  }
-
   // ServiceEngine
 
   start(): void {
     this.logProblems();
-    // A reload changes many keys, one after another.
     this.source.follow(() => this.reload.start(0));
     this.agents.prepare(() => {
       this.isPrepared = true;
@@ -177,13 +167,13 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   }
 
   prepareStop(done: () => void): void {
-    if (this.domain === undefined || !this.setJoined(false)) return done();
+    if (this.domain === undefined || !this.leave()) return done();
     this.whenLeft = done;
   }
 
   override stop(): void {
     // An unloaded plugin has had no `prepareStop`.
-    if (this.wantsToJoin && !this.hasKernelState) this.setJoined(false);
+    if (this.wantsToJoin && !this.hasKernelState) this.leave();
     super.stop();
   }
 
@@ -290,9 +280,6 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
       if (isOwn(cause) && !joined) this.whenLeft?.();
     });
     this.fromNodes(NodeOperations.readmit, (_nothing, domain, cause) => domain.readmit(cause.reporter, cause));
-    this.fromNodes(NodeOperations.external, ({ node, by }, domain, cause) =>
-      domain.fenced(node, 'external', by, cause),
-    );
     this.fromNodes(NodeOperations.monitored, ({ device, error }) => {
       if (error === '') this.state.deviceErrors.delete(device);
       else this.state.deviceErrors.set(device, error);
@@ -405,10 +392,19 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     this.poll.start(isBusy ? BUSY_POLL_MS : IDLE_POLL_MS, isBusy ? 0 : IDLE_POLL_MS / 2);
   }
 
+  /** Leaves the fence domain. Returns false if the node must stay, because others have to fence it if it goes away. */
+  private leave(): boolean {
+    if (this.hasKernelState) {
+      this.log.log('warning', 'This node has DLM lockspaces or GFS2 mounts, and is fenced if it leaves the ring');
+      return false;
+    }
+    this.wantsToJoin = false;
+    this.command(NodeOperations.membership, { joined: false });
+    return true;
+  }
+
   private reloaded(): void {
-    const before = JSON.stringify(this.configuration);
     this.configuration = this.source.read();
-    if (JSON.stringify(this.configuration) === before) return;
     this.logProblems();
     this.monitor.restart();
     this.update();

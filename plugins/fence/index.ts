@@ -3,6 +3,7 @@ import { sourceOf } from './configuration/source.js';
 import { FenceEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
+import { refuseBesideFenced } from './other-fencers.js';
 
 export * from './client.js';
 
@@ -14,7 +15,11 @@ export default definePlugin({
   service: SERVICE,
   requires: ['configuration', 'files', 'machine', 'processes'],
   ringExtensions: ['membershipHints'],
-  create: (context) => new FenceEngine(context, sourceOf(context.capability('configuration'))),
+  create: (context) => {
+    refuseBesideFenced(context);
+    return new FenceEngine(context, sourceOf(context.capability('configuration')));
+  },
+  hostCheck: new URL('./cli/host-check.js', import.meta.url),
   commands: { fence: new URL('./cli/index.js', import.meta.url) },
   monitoring,
 });

@@ -1,12 +1,14 @@
 import type { PluginMonitoring } from 'chorale/sdk/engine';
 import type { FenceEngine } from './engine.js';
-import { stateText, warningsOf } from './warnings.js';
+import { notificationsOf } from './notifications.js';
+import { stateText } from './state-text.js';
+import { warningsOf } from './warnings.js';
 
 export const monitoring: PluginMonitoring<FenceEngine> = {
-  status({ status }) {
+  status({ status, history }) {
     const unusual = status.nodes.filter(({ state }) => state === 'victim' || state === 'fenced');
     const fields = Object.fromEntries(unusual.map((node) => [node.name, stateText(node, status)]));
-    return { fields, warnings: warningsOf(status) };
+    return { fields, warnings: warningsOf(status), events: notificationsOf(status, history) };
   },
   metrics: [
     {

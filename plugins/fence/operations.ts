@@ -24,8 +24,6 @@ export const NodeOperations = {
   /** The sender has been fenced, and has unfenced itself. */
   readmit: ordered(5, Nothing, Nothing),
   monitored: ordered(6, Monitored, Nothing),
-  /** Another program has fenced a node. */
-  external: ordered(7, NodeRequest, Nothing),
 } as const;
 
 export const Operations = {

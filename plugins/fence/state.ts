@@ -3,7 +3,7 @@ import type { FenceState, ReplyTo } from 'chorale/sdk/engine';
 const MAX_HISTORY = 500;
 
 /** The evidence that a node is fenced. */
-export type FencedBy = 'agent' | 'operator' | 'external' | 'watchdog';
+export type FencedBy = 'agent' | 'operator';
 
 export interface FenceEvent {
   /** Milliseconds since 1970, on the clock of the node that reported it. */

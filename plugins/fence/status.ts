@@ -37,11 +37,16 @@ export interface FenceStatus {
   readonly unfenceError: string;
   readonly nodes: readonly FenceNodeStatus[];
   readonly devices: readonly { readonly name: string; readonly agent: string; readonly error: string }[];
+  /** The ids of the nodes on which the original fenced, or Pacemaker's fencer, runs. */
+  readonly otherFencers: { readonly fenced: readonly number[]; readonly pacemaker: readonly number[] };
   /** Errors in the configuration. */
   readonly problems: readonly string[];
 }
 
-export interface StatusSources extends Pick<FenceStatus, 'nodeId' | 'quorate' | 'mayStartWork' | 'unfenceError'> {
+export interface StatusSources extends Pick<
+  FenceStatus,
+  'nodeId' | 'quorate' | 'mayStartWork' | 'unfenceError' | 'otherFencers'
+> {
   readonly state: DomainState;
   readonly domain: Domain | undefined;
   readonly configuration: FenceConfiguration;

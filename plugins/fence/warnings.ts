@@ -1,14 +1,5 @@
+import { stateText } from './state-text.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';
-
-/** A node's state in a few words. */
-export function stateText({ state, victim, isOnRing, hasService }: FenceNodeStatus, { nodes }: FenceStatus): string {
-  if (state === 'outside') return isOnRing ? (hasService ? 'has left the domain' : 'has no fence service') : 'down';
-  if (victim === undefined) return state;
-  const { stage, waitMs, executor } = victim;
-  if (stage === 'quorum') return 'lost; fencing waits for quorum';
-  if (stage === 'fencing') return `being fenced by ${nodes.find(({ nodeId }) => nodeId === executor)?.name}`;
-  return waitMs === undefined ? 'lost; the delay has no end' : `lost; next attempt in ${Math.ceil(waitMs / 1000)} s`;
-}
 
 /** The conditions that need an operator. */
 export function warningsOf(status: FenceStatus): string[] {
@@ -20,6 +11,8 @@ export function warningsOf(status: FenceStatus): string[] {
       .join(', ');
   const unprotected = namesOf(({ methods }) => methods.length === 0);
   const outside = namesOf(({ state, isOnRing }) => isOnRing && state === 'outside');
+  const fenced = namesOf(({ nodeId }) => status.otherFencers.fenced.includes(nodeId));
+  const pacemaker = namesOf(({ nodeId }) => status.otherFencers.pacemaker.includes(nodeId));
   return [
     ...nodes.flatMap((node) => nodeWarnings(node, status)),
     ...(unfenceError === '' ? [] : [`this node cannot unfence itself, and takes no work: ${unfenceError}`]),
@@ -29,6 +22,12 @@ export function warningsOf(status: FenceStatus): string[] {
       ? []
       : [`no fence method for ${unprotected}: after a failure, work waits for "chorale fence ack"`]),
     ...(outside === '' ? [] : [`not in the fence domain: ${outside}; load chorale/fence there`]),
+    ...(fenced === '' ? [] : [`the original fenced runs on ${fenced}: stop it, or a failed node is fenced twice`]),
+    ...(pacemaker === ''
+      ? []
+      : [
+          `Pacemaker's fencer runs on ${pacemaker}: give the devices to only one of the two, or a failed node is fenced twice`,
+        ]),
   ];
 }
 

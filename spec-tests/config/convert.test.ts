@@ -113,7 +113,7 @@ describe('converting configurations', () => {
       'a.xml:3:7: cman/@disallowed: has no equivalent in corosync.conf, and is left out',
       'a.xml:3:22: cman/@cluster_id: has no equivalent in corosync.conf, and is left out',
       'a.xml:4:1: rm: has no equivalent in corosync.conf, and is left out',
-      'a.xml:6:42: clusternodes/clusternode/fence: has no equivalent in corosync.conf, and is left out, here and in 2 more places',
+      'a.xml:6:42: clusternodes/clusternode/fence: is not converted, and is left out, here and in 2 more places; write it in a "fencing" section, which the manual\'s page on fencing describes',
     ]);
   });
 

@@ -12,6 +12,7 @@ const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => headi
 const SOURCES = [
   'core/protocol/node-warnings.ts',
   'plugins/amf/warnings.ts',
+  'plugins/fence/warnings.ts',
   'core/replication/durable/status.ts',
   'core/monitoring/overview/plugin-views.ts',
   'core/totem/srp/receive-stall.ts',

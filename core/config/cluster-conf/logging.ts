@@ -1,5 +1,6 @@
 import { assignment, section } from '../directive-tree.js';
 import type { Section } from '../directive-tree.js';
+import { isFenceService } from '../fencing.js';
 import { childrenOf } from './element.js';
 import type { Attribute, ClusterElement } from './element.js';
 import { assignmentsOf, copied } from './copies.js';
@@ -36,7 +37,26 @@ export function loggingSections(cluster: ClusterElement, hasLogDirectory: boolea
       ...assignmentsOf(keys),
       ...(keys.get('debug')?.value === 'on' && !keys.has('to_stderr') ? [assignment('to_stderr', 'yes', origin)] : []),
       ...subsystems.map((element) => copied(element, 'logger_subsys')),
+      ...fenceLogging(cluster, daemons, keys.get('debug')),
       ...daemons.filter((daemon) => !isOwn(daemon)).map((element) => copied(element)),
     ]),
   ];
+}
+
+/** The fence service replaces fenced, and takes over its overrides unless it has its own. */
+function fenceLogging(cluster: ClusterElement, daemons: readonly ClusterElement[], debug?: Attribute): Section[] {
+  const valueOf = ({ attributes }: ClusterElement, key: string): string | undefined => attributes.get(key)?.value;
+  const overrides = daemons.filter((daemon) => valueOf(daemon, 'name') === 'fenced');
+  const all = childrenOf(cluster, 'logging').flatMap(({ children }) => children);
+  if (overrides.length === 0 || all.some((element) => valueOf(element, 'subsys')?.toUpperCase() === 'FENCE')) return [];
+  if (!childrenOf(cluster, 'service').some((service) => isFenceService(valueOf(service, 'name')))) return [];
+  const { origin } = overrides[0]!;
+  // A subsystem does not inherit `debug`, but a daemon did.
+  const keys = new Map<string, Attribute>([
+    ...(debug === undefined ? [] : [['debug', debug] as const]),
+    ...overrides.flatMap(({ attributes }) => [...attributes]),
+    ['subsys', { value: 'FENCE', origin }],
+  ]);
+  keys.delete('name');
+  return [section('logger_subsys', origin, assignmentsOf(keys))];
 }

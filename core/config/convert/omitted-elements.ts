@@ -2,6 +2,7 @@ import type { ClusterElement } from '../cluster-conf/element.js';
 import type { Place, Report } from '../errors.js';
 
 const ALL = undefined;
+const FENCING = /^(?:fence_daemon|fencedevices|clusternodes\/clusternode\/(?:un)?fence)$/;
 
 /** The cluster.conf attributes that have an equivalent in corosync.conf, by element path. */
 const CONVERTED: ReadonlyMap<string, readonly string[] | undefined> = new Map([
@@ -43,6 +44,9 @@ export function warnOfOmittedElements(cluster: ClusterElement, report: Report): 
   visit(cluster, '');
   for (const { at, count } of found.values()) {
     const more = count === 1 ? '' : `, here and in ${count - 1} more places`;
-    report.warn(at, `has no equivalent in corosync.conf, and is left out${more}`);
+    const text = FENCING.test(at.key)
+      ? `is not converted, and is left out${more}; write it in a "fencing" section, which the manual's page on fencing describes`
+      : `has no equivalent in corosync.conf, and is left out${more}`;
+    report.warn(at, text);
   }
 }

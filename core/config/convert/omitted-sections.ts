@@ -6,12 +6,18 @@ import type { Origin, Report } from '../errors.js';
 export const VOTE_KEYS: readonly string[] = ['expected_votes', 'two_node'];
 const NODE_KEYS = ['name', 'nodeid', 'ring0_addr', 'ring1_addr', 'quorum_votes'];
 const SECTIONS = ['totem', 'nodelist', 'quorum', 'logging', 'uidgid', 'service', 'system', 'cluster'];
+const FENCING_NOTE =
+  "is not converted, and is left out; write it as <fencedevices> and each node's <fence>, which the manual's page on fencing describes";
 
 /** Warns about corosync.conf settings that have no equivalent in cluster.conf. */
 export function warnOfOmittedSections({ items, origin: file }: Section, report: Report): void {
   const leave = (origin: Origin, key: string): void =>
     report.warn({ origin, key }, 'has no equivalent in cluster.conf, and is left out');
-  for (const item of items) if (item.kind === 'section' && !SECTIONS.includes(item.name)) leave(item.origin, item.name);
+  for (const item of items) {
+    if (item.kind !== 'section' || SECTIONS.includes(item.name)) continue;
+    if (item.name === 'fencing') report.warn({ origin: item.origin, key: item.name }, FENCING_NOTE);
+    else leave(item.origin, item.name);
+  }
   const quorum = sectionsIn(items, 'quorum').flatMap((section) => section.items);
   warnOfProvider(quorum, file, report);
   for (const item of quorum) {

@@ -4,6 +4,7 @@ import type { ProcessHelper } from '../process-helper/helper.js';
 import type { EndEvent } from '../process-helper/messages.js';
 import { signalGroup } from '../process-helper/signals.js';
 import type { EventPorts } from './event-ports.js';
+import { MaskedOutput } from './masked-output.js';
 
 /** Runs an engine's programs through the process helper, each in its own process group. */
 export class LocalProcesses implements Processes {
@@ -31,7 +32,11 @@ export class LocalProcesses implements Processes {
     let hasEnded = false;
     const waiting: string[] = [];
     const mark = command.outlives ? {} : { mark: this.markOf(command.name) };
+    const masked = command.secrets?.length ? new MaskedOutput(command.secrets) : undefined;
     const id = this.helper.ask({ kind: 'start', command, ...mark }, (event) => {
+      if (masked !== undefined && event.kind === 'output') return masked.add(event.bytes);
+      if (masked !== undefined && event.kind === 'ended' && !hasEnded)
+        port.emit({ kind: 'output', bytes: masked.bytes });
       if (event.kind === 'started') {
         group = event.pid;
         if (!command.outlives) this.groups.add(group);

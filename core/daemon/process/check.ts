@@ -1,6 +1,8 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import type { Disk } from '../../base/disk.js';
 import { silentLogger } from '../../base/logger.js';
+import { isDocumentKey, withoutPasswords } from '../../base/passwords.js';
+import { printable } from '../../base/printable.js';
 import { ConfigError } from '../../config/errors.js';
 import { thisHost } from '../../config/host.js';
 import { loadConfig } from '../../config/load.js';
@@ -9,6 +11,7 @@ import { isLocalAddress } from '../../config/node-addresses.js';
 import { FileDisk } from '../../platform/file-disk.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
 import { StartError } from '../../host/errors.js';
+import type { HostCheck } from '../../host/plugin.js';
 import type { Logging } from '../../log/logging.js';
 import { tryDaemonNode } from '../compose.js';
 import { LocalMachine } from '../machine/local-machine.js';
@@ -49,7 +52,11 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
     const running = pidOfRunning(config);
     if (hasAddon) missing.push(...(await tryNode(config, running === undefined && hasAddress)));
     const onHost = hasAddon && hasAddress ? hostWarnings(config, { instance }) : [];
-    const notes = [...warnings, ...onHost, ...(await pluginWarnings(config))].map((warning) => `warning: ${warning}`);
+    const plugins = await checkPlugins(config);
+    missing.push(...plugins.errors.map((text) => new StartError(DaemonExit.CONFIGURATION, text)));
+    const notes = [...warnings, ...onHost, ...passwordWarnings(config), ...plugins.warnings].map(
+      (warning) => `warning: ${warning}`,
+    );
     const [first] = missing;
     if (first !== undefined)
       return { exitCode: first.exitCode, lines: [...notes, ...missing.flatMap(({ message }) => message.split('\n'))] };
@@ -61,15 +68,31 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
   }
 }
 
-/** Problems in plugins' files. They leave the plugin idle, but do not prevent the start. */
-async function pluginWarnings(config: ClusterConfig): Promise<string[]> {
+/** The results of the plugins' own checks. A problem in a plugin's files leaves it idle, and is only a warning. */
+async function checkPlugins(config: ClusterConfig): Promise<{ errors: string[]; warnings: string[] }> {
   const nothing = { load: () => undefined, save: () => undefined };
   const files = new StoredFiles(new MachineStore(nothing, new LocalMachine(), undefined, config.file));
+  const values = new Map(config.entries.map(({ path, value }) => [path, value]));
+  const keys = (prefix: string): string[] => [...values.keys()].filter((key) => key.startsWith(prefix));
+  const result = { errors: [] as string[], warnings: [] as string[] };
   // A plugin that cannot be imported is reported by the dry run as a start error.
-  const all = await importServices(config, config.services).catch(() => []);
-  return all.flatMap(({ request: { plugin, settings = {} } }) =>
-    (plugin.check?.({ files, settings }) ?? []).map((text) => `service ${plugin.service.name}: ${text}`),
-  );
+  for (const { request } of await importServices(config, config.services).catch(() => [])) {
+    const { plugin, settings = {} } = request;
+    const named = (text: string): string => `service ${plugin.service.name}: ${printable(text)}`;
+    result.warnings.push(...(plugin.check?.({ files, settings }) ?? []).map(named));
+    if (plugin.hostCheck === undefined) continue;
+    const { default: check } = (await import(plugin.hostCheck.href)) as { default: HostCheck };
+    const { errors, warnings } = await check({ get: (key) => values.get(key), keys });
+    result.errors.push(...errors.map((text) => `${config.file}: ${named(text)}`));
+    result.warnings.push(...warnings.map(named));
+  }
+  return result;
+}
+
+function passwordWarnings({ file, entries }: ClusterConfig): string[] {
+  const hasPasswords = entries.some(({ path, value }) => isDocumentKey(path) && withoutPasswords(`${value}`) !== value);
+  const isPublic = hasPasswords && existsSync(file) && (statSync(file).mode & 0o004) !== 0;
+  return isPublic ? [`${file} has passwords, and every user can read it: run "chmod o-r" on it`] : [];
 }
 
 async function tryNode(config: ClusterConfig, portsAreFree: boolean): Promise<StartError[]> {

@@ -7,6 +7,7 @@ import { durableSection } from './durable-views.js';
 /** Limits of one plugin's section, so that the overview fits into a response whatever a hook returns. */
 const MAX_LINES = 50;
 const MAX_LINE_LENGTH = 1000;
+const MAX_EVENTS = 100;
 
 /** By service and hook: the error of its last call. */
 const failures = new WeakMap<HostedService, Map<string, string>>();
@@ -32,19 +33,33 @@ export function synchronous<T>(result: T): T {
 
 /** The status sections and commands of the plugins that have any. */
 export function pluginViews(services: readonly HostedService[]): PluginView[] {
-  return services.map(viewOf).filter((view) => view.fields.length + view.warnings.length + view.commands.length > 0);
+  return services
+    .map(viewOf)
+    .filter((view) => view.fields.length + view.warnings.length + view.commands.length > 0 || view.notifications);
 }
 
 function viewOf(service: HostedService): PluginView {
   const { monitoring, commands = {} } = service.plugin;
   const section = guarded(service, 'status', () => {
-    const { fields = {}, warnings = [] } = (service.running && synchronous(monitoring?.status?.(service.engine))) || {};
+    const {
+      fields = {},
+      warnings = [],
+      events,
+    } = (service.running && synchronous(monitoring?.status?.(service.engine))) || {};
     const durable = durableSection(service);
     const all = Object.entries({ ...durable.fields, ...fields });
     if (all.length > MAX_LINES) all.splice(MAX_LINES, Infinity, ['...', `${all.length - MAX_LINES} more`]);
     return {
       fields: all.map(([name, value]) => ({ name: line(name), value: line(value) })),
       warnings: [...(durable.warnings ?? []), ...warnings].slice(0, MAX_LINES).map(line),
+      events: events?.slice(-MAX_EVENTS).map(({ id, state, nodeId = 0, subject, text, endState = '' }) => ({
+        id: line(id),
+        state: line(state),
+        nodeId: nodeId >>> 0,
+        subject: line(subject),
+        text: line(text),
+        endState: line(endState),
+      })),
     };
   });
   const failed = [...(failures.get(service) ?? [])].map(([hook, error]) =>
@@ -55,6 +70,7 @@ function viewOf(service: HostedService): PluginView {
     fields: section?.fields ?? [],
     warnings: [...(section?.warnings ?? []), ...failed],
     commands: Object.entries(commands).map(([name, url]) => ({ name, value: String(url) })),
+    ...(section?.events && { notifications: { events: section.events } }),
   };
 }
 

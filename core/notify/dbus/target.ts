@@ -24,6 +24,8 @@ export function signalOf(event: ClusterEvent): readonly [member: string, values:
       return ['QuorumStateChange', [localName, localId, state]];
     case 'link':
       return ['QuorumStateChange', [localName, localId, event.nodeId, event.link, state]];
+    case 'service':
+      return ['ServiceEvent', [localName, localId, event.service, event.name, event.nodeId, state, event.cause ?? '']];
     case 'connection':
       return ['ConnectionStateChange', [localName, localId, event.program, state]];
   }

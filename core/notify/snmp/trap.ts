@@ -3,7 +3,12 @@ import { element, integer, oid, Tag, text } from './ber.js';
 
 /** COROSYNC-MIB; docs/operating/notifications.md has its table. */
 const COROSYNC = '1.3.6.1.4.1.35488';
-const NOTICES = { node: `${COROSYNC}.0.1`, quorum: `${COROSYNC}.0.2`, link: `${COROSYNC}.0.4` } as const;
+const NOTICES = {
+  node: `${COROSYNC}.0.1`,
+  quorum: `${COROSYNC}.0.2`,
+  link: `${COROSYNC}.0.4`,
+  service: `${COROSYNC}.0.100`,
+} as const;
 const OBJECT = `${COROSYNC}.1`;
 const NODE_NAME = `${OBJECT}.1`;
 const NODE_ID = `${OBJECT}.2`;
@@ -13,6 +18,12 @@ const LOCAL_NODE_ID = `${OBJECT}.5`;
 const QUORUM_STATUS = `${OBJECT}.21`;
 const LINK_NUMBER = `${OBJECT}.60`;
 const LINK_STATUS = `${OBJECT}.61`;
+const SERVICE_NAME = `${OBJECT}.100`;
+const SERVICE_SUBJECT = `${OBJECT}.101`;
+const SERVICE_STATUS = `${OBJECT}.102`;
+const SERVICE_CAUSE = `${OBJECT}.103`;
+/** Keeps a trap within one datagram. */
+const MAX_CAUSE_LENGTH = 255;
 
 const UPTIME = '1.3.6.1.2.1.1.3.0';
 const TRAP_OID = '1.3.6.1.6.3.1.1.4.1.0';
@@ -60,6 +71,16 @@ function variablesOf(event: ClusterEvent): Variable[] | undefined {
         [NODE_ID, unsigned(event.nodeId)],
         [LINK_NUMBER, integer(event.link)],
         [LINK_STATUS, text(event.state)],
+      ];
+    case 'service':
+      return [
+        [NODE_NAME, text(event.localName)],
+        [LOCAL_NODE_ID, unsigned(event.localId)],
+        [NODE_ID, unsigned(event.nodeId)],
+        [SERVICE_NAME, text(event.service)],
+        [SERVICE_SUBJECT, text(event.name)],
+        [SERVICE_STATUS, text(event.state)],
+        [SERVICE_CAUSE, text((event.cause ?? '').slice(0, MAX_CAUSE_LENGTH))],
       ];
     case 'connection':
       return undefined;

@@ -20,6 +20,7 @@ export interface EventBody {
   readonly name?: string;
   readonly address?: string;
   readonly link?: number;
+  readonly service?: string;
   readonly cause?: string;
   /** The number of earlier events that were dropped because the receiver did not accept them in time. */
   readonly lost?: number;
@@ -41,6 +42,7 @@ export function bodyOf(event: ClusterEvent, cluster: string, lost: number): Even
     ...(members && { members }),
     nodeId: kind === 'quorum' ? localId : event.nodeId,
     ...(kind === 'node' && { name: event.name, address: event.address }),
+    ...(kind === 'service' && { service: event.service, name: event.name }),
     ...(kind === 'link' && { link: event.link }),
     ...(cause !== undefined && { cause }),
     ...(lost > 0 && { lost }),
@@ -53,6 +55,7 @@ function idOf(event: ClusterEvent, cluster: string): string {
   const about = event.kind === 'node' || event.kind === 'link' ? event.nodeId : 0;
   const link = event.kind === 'link' ? event.link : 0;
   const whose = shared ? event.ring : `${event.localId} ${event.timeMs} ${event.ring ?? ''}`;
-  const text = [cluster, event.kind, event.state, about, link, whose].join('\n');
+  const own = event.kind === 'service' ? [event.service, event.name, event.sharedId ?? whose] : [about, link, whose];
+  const text = [cluster, event.kind, event.state, ...own].join('\n');
   return createHash('sha256').update(text).digest('hex').slice(0, 32);
 }

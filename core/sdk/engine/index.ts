@@ -34,6 +34,7 @@ export type {
   ListCell,
   OperationContext,
   OperationRequest,
+  PluginEvent,
   PluginList,
   PluginMetric,
   PluginMonitoring,
@@ -76,7 +77,13 @@ export { QuorumGate } from '../../supervision/quorum-gate.js';
 export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
 
 // cluster.conf
-export { CLUSTER_DOCUMENT_KEY, childrenOf, parseClusterDocument } from '../../base/cluster-document.js';
+export { isSecretParameter, withoutSecrets } from '../../base/passwords.js';
+export {
+  CLUSTER_DOCUMENT_KEY,
+  FENCING_DOCUMENT_KEY,
+  childrenOf,
+  parseClusterDocument,
+} from '../../base/cluster-document.js';
 export type { ClusterConf, ClusterElement } from '../../base/cluster-document.js';
 
 // Capabilities that a plugin can require

@@ -1,3 +1,4 @@
+import { FENCING_DOCUMENT_KEY } from '../../base/cluster-document.js';
 import type { Icmap } from './icmap.js';
 import { readNumber, stringValue, textOf, ValueType } from '../../protocol/cmap.js';
 
@@ -77,6 +78,7 @@ export function setEntries(map: Icmap, entries: Iterable<ConfigurationEntry>): v
 const RELOADED_PREFIXES = [
   ...['logging.', 'totem.', 'nodelist.', 'quorum.', 'uidgid.config.', 'nozzle.'],
   'satellites.',
+  FENCING_DOCUMENT_KEY,
 ];
 
 /** The same for a satellite, which gets the other keys from its parent. */

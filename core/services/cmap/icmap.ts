@@ -1,3 +1,4 @@
+import { isDocumentKey } from '../../base/passwords.js';
 import { isCmapKey } from '../../base/cmap-key.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
@@ -191,5 +192,5 @@ const MIN_KEY_BYTES = 128;
 
 /** A cluster.conf has the passwords of fence devices, and a long value under `totem` may be a key with a misspelt name. */
 function isSecret(key: string, bytes: number): boolean {
-  return key === 'totem.key' || key === 'cluster.document' || (key.startsWith('totem.') && bytes >= MIN_KEY_BYTES);
+  return key === 'totem.key' || isDocumentKey(key) || (key.startsWith('totem.') && bytes >= MIN_KEY_BYTES);
 }

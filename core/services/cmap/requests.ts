@@ -1,15 +1,16 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
+import { isDocumentKey, withoutPasswords } from '../../base/passwords.js';
 import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
 import { event, response, RESPONSE_HEADER, textAt } from '../../protocol/packet.js';
-import { typeName, VALUE_LIMIT } from '../../protocol/cmap.js';
+import { stringValue, textOf, typeName, VALUE_LIMIT, ValueType } from '../../protocol/cmap.js';
 import type { Icmap, KeyMap } from './icmap.js';
 import type { KeyChange, Tracker } from './key-trackers.js';
 import type { KeyUpdate, SharedKeys } from './shared-keys.js';
-import type { ValueType } from '../../protocol/cmap.js';
+import type { CmapValue } from '../../protocol/cmap.js';
 
 const { OK, ERR_INVALID_PARAM, ERR_BAD_HANDLE, ERR_BUSY, ERR_ACCESS, ERR_NOT_EXIST, ERR_NO_SECTIONS } = CsErrorCode;
 
@@ -117,7 +118,8 @@ export class CmapRequests {
     client: Client,
   ): Uint8Array | undefined {
     const { key } = update;
-    if (map.isReadOnly(key)) return status(id, ERR_ACCESS);
+    // A document names the fence agents, which run as the daemon's user and get the passwords.
+    if (map.isReadOnly(key) || (isDocumentKey(key) && client.uid !== 0)) return status(id, ERR_ACCESS);
     if (update.kind === 'set' && map === this.icmap && !this.hasRightType(update, client)) {
       return status(id, ERR_INVALID_PARAM);
     }
@@ -149,9 +151,10 @@ export class CmapRequests {
     const key = request.u16(16) === 0 ? '' : keyAt(request);
     const instance = request.u64(288);
     try {
-      const tracker = session.map.track(key, request.u32(280), (change) =>
-        client.event([notification(change, instance)]),
-      );
+      const tracker = session.map.track(key, request.u32(280), (change) => {
+        const shown = shownChange(change);
+        if (shown !== undefined) client.event([notification(shown, instance)]);
+      });
       const handle = ++this.handle;
       session.trackers.set(handle, { tracker, instance });
       return response(ResponseId.TRACK_ADD, OK, 32).u64(24, handle).bytes;
@@ -188,10 +191,27 @@ function setUpdateOf(request: MessageView): KeyUpdate {
   return { kind: 'set', key: keyAt(request), type, bytes: request.subarray(296, Number(length)) };
 }
 
+/** No client gets a password, not even root: the output of `corosync-cmapctl` goes into bug reports. */
+function shownValue(key: string, value: CmapValue | undefined): CmapValue | undefined {
+  if (value?.type !== ValueType.STRING || !isDocumentKey(key)) return value;
+  const text = textOf(value);
+  const shown = withoutPasswords(text);
+  return shown === text ? value : stringValue(shown);
+}
+
+/** Undefined if only a password has changed. */
+function shownChange(change: KeyChange): KeyChange | undefined {
+  if (!isDocumentKey(change.key)) return change;
+  const [newValue, oldValue] = [change.newValue, change.oldValue].map((value) => shownValue(change.key, value));
+  const isSame = newValue?.type === ValueType.STRING && oldValue && textOf(newValue) === textOf(oldValue);
+  return isSame ? undefined : { ...change, newValue, oldValue };
+}
+
 /** The response is as long as the client's buffer, and has no value if that length is 0. */
 function get(map: KeyMap, request: MessageView): Uint8Array {
   const room = request.u64(280);
-  const value = map.get(keyAt(request));
+  const key = keyAt(request);
+  const value = shownValue(key, map.get(key));
   if (!value) return response(ResponseId.GET, ERR_NOT_EXIST, 40).bytes;
   const tooShort = room > 0n && room < BigInt(value.bytes.length);
   if (tooShort) return response(ResponseId.GET, ERR_INVALID_PARAM, 40).bytes;
@@ -210,7 +230,7 @@ function next(session: Session, request: MessageView): Uint8Array {
   const size = RESPONSE_HEADER + KEY + 16;
   if (!iterator) return response(ResponseId.ITERATOR_NEXT, ERR_BAD_HANDLE, size).bytes;
   const key = iterator.ended ? undefined : session.map.nextKey(iterator.prefix, iterator.last);
-  const value = key === undefined ? undefined : session.map.get(key);
+  const value = key === undefined ? undefined : shownValue(key, session.map.get(key));
   if (key === undefined || !value) {
     iterator.ended = true;
     return response(ResponseId.ITERATOR_NEXT, ERR_NO_SECTIONS, size).bytes;

@@ -159,6 +159,12 @@ export class CpgEngine implements ServiceEngine {
     return this.refusals.count;
   }
 
+  /** The nodes that have a member of a group. */
+  nodesOf(group: string): number[] {
+    const processes = this.membership.table.named(new TextEncoder().encode(group))?.processes ?? [];
+    return [...new Set(processes.map(({ nodeId }) => nodeId))];
+  }
+
   dump(): unknown {
     const { membership } = this;
     return {

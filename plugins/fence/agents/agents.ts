@@ -1,11 +1,13 @@
+import { withoutSecrets } from 'chorale/sdk/engine';
 import type { Clock, ProcessEnd, Processes, RunningProcess } from 'chorale/sdk/engine';
 import type { DeviceUse } from '../configuration/types.js';
-import { argumentsOf, delayMsOf, withoutSecrets } from './arguments.js';
+import { argumentsOf, delayMsOf, secretsOf } from './arguments.js';
 
 /** The name of all agents' processes. */
 const PROCESS_NAME = 'agent';
 const MAX_OUTPUT_LENGTH = 256 * 1024;
 const MAX_REASON_LENGTH = 300;
+const TIMESTAMP = /^\d{4}-\d\d-\d\d [\d:,]+ /;
 
 export interface AgentCall {
   readonly use: DeviceUse;
@@ -92,6 +94,7 @@ export class Agents {
   private start(job: Job, queue: Job[]): void {
     const { use, nodeName, action } = job.call;
     const parameters = argumentsOf(use, nodeName, action);
+    const secrets = secretsOf(parameters);
     const timeoutMs = this.timeoutMs() + delayMsOf(use);
     const decoder = new TextDecoder();
     let output = '';
@@ -103,13 +106,13 @@ export class Agents {
     timer.start(timeoutMs);
     const input = parameters.map(([name, value]) => `${name}=${value}\n`).join('');
     const command = { program: use.device.agent, name: PROCESS_NAME, input, output: true, cleanEnvironment: true };
-    job.process = this.processes.start(command, (event) => {
+    job.process = this.processes.start({ ...command, secrets }, (event) => {
       if (event.kind === 'output' && output.length < MAX_OUTPUT_LENGTH)
         output += decoder.decode(event.bytes, { stream: true });
       if (event.kind !== 'ended') return;
       timer.stop();
       const how = hasTimedOut && event.exitCode === undefined ? `timed out after ${timeoutMs / 1000} s` : endOf(event);
-      this.ended(job, queue, resultOf(use, event.exitCode, how, withoutSecrets(output, parameters)));
+      this.ended(job, queue, resultOf(use, event.exitCode, how, withoutSecrets(output, secrets)));
     });
   }
 
@@ -130,9 +133,9 @@ function endOf({ exitCode, signal, failure }: ProcessEnd): string {
 }
 
 function resultOf({ device }: DeviceUse, exitCode: number | undefined, how: string, output: string): AgentResult {
-  const lines = output.split('\n').filter((line) => line.trim() !== '');
   // The agents' library ends its errors with a hint at --help.
+  const lines = output.split('\n').filter((line) => line.trim() !== '' && !line.includes("Please use '-h'"));
   const reason = lines.findLast((line) => /error|fail/i.test(line)) ?? lines.at(-1);
-  const because = reason === undefined ? '' : `: ${reason.trim().slice(0, MAX_REASON_LENGTH)}`;
+  const because = reason === undefined ? '' : `: ${reason.replace(TIMESTAMP, '').trim().slice(0, MAX_REASON_LENGTH)}`;
   return { exitCode, output, text: `${device.agent} (device ${device.name}) ${how}${because}` };
 }

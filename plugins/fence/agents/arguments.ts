@@ -1,8 +1,8 @@
+import { isSecretParameter } from 'chorale/sdk/engine';
 import type { DeviceUse, Parameters } from '../configuration/types.js';
 
 /** `option` is the name of `action` in old agents. */
 const ACTION_NAMES = ['action', 'option'];
-const SECRET_NAME = /pass(wd|word|phrase)?$|^community$|secret|token|api_?key/i;
 
 /** The value that the agent uses: that of the last parameter with one of these names. */
 function valueOf({ parameters, device }: DeviceUse, names: readonly string[]): string | undefined {
@@ -33,12 +33,7 @@ export function argumentsOf(use: DeviceUse, nodeName?: string, action?: string):
   return all.filter((parameter) => !isReplaced(parameter));
 }
 
-export function isSecret(name: string): boolean {
-  return SECRET_NAME.test(name);
-}
-
 /** Agents repeat their arguments in errors and in verbose output. */
-export function withoutSecrets(text: string, parameters: Parameters): string {
-  const secrets = parameters.filter(([name, value]) => isSecret(name) && value !== '').map(([, value]) => value);
-  return secrets.sort((a, b) => b.length - a.length).reduce((rest, secret) => rest.replaceAll(secret, '***'), text);
+export function secretsOf(parameters: Parameters): string[] {
+  return parameters.filter(([name, value]) => isSecretParameter(name) && value !== '').map(([, value]) => value);
 }

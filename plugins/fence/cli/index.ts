@@ -13,11 +13,12 @@ import {
   withService,
 } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CommandIo, JsonOption } from 'chorale/sdk/cli';
-import { CsError, SaError } from 'chorale/sdk/library';
+import { CsError, SaError, SaErrorCode } from 'chorale/sdk/library';
 import type { ConnectOptions } from 'chorale/sdk/library';
 import { openFence } from '../client.js';
 import type { FenceClient, PortStatus } from '../client.js';
 import { warningsOf } from '../warnings.js';
+import { addAgents } from './agent-commands.js';
 import { historyLines, statusLines } from './lines.js';
 
 const fenceFamily: CommandFamily = (program, context) => {
@@ -34,6 +35,7 @@ const fenceFamily: CommandFamily = (program, context) => {
   addShowing(fence, context);
   addSwitching(fence, context);
   addDevices(fence, context);
+  addAgents(fence, context);
 };
 
 export default fenceFamily;
@@ -103,13 +105,20 @@ function addDevices(fence: Command, context: CommandContext): void {
   const columns = (...titles: string[]) => titles.map((title) => ({ title }));
   withJson(fence.command('list'))
     .summary("a device's ports and their aliases")
-    .description('Asks a device, or each one, for its ports.')
+    .description('Asks a device, or each one, for its ports. It exits with 1 if one cannot list them.')
     .argument('[device]', 'its name; default: all devices')
     .action(async (device: string | undefined, json: JsonOption) => {
       const ports = await withAgents(context, async (client) => {
-        const names = device === undefined ? (await client.status()).devices.map(({ name }) => name) : [device];
-        const lists = names.map(async (name) => (await client.ports(name)).map((port) => ({ device: name, ...port })));
-        return (await Promise.all(lists)).flat();
+        const portsOf = async (name: string) => (await client.ports(name)).map((port) => ({ device: name, ...port }));
+        if (device !== undefined) return portsOf(device);
+        const skip = (error: unknown): [] => {
+          if (!(error instanceof SaError) || error.code !== SaErrorCode.ERR_FAILED_OPERATION) throw error;
+          io.err(printable(error.advice));
+          finish(CommandExit.FAILED);
+          return [];
+        };
+        const { devices } = await client.status();
+        return (await Promise.all(devices.map(({ name }) => portsOf(name).catch(skip)))).flat();
       });
       const rows = ports.map(({ device: name, port, alias }) => [name, port, alias].map(printable));
       show(io, json, ports, () => tableLines(columns('device', 'port', 'alias'), rows, io.style).join('\n'));

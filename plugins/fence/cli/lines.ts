@@ -1,7 +1,7 @@
 import { printable, tableLines } from 'chorale/sdk/cli';
 import type { Style } from 'chorale/sdk/cli';
 import type { FenceEvent, FenceNodeStatus, FenceStatus } from '../client.js';
-import { stateText } from '../warnings.js';
+import { stateText } from '../state-text.js';
 
 const columns = (...titles: string[]) => titles.map((title) => ({ title }));
 const timeText = (timeMs: number): string => new Date(timeMs).toLocaleString('sv-SE');

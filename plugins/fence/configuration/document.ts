@@ -105,7 +105,6 @@ function settingsOf(attributes: Readonly<Record<string, string>>, report: Report
       (text) => millisecondsOf(text) || undefined,
     ),
     monitorIntervalMs: time('monitor_interval', defaults.monitorIntervalMs),
-    overridePath: attributes['override_path'] ?? defaults.overridePath,
   };
 }
 

@@ -1,15 +1,38 @@
-import { CLUSTER_DOCUMENT_KEY, parseClusterDocument } from 'chorale/sdk/engine';
-import type { ConfigurationView } from 'chorale/sdk/engine';
+import { CLUSTER_DOCUMENT_KEY, FENCING_DOCUMENT_KEY, childrenOf, parseClusterDocument } from 'chorale/sdk/engine';
+import type { ClusterElement, ConfigurationView } from 'chorale/sdk/engine';
 import { configurationOf } from './document.js';
-import type { ConfigurationSource } from './types.js';
+import type { ConfigurationSource, FenceConfiguration } from './types.js';
+
+/** The documents themselves are not followed: a change of only a password would be missing in a replay. */
+const RELOADING = 'config.totemconfig_reload_in_progress';
+
+type Keys = Pick<ConfigurationView, 'get' | 'keys'>;
 
 /** The fencing configuration in the node's cmap. */
 export function sourceOf(keys: ConfigurationView): ConfigurationSource {
   return {
-    read: () => {
-      const document = keys.get(CLUSTER_DOCUMENT_KEY);
-      return configurationOf(typeof document === 'string' ? parseClusterDocument(document) : ['cluster', {}, []]);
-    },
-    follow: (changed) => keys.follow(CLUSTER_DOCUMENT_KEY, changed),
+    read: () => readConfiguration(keys),
+    follow: (changed) => keys.follow(RELOADING, () => keys.get(RELOADING) === 0 && changed()),
   };
+}
+
+export function readConfiguration(keys: Keys): FenceConfiguration {
+  const document = keys.get(CLUSTER_DOCUMENT_KEY);
+  return configurationOf(typeof document === 'string' ? parseClusterDocument(document) : documentOfSections(keys));
+}
+
+/** Joins the `nodelist` and the `fencing` section of a corosync.conf. */
+function documentOfSections(keys: Keys): ClusterElement {
+  const text = keys.get(FENCING_DOCUMENT_KEY);
+  const root: ClusterElement = typeof text === 'string' ? parseClusterDocument(text) : ['cluster', {}, []];
+  const listed = childrenOf(childrenOf([root], 'clusternodes'), 'clusternode');
+  const fencing = new Map(listed.map(([, { nodeid }, children]) => [nodeid, children]));
+  const nodes = keys.keys('nodelist.node.').flatMap((key): ClusterElement[] => {
+    const [, at] = /^(nodelist\.node\.\d+)\.nodeid$/.exec(key) ?? [];
+    if (at === undefined) return [];
+    const nodeid = `${keys.get(key)}`;
+    const name = `${keys.get(`${at}.name`) ?? keys.get(`${at}.ring0_addr`) ?? nodeid}`;
+    return [['clusternode', { name, nodeid }, fencing.get(nodeid) ?? []]];
+  });
+  return ['cluster', {}, [...root[2].filter(([name]) => name !== 'clusternodes'), ['clusternodes', {}, nodes]]];
 }

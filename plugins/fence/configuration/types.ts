@@ -44,7 +44,6 @@ export interface FenceSettings {
   readonly agentTimeoutMs: number;
   /** 0: devices are not monitored. */
   readonly monitorIntervalMs: number;
-  readonly overridePath: string;
 }
 
 export interface FenceConfiguration extends FenceSettings {
@@ -63,7 +62,6 @@ export const DEFAULT_SETTINGS: FenceSettings = {
   retryMs: 3000,
   agentTimeoutMs: 120_000,
   monitorIntervalMs: 600_000,
-  overridePath: '/var/run/cluster/fenced_override',
 };
 
 /** Gives the engine its configuration, and reports a reload. */

@@ -1,0 +1,54 @@
+import { CommandError, CommandExit, messageOf, printable, show, tableLines, withJson } from 'chorale/sdk/cli';
+import type { Command, CommandContext, JsonOption, Style } from 'chorale/sdk/cli';
+import { installedAgents, readMetadata } from './metadata.js';
+import type { AgentMetadata } from './metadata.js';
+
+/** The commands about this host's agents. They need no daemon. */
+export function addAgents(fence: Command, { io }: CommandContext): void {
+  withJson(fence.command('agents'))
+    .summary('the installed fence agents')
+    .description('Lists the fence agents of this host. It needs no daemon.')
+    .action((json: JsonOption) => {
+      const agents = installedAgents();
+      show(io, json, agents, () => agents.map(printable).join('\n') || 'no agent is installed: install fence-agents');
+    });
+  withJson(fence.command('describe'))
+    .summary("an agent's parameters and actions")
+    .description('Shows the metadata of a fence agent. It needs no daemon.')
+    .argument('<agent>', 'its name, such as fence_ipmilan')
+    .action(async (agent: string, json: JsonOption) => {
+      // Any other name could be that of a program such as reboot.
+      const name = agent.startsWith('fence_') || agent.includes('/') ? agent : `fence_${agent}`;
+      const metadata = await readMetadata(name).catch((error: unknown) => {
+        throw new CommandError(CommandExit.FAILED, messageOf(error));
+      });
+      show(io, json, metadata, () => metadataLines(metadata, io.style).join('\n'));
+    });
+}
+
+function metadataLines(metadata: AgentMetadata, style: Style): string[] {
+  const { name, summary, description, parameters, actions, needsUnfencing } = metadata;
+  const replaced = new Set(parameters.map(({ obsoletes }) => obsoletes));
+  const rows = parameters
+    .filter((one) => !replaced.has(one.name))
+    .map((one) => [
+      one.obsoletes === undefined ? one.name : `${one.name} (${one.obsoletes})`,
+      one.values.join('|') || one.type,
+      one.default ?? (one.required ? 'required' : ''),
+      one.description,
+    ]);
+  const columns = ['parameter (old name)', 'type', 'default', 'meaning'].map((title) => ({ title }));
+  return [
+    printable(`${name}: ${summary}`),
+    printable(description),
+    '',
+    ...tableLines(
+      columns,
+      rows.map((row) => row.map(printable)),
+      style,
+    ),
+    '',
+    printable(`actions: ${actions.join(', ')}`),
+    ...(needsUnfencing ? ['Each node needs this device among its unfence devices too.'] : []),
+  ];
+}

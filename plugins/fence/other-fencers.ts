@@ -1,0 +1,29 @@
+import type { Files, Machine, PluginContext } from 'chorale/sdk/engine';
+import type { FenceStatus } from './status.js';
+
+const FENCED_PID_FILE = '/var/run/fenced.pid';
+
+/** Finds other fencers by their process groups, whose names end with a NUL. */
+export function otherFencersOf(context: PluginContext): FenceStatus['otherFencers'] {
+  const cpg = context.service?.<{ nodesOf(group: string): number[] }>('cpg');
+  return { fenced: cpg?.nodesOf('fenced:daemon\0') ?? [], pacemaker: cpg?.nodesOf('stonith-ng\0') ?? [] };
+}
+
+/** Throws if the original fenced runs on this node or on its ring. The two would fence each victim twice, and disagree on its state. */
+export function refuseBesideFenced(context: PluginContext): void {
+  const { fenced } = otherFencersOf(context);
+  const pid = fencedPid(context);
+  if (fenced.length === 0 && pid === undefined) return;
+  const where = pid === undefined ? `on node ${fenced.join(', ')}` : `with pid ${pid}`;
+  throw new Error(`the original fenced runs ${where}: stop it, or do not load chorale/fence`);
+}
+
+function fencedPid(context: PluginContext): number | undefined {
+  try {
+    const pid = Number(context.capability<Files>('files').read(FENCED_PID_FILE));
+    return pid > 0 && context.capability<Machine>('machine').processName(pid) === 'fenced' ? pid : undefined;
+  } catch {
+    // An unreadable file proves nothing, and the status still warns of fenced's process group.
+    return undefined;
+  }
+}

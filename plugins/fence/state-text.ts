@@ -1,0 +1,11 @@
+import type { FenceNodeStatus, FenceStatus } from './status.js';
+
+/** A node's state in a few words. */
+export function stateText({ state, victim, isOnRing, hasService }: FenceNodeStatus, { nodes }: FenceStatus): string {
+  if (state === 'outside') return isOnRing ? (hasService ? 'has left the domain' : 'has no fence service') : 'down';
+  if (victim === undefined) return state;
+  const { stage, waitMs, executor } = victim;
+  if (stage === 'quorum') return 'lost; fencing waits for quorum';
+  if (stage === 'fencing') return `being fenced by ${nodes.find(({ nodeId }) => nodeId === executor)?.name}`;
+  return waitMs === undefined ? 'lost; the delay has no end' : `lost; next attempt in ${Math.ceil(waitMs / 1000)} s`;
+}

@@ -1,0 +1,57 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { TestCluster } from '../cli/processes.js';
+
+export interface ClusterConfParts {
+  readonly version?: number;
+  /** The content of a node's element. */
+  node(id: number): string;
+  /** Further elements of the cluster. */
+  readonly more: string;
+}
+
+/** Replaces the files of three nodes by a cluster.conf that loads the fence service. */
+export function writeClusterConf(cluster: TestCluster, { version = 1, node, more }: ClusterConfParts): void {
+  const [, port] = /port(?:: |=")(\d{4,})/.exec(readFileSync(cluster.configFile(1), 'utf8'))!;
+  const ids = [1, 2, 3];
+  const nodes = ids.map(
+    (id) => `<clusternode name="n${id}" ring0_addr="127.0.0.${id}" nodeid="${id}">${node(id)}</clusternode>`,
+  );
+  for (const id of ids) {
+    const directory = join(cluster.directory, `cman-${id}`);
+    mkdirSync(directory, { recursive: true });
+    const text = `<cluster name="shop" config_version="${version}">
+  <cman transport="udpu" port="${port}"/>
+  <totem token="10000"/>
+  <clusternodes>${nodes.join('\n')}</clusternodes>
+  ${more}
+  <logging to_stderr="yes" to_syslog="no" to_logfile="no" timestamp="off">
+    <logging_daemon name="fenced" to_logfile="yes" logfile="${cluster.directory}/fenced-${id}.log"/>
+  </logging>
+  <service name="chorale/cman" run_dir="${directory}"/>
+  <service name="chorale/fence" ver="0"/>
+  <system state_dir="${cluster.stateDirectory(id)}" sched_rr="no" flight_recorder="${cluster.directory}/flight-${id}"/>
+</cluster>
+`;
+    writeFileSync(cluster.configFile(id), text, { mode: 0o600 });
+  }
+}
+
+/** Writes the script `agent`. It saves the input of a fencing in `switched`, and fails with its password while `broken` exists. */
+export function writeAgent(directory: string): void {
+  const script = `#!/bin/sh
+input=$(cat)
+case $input in action=metadata)
+  echo '<resource-agent name="agent"><parameters><parameter name="port"/><parameter name="passwd"/>
+    <parameter name="ip" required="1"/><parameter name="power_wait"><content type="second"/></parameter>
+    </parameters></resource-agent>'
+  exit ;;
+esac
+if [ -e ${directory}/broken ]; then
+  echo "ERROR: login with $(echo "$input" | sed -n 's/^passwd=//p') denied" >&2
+  exit 1
+fi
+case $input in *action=*) ;; *) echo "$input" >${directory}/switched ;; esac
+`;
+  writeFileSync(join(directory, 'agent'), script, { mode: 0o755 });
+}

@@ -1,0 +1,115 @@
+import { execFile, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect } from 'chai';
+import { freePort } from '../../core/platform/loopback-layout.js';
+import { Lines } from '../cli/lines.js';
+import { CHORALED, TestCluster, run } from '../cli/processes.js';
+import { writeClusterConf } from '../fence/daemons.js';
+
+const IDS = [1, 2, 3];
+const COMMUNITY = 'switch-secret';
+const [ON, OFF] = [1, 2];
+const ethernetState = (id: number): string => `.1.3.6.1.2.1.2.2.1.7.${9000 + id}`;
+/** The state of the port fc1/ID. */
+const fibreState = (id: number): string => `.1.3.6.1.2.1.75.1.2.2.1.1.22.${id - 1}`;
+
+/** A switch with an Ethernet and a Fibre Channel port for each node, all disabled. */
+function switchConfiguration(): string {
+  const port = (index: number, name: string, alias: string, state: string): string[] => [
+    `override .1.3.6.1.2.1.2.2.1.2.${index} octet_str ${name}`,
+    `override .1.3.6.1.2.1.31.1.1.1.18.${index} octet_str ${alias}`,
+    `override -rw ${state} integer ${OFF}`,
+  ];
+  const ports = IDS.flatMap((id) => [
+    ...port(9000 + id, `ge${id}`, `lan-n${id}`, ethernetState(id)),
+    ...port(9100 + id, `fc1/${id}`, `san-n${id}`, fibreState(id)),
+  ]);
+  return [`rwcommunity ${COMMUNITY} 127.0.0.1`, ...ports, ''].join('\n');
+}
+
+describe('fencing with real agents and daemons', () => {
+  let cluster: TestCluster;
+  let snmpd: ChildProcess | undefined;
+  beforeEach(async () => (cluster = await TestCluster.make({ nodes: 3 })));
+  afterEach(async () => {
+    if (snmpd?.kill('SIGKILL')) await once(snmpd, 'close');
+    snmpd = undefined;
+    await cluster.close();
+  });
+
+  it('lists, unfences and fences with fence_ifmib and fence_cisco_mds', async () => {
+    const port = await freePort(['127.0.0.1']);
+    const file = join(cluster.directory, 'snmpd.conf');
+    writeFileSync(file, switchConfiguration());
+    const env = { ...process.env, MIBS: '', SNMP_PERSISTENT_DIR: join(cluster.directory, 'snmp') };
+    // With only these modules, snmpd knows none of this machine's interfaces.
+    const options = ['-f', '-Lo', '-C', '-c', file, '-I', 'override,vacm_conf', `udp:127.0.0.1:${port}`];
+    snmpd = spawn('/usr/sbin/snmpd', options, { env, stdio: ['ignore', 'pipe', 'ignore'] });
+    await new Lines(snmpd.stdout!).find(/NET-SNMP version/);
+    const statesOf = async (id: number): Promise<number[]> => {
+      const query = ['-v2c', '-c', COMMUNITY, '-Oqv', `127.0.0.1:${port}`, ethernetState(id), fibreState(id)];
+      return (await promisify(execFile)('snmpget', query, { env })).stdout.trim().split('\n').map(Number);
+    };
+    const uses = (id: number, action: string): string =>
+      `<device name="lan" port="ge${id}" ${action}/><device name="san" port="fc1/${id}" ${action}/>`;
+    const access = `ipaddr="127.0.0.1" ipport="${port}" community="${COMMUNITY}" snmp_version="2c" power_wait="0"`;
+    writeClusterConf(cluster, {
+      node: (id) =>
+        `<fence><method name="fabric">${uses(id, '')}</method></fence><unfence>${uses(id, 'action="on"')}</unfence>`,
+      more: `<fence_daemon post_join_delay="120"/><fencedevices>
+        <fencedevice name="lan" agent="fence_ifmib" ${access}/>
+        <fencedevice name="san" agent="fence_cisco_mds" ${access}/></fencedevices>`,
+    });
+    const checked = await run(CHORALED, ['-t', ...cluster.daemonArguments(1)], cluster.env);
+    expect(checked.code, checked.stderr).to.equal(0);
+    expect(checked.stdout + checked.stderr).to.not.contain('service fence');
+
+    const daemons = await cluster.formed();
+    for (const { id, log } of daemons) {
+      await log.find(/unfence n\d success/);
+      expect(await statesOf(id)).to.deep.equal([ON, ON]);
+    }
+    const listed = await cluster.command(1, 'fence', 'list');
+    expect(listed.stdout, listed.stderr)
+      .to.match(/lan +ge2 +lan-n2/)
+      .and.match(/san +fc1\/3 +san-n3/);
+    const tested = await cluster.command(2, 'fence', 'check');
+    expect(tested.code, tested.stdout).to.equal(0);
+
+    await daemons[2]!.kill();
+    await daemons[0]!.log.find(/\] fence n3 success/);
+    expect(await statesOf(3)).to.deep.equal([OFF, OFF]);
+    expect(await statesOf(2)).to.deep.equal([ON, ON]);
+    await cluster.start(3).log.find(/unfence n3 success/);
+    expect(await statesOf(3)).to.deep.equal([ON, ON]);
+  });
+
+  it('starts the agent within 0.2 s of a killed daemon', async () => {
+    const agent = join(cluster.directory, 'agent');
+    writeFileSync(agent, `#!/bin/sh\ndate +%s%3N >${agent}.started\n`, { mode: 0o755 });
+    writeClusterConf(cluster, {
+      node: () => '<fence><method name="power"><device name="pdu"/></method></fence>',
+      more: `<fence_daemon clean_start="1" monitor_interval="0"/>
+        <fencedevices><fencedevice name="pdu" agent="${agent}"/></fencedevices>`,
+    });
+    const daemons = await cluster.formed();
+    const times: number[] = [];
+    // The second victim is the master.
+    for (const id of [3, 1, 2]) {
+      const { log } = daemons[id % 3]!;
+      const seen = log.all.length;
+      const killedMs = Date.now();
+      await daemons[id - 1]!.kill();
+      await log.find(/fence n\d success/, seen);
+      times.push(Number(readFileSync(`${agent}.started`, 'utf8')) - killedMs);
+      daemons[id - 1] = cluster.start(id);
+      await daemons[id - 1]!.isWith(cluster, IDS);
+    }
+    console.log(`from SIGKILL to the agent's start: ${times.join(', ')} ms`);
+    for (const time of times) expect(time).to.be.within(0, 200);
+  });
+});
