@@ -33,6 +33,8 @@ export interface Activation {
   readonly replaced: boolean;
   /** In a durable engine: the revision at which the epoch begins. */
   readonly revision?: number;
+  /** In a durable engine, after a restore or an accepted loss: the time in microseconds, which is above all lost revisions. Else 0. */
+  readonly minRevision?: number;
 }
 
 export interface EngineIdentity {

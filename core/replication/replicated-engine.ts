@@ -557,7 +557,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         const ringId = { representative: start.representative, seq: start.seq };
         this.generation = start.generation;
         this.sequence = revision;
-        this.#admit({ ringId, participants: participantsOf(start), merged: false, replaced, revision });
+        const { minRevision } = start;
+        this.#admit({ ringId, participants: participantsOf(start), merged: false, replaced, revision, minRevision });
       },
       apply: (kind, node, body, revision) => {
         this.sequence = revision - 1;

@@ -38,6 +38,39 @@ describe('locks and elections', () => {
     expect(order).to.deep.equal([0, 1, 2]);
   });
 
+  scenario('gives larger tokens after each of two losses within a minute', async ({ one, cluster, sleep }) => {
+    for (let loss = 0; loss < 2; loss++) {
+      await one.withLock('a', () => undefined);
+      await sleep(100);
+      cluster.crash(3);
+      const lost = await one.withLock('a', ({ token }) => token);
+      for (const node of [1, 2]) {
+        cluster.crash(node);
+        cluster.disk(node).clear();
+      }
+      cluster.start();
+      await sleep(5000);
+      await new Promise((resolve) => cluster.node(3).host.service('coordination')!.durability!.acceptLoss(resolve));
+      expect(await one.withLock('b', ({ token }) => token)).to.be.above(lost);
+    }
+  });
+
+  scenario('names the cause if a free lock cannot be granted', async ({ one, two, cluster }) => {
+    await one.withLock('a', () => undefined);
+    for (const node of [2, 3]) cluster.disk(node).trouble = 'full';
+    for (const client of [one, two])
+      expect(await failure(client.lock('a', { timeoutMs: 5000 }))).to.match(/^UNAVAILABLE: .*disks/);
+    for (const node of [2, 3]) cluster.disk(node).trouble = undefined;
+    await one.withLock('a', { timeoutMs: 10_000 }, () => undefined);
+    await two.withLock('a', { timeoutMs: 1000 }, () => undefined);
+    for (const node of [2, 3]) {
+      cluster.crash(node);
+      if (node === 2) cluster.disk(node).clear();
+    }
+    cluster.start(2);
+    expect(await failure(one.lock('a', { timeoutMs: 20_000 }))).to.match(/^UNAVAILABLE: .*waiting for node 3/);
+  });
+
   scenario('withdraws a request at its timeout or its signal', async ({ one, two, cluster, sleep }) => {
     const lock = await two.lock('a');
     const began = cluster.now;
@@ -141,7 +174,7 @@ describe('locks and elections', () => {
       await aborted(signal);
     });
     expect(await failure(lost)).to.match(/^LOCK_LOST: the lock "a" is lost: /);
-    expect(await failure(one.lock('b', { timeoutMs: 1000 }))).to.match(/^UNAVAILABLE: .*not quorate/);
+    expect(await failure(one.lock('b', { timeoutMs: 1000 }))).to.match(/^UNAVAILABLE: .*no quorum/);
   });
 
   const FAULTS: [string, (run: Scenario) => unknown, timeoutsMs: number, leasesMs: number][] = [

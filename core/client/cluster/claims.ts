@@ -23,6 +23,8 @@ export class Claim {
   id = 0;
   token = 0;
   isHeld = false;
+  /** The cluster has answered the request, so only another holder can be in the way. */
+  isAnswered = false;
   /** Why the lock was lost. */
   loss: ClusterError | undefined;
   /** Its signal is the holder's. Before that, it withdraws the request that has not been sent yet. */
@@ -132,6 +134,7 @@ export class Claims {
     this.sent.set(id, claim);
     const request = { name, id, wait: timeoutMs > 0, leaseMs: this.lease.requestedMs, lockDelayMs, value };
     const arrived = (grant: Grant): void => {
+      claim.isAnswered = true;
       if (grant.token !== 0) this.grantCame(grant);
       else if (!request.wait && this.sent.delete(id)) this.timedOut(claim, 0);
     };
@@ -158,6 +161,7 @@ export class Claims {
     for (const claim of this.all) {
       if (claim.isHeld) continue;
       claim.id = claim.token = 0;
+      claim.isAnswered = false;
       this.unsent.add(claim);
     }
     for (const claim of [...this.held]) this.lose(claim, reason);
@@ -167,8 +171,9 @@ export class Claims {
 
   private timedOut(claim: Claim, afterMs: number): void {
     const name = JSON.stringify(claim.request.name);
-    if (!this.link.isAvailable) {
-      const text = `no lock ${name} after ${afterMs} ms: the node is not quorate, or its daemon does not run; see "chorale status"`;
+    const { isAvailable, trouble } = this.link;
+    if (!isAvailable || (!claim.isAnswered && trouble !== '')) {
+      const text = `no lock ${name} after ${afterMs} ms: ${trouble}`;
       return this.fail(claim, new ClusterError('UNAVAILABLE', text));
     }
     const what = afterMs === 0 ? 'is held' : `was not granted within ${afterMs} ms`;

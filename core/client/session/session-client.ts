@@ -47,7 +47,7 @@ export class SessionClient {
   isConnected = false;
   isAvailable = false;
   /** Why calls cannot complete at present. */
-  private trouble = '';
+  trouble = '';
   /** Until the cluster has served this client once, a lack of the service on other members fails calls at once. */
   private support: 'unknown' | 'lacking' | 'seen' = 'unknown';
   private readonly connector: Connector;

@@ -137,8 +137,6 @@ function readExited(reader: protobuf.Reader, length: number): Exited {
 export interface Counters {
   revision: number;
   timers: number;
-  /** The jumps of the log's index that the revision has followed. */
-  era: number;
 }
 
 export const Counters = codec('Counters', writeCounters, readCounters, false);
@@ -146,7 +144,6 @@ export const Counters = codec('Counters', writeCounters, readCounters, false);
 function writeCounters(writer: protobuf.Writer, message: Counters): void {
   if (message.revision !== 0) writer.uint32(8).uint64(whole(message.revision));
   if (message.timers !== 0) writer.uint32(16).uint64(whole(message.timers));
-  if (message.era !== 0) writer.uint32(24).uint64(whole(message.era));
 }
 
 function readCounters(reader: protobuf.Reader, length: number): Counters {
@@ -154,7 +151,6 @@ function readCounters(reader: protobuf.Reader, length: number): Counters {
   const message: Counters = {
     revision: 0,
     timers: 0,
-    era: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -164,9 +160,6 @@ function readCounters(reader: protobuf.Reader, length: number): Counters {
         break;
       case 16:
         message.timers = whole(reader.uint64());
-        break;
-      case 24:
-        message.era = whole(reader.uint64());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

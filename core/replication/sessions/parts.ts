@@ -129,7 +129,7 @@ export class Parts {
 }
 
 export function emptyState(parts: readonly unknown[]): SessionState {
-  return { counters: { revision: 0, timers: 0, era: 0 }, sessions: new Sessions(), parts };
+  return { counters: { revision: 0, timers: 0 }, sessions: new Sessions(), parts };
 }
 
 function* tagged(sources: readonly (readonly [tag: number, records: Iterable<Uint8Array>])[]): Iterable<Uint8Array> {

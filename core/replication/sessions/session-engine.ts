@@ -37,8 +37,6 @@ const FORWARDED = 1;
 const REQUEST_BYTES = 1024;
 /** The prefix of the sessions' timers. Those of a part begin with its id. */
 const SESSION_TIMER = '0:';
-/** The log's index jumps by this much when changes may have been lost. */
-const ERA = 1e9;
 
 interface Forwarded {
   readonly end: ClientEnd;
@@ -123,12 +121,10 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   /** One entry of the log holds many changes, so the revision has to follow a jump of the index by itself. */
-  protected override activated({ revision = 0 }: Activation): void {
+  protected override activated({ minRevision = 0 }: Activation): void {
     const { counters } = this.state;
-    const era = Math.floor(revision / ERA);
     const before = counters.revision;
-    counters.revision += (era - counters.era) * ERA;
-    counters.era = era;
+    counters.revision = Math.max(before, minRevision);
     if (counters.revision > before) this.each((part) => part.revisionsSkipped?.(before));
   }
 
