@@ -14,6 +14,7 @@ import {
   LogReply,
   LogRequest,
   OverviewReply,
+  AcceptLossRequest,
   ServiceRequest,
   StatusReply,
   TextReply,
@@ -83,8 +84,8 @@ export class ControlClient {
   }
 
   /** Lets a durable service go on without the nodes that it waits for. Changes that only they have are lost. */
-  acceptLoss(service: string): Promise<string> {
-    return this.command(ControlRequest.ACCEPT_LOSS, ServiceRequest.encode({ service, fresh: false }));
+  acceptLoss(service: string, keep = false): Promise<string> {
+    return this.command(ControlRequest.ACCEPT_LOSS, AcceptLossRequest.encode({ service, keep }));
   }
 
   leave(): Promise<string> {

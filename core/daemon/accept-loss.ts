@@ -1,7 +1,7 @@
 import type { PluginHost } from '../host/plugin-host.js';
 
 /** Lets a durable service go on without the nodes that it waits for. Resolves when it serves again. */
-export function acceptLoss(host: PluginHost, name: string): Promise<string> {
+export function acceptLoss(host: PluginHost, name: string, keep = false): Promise<string> {
   return new Promise((resolve, reject) => {
     const service = host.service(name);
     const durability = service?.durability;
@@ -14,7 +14,7 @@ export function acceptLoss(host: PluginHost, name: string): Promise<string> {
       durability.acceptLoss((error) => {
         if (error === undefined) resolve(`service ${name} serves again, from revision ${durability.status.revision}`);
         else reject(new Error(`service ${name} has not accepted a loss: ${error}`));
-      }),
+      }, keep),
     );
   });
 }

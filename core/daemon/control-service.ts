@@ -16,6 +16,7 @@ import {
   LogReply,
   LogRequest,
   OverviewReply,
+  AcceptLossRequest,
   ServiceRequest,
   StatusReply,
   TextReply,
@@ -39,7 +40,7 @@ export interface ControlActions {
   unload(service: string): Promise<string>;
   /** Recreates the service's engine; `fresh` also rereads the plugin's file. */
   restart(service: string, fresh: boolean): Promise<string>;
-  acceptLoss(service: string): Promise<string>;
+  acceptLoss(service: string, keep: boolean): Promise<string>;
   /** Changes the cluster's nodes or configuration. Resolves to the reply. */
   manage(request: ManageRequest): Promise<unknown>;
   /** Leaves the ring gracefully and exits. Resolves before the shutdown begins. */
@@ -74,8 +75,10 @@ export class ControlService extends LocalService {
         const { service, fresh } = decode(ServiceRequest, request);
         return this.answer(client, id, this.actions.restart(service, fresh));
       }
-      case ControlRequest.ACCEPT_LOSS:
-        return this.answer(client, id, this.actions.acceptLoss(decode(ServiceRequest, request).service));
+      case ControlRequest.ACCEPT_LOSS: {
+        const { service, keep } = decode(AcceptLossRequest, request);
+        return this.answer(client, id, this.actions.acceptLoss(service, keep));
+      }
       case ControlRequest.OVERVIEW: {
         const { status, ...rest } = this.actions.overview();
         return client.respond([responseMessage(id, OverviewReply.encode({ ...rest, status: statusReply(status) }))]);

@@ -50,7 +50,7 @@ export interface DaemonCommands {
   /** Packets have arrived with keys that this node does not send with. */
   keysSeen: { readonly wanted: KeyId; readonly seen: readonly KeyId[] };
   /** The operator lets a durable service go on. */
-  acceptLoss: { readonly service: string };
+  acceptLoss: { readonly service: string; readonly keep: boolean };
   /** A graceful shutdown begins. */
   prepareStop: null;
   /** A backup asks the durable services for a barrier. */

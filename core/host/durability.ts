@@ -51,8 +51,12 @@ export interface Durability {
   readonly isSettled: boolean;
   /** Calls `done` when this node has applied every change that was committed before, or with the reason why it cannot tell. */
   barrier(done: (error?: string) => void): void;
-  /** Lets a waiting ring go on with this node's state, or discards the state if the ring serves without it. */
-  acceptLoss(done: (error?: string) => void): void;
+  /**
+   * Lets a waiting ring go on with the latest state of its members, or discards this node's state if the ring serves without it.
+   *
+   * @param keep among states of different clusters, none of which can serve, chooses that of this node
+   */
+  acceptLoss(done: (error?: string) => void, keep?: boolean): void;
   start(): void;
   configurationChanged(configuration: Configuration): void;
   ringLeft(survivors: readonly number[]): void;

@@ -320,6 +320,42 @@ function readLoadRequest(reader: protobuf.Reader, length: number): LoadRequest {
   return message;
 }
 
+export interface AcceptLossRequest {
+  service: string;
+  /** Among states of different clusters, keeps that of this node. */
+  keep: boolean;
+}
+
+export const AcceptLossRequest = codec('AcceptLossRequest', writeAcceptLossRequest, readAcceptLossRequest, false);
+
+function writeAcceptLossRequest(writer: protobuf.Writer, message: AcceptLossRequest): void {
+  if (message.service !== '') writer.uint32(10).string(message.service);
+  if (message.keep !== false) writer.uint32(16).bool(message.keep);
+}
+
+function readAcceptLossRequest(reader: protobuf.Reader, length: number): AcceptLossRequest {
+  const end = reader.pos + length;
+  const message: AcceptLossRequest = {
+    service: '',
+    keep: false,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.service = reader.string();
+        break;
+      case 16:
+        message.keep = reader.bool();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 export interface ServiceRequest {
   /** The name of the service. */
   service: string;

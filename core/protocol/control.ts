@@ -24,7 +24,7 @@ export const ControlRequest = {
   LISTS: 9,
   /** A `ManageRequest` (management.ts) as JSON in a TextReply, and its reply likewise. */
   MANAGE: 12,
-  /** ServiceRequest; TextReply. */
+  /** AcceptLossRequest; TextReply. */
   ACCEPT_LOSS: 13,
   /** TextReply: DurableState as JSON. */
   DURABLE_STATE: 10,

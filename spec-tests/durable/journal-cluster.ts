@@ -110,8 +110,8 @@ export class JournalCluster extends SimulatedCluster {
     await this.run(50);
   }
 
-  acceptLoss(node: number): Promise<string | undefined> {
-    return this.settled(new Promise((resolve) => this.durability(node).acceptLoss(resolve)));
+  acceptLoss(node: number, keep = false): Promise<string | undefined> {
+    return this.settled(new Promise((resolve) => this.durability(node).acceptLoss(resolve, keep)));
   }
 }
 

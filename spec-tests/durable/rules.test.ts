@@ -257,7 +257,8 @@ describe('a durable service', () => {
       expect(cluster.engine(1).texts).to.deep.equal(['a']);
     });
 
-    it('never overwrites the state of another cluster by itself', async () => {
+    /** Node 1 has the state 'old'. Nodes 2 and 3 serve the state 'new' of another cluster. */
+    async function joinTwoClusters(): Promise<void> {
       await begin({}, 1, 2);
       await cluster.append(1, 'old');
       wipe(2);
@@ -266,6 +267,38 @@ describe('a durable service', () => {
       await cluster.append(2, 'new');
       cluster.partition();
       await cluster.together(1, 2, 3);
+    }
+
+    for (const [node, text] of [
+      [1, 'old'],
+      [2, 'new'],
+    ] as const) {
+      it(`keeps the state that the operator chooses when neither cluster can serve: ${text}`, async () => {
+        await joinTwoClusters();
+        crash(3);
+        await cluster.together(1, 2);
+        expect(await refusal(node)).to.match(/different clusters.*accept-loss --keep journal$/);
+        expect(await cluster.acceptLoss(node, true)).to.equal(undefined);
+        await cluster.together(1, 2);
+        for (const member of [1, 2]) expect(cluster.engine(member).texts).to.deep.equal([text]);
+      });
+    }
+
+    it('refuses the command if its effect would be the opposite of what the operator has asked for', async () => {
+      await joinTwoClusters();
+      expect(await cluster.acceptLoss(1, true)).to.match(/the other nodes are serving/);
+      crash(3);
+      await cluster.together(1, 2);
+      expect(await cluster.acceptLoss(1)).to.match(/--keep/);
+      wipe(3);
+      await cluster.together(1, 2, 3);
+      expect(await cluster.acceptLoss(3, true)).to.match(/different clusters/);
+      expect(await cluster.acceptLoss(2, true)).to.equal(undefined);
+      expect(cluster.engine(2).texts).to.deep.equal(['new']);
+    });
+
+    it('never overwrites the state of another cluster by itself', async () => {
+      await joinTwoClusters();
       expect(await refusal(1)).to.match(/state of another cluster/);
       expect(cluster.engine(1).texts).to.deep.equal(['old']);
       await cluster.append(2, 'newer');

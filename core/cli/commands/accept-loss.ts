@@ -13,9 +13,13 @@ export const acceptLossFamily: CommandFamily = (program, { io, daemon }) => {
           'only the missing nodes have are lost for good, even if those nodes return. The node must be quorate. On a node whose state ' +
           'belongs to another cluster, the command discards that state if the other nodes are serving.',
       )
-      .argument('<service>', 'the service that "chorale status" names, such as coordination'),
-  ).action(async (service: string, json: JsonOption) => {
-    done(io, json, await withControl(daemon(), (control) => control.acceptLoss(service)));
+      .argument('<service>', 'the service that "chorale status" names, such as coordination')
+      .option(
+        '--keep',
+        'if the members have states of different clusters and none serves, keep that of this node and discard the others',
+      ),
+  ).action(async (service: string, options: JsonOption & { keep?: boolean }) => {
+    done(io, options, await withControl(daemon(), (control) => control.acceptLoss(service, options.keep)));
   });
   withExamples(command, [
     [

@@ -69,9 +69,11 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
         load: (specifier, typedIn) => plugins.load(specifier, typedIn),
         unload: async (name) => plugins.unload(name),
         restart: (name, fresh) => plugins.restart(name, fresh),
-        acceptLoss: (service) =>
+        acceptLoss: (service, keep) =>
           new Promise((settle) =>
-            daemon.get(recorderPart).command('acceptLoss', { service }, () => settle(acceptLoss(node.host, service))),
+            daemon
+              .get(recorderPart)
+              .command('acceptLoss', { service, keep }, () => settle(acceptLoss(node.host, service, keep))),
           ),
         manage: (request) => daemon.find(managementPart)?.manage(request) ?? Promise.reject(new Error(NOT_MANAGED)),
         stateDirIdentity: () => identityOf(daemon.config.system.stateDir),

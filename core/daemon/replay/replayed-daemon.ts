@@ -126,7 +126,7 @@ export class ReplayedDaemon {
     },
     reloadConfig: ({ config }) => this.daemon.useConfig(config),
     reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
-    acceptLoss: ({ service }) => void acceptLoss(this.replay.node.host, service).catch(() => undefined),
+    acceptLoss: ({ service, keep }) => void acceptLoss(this.replay.node.host, service, keep).catch(() => undefined),
     prepareStop: () => void this.replay.node.host.prepareStop(),
     backup: () => void currentIndices(this.replay.node.host).catch(() => undefined),
     outside: (event) => this.daemon.get(portsPart).ports.dispatch(event),

@@ -41,21 +41,25 @@ export function elect(service: string, ringMembers: readonly number[], all: read
   const electable = histories.filter((group) => isElectable(holderOf(group), followersOf(group, histories, reports)));
   // Unused histories have nothing to lose: nodes without a nodelist each begin one before they meet.
   const [chosen] = electable.length === 1 || !electable.some(isUsed) ? electable : [];
-  if (chosen !== undefined)
-    return planOf(holderOf(chosen), followersOf(chosen, histories, reports), reports, 'continue');
+  if (chosen !== undefined) {
+    // The state of another history is overwritten only on the operator's command.
+    const followers = followersOf(chosen, histories, reports);
+    const members = reports.filter((report) => report.acceptsLoss || followers.includes(report));
+    return planOf(holderOf(chosen), members, reports, 'continue');
+  }
   if (loading.length > 0) return recovering(`the state is being read from disk on ${nodeList(loading)}`);
 
   const accepting = reports.find(({ acceptsLoss }) => acceptsLoss);
-  if (accepting !== undefined) {
-    const group = histories.find((members) => members.includes(accepting)) ?? histories[0] ?? reports;
-    return planOf(holderOf(group), reports, reports, 'accept loss');
-  }
-  const remedy = `to go on with the state of one node and lose any other changes, run there: chorale accept-loss ${service}`;
   if (histories.length > 1) {
+    const kept = histories.find((group) => group.some((report) => report === accepting));
+    if (kept !== undefined) return planOf(holderOf(kept), reports, reports, 'accept loss');
     const sides = histories.map((group) => nodeList(group.map(nodeOf))).join(' and ');
-    return unavailable('conflict', `${sides} have states of different clusters or backups; ${remedy}`);
+    const choice = `to keep one and discard the others, run on a node that has it: chorale accept-loss --keep ${service}`;
+    return unavailable('conflict', `${sides} have states of different clusters or backups; ${choice}`);
   }
   const holder = holderOf(histories[0] ?? reports);
+  if (accepting !== undefined) return planOf(holder, reports, reports, 'accept loss');
+  const remedy = `to go on with the latest state on this ring and lose any later changes, run on any member: chorale accept-loss ${service}`;
   const isNew = holder.voters.length === 0;
   const needed = isNew ? reports.map((report) => configuredVoters(report, reports, undefined)) : holder.voters;
   const present = among(reports);
@@ -106,10 +110,10 @@ function rivalHistories(reports: readonly Report[]): Report[][] {
   return rivals.some(isUsed) ? rivals.filter(isUsed) : rivals;
 }
 
-/** The members that take part if this history is adopted. The state of another one is overwritten only on the operator's command. */
+/** The members that count towards adopting this history. The disk of a member of another one has none of its changes. */
 function followersOf(group: Report[], histories: readonly Report[][], reports: readonly Report[]): Report[] {
   const foreign = histories.filter((other) => other !== group && isUsed(other)).flat();
-  return reports.filter((report) => report.acceptsLoss || !foreign.includes(report));
+  return reports.filter((report) => !foreign.includes(report));
 }
 
 /** The member whose log is adopted: the one with the highest position. */

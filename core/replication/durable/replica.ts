@@ -134,10 +134,16 @@ export class Replica<S> implements Durability {
     else this.requests.read(done, (_error, cause) => done(cause));
   }
 
-  acceptLoss(done: (error?: string) => void): void {
+  acceptLoss(done: (error?: string) => void, keep = false): void {
     const { state, reason, text } = this.requests.availability;
     if (state === 'serving') return done('it is serving, so there is no loss to accept');
     if (state === 'recovering' || reason === 'disks' || reason === 'no-quorum') return done(text);
+    // Discarding this node's state and imposing it are opposites, and the ring may have changed since the operator looked.
+    const isForeign = text === foreignState(this.service.name, this.context.nodeId).text;
+    if (keep && isForeign)
+      return done('the other nodes are serving another state; to keep this one, restore a backup of it on all nodes');
+    if (keep && reason !== 'conflict') return done('the members have no different states, so leave out --keep');
+    if (!keep && reason === 'conflict' && !isForeign) return done(text);
     if (this.accepted !== undefined) return done('a loss is being accepted already');
     this.accepted = done;
     this.requestRound();
