@@ -126,7 +126,18 @@ export class DirectoryDisk implements ServiceDisk {
       throw error;
     }
     for (const [other, { isBusy }] of this.files) if (this.files.size >= OPEN_FILES && !isBusy) this.close(other);
-    this.files.set(name, { fd, needsSync, openUntil: performance.now() + REOPEN_MS, isBusy: true });
+    const file = { fd, needsSync, openUntil: performance.now() + REOPEN_MS, isBusy: true };
+    this.files.set(name, file);
+    this.closeLater(name, file);
+  }
+
+  /** An idle node keeps no file open, which would prevent unmounting the file system or making it read-only. */
+  private closeLater(name: string, file: OpenFile): void {
+    setTimeout(() => {
+      if (this.files.get(name) !== file) return;
+      if (file.isBusy) this.closeLater(name, file);
+      else this.close(name);
+    }, REOPEN_MS).unref();
   }
 
   private write({ name, offset, parts }: Write, done: Done): void {

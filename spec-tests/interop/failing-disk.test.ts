@@ -5,7 +5,8 @@ import { FileSink } from '../../core/log/file-sink.js';
 import { TestCluster } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
 import { needsLab } from './lab.js';
-import { execFileSync } from '../support/commands.js';
+import { execFileSync, spawnSync } from '../support/commands.js';
+import { eventually } from '../support/wait.js';
 
 const mount = (...args: string[]): Buffer => execFileSync('mount', args, { stdio: 'pipe' });
 
@@ -58,7 +59,11 @@ describe('nodes whose state directories take nothing', function () {
     const full = await change(() => three.kill(), [one, two], /A new membership .*left: 3/);
     expect([stored(1), stored(2)]).to.deep.equal([full, full]);
 
-    mount('-o', 'remount,ro', cluster.stateDirectory(1));
+    // The daemon closes its log a second after the last write.
+    await eventually(
+      'a read-only mount',
+      () => spawnSync('mount', ['-o', 'remount,ro', cluster.stateDirectory(1)]).status === 0,
+    );
     execFileSync('umount', ['-l', cluster.stateDirectory(2)]);
     await change(() => cluster.start(3), [one, two], /A new membership .*joined: 3/);
     await one.log.find(/Cannot write to the state directory: .*read-only.*system\.state_dir/);
