@@ -29,6 +29,11 @@ export function withoutPasswords(json: string): string {
   return shown === JSON.stringify(root) ? json : shown;
 }
 
+/** Whether a configuration's keys have any. */
+export function hasPasswords(entries: readonly { readonly path: string; readonly value: unknown }[]): boolean {
+  return entries.some(({ path, value }) => isDocumentKey(path) && withoutPasswords(`${value}`) !== value);
+}
+
 function masked([name, attributes, children]: ClusterElement): ClusterElement {
   const isSecret = (key: string): boolean =>
     name === 'fencedevice' || name === 'device' ? isSecretParameter(key) : PASSWORD.test(key);

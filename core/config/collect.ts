@@ -1,6 +1,7 @@
 import { findDirective, FREE_SECTIONS, isSection, nearestDirective, nearestSection } from './directives/index.js';
 import { joinPath } from './directive-tree.js';
 import { isCmapKey } from '../base/cmap-key.js';
+import { isSecretParameter } from '../base/passwords.js';
 import { ConfigStore } from './store.js';
 import { bareValue } from './text/decorations.js';
 import { codePoint, firstInvisible } from './text/invisible.js';
@@ -204,6 +205,10 @@ class Collector implements Collected {
   }
 
   private unknown(raw: RawKey, storage: string): void {
+    if (this.isStrayPassword(raw.key)) {
+      const text = 'is outside the "fencing" section, where it is not hidden; check the names and braces above it';
+      return this.report.problem('parse', { origin: raw.origin, key: raw.key }, text);
+    }
     const { isBytes } = raw;
     const entry: CmapEntry = { path: storage, type: 'str', value: raw.value, ...(isBytes && { isBytes }) };
     if (
@@ -233,6 +238,12 @@ class Collector implements Collected {
       return;
     }
     this.put(entry, shown, secret);
+  }
+
+  private isStrayPassword(path: string): boolean {
+    const [, key = ''] = /(?:^|\.)device\.([^.]+)$/.exec(path) ?? [];
+    const isOfAnother = this.isOfPlugin(path) && !path.startsWith('fence.');
+    return this.ofPlugins.has('fence') && !isOfAnother && isSecretParameter(key);
   }
 
   private isOfPlugin(key: string): boolean {

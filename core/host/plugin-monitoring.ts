@@ -37,6 +37,8 @@ export interface PluginEvent {
   /** The name of that node, or of another object. */
   readonly subject: string;
   readonly text: string;
+  /** An event's time, in milliseconds since 1970. A notifier that has started later does not report it. */
+  readonly timeMs?: number;
   /** Makes it a condition: the state that is reported at its end. */
   readonly endState?: string;
 }

@@ -7,54 +7,67 @@ import type { ServiceEvent } from './events.js';
 const POLL_MS = 1000;
 /** While no service has events, as with Corosync, the poll only waits for one to be loaded. */
 const IDLE_POLL_MS = 10_000;
+const MAX_REMEMBERED = 1000;
 
 type Found = Pick<ServiceEvent, 'service' | 'state' | 'nodeId' | 'name' | 'cause' | 'sharedId'>;
 
 /** Reports the events that services list in the daemon's overview. */
 export class ServiceEvents {
-  /** The last list of each service, by id. It outlives the daemon, which gets its history back from the other nodes. */
-  private readonly known = new Map<string, Map<string, PluginEventView>>();
+  /** The conditions of each service, by id. */
+  private readonly conditions = new Map<string, Map<string, PluginEventView>>();
+  /** The events reported so far. A restarted daemon gets them back from the other nodes. */
+  private readonly reported = new Set<string>();
 
   constructor(
-    private readonly daemon: ConnectOptions,
     private readonly report: (event: Found) => void,
+    private readonly startedMs = Date.now(),
   ) {}
 
-  /** Resolves when `signal` is aborted. */
-  async poll(signal: AbortSignal): Promise<void> {
+  /** Resolves when `signal` is aborted. Without quorum the services' state may be stale or empty, and is skipped. */
+  async poll(daemon: ConnectOptions, isQuorate: () => boolean, signal: AbortSignal): Promise<void> {
     let control: ControlClient | undefined;
+    const disconnect = (): void => {
+      control?.close();
+      control = undefined;
+    };
     while (!signal.aborted) {
       try {
-        control ??= await ControlClient.connect(this.daemon);
-        const { plugins, status } = await control.overview();
-        // Before its synchronization a service has not got its state yet.
-        if (!signal.aborted && status.state === 'operational') this.update(plugins);
-        if (!plugins.some(({ notifications }) => notifications)) control = void control.close();
+        control ??= await ControlClient.connect(daemon);
+        const { plugins } = await control.overview();
+        if (!signal.aborted && isQuorate()) this.update(plugins);
+        if (!plugins.some(({ notifications }) => notifications)) disconnect();
       } catch {
         // Corosync has no overview, and the caller notices the end of the daemon.
-        control = void control?.close();
+        disconnect();
       }
-      const waitMs = control !== undefined || this.known.size > 0 ? POLL_MS : IDLE_POLL_MS;
-      await sleep(waitMs, undefined, { signal }).catch(() => undefined);
+      await sleep(control === undefined ? IDLE_POLL_MS : POLL_MS, undefined, { signal }).catch(() => undefined);
     }
-    control?.close();
+    disconnect();
   }
 
-  /** Of a service's first list only the conditions are reported, because its events are history. */
   update(plugins: readonly Pick<PluginView, 'service' | 'notifications'>[]): void {
     for (const { service, notifications } of plugins) {
       if (notifications === undefined) continue;
-      const before = this.known.get(service);
-      const now = new Map(notifications.events.map((event) => [event.id, event]));
-      this.known.set(service, now);
-      for (const { id, state, nodeId, subject: name, text, endState } of now.values()) {
-        if (before === undefined ? endState === '' : before.has(id)) continue;
-        const details = { ...(text !== '' && { cause: text }), ...(endState === '' && { sharedId: id }) };
-        this.report({ service, state, nodeId, name, ...details });
+      const before = this.conditions.get(service);
+      const now = new Map<string, PluginEventView>();
+      this.conditions.set(service, now);
+      for (const event of notifications.events) {
+        const { id, state, nodeId, subject: name, text, endState, timeMs } = event;
+        const found = { service, state, nodeId, name, ...(text !== '' && { cause: text }) };
+        if (endState !== '') {
+          now.set(id, event);
+          if (!before?.has(id)) this.report(found);
+        } else if (timeMs >= this.startedMs && this.isNew(`${service} ${id}`)) this.report({ ...found, sharedId: id });
       }
       for (const { id, nodeId, subject: name, endState } of before?.values() ?? []) {
-        if (endState !== '' && !now.has(id)) this.report({ service, state: endState, nodeId, name });
+        if (!now.has(id)) this.report({ service, state: endState, nodeId, name });
       }
     }
+  }
+
+  private isNew(key: string): boolean {
+    if (this.reported.has(key)) return false;
+    if (this.reported.add(key).size > MAX_REMEMBERED) this.reported.delete(this.reported.values().next().value!);
+    return true;
   }
 }

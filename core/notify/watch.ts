@@ -50,13 +50,11 @@ export class ClusterWatch {
   /** The event being reported; the next one waits for it. */
   private reporting: Promise<void> = Promise.resolve();
 
-  private readonly serviceEvents: ServiceEvents;
+  private readonly serviceEvents = new ServiceEvents((event) =>
+    this.notify({ ...event, kind: 'service', nodeId: event.nodeId || this.localId }),
+  );
 
-  constructor(private readonly options: WatchOptions) {
-    this.serviceEvents = new ServiceEvents(options.daemon, (event) =>
-      this.notify({ ...event, kind: 'service', nodeId: event.nodeId || this.localId }),
-    );
-  }
+  constructor(private readonly options: WatchOptions) {}
 
   /** Resolves when `signal` is aborted. */
   async run(): Promise<void> {
@@ -101,7 +99,7 @@ export class ClusterWatch {
       });
       await this.followStatistics(stats);
       await quorum.trackStart({ signal });
-      void this.serviceEvents.poll(polling.signal);
+      void this.serviceEvents.poll(daemon, () => this.quorate, polling.signal);
       const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', (stop = () => resolve())));
       if (!signal.aborted) await Promise.race([aborted, ...clients.map(({ ended }) => ended)]);
     } finally {

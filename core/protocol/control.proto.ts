@@ -1780,6 +1780,7 @@ export interface PluginEventView {
   text: string;
   /** Empty for a past event. */
   endState: string;
+  timeMs: number;
 }
 
 export const PluginEventView = codec('PluginEventView', writePluginEventView, readPluginEventView, false);
@@ -1791,6 +1792,7 @@ function writePluginEventView(writer: protobuf.Writer, message: PluginEventView)
   if (message.subject !== '') writer.uint32(34).string(message.subject);
   if (message.text !== '') writer.uint32(42).string(message.text);
   if (message.endState !== '') writer.uint32(50).string(message.endState);
+  if (!Object.is(message.timeMs, 0)) writer.uint32(57).double(message.timeMs);
 }
 
 function readPluginEventView(reader: protobuf.Reader, length: number): PluginEventView {
@@ -1802,6 +1804,7 @@ function readPluginEventView(reader: protobuf.Reader, length: number): PluginEve
     subject: '',
     text: '',
     endState: '',
+    timeMs: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -1823,6 +1826,9 @@ function readPluginEventView(reader: protobuf.Reader, length: number): PluginEve
         break;
       case 50:
         message.endState = reader.string();
+        break;
+      case 57:
+        message.timeMs = reader.double();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -14,6 +14,7 @@ export function notificationsOf({ nodes, devices }: FenceStatus, history: readon
     ...done.map(({ nodeId, kind, timeMs, text }) => ({
       id: `${nodeId} ${kind} ${timeMs}`,
       state: kind,
+      timeMs,
       nodeId,
       subject: nameOf(nodeId),
       text,

@@ -40,7 +40,7 @@ function nodeWarnings(node: FenceNodeStatus, status: FenceStatus): string[] {
   if (victim === undefined) return [];
   if (victim.failures === 0) return [`${name} is not fenced yet, and its work waits: ${stateText(node, status)}`];
   return [
-    `fencing of ${name} is stuck after ${victim.failures} attempts: ${victim.lastError}. ` +
+    `fencing of ${name} is stuck after attempt ${victim.failures}: ${victim.lastError}. ` +
       `Repair the device, or switch the node off and run "chorale fence ack ${name}"`,
   ];
 }

@@ -68,6 +68,7 @@ describe('the fencing section', () => {
     ['    agent: fence_a\n', '', 'f:3: fencing.device: the section needs "agent: AGENT"'],
     ['password: hunter2', 'password = hunter2', 'f:6: fencing.device: write a password as'],
     ['password: hunter2', 'password: hunter2{', 'f:6: fencing.device: write a password as'],
+    ['fencing {', 'fence {', 'f:6: fence.device.password: is outside the "fencing" section'],
     ['name: n1', 'name: n9', 'f:9: fencing.node: the nodelist has no node with name "n9"'],
     ['method {', 'methods {', 'f:10: fencing.node: cannot have a section "methods"; did you mean "method"?'],
     ['a\n        plug: 2', 'b\n        plug: 2', 'f:16: fencing.node.method.device: no device section defines "b"'],

@@ -1,7 +1,12 @@
 import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { expect } from 'chai';
+import { openCpg } from '../../core/client/cpg/index.js';
+import { instancePath } from '../../core/protocol/socket-path.js';
+import { packed, wordsIn } from '../../plugins/cman/ccs/words.js';
 import { Lines } from '../cli/lines.js';
 import { CHORALE, CHORALED, TestCluster, run, start } from '../cli/processes.js';
 import type { Running, TestDaemon } from '../cli/processes.js';
@@ -37,7 +42,7 @@ describe('fencing on real daemons', () => {
     await cluster.close();
   });
 
-  it('fences by a cluster.conf, notifies, and shows the password to the agent only', async () => {
+  it('fences by a cluster.conf, notifies, and shows the password only to the agent and libccs', async () => {
     const configure = (version: number, password: string): void =>
       writeClusterConf(cluster, {
         version,
@@ -64,6 +69,9 @@ describe('fencing on real daemons', () => {
     expect(shown[0]).to.contain('"passwd":"***"');
     expect(shown[1]).to.contain('login with *** denied');
     expect(shown[2]).to.contain('fencedevices');
+    const ccs = connect(fileOf('cman-1/chorale-ccs'));
+    ccs.write(packed(['get', 'simple', '/cluster/fencedevices/fencedevice/@passwd']));
+    expect(wordsIn(await buffer(ccs))).to.deep.equal(['ok', PASSWORD]);
 
     configure(2, NEW_PASSWORD);
     expect((await cluster.command(1, 'reload')).code).to.equal(0);
@@ -106,6 +114,7 @@ describe('fencing on real daemons', () => {
       .and.contain('needs the parameter ip')
       .and.not.contain(PASSWORD);
     expect(checked.code).to.equal(8);
+    expect(await output(1, 'fence', 'describe', fileOf('agent'))).to.match(/^ip +string +required/m);
     expect(existsSync(fileOf('switched'))).to.equal(false);
 
     configure('ip: old');
@@ -113,6 +122,13 @@ describe('fencing on real daemons', () => {
     configure(`ip: new\npasswd: ${PASSWORD}`);
     expect((await cluster.command(1, 'reload')).code).to.equal(0);
     expect(await output(1, 'cmap', 'get', 'fencing.document')).to.contain('"ip":"new","passwd":"***"');
+    const cpg = await openCpg({ path: instancePath('n2', cluster.env) });
+    try {
+      await cpg.join('stonith-ng\0');
+      await eventually('the warning', async () => (await output(1, 'fence')).includes("Pacemaker's fencer runs on n2"));
+    } finally {
+      cpg.close();
+    }
     await daemons[2]!.kill();
     await daemons[0]!.log.find(/fence n3 success/);
     expect(textOf('switched')).to.match(/^port=3\nnodename=n3\nagent=.*\nip=new\npasswd=correct-horse\n$/);

@@ -101,6 +101,8 @@ describe('fencing with real agents and daemons', () => {
     // The second victim is the master.
     for (const id of [3, 1, 2]) {
       const { log } = daemons[id % 3]!;
+      // A daemon's process helper starts after the daemon, and this waits for it.
+      for (const other of IDS) await cluster.command(other, 'fence', 'check');
       const seen = log.all.length;
       const killedMs = Date.now();
       await daemons[id - 1]!.kill();

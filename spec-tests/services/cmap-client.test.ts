@@ -1,7 +1,10 @@
 import { expect } from 'chai';
+import { CmapClient } from '../../core/client/cmap/client.js';
 import type { CmapChange, CmapInput, CmapTypeName } from '../../core/client/cmap/client.js';
 import { STREAM_BATCH } from '../../core/client/event-stream.js';
 import { setEntries } from '../../core/services/cmap/configuration.js';
+import { EngineConnection } from '../support/engine-connection.js';
+import { eventually } from '../support/wait.js';
 import { all, ClientBench, refusal } from './client-bench.js';
 
 describe('cmap client', () => {
@@ -68,6 +71,29 @@ describe('cmap client', () => {
     const cmap = bench.cmap(1);
     expect(await cmap.get('cluster.document', 'string')).to.equal(value);
     expect(await refusal(cmap.set('cluster.document', 'string', value))).to.equal('CS_ERR_INVALID_PARAM');
+  });
+
+  it('masks the passwords of a document, and lets only root change it', async () => {
+    const bench = new ClientBench();
+    const node = bench.cluster.node(1);
+    const connection = new EngineConnection(node.engines.get(0)!, node.ringOf(0), { id: 99, pid: 99, uid: 1000 });
+    const cmap = new CmapClient(connection, { clock: bench.clock, map: 'icmap' });
+    const document = (port: number, passwd: string): string =>
+      JSON.stringify(['cluster', {}, [['device', { port: `${port}`, passwd }, []]]]);
+    for (const path of ['cluster.document', 'fencing.document']) {
+      const seen: unknown[] = [];
+      await cmap.onChange(path, ({ oldValue, newValue }) => void seen.push([oldValue?.value, newValue?.value]));
+      for (const value of [document(1, 'first'), document(1, 'second'), document(2, 'second')])
+        setEntries(bench.nodes[0]!.map, [{ path, type: 'str', value }]);
+      expect(await cmap.get(path, 'string')).to.equal(document(2, '***'));
+      await eventually('the changes', () => seen.length >= 2);
+      expect(seen).to.deep.equal([
+        [undefined, document(1, '***')],
+        [document(1, '***'), document(2, '***')],
+      ]);
+      expect(await refusal(cmap.set(path, 'string', 'x'))).to.equal('CS_ERR_ACCESS');
+      expect(await refusal(cmap.delete(path))).to.equal('CS_ERR_ACCESS');
+    }
   });
 
   it('says by name what is refused', async () => {

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import type { Disk } from '../../base/disk.js';
 import { silentLogger } from '../../base/logger.js';
-import { isDocumentKey, withoutPasswords } from '../../base/passwords.js';
+import { hasPasswords } from '../../base/passwords.js';
 import { printable } from '../../base/printable.js';
 import { ConfigError } from '../../config/errors.js';
 import { thisHost } from '../../config/host.js';
@@ -90,8 +90,7 @@ async function checkPlugins(config: ClusterConfig): Promise<{ errors: string[]; 
 }
 
 function passwordWarnings({ file, entries }: ClusterConfig): string[] {
-  const hasPasswords = entries.some(({ path, value }) => isDocumentKey(path) && withoutPasswords(`${value}`) !== value);
-  const isPublic = hasPasswords && existsSync(file) && (statSync(file).mode & 0o004) !== 0;
+  const isPublic = hasPasswords(entries) && existsSync(file) && (statSync(file).mode & 0o004) !== 0;
   return isPublic ? [`${file} has passwords, and every user can read it: run "chmod o-r" on it`] : [];
 }
 

@@ -52,13 +52,14 @@ function viewOf(service: HostedService): PluginView {
     return {
       fields: all.map(([name, value]) => ({ name: line(name), value: line(value) })),
       warnings: [...(durable.warnings ?? []), ...warnings].slice(0, MAX_LINES).map(line),
-      events: events?.slice(-MAX_EVENTS).map(({ id, state, nodeId = 0, subject, text, endState = '' }) => ({
+      events: events?.slice(-MAX_EVENTS).map(({ id, state, nodeId = 0, subject, text, endState = '', timeMs = 0 }) => ({
         id: line(id),
         state: line(state),
         nodeId: nodeId >>> 0,
         subject: line(subject),
         text: line(text),
         endState: line(endState),
+        timeMs: Number(timeMs),
       })),
     };
   });
