@@ -339,6 +339,9 @@ describe('a durable service', () => {
     it('serves on a majority', async () => {
       await begin({ journal: (node) => (node === 2 ? undefined : {}) });
       expect((await cluster.append(3, 'a')).length).to.equal(1);
+      crash(3);
+      await cluster.together(1, 2);
+      expect(await refusal(1)).to.match(/missing on node 2; .*, or start node 3$/);
     });
 
     it('otherwise names them, writes nothing and does not warn', async () => {

@@ -76,6 +76,10 @@ describe('a backup', () => {
     expect([readFileSync(file, 'utf8'), readdirSync(root)]).to.deep.equal(['previous', ['backup', 'source', 'target']]);
   });
 
+  it('says that a state directory does not exist', async () => {
+    expect(await refusal(onlyNodeOf(join(root, 'absent')))).to.match(/absent does not exist: .*create it/);
+  });
+
   it('needs the id of the node if several share the state directory', async () => {
     expect(await onlyNodeOf(source)).to.equal(1);
     writeFileSync(join(source, 'ringid_2'), '');

@@ -33,7 +33,11 @@ export function progressOf(say: (line: string) => void): (bytes: number) => void
 }
 
 export function namesIn(stateDir: string): Promise<string[]> {
-  return readdir(stateDir).catch((error) => {
+  return readdir(stateDir).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT')
+      throw failed(
+        `${stateDir} does not exist: correct the name, or for a restore create it, owned by the node's user`,
+      );
     throw explainedAs('the state directory cannot be read (it needs the user that runs the daemon, or root)', error);
   });
 }

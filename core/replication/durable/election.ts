@@ -68,11 +68,12 @@ export function elect(service: string, ringMembers: readonly number[], all: read
     return planOf(holder, reports, reports, 'new');
 
   const without = ringMembers.filter((node) => !present(node));
+  const absent = [...new Set(needed.flatMap(({ nodes }) => nodes))].filter((node) => !present(node));
   if (without.length > 0 && !needed.every((voters) => isQuorum(voters, present))) {
     const text = `too few nodes run the service: it is missing on ${nodeList(without)}; upgrade Chorale or load it there`;
-    return unavailable('too-few-members', text);
+    const down = absent.filter((node) => !without.includes(node));
+    return unavailable('too-few-members', down.length > 0 ? `${text}, or start ${nodeList(down)}` : text);
   }
-  const absent = [...new Set(needed.flatMap(({ nodes }) => nodes))].filter((node) => !present(node));
   const lost = reports.filter(({ damaged, metadata }) => (isNew ? damaged : !metadata.intact)).map(nodeOf);
   const causes = [
     ...(absent.length > 0 ? [`waiting for ${nodeList(absent)}, where the latest changes may be`] : []),
