@@ -138,8 +138,10 @@ function mayHaveTimedOut({ changeTookMs, tokenTimeoutMs, failover }: Overview): 
 }
 
 /** A link that is down while others work would otherwise go unnoticed until the last one fails. */
-function linkWarnings(links: Overview['links']): string[] {
+function linkWarnings({ links, nodes }: Overview): string[] {
+  // The links to a node that has left time out one after the other.
   const isReached = (nodeId: number): boolean =>
+    nodes.some((node) => node.nodeId === nodeId && node.member) &&
     links.some(({ hosts }) => hosts.some((one) => one.nodeId === nodeId && one.up));
   return links.flatMap(({ link, hosts }) => {
     const lost = hosts.filter(({ nodeId, up }) => !up && isReached(nodeId)).map(({ nodeId }) => nodeId);
@@ -150,8 +152,9 @@ function linkWarnings(links: Overview['links']): string[] {
   });
 }
 
-function networkWarnings({ status, tokenTimeoutMs, links }: Overview): string[] {
-  const warnings = linkWarnings(links);
+function networkWarnings(overview: Overview): string[] {
+  const { status, tokenTimeoutMs } = overview;
+  const warnings = linkWarnings(overview);
   if (status.trouble !== undefined) warnings.push(status.trouble);
   if (status.rates.retransmitted >= 1) {
     const rate = Math.round(status.rates.retransmitted);

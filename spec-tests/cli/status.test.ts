@@ -167,4 +167,16 @@ describe('cli: what is worth attention', () => {
     expect(text).to.match(/3 +down +in use/);
     expect(text).to.contain('! link 0 to node 3 is down, and the ring uses other links');
   });
+
+  it('blames no cable for a node that has left, whose links time out one after the other', () => {
+    const { links, nodes } = overview();
+    const host = { nodeId: 3, used: false, mtu: 1397, latencyUs: 120 };
+    const warnings = warningsOf(
+      overview({
+        links: [true, false].map((up, link) => ({ ...links[0]!, link, hosts: [{ ...host, up }] })),
+        nodes: nodes.map((node) => ({ ...node, member: node.nodeId !== 3 })),
+      }),
+    ).join('\n');
+    expect(warnings).to.include('not on this ring: node 3').and.not.include('cables');
+  });
 });
