@@ -209,6 +209,24 @@ describe('management: init, join, node and config push on real daemons', () => {
     await eventually('the update', () => textOf(3).includes('# while down'));
   });
 
+  it('says that the result is unknown if the daemon dies during a push', async () => {
+    const [stopped, killed] = [pidOf(2), pidOf(3)];
+    // The token stops at this node, so the push cannot end.
+    process.kill(stopped, 'SIGSTOP');
+    const command = start(CHORALE, ['-i', 'n3', 'config', 'push'], env());
+    let stderr = '';
+    command.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
+    const closed = once(command, 'close');
+    await eventually('the wait', () => stderr.includes('Waiting for the other nodes'));
+    process.kill(killed, 'SIGKILL');
+    process.kill(stopped, 'SIGCONT');
+    expect((await closed)[0]).to.equal(1);
+    await eventually('the end', () => !processesWith(fileOf(3)).includes(killed));
+    expect((await run(CHORALED, ['-c', fileOf(3)], env())).code).to.equal(0);
+    await eventually('the ring', async () => (await control(3, (client) => client.status())).members.length === 3);
+    expect(stderr).to.include('may still take effect').and.include('chorale node list');
+  });
+
   it('shows no token and no key in the log, cmap or a dump', async () => {
     const outputs = [await logOf(1), (await chorale(1, 'dump')).stdout, (await chorale(1, 'cmap', 'list')).stdout];
     expectNoSecrets(Buffer.from(outputs.join()));
@@ -255,6 +273,16 @@ describe('management: the joining host', () => {
     );
     server.close();
     expect(failure).to.include('does not accept the token');
+  });
+
+  it('says how to go on if the node dies during the join', async () => {
+    const token = newToken();
+    const server = createServer({ minVersion: 'TLSv1.3', pskCallback: () => token.key }, (socket) => socket.end());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const link = await SponsorLink.open('127.0.0.1', (server.address() as AddressInfo).port, token, 60_000);
+    const failure = await failureOf(link.next('offer', soon()));
+    server.close();
+    expect(failure).to.include('has closed the connection').and.include('chorale node token');
   });
 
   it('refuses a server with a certificate, even if the environment trusts every one', async () => {

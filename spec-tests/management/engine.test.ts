@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import type { Outcome } from '../../core/services/management/contract.js';
 import { JOIN_TIMEOUT_MS } from '../../core/services/management/coordinator.js';
+import type { Send } from '../../core/services/management/coordinator.js';
+import { Step } from '../../core/services/management/messages.proto.js';
 import { runManagement } from '../sim/mutations/management-run.js';
 import { times } from '../support/effort.js';
 import { ManagedCluster, activeNode } from './managed-cluster.js';
@@ -104,6 +106,27 @@ describe('management: changes of a simulated cluster', () => {
     await cluster.sim.run(1000);
     cluster.host(2).trouble = undefined;
     await cluster.sim.until(() => labelsAt(2) === 'a', 'the retry');
+  });
+
+  it('does not promise a change that no node has applied, because one died after its vote', async () => {
+    await formed(3);
+    const { coordinator } = cluster.sim.node(1).host.service('management')!.engine as unknown as {
+      coordinator: { send: Send };
+    };
+    const { send } = coordinator;
+    coordinator.send = (step, fields) => {
+      if (step === Step.COMMIT) cluster.crash(3);
+      send(step, fields);
+    };
+    const result = await resultOf(cluster.push(1, 'a'));
+    coordinator.send = send;
+    await cluster.sim.run(10_000);
+    expect([labelsAt(1), labelsAt(2)]).to.deep.equal(['', '']);
+    expect(result).to.match(/^unconfirmed: .*version 2[^]*repeat the command/);
+    expect(result).not.to.include('was committed');
+    cluster.start();
+    await cluster.sim.formed(1, 2, 3);
+    expect(await resultOf(cluster.push(1, 'a'))).to.equal('applied');
   });
 
   it('refuses to remove a node on which Pacemaker runs', async () => {

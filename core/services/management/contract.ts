@@ -24,7 +24,7 @@ export type Outcome =
   | { readonly kind: 'applied'; readonly version: number; readonly nodeId: number; readonly notes: readonly string[] }
   /** The change was not committed, and never will be. */
   | { readonly kind: 'refused'; readonly reason: string }
-  /** The change was committed, but not every member has confirmed it. */
+  /** The commit was sent, but not every member has confirmed it. All nodes take the change over, or none. */
   | { readonly kind: 'unconfirmed'; readonly reason: string; readonly nodeId: number };
 
 export type Prepared = { readonly summary: Summary; readonly notes: readonly string[] } | { readonly problem: string };

@@ -93,7 +93,7 @@ export class Coordinator {
   ringEnded(): void {
     const { proposal } = this;
     if (proposal?.isCommitted !== true) this.proposal = undefined;
-    else this.unconfirmed(proposal, 'the membership changed before all nodes had confirmed it');
+    else this.unconfirmed(proposal, interrupted(proposal));
   }
 
   close(): void {
@@ -138,7 +138,7 @@ export class Coordinator {
       if (reason === '') return this.commit(proposal, view);
       this.send(Step.ABORT, { proposal: proposal.number });
       this.finish(job, { kind: 'refused', reason });
-    } else if (problems.length > 0) this.unconfirmed(proposal, problems.join('\n'));
+    } else if (problems.length > 0) this.unconfirmed(proposal, notApplied(proposal, problems));
     // The request goes on: the node leaves, and its section is deleted.
     else if (change.kind === ChangeKind.DEMOTE && change.nodeId !== nodeId) this.proposal = undefined;
     else this.finish(job, applied(view, change.nodeId, proposal.notes));
@@ -157,10 +157,7 @@ export class Coordinator {
     this.send(Step.COMMIT, { proposal: proposal.number, summary: votes[0]![1].summary! });
   }
 
-  private unconfirmed({ job, version, change }: Proposal, cause: string): void {
-    const reason =
-      `version ${version} of the file was committed, but ${cause.includes(':') ? `not all nodes have applied it:\n${cause}` : cause}.\n` +
-      'Nodes take over the latest version by themselves; "chorale node list" shows the version of each';
+  private unconfirmed({ job, change }: Proposal, reason: string): void {
     this.finish(job, { kind: 'unconfirmed', reason, nodeId: change.nodeId });
   }
 
@@ -173,6 +170,22 @@ export class Coordinator {
 
 function applied(view: RingView, nodeId: number, notes: readonly string[]): Outcome {
   return { kind: 'applied', version: view.latest.version, nodeId, notes };
+}
+
+/** The commit may have been delivered nowhere, or only on a node that has left. */
+function interrupted({ version }: Proposal): string {
+  return (
+    `the membership changed before version ${version} of the file was confirmed: either all nodes take it over, or none.\n` +
+    'When all nodes are up, see "chorale node list". If it shows a lower version, repeat the command'
+  );
+}
+
+function notApplied({ version }: Proposal, problems: readonly string[]): string {
+  return [
+    `version ${version} of the file was committed, but not all nodes have applied it:`,
+    ...problems,
+    'If any node has, the others take it over by themselves; "chorale node list" shows the version of each',
+  ].join('\n');
 }
 
 function preparedBy({ replies, participants }: Proposal): [node: number, vote: Message][] {

@@ -8,7 +8,8 @@ import type { ManageReplies, ManageRequest } from '../../../protocol/management.
 import { disableAndStopNode } from '../../systemd/node-unit.js';
 import { nodeIdOf } from '../cluster-nodes.js';
 import type { CommandContext } from '../command-io.js';
-import { withControl } from '../context.js';
+import { CommandError, withControl } from '../context.js';
+import { CommandExit } from '../exit-codes.js';
 import { done, show } from '../options.js';
 import type { JsonOption } from '../options.js';
 import { tableLines } from '../table.js';
@@ -118,5 +119,21 @@ async function readEdited(file: string): Promise<Buffer> {
 async function ask<Request extends ManageRequest>(request: Request, { io, daemon }: CommandContext) {
   const progress = setTimeout(() => io.err('Waiting for the other nodes.'), PROGRESS_MS);
   const choice = { timeout: CHANGE_TIMEOUT_S, ...daemon() };
-  return withControl(choice, (control) => control.manage(request)).finally(() => clearTimeout(progress));
+  try {
+    return await withControl(choice, (control) => control.manage(request));
+  } catch (error) {
+    const isChange = request.kind === 'push' || request.kind === 'remove';
+    throw isChange && error instanceof CommandError ? withUnknownResult(error) : error;
+  } finally {
+    clearTimeout(progress);
+  }
+}
+
+/** The other nodes can complete a change that the daemon has not answered. */
+function withUnknownResult(error: CommandError): CommandError {
+  const { exitCode, code, message } = error;
+  if (exitCode !== CommandExit.FAILED || (code !== 'CS_ERR_LIBRARY' && code !== 'CS_ERR_TIMEOUT')) return error;
+  const cause = code === 'CS_ERR_LIBRARY' ? 'the connection to the daemon was lost' : message;
+  const remedy = 'The change may still take effect on all nodes: see "chorale node list" before you repeat the command';
+  return new CommandError(exitCode, `${cause}.\n${remedy}`, code);
 }

@@ -77,7 +77,8 @@ export class SponsorLink {
     if (message?.kind === kind) return message as SponsorMessage & { kind: Kind };
     if (message?.kind === 'refused') throw failed(`the cluster refuses: ${message.reason}`);
     if (message !== undefined) throw failed('the node speaks another protocol: install the same version of Chorale');
-    throw failed(until.aborted ? messageOf(until.reason) : 'the node has closed the connection: see its log');
+    if (until.aborted) throw failed(messageOf(until.reason));
+    throw failed(`the node has closed the connection: see its log. When all nodes are up, ${NEW_TOKEN}`);
   }
 
   close(): void {
