@@ -118,6 +118,15 @@ describe('the Debian package, on Debian 12', function () {
       expect(await engineOf(1)).to.equal('Corosync');
     });
 
+    it('fails to start choraled.service while the alias passes Corosync off as it', async () => {
+      expect(await failure('systemctl enable --now choraled')).to.include('dependency job');
+      await hosts.untilShown(1, 'systemctl status choraled', `Corosync is running here (pid ${await mainPid()})`);
+      await run('systemctl restart choraled && systemctl start choraled');
+      expect(await engineOf(1)).to.equal('Chorale');
+      await run(`${RESTORE} && systemctl restart corosync`);
+      expect(await engineOf(1)).to.equal('Corosync');
+    });
+
     it('does not merge two units while one of them is active', async () => {
       await run('systemctl stop corosync && systemctl start choraled');
       expect(await failure(REPLACE)).to.include('run "systemctl stop choraled.service" first');
