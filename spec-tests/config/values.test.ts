@@ -193,6 +193,8 @@ describe('the system section', () => {
       busyPoll: 4000,
       clusterMap: true,
       coordination: true,
+      manageConfig: false,
+      joinPort: 5421,
       moveToRootCgroup: 'auto',
     });
   });
