@@ -148,6 +148,8 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   // ServiceEngine
 
   start(): void {
+    // A reload that loads this service creates it before the new keys are in place.
+    this.configuration = this.source.read();
     this.logProblems();
     this.source.follow(() => this.reload.start(0));
     this.agents.prepare(() => {

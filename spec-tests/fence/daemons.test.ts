@@ -28,11 +28,7 @@ describe('fencing on real daemons', () => {
   };
 
   beforeEach(async () => {
-    cluster = await TestCluster.make({
-      nodes: 3,
-      quorum: ['provider: corosync_votequorum'],
-      services: ['chorale/fence'],
-    });
+    cluster = await TestCluster.make({ nodes: 3, quorum: ['provider: corosync_votequorum'] });
     writeAgent(cluster.directory);
   });
 
@@ -95,7 +91,7 @@ describe('fencing on real daemons', () => {
     }
   });
 
-  it('checks a fencing section against the metadata, and follows its reload', async () => {
+  it('checks a fencing section against the metadata, and follows the reloads that add and change it', async () => {
     const plain = [1, 2, 3].map((id) =>
       readFileSync(cluster.configFile(id), 'utf8').replace('token: 1000', 'token: 10000'),
     );
@@ -103,7 +99,7 @@ describe('fencing on real daemons', () => {
       const node = (id: number): string =>
         `node {\nname: n${id}\nmethod {\ndevice {\nname: pdu\nport: ${id}\n}\n}\n}\n`;
       const device = `device {\nname: pdu\nagent: ${fileOf('agent')}\n${parameters}\n}\n`;
-      const section = `fencing {\nclean_start: yes\n${device}${[1, 2, 3].map(node).join('')}}\n`;
+      const section = `service {\nname: chorale/fence\n}\nfencing {\nclean_start: yes\n${device}${[1, 2, 3].map(node).join('')}}\n`;
       for (const id of [1, 2, 3]) writeFileSync(cluster.configFile(id), plain[id - 1]! + section);
     };
     configure(`pasword: ${PASSWORD}\npower_wait: long`);
@@ -117,8 +113,11 @@ describe('fencing on real daemons', () => {
     expect(await output(1, 'fence', 'describe', fileOf('agent'))).to.match(/^ip +string +required/m);
     expect(existsSync(fileOf('switched'))).to.equal(false);
 
-    configure('ip: old');
+    for (const id of [1, 2, 3]) writeFileSync(cluster.configFile(id), plain[id - 1]!);
     daemons = await cluster.formed();
+    configure('ip: old');
+    expect((await cluster.command(1, 'cfg', 'reload')).code).to.equal(0);
+    await eventually('a domain with methods', async () => (await cluster.command(1, 'fence')).code === 0);
     configure(`ip: new\npasswd: ${PASSWORD}`);
     expect((await cluster.command(1, 'reload')).code).to.equal(0);
     expect(await output(1, 'cmap', 'get', 'fencing.document')).to.contain('"ip":"new","passwd":"***"');
