@@ -157,3 +157,9 @@ static const struct proto_field amf_change_fields[] = {
     {2, PROTO_BYTES, false, offsetof(struct amf_change, text), PROTO_ALWAYS, NULL},
 };
 const struct proto_type amf_change_type = {sizeof(struct amf_change), amf_change_fields, 2};
+
+static const struct proto_field amf_fenced_fields[] = {
+    {1, PROTO_UINT32, false, offsetof(struct amf_fenced, node), PROTO_ALWAYS, NULL},
+    {2, PROTO_BYTES, false, offsetof(struct amf_fenced, ring), PROTO_ALWAYS, NULL},
+};
+const struct proto_type amf_fenced_type = {sizeof(struct amf_fenced), amf_fenced_fields, 2};

@@ -200,4 +200,12 @@ struct amf_change {
 };
 extern const struct proto_type amf_change_type;
 
+/* A lost node has been fenced. */
+struct amf_fenced {
+    uint32_t node;
+    /* It is void on another ring, where the node may have been back. */
+    struct proto_bytes ring;
+};
+extern const struct proto_type amf_fenced_type;
+
 #endif

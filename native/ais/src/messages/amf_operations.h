@@ -31,6 +31,7 @@ static const struct operation AMF_PROGRESS = {22, &amf_admin_request_type, &amf_
 static const struct operation AMF_PREVIEW = {23, &amf_configuration_text_type, &amf_plan_type};
 static const struct operation AMF_FOLLOW = {24, NULL, NULL};
 static const struct operation AMF_CHECKED = {25, &amf_checked_type, NULL};
+static const struct operation AMF_FENCED = {26, &amf_fenced_type, NULL};
 
 enum {
     AMF_CALLBACK = 1,

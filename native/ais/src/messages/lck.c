@@ -6,8 +6,21 @@ static const struct proto_field lck_open_request_fields[] = {
     {2, PROTO_BYTES, false, offsetof(struct lck_open_request, name), PROTO_ALWAYS, NULL},
     {3, PROTO_BOOL, false, offsetof(struct lck_open_request, create), PROTO_ALWAYS, NULL},
     {4, PROTO_BYTES, false, offsetof(struct lck_open_request, process), PROTO_ALWAYS, NULL},
+    {5, PROTO_MESSAGE, false, offsetof(struct lck_open_request, opener), PROTO_ALWAYS, &lck_opener_type},
 };
-const struct proto_type lck_open_request_type = {sizeof(struct lck_open_request), lck_open_request_fields, 4};
+const struct proto_type lck_open_request_type = {sizeof(struct lck_open_request), lck_open_request_fields, 5};
+
+static const struct proto_field lck_opener_fields[] = {
+    {1, PROTO_UINT32, false, offsetof(struct lck_opener, pid), PROTO_ALWAYS, NULL},
+    {2, PROTO_BYTES, false, offsetof(struct lck_opener, program), PROTO_ALWAYS, NULL},
+    {3, PROTO_UINT32, false, offsetof(struct lck_opener, satellite), PROTO_ALWAYS, NULL},
+};
+const struct proto_type lck_opener_type = {sizeof(struct lck_opener), lck_opener_fields, 3};
+
+static const struct proto_field lck_opener_field_fields[] = {
+    {5, PROTO_MESSAGE, false, offsetof(struct lck_opener_field, opener), PROTO_ALWAYS, &lck_opener_type},
+};
+const struct proto_type lck_opener_field_type = {sizeof(struct lck_opener_field), lck_opener_field_fields, 1};
 
 static const struct proto_field lck_resource_request_fields[] = {
     {1, PROTO_UINT32, false, offsetof(struct lck_resource_request, resource), PROTO_ALWAYS, NULL},
@@ -59,8 +72,9 @@ static const struct proto_field lck_open_record_fields[] = {
     {1, PROTO_BYTES, false, offsetof(struct lck_open_record, owner), PROTO_ALWAYS, NULL},
     {2, PROTO_UINT32, false, offsetof(struct lck_open_record, resource), PROTO_ALWAYS, NULL},
     {3, PROTO_BYTES, false, offsetof(struct lck_open_record, process), PROTO_ALWAYS, NULL},
+    {4, PROTO_MESSAGE, false, offsetof(struct lck_open_record, opener), PROTO_ALWAYS, &lck_opener_type},
 };
-const struct proto_type lck_open_record_type = {sizeof(struct lck_open_record), lck_open_record_fields, 3};
+const struct proto_type lck_open_record_type = {sizeof(struct lck_open_record), lck_open_record_fields, 4};
 
 static const struct proto_field lck_lock_record_fields[] = {
     {1, PROTO_BYTES, false, offsetof(struct lck_lock_record, owner), PROTO_ALWAYS, NULL},

@@ -11,8 +11,25 @@ struct lck_open_request {
     bool create;
     /* The client's process, for per-process rules such as deadlock detection. */
     struct proto_bytes process;
+    /* The client's node adds it. Earlier releases neither send nor store it. */
+    const struct lck_opener *opener;
 };
 extern const struct proto_type lck_open_request_type;
+
+/* The program that opened a resource, for operators. */
+struct lck_opener {
+    uint32_t pid;
+    struct proto_bytes program;
+    /* The node id of the satellite that runs the program, or 0. */
+    uint32_t satellite;
+};
+extern const struct proto_type lck_opener_type;
+
+/* Appended to an encoded OpenRequest, it sets that field. */
+struct lck_opener_field {
+    const struct lck_opener *opener;
+};
+extern const struct proto_type lck_opener_field_type;
 
 /* Used by close and purge. */
 struct lck_resource_request {
@@ -76,6 +93,7 @@ struct lck_open_record {
     struct proto_bytes owner;
     uint32_t resource;
     struct proto_bytes process;
+    const struct lck_opener *opener;
 };
 extern const struct proto_type lck_open_record_type;
 
