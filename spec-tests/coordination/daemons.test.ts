@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { Readable } from 'node:stream';
 import { connect } from 'chorale';
 import type { Cluster, ConnectOptions } from 'chorale';
 import { expect } from 'chai';
@@ -9,6 +10,7 @@ import { freePort } from '../../core/platform/loopback-layout.js';
 import { Lines } from '../cli/lines.js';
 import { CHORALE, CHORALED, TestCluster, TestDaemon, start } from '../cli/processes.js';
 import { testProgram } from '../cli/program.js';
+import { execFileSync } from '../support/commands.js';
 import { programFile } from '../support/program-file.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
@@ -85,6 +87,21 @@ describe('connect() on real daemons', () => {
   });
   afterEach(() => Promise.all(cleanUps.splice(0).map((cleanUp) => cleanUp())));
   after(() => cluster.close());
+
+  it('sends the calls of an async loop together, if it does not wait for their results', async () => {
+    const { map } = await client(1);
+    const logEntries = (): number => {
+      const status = execFileSync(process.execPath, [...programFile(CHORALE), '--socket', socketOf(1), 'status']);
+      return Number(/durable +revision (\d+)/.exec(String(status))![1]);
+    };
+    await map.set('batched', 0);
+    const before = logEntries();
+    const writes: Promise<unknown>[] = [];
+    for await (const value of Readable.from(Array(200).keys())) writes.push(map.set('batched', value));
+    await Promise.all(writes);
+    await map.delete('batched');
+    expect(logEntries() - before).to.be.below(50);
+  });
 
   it("runs the guide's tour as written", async () => {
     const given = `

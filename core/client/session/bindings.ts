@@ -3,6 +3,8 @@ import type { LibraryBindings } from '../ais/library.js';
 export interface SessionBindings extends LibraryBindings {
   /** Called with true while the client waits for something. Nothing else of the bindings should keep the process alive. */
   readonly keepAlive?: (wanted: boolean) => void;
+  /** Runs the task when no promise callback is left. Without it, calls that are separated by an `await` are sent one by one. */
+  readonly afterMicrotasks?: (task: () => void) => void;
   /** For simulations: the listener is called when the program counts as killed. The client then closes without a word to the node. */
   readonly onKill?: (listener: () => void) => void;
   /** Called when the client has been closed; `close` waits for it. */

@@ -60,6 +60,7 @@ export function sessionBindings(
     clock: backgroundClock,
     entropy: new NodeEntropy(),
     keepAlive: (wanted) => void (wanted ? anchor.ref() : anchor.unref()),
+    afterMicrotasks: process.nextTick,
     closed: () => clearInterval(anchor),
   };
 }

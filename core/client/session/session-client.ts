@@ -218,11 +218,12 @@ export class SessionClient {
     call.giveUp('UNAVAILABLE', `no result after ${afterMs} ms${this.trouble === '' ? '' : `: ${this.trouble}`}`);
   }
 
-  /** The calls that the program makes before its next `await` travel together. */
+  /** The calls that the program makes before it waits for an event travel together. */
   private flushSoon(): void {
     if (this.isFlushDue) return;
     this.isFlushDue = true;
-    void Promise.resolve().then(this.flush);
+    const { afterMicrotasks } = this.bindings;
+    void Promise.resolve().then(afterMicrotasks === undefined ? this.flush : () => afterMicrotasks(this.flush));
   }
 
   private readonly flush = (): void => {
