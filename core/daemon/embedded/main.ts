@@ -25,7 +25,7 @@ import { PortChannel } from './port-channel.js';
 const LEAVE_DEADLINE_MS = 5000;
 
 /** Time limit for the thread to end after the node, which a plugin's timer or a hanging disk may prevent. */
-const EXIT_DEADLINE_MS = 1000;
+const EXIT_DEADLINE_MS = 5000;
 
 const settings = workerData as EmbeddedSettings;
 const post = (message: FromNode): void => parentPort!.postMessage(message);

@@ -20,6 +20,7 @@ export class LeaseThread implements LeaseBinding {
   readonly cells = SharedTable.create(() => nodeClock.now());
   private worker: Worker | undefined;
   private restart: NodeJS.Timeout | undefined;
+  private isLoaded = false;
   private isClosed = false;
 
   constructor(
@@ -53,14 +54,21 @@ export class LeaseThread implements LeaseBinding {
     clearTimeout(this.restart);
     const closeTable = (): void => closeSync(this.cells.fd);
     if (this.worker === undefined) closeTable();
-    else void this.worker.terminate().then(closeTable);
+    else this.worker.once('exit', closeTable).ref();
+    // A thread that is terminated while it loads its modules leaks their descriptors, which matters to an embedded node's program.
+    if (this.isLoaded) void this.worker?.terminate();
   }
 
   private start(): void {
     try {
       const workerData = { nodeId: this.nodeId, fd: this.cells.fd };
       this.worker = new Worker(MAIN, { workerData, resourceLimits: MEMORY, name: 'leases' });
-      this.worker.on('message', (text: string) => this.log.log('warning', text));
+      this.isLoaded = false;
+      this.worker.on('message', (text: string | null) => {
+        if (text !== null) return this.log.log('warning', text);
+        this.isLoaded = true;
+        if (this.isClosed) void this.worker?.terminate();
+      });
       this.worker.once('error', (error) => this.failed(error));
       this.worker.unref();
     } catch (error) {

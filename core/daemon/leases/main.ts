@@ -8,7 +8,7 @@ import { LeaseSockets } from './lease-sockets.js';
 import type { LeaseNetwork } from './lease-sockets.js';
 import { SharedTable } from './shared-table.js';
 
-/* The lease thread. Each message from the daemon is the present LeaseNetwork; each message to it is a warning for the log. */
+/* The lease thread. Each message from the daemon is the present LeaseNetwork; each message to it is a warning for the log, or null when the thread has loaded. */
 
 const { nodeId, fd } = workerData as { readonly nodeId: number; readonly fd: number };
 const shared = new SharedTable(fd);
@@ -25,3 +25,4 @@ parentPort!.on('message', (network: LeaseNetwork) => {
   sockets.configure(network);
   agent.poll();
 });
+parentPort!.postMessage(null);
