@@ -92,12 +92,14 @@ describe('EVT on three hosts', function () {
   daemonRow(['EVT-DEL-09'], 'a subscriber that is stopped loses events, is told, and goes on', async () => {
     const { program, lines } = start(1, 'slow', 'subscribe');
     await eventually('the subscriber', () => lines().includes('ready'));
-    const { channel, texts } = await listen(2, 'slow');
+    const { channel } = await listen(2, 'slow');
+    // The subscriber's own node must have them all: events that reach it after SIGCONT could be lost too.
+    const { texts } = await listen(1, 'slow');
     program.kill('SIGSTOP');
     for (let round = 0; round < 10; round++) {
       await Promise.all(Array.from({ length: 200 }, (_, i) => retained(channel, `${200 * round + i}`, 0n)));
     }
-    await eventually('them here', () => texts.length === 2000);
+    await eventually('them on its node', () => texts.length === 2000);
     program.kill('SIGCONT');
     // The oldest are kept; while they fill the queue the next one is lost, too.
     await eventually('a loss notice, and what was kept', () => lines().includes('LOST') && lines().includes('999'));

@@ -57,7 +57,7 @@ describe('nodes whose state directories take nothing', function () {
     const [one, two, three] = (await cluster.formed()) as [TestDaemon, TestDaemon, TestDaemon];
     for (const id of [1, 2, 3]) fill(cluster.stateDirectory(id));
     const full = await change(() => three.kill(), [one, two], /A new membership .*left: 3/);
-    expect([stored(1), stored(2)]).to.deep.equal([full, full]);
+    await eventually('the stored ring ids', () => stored(1) === full && stored(2) === full);
 
     // The daemon closes its log a second after the last write.
     await eventually(

@@ -163,7 +163,7 @@ describe("Corosync's client libraries and choraled", function () {
   });
 
   it('that never read are cut off by name, and others do not notice', async () => {
-    await start('ipc_queue_limit: 16777216');
+    await start('ipc_queue_limit: 4194304');
     const deaf = beside('libqb-client deaf 20');
     const pid = await deaf.pid;
     const flood = beside('cpg-bench flood 1000 2');

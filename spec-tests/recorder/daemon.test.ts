@@ -155,11 +155,17 @@ describe('the flight recorder of choraled', function () {
     await restarted.isWith(cluster, [1, 2, 3]);
     well(await cluster.command(1, 'backup', join(cluster.directory, 'backup')));
     well(await cluster.command(1, 'map', 'set', 'after', 'written'));
+    const writtenMs = Date.now();
+    well(await cluster.command(1, 'map', 'get', 'after'));
     restarted.child.kill('SIGTERM');
     await restarted.ended();
     const replayed = await replay(1, '--json');
     well(replayed);
-    expect(JSON.stringify(eventsOf(replayed).at(-2))).to.include('"map":{"keys":2,');
+    // A node that has left has no services to show.
+    const seconds = (writtenMs - (eventsOf(replayed)[0]!['timeMs'] as number)) / 1000;
+    expect(JSON.stringify(eventsOf(await replay(1, '--json', '--until', `${seconds}`)).at(-2))).to.include(
+      '"map":{"keys":2,',
+    );
   });
 
   it('keeps the recording before it, stops where it is told to, and shows the state there', async () => {
