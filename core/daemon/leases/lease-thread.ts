@@ -20,7 +20,6 @@ export class LeaseThread implements LeaseBinding {
   readonly cells = SharedTable.create(() => nodeClock.now());
   private worker: Worker | undefined;
   private restart: NodeJS.Timeout | undefined;
-  private isLoaded = false;
   private isClosed = false;
 
   constructor(
@@ -53,22 +52,17 @@ export class LeaseThread implements LeaseBinding {
     this.isClosed = true;
     clearTimeout(this.restart);
     const closeTable = (): void => closeSync(this.cells.fd);
-    if (this.worker === undefined) closeTable();
-    else this.worker.once('exit', closeTable).ref();
-    // A thread that is terminated while it loads its modules leaks their descriptors, which matters to an embedded node's program.
-    if (this.isLoaded) void this.worker?.terminate();
+    if (this.worker === undefined) return closeTable();
+    // `terminate` would leak the descriptors of modules that the thread is reading, or of a socket that it is opening.
+    this.worker.once('exit', closeTable).ref();
+    this.worker.postMessage(null);
   }
 
   private start(): void {
     try {
       const workerData = { nodeId: this.nodeId, fd: this.cells.fd };
       this.worker = new Worker(MAIN, { workerData, resourceLimits: MEMORY, name: 'leases' });
-      this.isLoaded = false;
-      this.worker.on('message', (text: string | null) => {
-        if (text !== null) return this.log.log('warning', text);
-        this.isLoaded = true;
-        if (this.isClosed) void this.worker?.terminate();
-      });
+      this.worker.on('message', (text: string) => this.log.log('warning', text));
       this.worker.once('error', (error) => this.failed(error));
       this.worker.unref();
     } catch (error) {

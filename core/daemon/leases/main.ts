@@ -8,7 +8,7 @@ import { LeaseSockets } from './lease-sockets.js';
 import type { LeaseNetwork } from './lease-sockets.js';
 import { SharedTable } from './shared-table.js';
 
-/* The lease thread. Each message from the daemon is the present LeaseNetwork; each message to it is a warning for the log, or null when the thread has loaded. */
+/* The lease thread. Each message from the daemon is the present LeaseNetwork, or null to end; each message to it is a warning to log. */
 
 const { nodeId, fd } = workerData as { readonly nodeId: number; readonly fd: number };
 const shared = new SharedTable(fd);
@@ -21,8 +21,8 @@ const agent = new LeaseAgent(new LeaseTable(shared), nodeId, randomInt(2 ** 47),
   sockets.sendOnAllLinks(request),
 );
 
-parentPort!.on('message', (network: LeaseNetwork) => {
+parentPort!.on('message', (network: LeaseNetwork | null) => {
+  if (network === null) process.exit();
   sockets.configure(network);
   agent.poll();
 });
-parentPort!.postMessage(null);
