@@ -36,7 +36,7 @@ describe('chorale lock and chorale queue', () => {
     const { code, stdout } = await run(CHORALE, args, cluster.env, 'input\n');
     expect([code, survivors()]).to.deep.equal([7, []]);
     expect(stdout).to.match(/^input\n--json -i a [1-9]\d*\n$/);
-    expect(await chorale('lock', 'a', '--', 'no-such-program')).to.include({
+    expect(await chorale('lock', 'a', '--', './no-such-program')).to.include({
       code: 127,
       stderr: 'chorale: no-such-program: command not found\n',
     });

@@ -1,4 +1,5 @@
 import { register } from 'node:module';
+import type { ServiceRunResult } from './cluster-run.js';
 import { mutations } from './table.js';
 import { ASSERTION } from './mutation.js';
 import type { Mutation } from './mutation.js';
@@ -25,27 +26,39 @@ export interface WorkerResult {
 /** Steps per node after which a run is cut off: ten times those of a busy run. */
 const MAX_STEPS = 500_000;
 
+/** Each is imported on demand, because loading all of them takes longer than most runs. */
+const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise<ServiceRunResult>> = {
+  services: async (seed) => (await import('./service-run.js')).runServices(seed),
+  restarts: async (seed) => (await import('./restart-run.js')).runRestarts(seed),
+  applications: async (seed) => (await import('./application-run.js')).runApplications(seed),
+  cman: async (seed) => (await import('./cman-run.js')).runCman(seed),
+  fence: async (seed) => (await import('./fence-run.js')).runFence(seed),
+  votes: async (seed) => (await import('./cman-votes-run.js')).runVotes(seed),
+  management: async (seed) => (await import('./management-run.js')).runManagement(seed),
+  clustermap: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed),
+  durablemap: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'durable'),
+  upgrade: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'upgraded'),
+  map: async (seed) => (await import('./map-run.js')).runMap(seed),
+  durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
+  sessions: async (seed) => (await import('./session-run.js')).runSessions(seed),
+  locks: async (seed) => (await import('./lock-run.js')).runLocks(seed),
+  satellites: async (seed) => (await import('./satellite-run.js')).runSatellites(seed),
+  events: async (seed) => (await import('./event-run.js')).runEvents(seed),
+  groups: async (seed) => (await import('./group-run.js')).runGroups(seed),
+  slow: async (seed) => (await import('./slow-satellite-run.js')).runSlowSatellite(seed),
+};
+
+async function runRing({ options, change }: Mutation, seed: number): Promise<ServiceRunResult> {
+  const { runPlan } = await import('../../../core/sim/run.js');
+  const { generatePlan } = await import('../../../core/sim/generate.js');
+  const plan = generatePlan(seed, options);
+  return runPlan(change === undefined ? plan : change(plan), { maxSteps: MAX_STEPS });
+}
+
 // The process that runs a mutated engine. Nothing of the engine is imported before the hook is in place.
 process.once('message', ({ patched }: WorkerStart) => {
   const hook = import.meta.url.replace(/worker(\.\w+)$/, 'patch-hook$1');
   if (patched !== undefined) register(hook, { data: patched });
-  const engine = import('../../../core/sim/run.js');
-  const generator = import('../../../core/sim/generate.js');
-  const services = import('./service-run.js');
-  const restarts = import('./restart-run.js');
-  const applications = import('./application-run.js');
-  const cman = import('./cman-run.js');
-  const fence = import('./fence-run.js');
-  const votes = import('./cman-votes-run.js');
-  const clusterMap = import('./cluster-map-run.js');
-  const map = import('./map-run.js');
-  const durable = import('./durable-run.js');
-  const sessions = import('./session-run.js');
-  const locks = import('./lock-run.js');
-  const satellites = import('./satellite-run.js');
-  const events = import('./event-run.js');
-  const groups = import('./group-run.js');
-  const slow = import('./slow-satellite-run.js');
   process.on('message', (task: WorkerTask) => {
     void run(task).catch((error: unknown) => {
       process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
@@ -54,55 +67,13 @@ process.once('message', ({ patched }: WorkerStart) => {
   });
 
   async function run({ id, seed }: WorkerTask): Promise<void> {
-    const { runPlan } = await engine;
-    const { generatePlan } = await generator;
-    await Promise.all([
-      services,
-      restarts,
-      applications,
-      cman,
-      votes,
-      fence,
-      clusterMap,
-      map,
-      durable,
-      sessions,
-      locks,
-      satellites,
-      groups,
-      events,
-      slow,
-    ]);
-    await import('./management-run.js');
+    const mutation = mutations.find((one) => one.id === id) as Mutation;
+    const { violations } = await (mutation.runs === undefined
+      ? runRing(mutation, seed)
+      : SCENARIOS[mutation.runs](seed));
     if (patched !== undefined && !('mutated' in globalThis)) {
       throw new Error(`mutation ${id}: its file is not part of the simulated node`);
     }
-    const { options, change, runs } = mutations.find((mutation) => mutation.id === id) as Mutation;
-    const plan = generatePlan(seed, options);
-    const others = {
-      services: async () => (await services).runServices(seed),
-      restarts: async () => (await restarts).runRestarts(seed),
-      applications: async () => (await applications).runApplications(seed),
-      cman: async () => (await cman).runCman(seed),
-      fence: async () => (await fence).runFence(seed),
-      votes: async () => (await votes).runVotes(seed),
-      management: async () => (await import('./management-run.js')).runManagement(seed),
-      clustermap: async () => (await clusterMap).runClusterMap(seed),
-      durablemap: async () => (await clusterMap).runClusterMap(seed, 'durable'),
-      upgrade: async () => (await clusterMap).runClusterMap(seed, 'upgraded'),
-      map: async () => (await map).runMap(seed),
-      durable: async () => (await durable).runDurable(seed),
-      sessions: async () => (await sessions).runSessions(seed),
-      locks: async () => (await locks).runLocks(seed),
-      satellites: async () => (await satellites).runSatellites(seed),
-      events: async () => (await events).runEvents(seed),
-      groups: async () => (await groups).runGroups(seed),
-      slow: async () => (await slow).runSlowSatellite(seed),
-    };
-    const { violations } =
-      runs === undefined
-        ? await runPlan(change === undefined ? plan : change(plan), { maxSteps: MAX_STEPS })
-        : await others[runs]();
     const result: WorkerResult = {
       seed,
       properties: [
