@@ -38,7 +38,7 @@ describe('chorale lock and chorale queue', () => {
     expect(stdout).to.match(/^input\n--json -i a [1-9]\d*\n$/);
     expect(await chorale('lock', 'a', '--', './no-such-program')).to.include({
       code: 127,
-      stderr: 'chorale: no-such-program: command not found\n',
+      stderr: 'chorale: ./no-such-program: command not found\n',
     });
     expect((await chorale('lock', 'a', 'sed', '-n', 'p')).code).to.equal(2);
   });
