@@ -65,6 +65,8 @@ export function ringPart({ overview }) {
 function quorumText({ provider, quorate, totalVotes, needed, expectedVotes, qdevice }) {
   const word = state(quorate ? 'good' : 'bad', quorate ? 'quorate' : 'not quorate');
   if (provider === 'none') return [word, ' always: no quorum provider is configured'];
+  // Only votequorum reports its votes here.
+  if (provider !== 'corosync_votequorum') return [word, ` by ${provider}`];
   const device = qdevice === undefined ? '' : `; ${qdevice.name} ${qdevice.alive ? 'is alive' : 'is not alive'}`;
   return [word, ` ${totalVotes} of ${expectedVotes} votes, ${needed} needed${device}`];
 }
