@@ -1,5 +1,8 @@
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
+import { promisify } from 'node:util';
 import { expect } from 'chai';
+import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { Lines } from './lines.js';
 import { CHORALE, TestCluster, processesWith, run, start } from './processes.js';
@@ -28,6 +31,14 @@ describe('chorale lock and chorale queue', () => {
     daemon = (await cluster.formed())[0]!;
   });
   after(() => cluster.close());
+
+  it("causes no signal to its caller's process group, which under cron or systemd has no terminal", async () => {
+    const script = 'sleep 60 >&- 2>&- & kill -STOP $!; "$@"; ps -o state= -p $!; kill -KILL $!';
+    const lock = [process.execPath, ...programFile(CHORALE), '-i', 'n1', 'lock', 'a', '--', 'sleep', '0.1'];
+    const env = { ...process.env, ...cluster.env };
+    const { stdout } = await promisify(execFile)('setsid', ['-w', 'sh', '-c', script, 'sh', ...lock], { env });
+    expect(stdout).to.equal('T\n');
+  });
 
   it('passes arguments, streams, the token and the exit code, and ends what the command leaves behind', async () => {
     const script =

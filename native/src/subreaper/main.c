@@ -138,8 +138,9 @@ int main(void) {
   const pid_t self = getpid(), program = fork();
   if (program < 0) return fail("fork");
   if (program == 0) launch(&command, errors[1], self);
-  // A signal to the caller's process group must not end this process with it.
-  if (command.foreground) setpgid(0, 0);
+  // A signal to the caller's process group must not end this process with it. A group in the same session would not do: when
+  // the program exits, the caller's group could become orphaned, and the kernel would send it SIGHUP and SIGCONT.
+  if (command.foreground) setsid();
   close(errors[1]);
   close(STDOUT_FILENO);
   close(STDERR_FILENO);
