@@ -190,11 +190,26 @@ SharedMemory::SharedMemory(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Sh
       new Holder(mapping_));
   buffer_ = Napi::Weak(buffer);
   // The bytes are not JavaScript memory. Counting them would trigger a full garbage collection every few connections.
-  Napi::MemoryManagement::AdjustExternalMemory(env, -static_cast<int64_t>(mapping_->mapped()));
+  uncounted_ = static_cast<int64_t>(mapping_->mapped());
+  Napi::MemoryManagement::AdjustExternalMemory(env, -uncounted_);
+  // Hooks run in reverse order, so this one precedes the one with which Node.js detaches the buffer.
+  napi_add_env_cleanup_hook(env, RestoreCount, this);
   Napi::Object self = info.This().As<Napi::Object>();
   self.TypeTag(&kSharedMemoryTag);
   self.Set("buffer", buffer);
   self.Set("place", Napi::Number::New(env, mapping_->place()));
+}
+
+SharedMemory::~SharedMemory() { RestoreCount(this); }
+
+/** V8 subtracts the buffer's size when it detaches or frees it. That of Node.js 24 aborts if its count then falls below zero. */
+void SharedMemory::RestoreCount(void* memory) {
+  auto* self = static_cast<SharedMemory*>(memory);
+  if (self->uncounted_ == 0) return;
+  int64_t total = 0;
+  napi_adjust_external_memory(self->Env(), self->uncounted_, &total);
+  self->uncounted_ = 0;
+  napi_remove_env_cleanup_hook(self->Env(), RestoreCount, self);
 }
 
 std::shared_ptr<SharedMapping> SharedMemory::From(Napi::Value value) {
@@ -207,10 +222,8 @@ void SharedMemory::Close(const Napi::CallbackInfo&) {
   if (!mapping_) return;
   // Detaching empties the buffer for its remaining holders. The file is unmapped with the last native reference.
   Napi::ArrayBuffer buffer = buffer_.Value();
-  if (!buffer.IsEmpty()) {
-    Napi::MemoryManagement::AdjustExternalMemory(buffer.Env(), static_cast<int64_t>(mapping_->mapped()));
-    buffer.Detach();
-  }
+  RestoreCount(this);
+  if (!buffer.IsEmpty()) buffer.Detach();
   buffer_.Reset();
   mapping_.reset();
 }

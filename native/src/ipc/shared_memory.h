@@ -33,10 +33,12 @@ class SharedMemory : public Napi::ObjectWrap<SharedMemory> {
  public:
   static void Define(Napi::Env env, Napi::Object exports);
   explicit SharedMemory(const Napi::CallbackInfo& info);
+  ~SharedMemory() override;
   /** The mapping behind a JavaScript value, or null if it is closed. Throws if the value is not a SharedMemory. */
   static std::shared_ptr<SharedMapping> From(Napi::Value value);
 
  private:
+  static void RestoreCount(void* memory);
   void Close(const Napi::CallbackInfo& info);
   void Discard(const Napi::CallbackInfo& info);
   void PostSemaphore(const Napi::CallbackInfo& info);
@@ -46,6 +48,8 @@ class SharedMemory : public Napi::ObjectWrap<SharedMemory> {
 
   std::shared_ptr<SharedMapping> mapping_;
   Napi::Reference<Napi::ArrayBuffer> buffer_;
+  /** The bytes that were taken off V8's count of external memory. */
+  int64_t uncounted_ = 0;
 };
 
 }  // namespace chorale
