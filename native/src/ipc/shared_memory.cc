@@ -190,10 +190,12 @@ SharedMemory::SharedMemory(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Sh
       new Holder(mapping_));
   buffer_ = Napi::Weak(buffer);
   // The bytes are not JavaScript memory. Counting them would trigger a full garbage collection every few connections.
-  uncounted_ = static_cast<int64_t>(mapping_->mapped());
-  Napi::MemoryManagement::AdjustExternalMemory(env, -uncounted_);
-  // Hooks run in reverse order, so this one precedes the one with which Node.js detaches the buffer.
-  napi_add_env_cleanup_hook(env, RestoreCount, this);
+  // Node.js 24 and later would abort at exit, when they detach a buffer that is still open before any hook could restore the count.
+  const uint32_t major = Napi::VersionManagement::GetNodeVersion(env)->major;
+  if (major < 23) {
+    uncounted_ = static_cast<int64_t>(mapping_->mapped());
+    Napi::MemoryManagement::AdjustExternalMemory(env, -uncounted_);
+  }
   Napi::Object self = info.This().As<Napi::Object>();
   self.TypeTag(&kSharedMemoryTag);
   self.Set("buffer", buffer);
@@ -202,14 +204,13 @@ SharedMemory::SharedMemory(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Sh
 
 SharedMemory::~SharedMemory() { RestoreCount(this); }
 
-/** V8 subtracts the buffer's size when it detaches or frees it. That of Node.js 24 aborts if its count then falls below zero. */
+/** V8 subtracts the buffer's size when it detaches or frees it. */
 void SharedMemory::RestoreCount(void* memory) {
   auto* self = static_cast<SharedMemory*>(memory);
   if (self->uncounted_ == 0) return;
   int64_t total = 0;
   napi_adjust_external_memory(self->Env(), self->uncounted_, &total);
   self->uncounted_ = 0;
-  napi_remove_env_cleanup_hook(self->Env(), RestoreCount, self);
 }
 
 std::shared_ptr<SharedMapping> SharedMemory::From(Napi::Value value) {
