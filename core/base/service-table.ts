@@ -12,9 +12,9 @@ export const SERVICE_IDS = {
   tmr: 37,
   amf: 38,
   cman: 39,
-  // Reserved
   fence: 40,
   rgmanager: 41,
+  // Reserved
   wideGroups: 42,
   durableFirst: 43,
   durableLast: 46,
