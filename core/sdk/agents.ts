@@ -1,0 +1,12 @@
+/**
+ * Runs OCF resource agents, init scripts and systemd units from an engine: `import ... from 'chorale/sdk/agents'`.
+ *
+ * @packageDocumentation
+ */
+
+export { OCF_ROOT, OcfCode, agentName, ocfCodeText, parseResourceAgent } from '../supervision/agents/agent.js';
+export type { ActionResult, ResourceAction, ResourceAgent } from '../supervision/agents/agent.js';
+export { parseAgentMetadata } from '../supervision/agents/metadata.js';
+export type { AdvisedAction, AgentMetadata, AgentParameter } from '../supervision/agents/metadata.js';
+export { AgentRunner } from '../supervision/agents/runner.js';
+export type { RunningAction } from '../supervision/agents/runner.js';

@@ -1,0 +1,34 @@
+import type { ProcessCommand } from '../../base/processes.js';
+import type { ActionResult } from './agent.js';
+
+export type Step = Pick<ProcessCommand, 'program' | 'arguments' | 'environment'> & {
+  /** Its output is read by the runner, and is not logged. */
+  readonly isQuery?: boolean;
+};
+
+export interface StepResult {
+  readonly exitCode: number;
+  readonly output: string;
+}
+
+/** `outcome` continues a sentence that begins with the agent's and the action's name. */
+export type Outcome = Pick<ActionResult, 'code' | 'pid'> & { readonly outcome: string };
+
+/** The programs of one action, in turn. The runner ends the action itself if one cannot start, is killed or times out. */
+export type Steps = Generator<Step, Outcome, StepResult>;
+
+/** ocf-shellfuncs puts this before the reason for a failure. */
+export const EXIT_REASON_PREFIX = 'ocf-exit-reason:';
+
+const MAX_REASON_LENGTH = 300;
+const TIMESTAMP = /^(\w{3} +\d+ [\d:]{8}|\d{4}\/\d\d\/\d\d_[\d:]{8}) */;
+
+/** A colon and the line that best explains a failure; empty if there is no output. */
+export function reasonIn(output: string): string {
+  const lines = output.split('\n').filter((line) => line.trim() !== '');
+  const line =
+    lines.findLast((one) => one.startsWith(EXIT_REASON_PREFIX))?.slice(EXIT_REASON_PREFIX.length) ??
+    lines.findLast((one) => /error|fail/i.test(one)) ??
+    lines.at(-1);
+  return line === undefined ? '' : `: ${line.replace(TIMESTAMP, '').trim().slice(0, MAX_REASON_LENGTH)}`;
+}
