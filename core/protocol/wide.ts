@@ -1,0 +1,43 @@
+/** A ring on this side of the backbone. */
+export interface ReachedRing {
+  readonly name: string;
+  /** Its nodes that take part in wide groups on this side. */
+  readonly nodes: readonly number[];
+  /** Its nodes on the backbone. */
+  readonly gateways: readonly number[];
+  /** One of those nodes is quorate in its own ring. Only then may the ring's votes count for this side. */
+  readonly quorate: boolean;
+  /** Its processes in wide groups. */
+  readonly processes: number;
+}
+
+/** The state of wide groups as one node sees it. */
+export interface WideStatus {
+  /** The name of this node's ring. */
+  readonly ring: string;
+  /** An active gateway multicasts the backbone's order on its ring. */
+  readonly role: 'member' | 'standby' | 'active';
+  /** `waiting`: wide messages are held, because this ring or its backbone is changing. `alone`: the ring has no gateway. */
+  readonly state: 'connected' | 'alone' | 'waiting';
+  /** The active gateway of this ring; 0 if there is none. */
+  readonly active: number;
+  /** The gateways of this ring, also those that are cut off from the backbone. */
+  readonly gateways: readonly number[];
+  /** Sorted by name; includes this node's ring. */
+  readonly rings: readonly ReachedRing[];
+  /** Members of this ring that take no part, with the reason. */
+  readonly excluded: readonly { readonly nodeId: number; readonly reason: string }[];
+  /** Bytes that this node has sent and not yet got back. */
+  readonly sendingBytes: number;
+  /** Bytes that this ring has sent and not yet got back. */
+  readonly upBacklogBytes: number;
+  /** On a gateway: bytes that the backbone has ordered and this ring has not delivered yet. */
+  readonly downBacklogBytes: number;
+  /** On a gateway: the rings whose backlog holds back all senders. */
+  readonly slowRings: readonly string[];
+  /** Counters since the daemon started. */
+  readonly sent: number;
+  readonly delivered: number;
+  /** How often this node entered the wide order anew, at its start or after it had lost its position. */
+  readonly admissions: number;
+}

@@ -1,0 +1,43 @@
+import type { RingId } from '../../base/ring.js';
+
+/** The capability under which the node provides `RingLinks`. */
+export const RING_LINKS = 'ring links';
+
+/** What discovery has heard from the accepted nodes of other rings. */
+export interface Heard {
+  /** The number of other rings. A node that hears none does not become a gateway. */
+  readonly rings: number;
+  readonly roundTripMs: number;
+}
+
+/** This node's place in its ring, for discovery to announce. */
+export interface OwnRing {
+  readonly ringId: RingId;
+  /** The members that take part in wide groups. */
+  readonly members: readonly number[];
+  /** The members that run a backbone node. */
+  readonly gateways: readonly number[];
+  /** The gateway that multicasts the backbone's order on this ring; 0 if there is none. */
+  readonly active: number;
+}
+
+/** The events of this node's backbone node, in the backbone's order. */
+export type BackboneEvent =
+  | { readonly kind: 'transitional' }
+  | { readonly kind: 'regular'; readonly ringId: RingId; readonly members: readonly number[] }
+  /** The listener keeps `bytes`. */
+  | { readonly kind: 'message'; readonly sender: number; readonly bytes: Uint8Array };
+
+/** What the wide service needs from outside its ring. All arguments are plain data, and no call invokes a listener before it returns. */
+export interface RingLinks {
+  /** Sets the listeners, once. `heard` is called when its value changes. */
+  listen(heard: (heard: Heard) => void, backbone: (event: BackboneEvent) => void): void;
+  /** Called when the value changes. */
+  announce(ring: OwnRing): void;
+  /** Starts a node with this node's id on the backbone, whose only service is a `BackboneEngine`. If that fails, it keeps trying. */
+  startBackbone(): void;
+  /** Makes that node leave. No event of it may follow. */
+  stopBackbone(): void;
+  /** `BackboneEngine.send` of that node. It is called only after a `regular` event. */
+  send(bytes: Uint8Array, isSafe: boolean): void;
+}
