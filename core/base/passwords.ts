@@ -7,7 +7,7 @@ export const MASK = '***';
 const PASSWORD = /pass(wd|word|phrase)?$/i;
 const AGENT_SECRET = /^community$|secret(_?key)?$|token$|api_?key$|^hexadecimal_kg$/i;
 
-/** Whether a fence agent's parameter is a credential. */
+/** Whether an agent's parameter is a credential. */
 export function isSecretParameter(name: string): boolean {
   return PASSWORD.test(name) || AGENT_SECRET.test(name);
 }
@@ -34,11 +34,15 @@ export function hasPasswords(entries: readonly { readonly path: string; readonly
   return entries.some(({ path, value }) => isDocumentKey(path) && withoutPasswords(`${value}`) !== value);
 }
 
-function masked([name, attributes, children]: ClusterElement): ClusterElement {
+function masked([name, attributes, children]: ClusterElement, isResource = false): ClusterElement {
   const isSecret = (key: string): boolean =>
-    name === 'fencedevice' || name === 'device' ? isSecretParameter(key) : PASSWORD.test(key);
+    isResource || name === 'fencedevice' || name === 'device' ? isSecretParameter(key) : PASSWORD.test(key);
   const shown = Object.entries(attributes).map(([key, value]) => [key, isSecret(key) && value !== '' ? MASK : value]);
-  return [name, Object.fromEntries(shown) as ClusterElement[1], children.map(masked)];
+  return [
+    name,
+    Object.fromEntries(shown) as ClusterElement[1],
+    children.map((child) => masked(child, isResource || name === 'rm')),
+  ];
 }
 
 /** Masks each occurrence of the secrets in a program's output. */

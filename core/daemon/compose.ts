@@ -21,8 +21,9 @@ import { reloadPart } from './parts/reload.js';
 import { roleOf } from './roles/index.js';
 import type { Role } from './roles/role.js';
 
-/** The longest wait for the engines' `prepareStop`. The whole shutdown may take 5 s. */
+/** The wait for the engines' `prepareStop`, unless one asks for more. The whole shutdown may take 5 s. */
 const PREPARE_STOP_MS = 3000;
+const MAX_PREPARE_STOP_MS = 86_400_000;
 
 /** The daemon's exit code, with a reason unless the shutdown was requested. */
 export interface DaemonEnd {
@@ -41,6 +42,8 @@ export interface Daemon {
   reload(): Promise<string>;
   /** Leaves the ring gracefully and closes everything. A second call waits for the first. */
   leave(): Promise<void>;
+  /** How much longer than usual `leave` may take, because an engine has programs to stop. */
+  readonly extraLeaveMs: number;
   /** Resolves when the daemon has ended, for whatever reason. */
   readonly ended: Promise<DaemonEnd>;
 }
@@ -142,15 +145,21 @@ class RunningDaemon extends Composition implements Daemon {
     return (this.leaving ??= this.leaveRing().then(() => this.stop({ exitCode: 0 })));
   }
 
+  get extraLeaveMs(): number {
+    const wanted = this.node.host.services.map(({ engine }) => engine.stopTimeoutMs || 0);
+    return Math.min(Math.max(PREPARE_STOP_MS, ...wanted), MAX_PREPARE_STOP_MS) - PREPARE_STOP_MS;
+  }
+
   private async leaveRing(): Promise<void> {
     const { host } = this.node;
+    const limitMs = PREPARE_STOP_MS + this.extraLeaveMs;
     if (host.services.some(({ engine }) => engine.prepareStop)) {
       // The request may come from inside an engine.
       await nextTurn();
       const prepared = new Promise((resolve) =>
         this.get(recorderPart).command('prepareStop', null, () => resolve(host.prepareStop())),
       );
-      await Promise.race([prepared, sleep(PREPARE_STOP_MS, undefined, { ref: false })]);
+      await Promise.race([prepared, sleep(limitMs, undefined, { ref: false })]);
     }
     await this.node.leave();
   }

@@ -63,6 +63,8 @@ export interface ServiceEngine {
    * still run. End here whatever other nodes will take over.
    */
   prepareStop?(done: () => void): void;
+  /** The time that `prepareStop` may need, if that is more than 3 s. It is read when the shutdown begins. */
+  readonly stopTimeoutMs?: number;
   /** The node is leaving (or the plugin is being unloaded): release everything. */
   stop?(): void;
   /**

@@ -257,6 +257,8 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   reap(pid: number): void;
   /** Whether a file has this extended attribute. */
   hasAttribute(path: string, name: string): boolean;
+  /** The user at the other end of a Unix socket (SO_PEERCRED); undefined if that is unknown. */
+  peerUser(fd: number): number | undefined;
 }
 
 let loaded: NativeAddon | undefined;

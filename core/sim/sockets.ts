@@ -53,13 +53,13 @@ export class SimulatedSockets {
     },
   });
 
-  /** Throws if no engine listens at the path. */
-  connect(path: string): SimulatedConnection {
+  /** Connects as the user `uid`. Throws if no engine listens at the path. */
+  connect(path: string, uid = 0): SimulatedConnection {
     const emit = this.listening.get(path);
     if (emit === undefined) throw new Error(`nobody listens at ${path}`);
     const connection = new SimulatedConnection(this.connections.size + 1, emit);
     this.connections.set(connection.id, connection);
-    emit({ kind: 'connected', connection: connection.id });
+    emit({ kind: 'connected', connection: connection.id, uid });
     return connection;
   }
 

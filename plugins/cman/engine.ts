@@ -3,6 +3,7 @@ import type {
   Ballot,
   Client,
   ClusterConf,
+  ClusterPorts,
   Configuration,
   ConfigurationView,
   Machine,
@@ -59,7 +60,7 @@ const RUN_DIRECTORY = '/var/run';
 const BROADCAST = Uint8Array.of(255, 255, 255, 255);
 
 /** cman: membership and quorum, and the libcman interface to both for the Red Hat cluster suite's programs. */
-export class CmanEngine implements ServiceEngine, SyncParticipant {
+export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts {
   readonly id = SERVICE.id;
   readonly name = SERVICE.name;
   readonly priority = 1;
@@ -81,6 +82,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
   private readonly updates: ConfigurationUpdates;
   private readonly programs = new Set<Program>();
   private readonly clients = new Map<Client, readonly [Program, PacketReader]>();
+  private readonly portHolders = new Set<() => boolean>();
   private configuration: CmanConfiguration;
   /** The newest configuration version seen on another node. */
   private wantedVersion = 0;
@@ -123,6 +125,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     this.shutdown = new Shutdown({
       clock,
       listeners: () => [...this.programs].filter(({ listens }) => listens),
+      mayLeave: () => [...this.portHolders].every((mayLeave) => mayLeave()),
       timeoutMs: () => this.configuration.shutdownTimeoutMs,
       leave: (reason) => send(encodeLeave(reason)),
     });
@@ -242,6 +245,25 @@ export class CmanEngine implements ServiceEngine, SyncParticipant {
     const [program] = this.clients.get(client)!;
     this.clients.delete(client);
     this.gone(program);
+  }
+
+  holdPort(port: number, mayLeave: () => boolean): (() => void) | undefined {
+    if (this.ports.isBound(port)) return undefined;
+    const program = new Program(false, true, () => undefined);
+    this.ports.bind(program, port);
+    this.portHolders.add(mayLeave);
+    return () => {
+      this.portHolders.delete(mayLeave);
+      this.ports.release(program);
+    };
+  }
+
+  listenersOf(port: number): number[] | undefined {
+    const others = this.membership.nodes.members.filter(({ id }) => id !== this.context.nodeId);
+    const unknown = others.filter(({ ports }) => ports === undefined);
+    for (const { id } of unknown) this.link.send(Uint8Array.of(Notice.PORT_ENQUIRY), id);
+    if (unknown.length > 0) return undefined;
+    return others.filter(({ ports }) => (ports![port >> 3]! >> (port & 7)) & 1).map(({ id }) => id);
   }
 
   dump(): unknown {

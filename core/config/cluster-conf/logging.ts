@@ -1,6 +1,6 @@
+import { SEVERITIES } from '../../base/logger.js';
 import { assignment, section } from '../directive-tree.js';
 import type { Section } from '../directive-tree.js';
-import { isFenceService } from '../fencing.js';
 import { childrenOf } from './element.js';
 import type { Attribute, ClusterElement } from './element.js';
 import { assignmentsOf, copied } from './copies.js';
@@ -11,6 +11,16 @@ export const LOG_DIRECTORY = '/var/log/cluster';
 /** cman's logging defaults. */
 const DEFAULTS = { timestamp: 'on', to_syslog: 'yes', syslog_facility: 'local4', syslog_priority: 'info' };
 const FILE_DEFAULTS = { to_logfile: 'yes', logfile: `${LOG_DIRECTORY}/corosync.log`, logfile_priority: 'info' };
+
+/** A service that replaces a daemon of the cluster suite. */
+interface Successor {
+  readonly service: string;
+  readonly daemon: string;
+  readonly subsystem: string;
+}
+
+const FENCE: Successor = { service: 'chorale/fence', daemon: 'fenced', subsystem: 'FENCE' };
+const RESOURCE_MANAGER: Successor = { service: 'chorale/rgmanager', daemon: 'rgmanager', subsystem: 'RGMANAGER' };
 
 /** The logging section of this daemon, and those of its subsystems and of other daemons. */
 export function loggingSections(cluster: ClusterElement, hasLogDirectory: boolean): Section[] {
@@ -37,26 +47,52 @@ export function loggingSections(cluster: ClusterElement, hasLogDirectory: boolea
       ...assignmentsOf(keys),
       ...(keys.get('debug')?.value === 'on' && !keys.has('to_stderr') ? [assignment('to_stderr', 'yes', origin)] : []),
       ...subsystems.map((element) => copied(element, 'logger_subsys')),
-      ...fenceLogging(cluster, daemons, keys.get('debug')),
+      ...serviceLogging(cluster, FENCE, keys.get('debug'), []),
+      ...serviceLogging(cluster, RESOURCE_MANAGER, keys.get('debug'), resourceManagerKeys(cluster, hasLogDirectory)),
       ...daemons.filter((daemon) => !isOwn(daemon)).map((element) => copied(element)),
     ]),
   ];
 }
 
-/** The fence service replaces fenced, and takes over its overrides unless it has its own. */
-function fenceLogging(cluster: ClusterElement, daemons: readonly ClusterElement[], debug?: Attribute): Section[] {
-  const valueOf = ({ attributes }: ClusterElement, key: string): string | undefined => attributes.get(key)?.value;
-  const overrides = daemons.filter((daemon) => valueOf(daemon, 'name') === 'fenced');
+const valueOf = ({ attributes }: ClusterElement, key: string): string | undefined => attributes.get(key)?.value;
+
+/** A service takes over the overrides of the daemon that it replaces, unless it has its own. */
+function serviceLogging(
+  cluster: ClusterElement,
+  { service, daemon, subsystem }: Successor,
+  debug: Attribute | undefined,
+  defaults: readonly (readonly [string, Attribute])[],
+): Section[] {
   const all = childrenOf(cluster, 'logging').flatMap(({ children }) => children);
-  if (overrides.length === 0 || all.some((element) => valueOf(element, 'subsys')?.toUpperCase() === 'FENCE')) return [];
-  if (!childrenOf(cluster, 'service').some((service) => isFenceService(valueOf(service, 'name')))) return [];
-  const { origin } = overrides[0]!;
+  const overrides = all.filter((element) => element.name === 'logging_daemon' && valueOf(element, 'name') === daemon);
+  const origin = overrides[0]?.origin ?? defaults[0]?.[1].origin;
+  if (origin === undefined || all.some((element) => valueOf(element, 'subsys')?.toUpperCase() === subsystem)) return [];
+  if (!childrenOf(cluster, 'service').some((element) => valueOf(element, 'name') === service)) return [];
   // A subsystem does not inherit `debug`, but a daemon did.
   const keys = new Map<string, Attribute>([
     ...(debug === undefined ? [] : [['debug', debug] as const]),
+    ...defaults,
     ...overrides.flatMap(({ attributes }) => [...attributes]),
-    ['subsys', { value: 'FENCE', origin }],
+    ['subsys', { value: subsystem, origin }],
   ]);
   keys.delete('name');
   return [section('logger_subsys', origin, assignmentsOf(keys))];
+}
+
+/** rgmanager's own log file and the deprecated attributes of `rm`. The attributes of `logging` take precedence. */
+function resourceManagerKeys(cluster: ClusterElement, hasLogDirectory: boolean): [string, Attribute][] {
+  const [rm] = childrenOf(cluster, 'rm');
+  if (rm === undefined) return [];
+  const level = valueOf(rm, 'log_level') ?? '';
+  const priority = /^[0-7]$/.test(level) ? SEVERITIES[Number(level)] : undefined;
+  const values = {
+    logfile: hasLogDirectory ? `${LOG_DIRECTORY}/rgmanager.log` : undefined,
+    syslog_facility: /^(daemon|local[0-7])$/.exec(valueOf(rm, 'log_facility') ?? '')?.[0],
+    syslog_priority: priority,
+    logfile_priority: priority,
+  };
+  const isSet = (key: string): boolean => childrenOf(cluster, 'logging').some(({ attributes }) => attributes.has(key));
+  return Object.entries(values).flatMap(([key, value]) =>
+    value === undefined || isSet(key) ? [] : [[key, { value, origin: rm.origin }]],
+  );
 }

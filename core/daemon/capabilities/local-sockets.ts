@@ -1,9 +1,11 @@
-import { chmodSync } from 'node:fs';
+import { chmodSync, mkdirSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
+import { dirname } from 'node:path';
 import type { ListeningSocket, ListenOptions, SocketEvent, Sockets } from '../../base/sockets.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import { removeDeadSocket } from '../../platform/dead-socket.js';
+import { loadNative } from '../../platform/native.js';
 import type { EventPort, EventPorts } from './event-ports.js';
 
 /** A connection is closed when more output than this is waiting for its program. */
@@ -75,13 +77,15 @@ class LocalSocket implements ListeningSocket {
     if (this.isClosed) return;
     const { path, everybody = false } = this.options;
     const name = path.startsWith('@') ? `\0${path.slice(1)}` : path;
+    if (this.options.createDirectory === true) createDirectoryOf(path);
     this.server.listen({ path: name, readableAll: everybody, writableAll: everybody });
   }
 
   private connected(socket: Socket): void {
     const connection = ++this.accepted;
     this.connections.set(connection, socket);
-    this.port.emit({ kind: 'connected', connection });
+    const uid = this.options.identify === true ? peerUserOf(socket) : undefined;
+    this.port.emit({ kind: 'connected', connection, ...(uid !== undefined && { uid }) });
     socket.on('data', (bytes) => this.port.emit({ kind: 'received', connection, bytes: new Uint8Array(bytes) }));
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {
@@ -113,4 +117,19 @@ class LocalSocket implements ListeningSocket {
       }
     });
   }
+}
+
+function createDirectoryOf(path: string): void {
+  try {
+    // The daemon's umask must not keep other users from the socket.
+    if (mkdirSync(dirname(path), { recursive: true }) !== undefined) chmodSync(dirname(path), 0o755);
+  } catch {
+    // Listening fails next, and reports the path.
+  }
+}
+
+/** Node.js has no public way to a socket's descriptor. */
+function peerUserOf(socket: Socket): number | undefined {
+  const fd = (socket as { _handle?: { fd?: number } })._handle?.fd;
+  return fd === undefined ? undefined : loadNative().peerUser(fd);
 }

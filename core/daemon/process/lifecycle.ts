@@ -69,13 +69,16 @@ export class DaemonLifecycle {
   }
 
   private async leave(): Promise<DaemonEnd> {
+    const { extraLeaveMs } = this.daemon;
+    const deadlineMs = LEAVE_DEADLINE_MS + extraLeaveMs;
+    if (extraLeaveMs > 0) this.systemd.extendTimeout(deadlineMs + LEAVE_DEADLINE_MS);
     const late: DaemonEnd = {
       exitCode: DaemonExit.OK,
-      reason: `Graceful shutdown took longer than ${LEAVE_DEADLINE_MS} ms; the other nodes will see a failure`,
+      reason: `Graceful shutdown took longer than ${deadlineMs} ms; the other nodes will see a failure`,
     };
     const failed = (error: unknown): DaemonEnd => ({ exitCode: DaemonExit.FATAL, reason: messageOf(error) });
     const left = this.daemon.leave().then(() => this.daemon.ended, failed);
-    return Promise.race([left, sleep(LEAVE_DEADLINE_MS, late, { ref: false })]);
+    return Promise.race([left, sleep(deadlineMs, late, { ref: false })]);
   }
 
   /** After an uncaught exception the node's state may be corrupt, so it stops without sending anything more. */

@@ -70,6 +70,11 @@ export class Systemd {
     this.send('STOPPING=1');
   }
 
+  /** Asks systemd to wait this long from now, if that is beyond the unit's own timeout. */
+  extendTimeout(ms: number): void {
+    this.send(`EXTEND_TIMEOUT_USEC=${Math.ceil(ms) * 1000}`);
+  }
+
   private send(state: string): void {
     // Only the newest message of each kind matters.
     this.waiting = [...this.waiting.filter((other) => kindOf(other) !== kindOf(state)), state];

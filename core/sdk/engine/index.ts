@@ -87,6 +87,7 @@ export {
 export type { ClusterConf, ClusterElement } from '../../base/cluster-document.js';
 
 // Capabilities that a plugin can require
+export type { ClusterPorts } from '../../base/cluster-ports.js';
 export type { ConfigurationView } from '../../base/configuration.js';
 export type { FenceState, Fencing } from '../../base/fencing.js';
 export type { Files } from '../../base/files.js';

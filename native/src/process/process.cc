@@ -180,6 +180,15 @@ Napi::Value HasAttribute(const Napi::CallbackInfo& info) {
   return Napi::Boolean::New(info.Env(), getxattr(path.c_str(), name.c_str(), nullptr, 0) >= 0);
 }
 
+Napi::Value PeerUser(const Napi::CallbackInfo& info) {
+  if (info.Length() < 1 || !info[0].IsNumber()) throw Napi::TypeError::New(info.Env(), "peerUser(fd) takes a number.");
+  ucred credentials = {};
+  socklen_t length = sizeof credentials;
+  if (getsockopt(info[0].ToNumber().Int32Value(), SOL_SOCKET, SO_PEERCRED, &credentials, &length) != 0)
+    return info.Env().Undefined();
+  return Napi::Number::New(info.Env(), credentials.uid);
+}
+
 }  // namespace
 
 void DefineProcess(Napi::Env env, Napi::Object exports) {
@@ -195,6 +204,7 @@ void DefineProcess(Napi::Env env, Napi::Object exports) {
   exports.Set("becomeSubreaper", Napi::Function::New(env, BecomeSubreaper, "becomeSubreaper"));
   exports.Set("reap", Napi::Function::New(env, Reap, "reap"));
   exports.Set("hasAttribute", Napi::Function::New(env, HasAttribute, "hasAttribute"));
+  exports.Set("peerUser", Napi::Function::New(env, PeerUser, "peerUser"));
   exports.Set("lockPidFile", Napi::Function::New(env, LockPidFile, "lockPidFile"));
 }
 

@@ -28,6 +28,10 @@ export class Ports {
     return bits;
   }
 
+  isBound(port: number): boolean {
+    return this.bound.has(port);
+  }
+
   /** A client has one port: binding another releases the first. */
   bind(program: Program, port: number): void {
     if (port === 0 || port >= PORTS || !program.mayListen) throw new Refusal('EINVAL');

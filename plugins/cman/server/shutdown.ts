@@ -8,6 +8,8 @@ export interface ShutdownDependencies {
   readonly clock: Clock;
   /** The clients that may veto a shutdown. */
   listeners(): readonly Program[];
+  /** Whether the engines that hold a port agree. */
+  mayLeave(): boolean;
   timeoutMs(): number;
   /** Multicasts that this node is leaving. */
   leave(reason: number): void;
@@ -86,7 +88,7 @@ export class Shutdown {
     const { asker, flags, answers } = this.question!;
     this.question = undefined;
     this.timeout.stop();
-    const isAgreed = [...answers.values()].every((answer) => answer === true);
+    const isAgreed = [...answers.values()].every((answer) => answer === true) && this.dependencies.mayLeave();
     if (!isAgreed && (flags & ShutdownFlag.ANYWAY) === 0) {
       asker.write(reply(Command.TRY_SHUTDOWN, -Errno.EBUSY));
       return;

@@ -1,0 +1,88 @@
+import type { PluginEvent, PluginMonitoring } from 'chorale/sdk/engine';
+import { nodeNameOf, placeText } from './service-text.js';
+import { STATE_NUMBERS } from './types.js';
+import type { Manager, ManagerEvent, ManagerStatus, ServiceState, ServiceStatus } from './types.js';
+
+/** With more services, `chorale status` counts them and names only those that do not run. */
+const MAX_FIELDS = 12;
+/** `chorale notify` takes no more. */
+const MAX_EVENTS = 100;
+/** The states that last, and so are worth a notification. */
+const NOTIFIED: readonly ServiceState[] = ['started', 'stopped', 'recovering', 'disabled', 'failed'];
+
+const STATES = Object.keys(STATE_NUMBERS) as ServiceState[];
+
+const perService = (name: string, help: string, value: (service: ServiceStatus) => number) => ({
+  name,
+  type: 'gauge' as const,
+  help,
+  samples: ({ status }: Manager) => status.services.map((one) => [{ service: one.name }, value(one)] as const),
+});
+
+export const monitoring: PluginMonitoring<Manager> = {
+  status: ({ status, history }) => ({
+    fields: fieldsOf(status),
+    warnings: status.warnings,
+    events: history.flatMap(notificationOf).slice(-MAX_EVENTS),
+  }),
+  metrics: [
+    {
+      name: 'services',
+      type: 'gauge',
+      help: 'Services in each state',
+      samples: ({ status }) => STATES.map((state) => [{ state }, countOf(status, state)]),
+    },
+    {
+      name: 'service_state',
+      type: 'gauge',
+      help: "1, with the service's state and its owner, if any",
+      samples: ({ status }) =>
+        status.services.map(({ name, state, owner }) => [
+          { service: name, state, owner: owner === undefined ? '' : nodeNameOf(status, owner) },
+          1,
+        ]),
+    },
+    perService('service_up', '1 while the service runs', ({ state }) =>
+      Number(state === 'started' || state === 'migrating'),
+    ),
+    perService('service_frozen', '1 while the service is frozen', ({ frozen }) => Number(frozen)),
+    perService('service_partial', '1 while a non-critical part of the service is stopped', ({ partial }) =>
+      Number(partial),
+    ),
+    perService('service_restarts', "Recoveries since the service's last ordinary start", ({ restarts }) => restarts),
+    perService(
+      'service_last_transition_timestamp_seconds',
+      "The time of the service's last change of state",
+      ({ lastTransitionMs }) => lastTransitionMs / 1000,
+    ),
+    {
+      name: 'locked',
+      type: 'gauge',
+      help: '1 while no service may start',
+      samples: ({ status }) => [Number(status.locked)],
+    },
+  ],
+  page: new URL('./page.js', import.meta.url),
+};
+
+function countOf({ services }: ManagerStatus, state: ServiceState): number {
+  return services.filter((service) => service.state === state).length;
+}
+
+function fieldsOf(status: ManagerStatus): Record<string, string> {
+  const { services } = status;
+  const fields = (some: readonly ServiceStatus[]) => some.map((one) => [one.name, placeText(one, status)] as const);
+  if (services.length <= MAX_FIELDS) return Object.fromEntries(fields(services));
+  const counts = STATES.filter((state) => countOf(status, state) > 0).map(
+    (state) => `${countOf(status, state)} ${state}`,
+  );
+  const unusual = services.filter(({ state, frozen, partial }) => state !== 'started' || frozen || partial);
+  return Object.fromEntries([['services', counts.join(', ')], ...fields(unusual.slice(0, MAX_FIELDS))]);
+}
+
+function notificationOf({ service, timeMs, text }: ManagerEvent): PluginEvent[] {
+  if (service === undefined || !NOTIFIED.includes(service.state)) return [];
+  const { name, state, owner, frozen, partial } = service;
+  const id = `${name} ${state} ${owner} ${frozen} ${partial} ${timeMs}`;
+  return [{ id, state, timeMs, subject: name, text, ...(owner !== undefined && { nodeId: owner }) }];
+}
