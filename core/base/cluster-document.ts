@@ -14,6 +14,9 @@ export interface ClusterConf {
 /** The cmap key that holds cluster.conf as JSON. It is missing on a node that has a corosync.conf. */
 export const CLUSTER_DOCUMENT_KEY = 'cluster.document';
 
+/** The cmap key that holds the line of each element in cluster.conf's `<rm>`, for error messages. It is missing without resources. */
+export const CLUSTER_LINES_KEY = 'cluster.document_lines';
+
 /** The cmap key that holds the `fencing` section of a corosync.conf, as the equivalent elements of cluster.conf. */
 export const FENCING_DOCUMENT_KEY = 'fencing.document';
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { CLUSTER_DOCUMENT_KEY, FENCING_DOCUMENT_KEY } from '../base/cluster-document.js';
+import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY, FENCING_DOCUMENT_KEY } from '../base/cluster-document.js';
 import { SETTINGS_ELEMENTS } from './cluster-conf/document.js';
 import type { DocumentNode } from './cluster-conf/document.js';
 import { directiveOfKey } from './cmap-keys.js';
@@ -76,7 +76,8 @@ export function effectiveSettings(config: ClusterConfig): EffectiveSettings {
   for (const entry of config.entries) {
     if (entry.path === CLUSTER_DOCUMENT_KEY) add('cluster', documentSettings(`${entry.value}`));
     else if (entry.path === FENCING_DOCUMENT_KEY) add('fencing', documentSettings(`${entry.value}`));
-    else if (isForOthers(entry)) settings.set(withNames(entry.path, config), shownValue(entry));
+    else if (entry.path !== CLUSTER_LINES_KEY && isForOthers(entry))
+      settings.set(withNames(entry.path, config), shownValue(entry));
   }
   return settings;
 }

@@ -29,6 +29,7 @@ export { fieldLines, tableLines } from '../cli/commands/table.js';
 export { addressText } from '../client/cfg/address-text.js';
 
 // The machine, for commands that run beside the daemon
+export { readClusterConf } from '../cli/commands/cluster-conf-file.js';
 export { blockDevices } from '../platform/block-devices.js';
 export { nodeClock } from '../platform/node-clock.js';
 export { processControl, rebootMachine } from '../platform/process-control.js';

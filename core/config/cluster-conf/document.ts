@@ -3,6 +3,7 @@ import type { Section } from '../directive-tree.js';
 import type { Report } from '../errors.js';
 import { CONFIGURED_VALUE_LIMIT } from '../../services/cmap/configuration.js';
 import { effectiveClusterId, isUpgrading } from './cluster-id.js';
+import { childrenOf } from './element.js';
 import type { ClusterElement } from './element.js';
 
 /** The elements of cluster.conf that are translated into the daemon's own settings. */
@@ -39,7 +40,15 @@ export function documentSections(cluster: ClusterElement, additions: readonly Ad
       'and services would find no settings; make it shorter';
     report.problem('totem', { origin, key: 'cluster' }, why);
   }
-  return [section('cluster', origin, [assignment('document', text, origin)])];
+  const lines = resourceLines(cluster);
+  const linesKey = lines.length > 1 ? [assignment('document_lines', lines.join(' '), origin)] : [];
+  return [section('cluster', origin, [assignment('document', text, origin), ...linesKey])];
+}
+
+/** The line of `<rm>` and of each element in it, in document order. */
+export function resourceLines(cluster: ClusterElement): number[] {
+  const linesOf = ({ origin, children }: ClusterElement): number[] => [origin.line, ...children.flatMap(linesOf)];
+  return childrenOf(cluster, 'rm').flatMap(linesOf);
 }
 
 function add([, , children]: DocumentNode, [element, attribute, value, keeps]: Addition): void {
@@ -49,6 +58,6 @@ function add([, , children]: DocumentNode, [element, attribute, value, keeps]: A
   if (keeps === undefined || attributes[attribute] === undefined) attributes[attribute] = value;
 }
 
-function nodeOf({ name, attributes, children }: ClusterElement): DocumentNode {
+export function nodeOf({ name, attributes, children }: ClusterElement): DocumentNode {
   return [name, Object.fromEntries([...attributes].map(([key, { value }]) => [key, value])), children.map(nodeOf)];
 }

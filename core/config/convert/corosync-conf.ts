@@ -1,4 +1,4 @@
-import { CLUSTER_DOCUMENT_KEY } from '../../base/cluster-document.js';
+import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY } from '../../base/cluster-document.js';
 import { joinPath } from '../directive-tree.js';
 import type { Assignment, Section } from '../directive-tree.js';
 import type { Report } from '../errors.js';
@@ -19,8 +19,8 @@ function linesOf(item: Assignment | Section, path: string, indent: string, repor
 }
 
 function lineOf({ key, value, origin }: Assignment, path: string, indent: string, report: Report): string[] {
-  // This key holds the whole cluster.conf, for cman's clients.
-  if (path === CLUSTER_DOCUMENT_KEY) return [];
+  // These keys hold the whole cluster.conf, for cman's clients.
+  if (path === CLUSTER_DOCUMENT_KEY || path === CLUSTER_LINES_KEY) return [];
   const line = `${indent}${key}: ${value}`;
   const why =
     Buffer.byteLength(line) > MAX_LINE_BYTES

@@ -80,6 +80,7 @@ export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
 export { isSecretParameter, withoutSecrets } from '../../base/passwords.js';
 export {
   CLUSTER_DOCUMENT_KEY,
+  CLUSTER_LINES_KEY,
   FENCING_DOCUMENT_KEY,
   childrenOf,
   parseClusterDocument,

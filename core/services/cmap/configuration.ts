@@ -1,4 +1,4 @@
-import { FENCING_DOCUMENT_KEY } from '../../base/cluster-document.js';
+import { CLUSTER_LINES_KEY, FENCING_DOCUMENT_KEY } from '../../base/cluster-document.js';
 import type { Icmap } from './icmap.js';
 import { readNumber, stringValue, textOf, ValueType } from '../../protocol/cmap.js';
 
@@ -79,6 +79,7 @@ const RELOADED_PREFIXES = [
   ...['logging.', 'totem.', 'nodelist.', 'quorum.', 'uidgid.config.', 'nozzle.'],
   'satellites.',
   FENCING_DOCUMENT_KEY,
+  CLUSTER_LINES_KEY,
 ];
 
 /** The same for a satellite, which gets the other keys from its parent. */

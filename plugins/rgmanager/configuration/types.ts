@@ -76,8 +76,8 @@ export type Agent =
   | { readonly kind: 'none' }
   | { readonly kind: 'rgmanager'; readonly path: string; readonly version: string }
   /** One of rgmanager's types, whose attributes are translated for an OCF agent or an init script. */
-  | { readonly kind: 'mapped' }
-  | { readonly kind: 'ocf'; readonly provider: string; readonly type: string }
+  | { readonly kind: 'mapped'; readonly root: string }
+  | { readonly kind: 'ocf'; readonly path: string; readonly root: string }
   | { readonly kind: 'systemd' };
 
 export interface Action {

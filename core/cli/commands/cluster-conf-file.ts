@@ -1,0 +1,18 @@
+import type { ClusterElement } from '../../base/cluster-document.js';
+
+/**
+ * Reads a cluster.conf as the daemon does, without validating its settings. `lines` has the line of each element in `<rm>`.
+ * Rejects with the line and the cause if the file cannot be read or is not XML.
+ */
+export async function readClusterConf(file: string): Promise<{ root: ClusterElement; lines: number[] }> {
+  const [{ FileSource }, { Report }, { thisHost }, { nodeOf, resourceLines }] = await Promise.all([
+    import('../../config/sources/file.js'),
+    import('../../config/errors.js'),
+    import('../../config/host.js'),
+    import('../../config/cluster-conf/document.js'),
+  ]);
+  const content = await new FileSource(file, { ...thisHost(undefined), anyHost: true }).read(new Report());
+  if (!('cluster' in content) || content.cluster.name !== 'cluster')
+    throw new Error(`${file} is not a cluster.conf: it has no <cluster> element`);
+  return { root: nodeOf(content.cluster), lines: resourceLines(content.cluster) };
+}

@@ -1,0 +1,115 @@
+import type { Files } from 'chorale/sdk/engine';
+import { flagOf } from '../configuration/findings.js';
+import type { AgentCall } from '../node/types.js';
+
+type Values = Readonly<Record<string, string | undefined>>;
+type Listing = Pick<Files, 'list'>;
+
+/** A call of one of the agents in Debian's resource-agents. */
+export interface Translation {
+  readonly parameters: Values;
+  /** Missing: 0. */
+  readonly depth?: number;
+}
+
+interface Mapping {
+  /** Of the provider `heartbeat`. */
+  readonly agent: string;
+  readonly translate: (values: Values, call: AgentCall, files: Listing) => Translation;
+}
+
+const LIBVIRT_DIRECTORY = '/etc/libvirt/qemu';
+const READ_DEPTH = 10;
+const WRITE_DEPTH = 20;
+
+/** rgmanager's types, except `script`, on the agents of resource-agents. */
+export const MAPPINGS: Readonly<Record<string, Mapping>> = {
+  ip: { agent: 'IPaddr2', translate: address },
+  fs: { agent: 'Filesystem', translate: disk },
+  clusterfs: { agent: 'Filesystem', translate: disk },
+  netfs: { agent: 'Filesystem', translate: networkMount },
+  lvm: { agent: 'LVM-activate', translate: volume },
+  vm: { agent: 'VirtualDomain', translate: machine },
+};
+
+export function mappedPath(root: string, { agent }: Mapping): string {
+  return `${root}/resource.d/heartbeat/${agent}`;
+}
+
+function address(values: Values): Translation {
+  const [ip, prefix] = values['address']!.split('/');
+  return { parameters: { ip, cidr_netmask: prefix, nic: values['prefer_interface'] } };
+}
+
+function disk(values: Values, call: AgentCall): Translation {
+  const device = values['device']!.replace(/^LABEL=/, '-L ').replace(/^UUID=/, '-U ');
+  return mount(device, values['fstype'], values, call);
+}
+
+function networkMount(values: Values, call: AgentCall): Translation {
+  const { host = '', export: path = '', fstype = 'nfs' } = values;
+  const server = host.includes(':') && !host.startsWith('[') ? `[${host}]` : host;
+  const device = fstype === 'cifs' ? `//${host}/${path.replace(/^\//, '')}` : `${server}:${path}`;
+  // A server may refuse root's writes, which is no failure of this node.
+  return mount(device, fstype, values, { ...call, depth: 0 });
+}
+
+function mount(device: string, fstype: string | undefined, values: Values, { depth }: AgentCall): Translation {
+  const isReadOnly = values['options']?.split(',').includes('ro') === true;
+  const deepest = flagOf(values['quick_status']) === true ? 0 : isReadOnly ? READ_DEPTH : WRITE_DEPTH;
+  return {
+    parameters: {
+      device,
+      directory: values['mountpoint'],
+      fstype,
+      options: values['options'],
+      run_fsck: flagOf(values['force_fsck']) === true ? 'force' : 'auto',
+      // `safe` finds the processes by their paths, so it does not hang on a dead server.
+      force_unmount: flagOf(values['force_unmount']) === true ? 'safe' : 'false',
+    },
+    depth: [WRITE_DEPTH, READ_DEPTH].find((one) => one <= Math.min(depth, deepest)) ?? 0,
+  };
+}
+
+function volume(values: Values): Translation {
+  const { vg_name: vgname, lv_name: lvname, vg_access_mode: mode = 'tagging' } = values;
+  return { parameters: { vgname, lvname, vg_access_mode: mode.toLowerCase() } };
+}
+
+function machine(values: Values, { depth, target }: AgentCall, files: Listing): Translation {
+  const given = (name: string): string | undefined => (values[name] === 'auto' ? undefined : values[name]);
+  const pairs = values['migration_mapping']?.split(',').map((pair) => pair.trim().split(/:(.*)/)) ?? [];
+  const host = pairs.find(([node]) => node === target)?.[1] ?? target;
+  const isTunnelled = flagOf(values['tunnelled']) === true;
+  const options = [values['migrate_options'], ...(isTunnelled ? ['--tunnelled --p2p'] : [])];
+  const uri = given('migration_uri');
+  return {
+    parameters: {
+      config: definitionOf(values, files),
+      hypervisor: given('hypervisor_uri') ?? { qemu: 'qemu:///system', xen: 'xen:///' }[given('hypervisor') ?? ''],
+      snapshot: values['snapshot'],
+      monitor_scripts: depth >= READ_DEPTH ? values['status_program'] : undefined,
+      migration_transport: 'ssh',
+      remoteuri: uri?.replace('%s', '%n'),
+      // Without this the memory would travel to the target's host name, and not over the mapped network.
+      migrateuri: host !== target && !isTunnelled ? 'tcp://%n' : undefined,
+      migrate_options: options.join(' ').trim() || undefined,
+      CRM_meta_migrate_target: host,
+      // These would call Pacemaker's tools.
+      autoset_utilization_cpu: 'false',
+      autoset_utilization_host_memory: 'false',
+      autoset_utilization_hv_memory: 'false',
+    },
+  };
+}
+
+/** The libvirt definition of a machine: `xmlfile`, or the first in the directories of `path`, or libvirt's own. */
+function definitionOf({ name, xmlfile, path }: Values, files: Listing): string {
+  if (xmlfile !== undefined) return xmlfile;
+  const directories = path?.split(':') ?? [];
+  for (const directory of directories) {
+    const file = [`${name}.xml`, name!].find((one) => files.list?.(directory).includes(one));
+    if (file !== undefined) return `${directory}/${file}`;
+  }
+  return `${LIBVIRT_DIRECTORY}/${name}.xml`;
+}

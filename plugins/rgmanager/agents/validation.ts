@@ -1,0 +1,50 @@
+import { parseResourceAgent } from 'chorale/sdk/agents';
+import { ipBytes } from 'chorale/sdk/engine';
+import type { Definition } from '../configuration/definitions.js';
+import { flagOf, quoted } from '../configuration/findings.js';
+import type { Findings } from '../configuration/findings.js';
+
+const FLAGS = ['monitor_link', 'force_unmount', 'force_fsck', 'quick_status', 'no_unmount', 'tunnelled'];
+
+/** Attributes that only the original agents act on, with what to do instead. */
+const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
+  self_fence: 'set hardrecovery="1" on the service to reboot after a failed stop',
+  nfslock: 'use the agent ocf:heartbeat:nfsserver',
+  nfsrestart: 'use the agent ocf:heartbeat:nfsserver',
+  no_kill: 'a machine that does not shut down in time is destroyed',
+};
+
+/** Checks the values that Chorale translates itself. Other agents check their own. */
+export function checkParameters({ element, type, values }: Definition, findings: Findings): void {
+  const { kind } = type.agent;
+  const refuse = (name: string, expected: string): void =>
+    findings.error(element, `${name} is ${quoted(values[name]!)}: give ${expected}`);
+  if (kind === 'systemd' && !isUnit(values['name']!)) refuse('name', 'the name of a unit, such as nginx.service');
+  if (kind !== 'mapped' && kind !== 'none') return;
+  const read = findings.values(element, values);
+  FLAGS.forEach(read.flag);
+  for (const name of ['file', 'mountpoint'])
+    if (values[name]?.startsWith('/') === false) refuse(name, 'an absolute path');
+  if (element[0] === 'ip' && !isAddress(values['address']!))
+    refuse('address', 'an IPv4 or IPv6 address, such as 192.0.2.10 or 192.0.2.10/24');
+  read.choice('vg_access_mode', ['tagging', 'system_id', 'lvmlockd']);
+  const warn = (name: string, remedy: string): void =>
+    findings.warn(element, `${name} has no effect without rgmanager's own agent: ${remedy}`);
+  for (const [name, remedy] of Object.entries(WITHOUT_EFFECT)) if (flagOf(values[name]) === true) warn(name, remedy);
+  if (read.choice('migrate', ['live', 'pause']) === 'pause') warn('migrate="pause"', 'migration is live');
+  if (flagOf(values['use_virsh']) === false) warn('use_virsh="0"', 'machines are managed through libvirt');
+}
+
+function isAddress(text: string): boolean {
+  const [, address = '', prefix = '0'] = /^([^/%]+)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
+  const bytes = ipBytes(address);
+  return bytes !== undefined && Number(prefix) <= 8 * bytes.length;
+}
+
+function isUnit(name: string): boolean {
+  try {
+    return parseResourceAgent(`systemd:${name}`).kind === 'systemd';
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,36 @@
+import { accessSync, constants } from 'node:fs';
+import type { HostCheck } from 'chorale/sdk/cli';
+import { MAPPINGS, mappedPath } from '../agents/mappings.js';
+import { documentOf } from '../configuration/source.js';
+import { problemText } from '../configuration/types.js';
+import type { Resource } from '../configuration/types.js';
+import { loadHere } from './local-host.js';
+
+/** For `choraled -t`: checks the `<rm>` section against the agents of this machine. */
+const hostCheck: HostCheck = async (keys) => {
+  const configuration = await loadHere(documentOf(keys));
+  const errors = new Set(configuration.errors.map(problemText));
+  const warnings = new Set(configuration.warnings.map(problemText));
+  const check = ({ id, type, agent, parameters, children }: Resource): void => {
+    const path = agent.kind !== 'mapped' ? undefined : (parameters['file'] ?? mappedPath(agent.root, MAPPINGS[type]!));
+    if (path !== undefined && !isExecutable(path)) {
+      // A script may be on one of its service's file systems.
+      if (type === 'script') warnings.add(`${id}: ${path} is missing or not executable on this node`);
+      else errors.add(`<${type}> needs ${path}: install the package resource-agents`);
+    }
+    children.forEach(check);
+  };
+  for (const { root } of configuration.services) check(root);
+  return { errors: [...errors], warnings: [...warnings] };
+};
+
+export default hostCheck;
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}

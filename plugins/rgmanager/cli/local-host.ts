@@ -1,0 +1,63 @@
+import { spawn } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import type { Clock, Processes } from 'chorale/sdk/engine';
+import { loadConfiguration } from '../configuration/load.js';
+import type { Host } from '../configuration/load.js';
+import type { Source } from '../configuration/source.js';
+import type { RmConfiguration } from '../configuration/types.js';
+
+/** An ordinary user's PATH lacks them, but the daemon's has them. */
+const SYSTEM_DIRECTORIES = '/usr/local/sbin:/usr/sbin:/sbin';
+
+const clock: Clock = {
+  now: () => performance.now(),
+  timer(expired) {
+    let timeout: NodeJS.Timeout | undefined;
+    const stop = (): void => (timeout = void clearTimeout(timeout));
+    return {
+      start(delayMs) {
+        stop();
+        timeout = setTimeout(() => (stop(), expired()), delayMs);
+      },
+      stop,
+      get running() {
+        return timeout !== undefined;
+      },
+    };
+  },
+};
+
+const processes: Pick<Processes, 'start'> = {
+  start({ program, arguments: given = [], environment }, listener) {
+    const env = { PATH: `${process.env['PATH']}:${SYSTEM_DIRECTORIES}`, ...environment };
+    const child = spawn(program, given, { env, stdio: ['ignore', 'pipe', 'pipe'] });
+    let failure: string | undefined;
+    // Warnings come last, so that they do not end up within the metadata.
+    const warnings: Buffer[] = [];
+    child.stdout.on('data', (bytes: Buffer) => listener({ kind: 'output', bytes }));
+    child.stderr.on('data', (bytes: Buffer) => warnings.push(bytes));
+    child.on('error', (error) => (failure = error.message));
+    child.on('close', (exitCode, signal) => {
+      listener({ kind: 'output', bytes: Buffer.concat(warnings) });
+      const end = failure !== undefined ? { failure } : exitCode === null ? { signal: `${signal}` } : { exitCode };
+      listener({ kind: 'ended', ...end });
+    });
+    return { signal: (name) => void child.kill(name as NodeJS.Signals) };
+  },
+};
+
+function list(directory: string): string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return [];
+  }
+}
+
+/** This machine, outside the daemon. */
+export const localHost: Host = { clock, processes: processes as Processes, files: { list } };
+
+/** Reads a configuration with the agents of this machine. */
+export function loadHere(source: Source): Promise<RmConfiguration> {
+  return new Promise((resolve) => loadConfiguration(source, localHost, resolve));
+}

@@ -1,0 +1,201 @@
+import { OcfCode } from 'chorale/sdk/agents';
+import type { Clock, Logger } from 'chorale/sdk/engine';
+import { changedParameters, counterpartsOf, needsRestart } from '../configuration/diff.js';
+import type { Action, Resource } from '../configuration/types.js';
+import type { Calls, Work } from './calls.js';
+import { Instance } from './instance.js';
+import type { AgentResult, Migration, Presence } from './types.js';
+
+/** The exit code of a migration that has failed and left the machine running. */
+const STILL_RUNNING = 150;
+
+/** The reason for a failure; undefined for a success. */
+export type Failure = string | undefined;
+
+/** The resources of one service on this node, and the order in which their agents are called. */
+export class Tree {
+  private root: Instance;
+
+  constructor(
+    private readonly service: string,
+    root: Resource,
+    private readonly calls: Pick<Calls, 'hold' | 'drop' | 'skip'>,
+    private readonly clock: Clock,
+    private readonly log: Logger,
+  ) {
+    this.root = new Instance(root);
+  }
+
+  get resource(): Resource {
+    return this.root.resource;
+  }
+
+  /** Why the first non-critical subtree that is stopped was given up. */
+  get givenUp(): Failure {
+    for (const { givenUp } of this.root.all()) if (givenUp !== undefined) return givenUp;
+    return undefined;
+  }
+
+  /** Takes the resources for running, except the subtrees that a probe found stopped. */
+  adopt(instance = this.root): void {
+    if (instance.givenUp !== undefined) return;
+    instance.markRunning(this.clock.now());
+    this.calls.hold(instance);
+    for (const child of instance.children) this.adopt(child);
+  }
+
+  dropReferences(): void {
+    for (const instance of this.root.all()) this.calls.drop(instance);
+  }
+
+  /** Starts what is not running, and reconfigures what an update has changed. */
+  *start(instance = this.root): Work<Failure> {
+    if (instance.givenUp !== undefined) return undefined;
+    let failure: Failure;
+    if (!instance.isRunning) {
+      failure = failureOf(instance, yield { instance, action: 'start' });
+      if (failure === undefined) instance.markRunning(this.clock.now());
+    } else if (instance.needsReconfig) failure = failureOf(instance, yield { instance, action: 'reconfig' });
+    instance.needsReconfig = false;
+    for (const child of instance.children) failure ??= yield* this.start(child);
+    if (failure === undefined || instance.resource.subtree !== 'non-critical') return failure;
+    return yield* this.giveUp(instance, failure);
+  }
+
+  /** Continues after a failure, so that as little as possible stays behind. */
+  *stop(instance = this.root): Work<Failure> {
+    const failures: Failure[] = [];
+    for (const at of instance.resource.stopOrder) failures.push(yield* this.stop(instance.children[at]));
+    const result = yield { instance, action: 'stop' };
+    this.calls.drop(instance);
+    const isAbsent = result.code === OcfCode.NotInstalled && !instance.isRunning;
+    if (result.code === OcfCode.Success) instance.isRunning = false;
+    if (!isAbsent) failures.push(failureOf(instance, result));
+    return failures.find((failure) => failure !== undefined);
+  }
+
+  /** Runs the status checks that are due at `now`, and repairs what can be repaired without the rest of the service. */
+  *check(now: number, instance = this.root): Work<Failure> {
+    if (instance.givenUp !== undefined) return undefined;
+    let failure = yield* this.checkOne(instance, now);
+    for (const child of instance.children) failure ??= yield* this.check(now, child);
+    const { id, subtree, restartLimit } = instance.resource;
+    if (failure === undefined || subtree === undefined) return failure;
+    // As in the original, a non-critical subtree restarts only if it has a limit.
+    const mayRestart = restartLimit ? instance.restarts.take(restartLimit, now) : subtree === 'independent';
+    if (!mayRestart) return subtree === 'non-critical' ? yield* this.giveUp(instance, failure) : failure;
+    this.log.log('warning', `${this.service}: restarting the subtree of ${id}, because ${failure}`);
+    return (yield* this.stop(instance)) ?? (yield* this.start(instance));
+  }
+
+  *convalesce(): Work<Failure> {
+    for (const instance of this.root.all()) {
+      if (instance.givenUp !== undefined) instance.restarts.clear();
+      instance.givenUp = undefined;
+    }
+    return yield* this.start();
+  }
+
+  *probe(): Work<Presence> {
+    const found = new Map<Instance, Presence>();
+    for (const instance of this.root.all()) {
+      const step = { instance, action: 'status', isProbe: true } as const;
+      if (this.calls.skip(step) === undefined) found.set(instance, presenceOf(yield step));
+    }
+    const isStopped = (top: Instance): boolean => {
+      // A shared resource may run for another service.
+      const own = [...top.all()].filter((instance) => found.has(instance) && !instance.resource.isShared);
+      return own.length > 0 && own.every((instance) => found.get(instance) === 'stopped');
+    };
+    const isRunning = (instance: Instance): boolean => {
+      if (instance.resource.subtree === 'non-critical' && isStopped(instance)) {
+        instance.givenUp = `${instance.resource.id} was found stopped`;
+        return true;
+      }
+      return (found.get(instance) ?? 'running') === 'running' && instance.children.every(isRunning);
+    };
+    if (isStopped(this.root) || [...found.values()].every((presence) => presence === 'stopped')) return 'stopped';
+    // Until it is adopted or stopped, another service must not take a shared resource away.
+    for (const [instance, presence] of found) if (presence === 'running') this.calls.hold(instance);
+    const hasOwn = [...found.keys()].some((instance) => !instance.resource.isShared);
+    return hasOwn && isRunning(this.root) ? 'running' : 'mixed';
+  }
+
+  *migrate(target: string): Work<Migration> {
+    const instance = this.root;
+    const step = { instance, action: 'migrate', target } as const;
+    if (this.calls.skip(step) !== undefined || instance.children.length > 0)
+      return { ok: false, reason: `${this.service} cannot migrate: relocate it`, isStillRunning: true };
+    const result = yield step;
+    const reason = failureOf(instance, result);
+    if (reason === undefined) return { ok: true };
+    if (result.code === STILL_RUNNING || result.code === OcfCode.NotConfigured)
+      return { ok: false, reason, isStillRunning: true };
+    // A migration whose agent was killed may still complete.
+    const isStillRunning = result.code !== undefined && (yield { instance, action: 'status' }).code === OcfCode.Success;
+    return { ok: false, reason, isStillRunning };
+  }
+
+  /** After a success the tree is `next`, and `start` completes the update. */
+  *stopChanged(next: Resource): Work<Failure> {
+    const failure = yield* this.stopReplaced(this.root, next);
+    if (failure === undefined) this.root = updated(this.root, next);
+    return failure;
+  }
+
+  private *stopReplaced(instance: Instance, next: Resource | undefined): Work<Failure> {
+    if (next === undefined || needsRestart(instance.resource, next)) return yield* this.stop(instance);
+    const counterparts = counterpartsOf(instance.resource.children, next.children);
+    let failure: Failure;
+    for (const at of instance.resource.stopOrder)
+      failure ??= yield* this.stopReplaced(instance.children[at]!, next.children[counterparts[at]!]);
+    return failure;
+  }
+
+  private *checkOne(instance: Instance, now: number): Work<Failure> {
+    const { id, actions, failureLimit } = instance.resource;
+    const isDue = ({ name, depth, intervalMs }: Action): boolean =>
+      name === 'status' && intervalMs > 0 && now - (instance.checkedAt.get(depth) ?? instance.startedAt) >= intervalMs;
+    const due = actions.filter(isDue).map((action) => action.depth);
+    if (due.length === 0) return undefined;
+    const failure = failureOf(instance, yield { instance, action: 'status', depth: Math.max(...due) });
+    // A deep check includes the shallower ones.
+    for (const depth of due) instance.checkedAt.set(depth, now);
+    if (failure === undefined) return undefined;
+    if (failureLimit !== undefined && instance.failures.take(failureLimit, now))
+      return void this.log.log('warning', `${this.service}: ignoring a failure within __max_failures: ${failure}`);
+    const recover = { instance, action: 'recover' } as const;
+    if (this.calls.skip(recover) !== undefined || (yield recover).code !== OcfCode.Success) return failure;
+    return void this.log.log('warning', `${this.service}: the agent of ${id} has recovered from a failure: ${failure}`);
+  }
+
+  private *giveUp(instance: Instance, reason: string): Work<Failure> {
+    const { id } = instance.resource;
+    this.log.log('error', `${this.service}: stopping the non-critical subtree of ${id}, because ${reason}`);
+    instance.givenUp = reason;
+    return yield* this.stop(instance);
+  }
+}
+
+/** Keeps the state of what keeps running. */
+function updated(instance: Instance | undefined, next: Resource): Instance {
+  if (instance === undefined || needsRestart(instance.resource, next)) return new Instance(next);
+  const counterparts = counterpartsOf(next.children, instance.resource.children);
+  const before = instance.children;
+  instance.children = next.children.map((child, at) => updated(before[counterparts[at]!], child));
+  instance.needsReconfig ||= changedParameters(instance.resource, next).length > 0;
+  // The change may be the repair of a subtree that was given up.
+  const isChanged = before.length !== next.children.length || instance.children.some((one) => !before.includes(one));
+  if (isChanged || next.subtree !== 'non-critical') instance.givenUp = undefined;
+  instance.resource = next;
+  return instance;
+}
+
+function failureOf({ resource }: Instance, { code, text }: AgentResult): Failure {
+  return code === OcfCode.Success ? undefined : `${resource.id}: ${text}`;
+}
+
+function presenceOf({ code }: AgentResult): Presence {
+  if (code === OcfCode.Success) return 'running';
+  return code === OcfCode.NotRunning || code === OcfCode.NotInstalled ? 'stopped' : 'mixed';
+}
