@@ -25,7 +25,6 @@
           'src/ipc/direct_channel.cc',
           'src/errors.cc',
           'src/ipc/fault_guard.cc',
-          'src/udp/read_batching.cc',
           'src/udp/interface_of.cc',
           'src/udp/interfaces.cc',
           'src/ipc/ipc_poller.cc',

@@ -137,7 +137,6 @@ export class LibqbServer implements ConnectionHost {
       {
         serve: (connection) => this.serve(connection),
         served: () => this.updateLevel(),
-        wake: this.wakeups.flush,
       },
       options.cpus,
     );

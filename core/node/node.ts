@@ -15,7 +15,6 @@ import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import { SingleRing } from '../totem/srp/single-ring.js';
 import type { RingStatistics } from '../totem/srp/statistics.js';
-import type { Answers } from '../base/answers.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { ClientGate, ClientHub, Credentials } from '../host/client-hub.js';
 import { ClockScope } from '../host/clock-scope.js';
@@ -36,6 +35,13 @@ const LEAVE_TIMEOUT_MS = 500;
 /** Rotations whose messages a node may hold at once: they are released when the token's aru has covered them in two. */
 const ROTATIONS_KEPT = 4;
 
+/** The type of a released binding. */
+export interface Answers {
+  expected(): boolean;
+  wake(): void;
+  within(ms: number): boolean;
+}
+
 /** All dependencies of a node. It uses no globals, environment variables or files. */
 export interface NodeBindings {
   /** Not opened yet; the node closes it. */
@@ -49,7 +55,7 @@ export interface NodeBindings {
   readonly plugins: readonly LoadRequest[];
   /** Capabilities that the node offers to plugins. */
   readonly capabilities?: Capabilities;
-  /** Enables the token hold for replies from local clients. */
+  /** @deprecated Ignored: the token is not held for replies. */
   readonly answers?: Answers | undefined;
   /** Without it, an ended process is detected only by timeouts. The node opens and closes it. */
   readonly witness?: Witness | undefined;
@@ -109,7 +115,6 @@ export class ChoraleNode {
       parameters: options.parameters ?? DEFAULT_RING_PARAMETERS,
       netmtu: options.netmtu ?? DEFAULT_NETMTU,
       nodes: options.peers.map((peer) => peer.nodeId),
-      answers: bindings.answers,
       witness: bindings.witness,
       leases: bindings.leases,
       ballotOf: (members) => this.host.ballot(members),

@@ -105,8 +105,6 @@ function recorded(bindings: NodeBindings, recorder: FlightRecorder): NodeBinding
   recorder.beginConstruction();
   return {
     ...bindings,
-    // No token hold for replies: a request handled during a token visit could not be replayed.
-    answers: undefined,
     transport: new RecordingTransport(bindings.transport, recorder),
     clock: recorder.clock satisfies Clock,
     entropy: new RecordingEntropy(bindings.entropy, recorder),

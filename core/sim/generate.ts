@@ -80,7 +80,6 @@ function draw(seed: number, options: PlanOptions): Plan {
     endAt: quietAt + boundMs + 2000,
     ...(links && { links }),
     ...drawApart(random.split('apart'), nodes.length),
-    ...drawAnswers(random.split('answers')),
     byzantine,
   };
   const episodes = new EpisodeGenerator(
@@ -251,10 +250,6 @@ function drawApart(random: Random, nodes: number): Pick<Plan, 'apart'> {
   for (let node = 0; node < nodes; node++) random.pick(groups).push(node);
   const apart = groups.filter((group) => group.length > 0);
   return apart.length > 1 ? { apart } : {};
-}
-
-function drawAnswers(random: Random): Pick<Plan, 'answers'> {
-  return random.chance(0.3) ? { answers: random.pick([0.2, 0.5, 0.9]) } : {};
 }
 
 function drawTraffic(random: Random, nodes: number, quietAt: number, netmtu: number, silentFrom: number): Traffic[] {

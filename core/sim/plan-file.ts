@@ -10,8 +10,6 @@ import { DISK_TROUBLES } from './sim-disk.js';
 const MAX_U32 = 0xffffffff;
 /** The ring's maximum message size, less the services' headers. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;
-/** If every message were answered, only flow control would end a token visit. */
-const MAX_ANSWERS = 0.95;
 /** The minimum interval of a repeated event; with 0, virtual time would never advance. */
 const MIN_INTERVAL_MS = 0.1;
 const FRAME_TYPES = Object.keys({ ...FrameType, ...PacketType }).length;
@@ -54,7 +52,8 @@ export function readPlan(text: string): Plan {
   if (plan.has('unheard')) for (const i of [0, 1]) plan.place('unheard').position(`${i}`, nodes.length);
   if (plan.has('links')) checkLinks(plan.place('links'));
   if (plan.has('failover')) plan.oneOf('failover', FAILOVER_KINDS);
-  if (plan.has('answers')) plan.number('answers', 0, MAX_ANSWERS);
+  // Plans of released versions may have this field, which has no effect any more.
+  if (plan.has('answers')) plan.number('answers', 0, 1);
   checkNetwork(plan.place('network'));
   checkParameters(plan.place('parameters'));
   for (const traffic of plan.list('traffic')) checkTraffic(traffic, nodes.length);

@@ -118,8 +118,6 @@ export interface Plan {
   readonly episodes: readonly Episode[];
   readonly traffic: readonly Traffic[];
   readonly services: readonly ServiceTraffic[];
-  /** The share of a node's own messages that it replies to during the same token visit; missing: none. */
-  readonly answers?: number;
   /** The plan has only faults of this kind, for which stronger properties hold; missing: faults of any kind. */
   readonly failover?: FailoverKind;
   /** All faults end here, and nodes that are down start, except those of crashes without an end. */

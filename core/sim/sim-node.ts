@@ -6,7 +6,6 @@ import type { NodeOptions } from '../node/node-options.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { WriteBehindStore } from '../host/write-behind-store.js';
 import type { Peer } from '../net/transport.js';
-import type { Answers } from '../base/answers.js';
 import { simulatedWorkers } from './workers.js';
 import type { ProcessInfo } from './checker/history.js';
 import type { VirtualNetwork } from './network.js';
@@ -47,8 +46,6 @@ export interface SimNodeDependencies {
   readonly plugins: (life: ProcessInfo) => readonly LoadRequest[];
   /** The capabilities that the node provides to plugins. */
   readonly capabilities?: () => Capabilities;
-  /** The clients of an incarnation that reply at once to delivered messages. */
-  readonly answers?: (life: ProcessInfo) => Answers;
   /** Called after code that may have settled a promise, whose continuations must run before time advances. */
   readonly ran: () => void;
   /** Receives the node's log. */
@@ -115,7 +112,7 @@ export class SimNode {
   /** Starts a new incarnation. Does nothing if the node runs. */
   start(): void {
     if (this.node !== undefined) return;
-    const { network, recorder, random, positionOf, plugins, capabilities, answers, ran } = this.dependencies;
+    const { network, recorder, random, positionOf, plugins, capabilities, ran } = this.dependencies;
     const { options, clockRate, slotBytes, slots, links } = this.traits;
     const life = recorder.begin(this.nodeId);
     const guard = (callback: () => void): void => {
@@ -163,7 +160,6 @@ export class SimNode {
           disk: (user) => this.disk.volume.diskOf(user, clock),
           ...capabilities?.(),
         },
-        answers: answers?.(life),
         ...host,
       });
       this.node.start();

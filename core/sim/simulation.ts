@@ -1,7 +1,6 @@
 import type { Severity } from '../base/logger.js';
 import { tuningPlugin } from '../services/tuning/index.js';
 import { encodeRingSeq, ringIdKey } from '../totem/srp/ring-seq.js';
-import type { Answers } from '../base/answers.js';
 import type { Ending, ProcessInfo } from './checker/history.js';
 import { Conditions } from './conditions.js';
 import type { NetworkFault } from './conditions.js';
@@ -9,7 +8,6 @@ import { VirtualNetwork } from './network.js';
 import type { Property } from './checker/violation.js';
 import { lastingCut, lastingGroups } from './plan.js';
 import type { Episode, Messages, NodeFault, Plan, ServiceTraffic, Traffic } from './plan.js';
-import { PROBE_HEADER_BYTES } from './probe-message.js';
 import { Probe, probePlugin } from './probe.js';
 import { Random } from './random.js';
 import { Recorder } from './recorder.js';
@@ -141,7 +139,6 @@ export class Simulation {
               ...this.services.plugins(nodeId, nodeIds).map((plugin) => ({ plugin })),
             ],
             capabilities: () => this.services.capabilities(),
-            answers: (life) => this.answersOf(position, life),
             ran: () => (this.ran = true),
             ...(log && {
               log: (node, severity, subsystem, text) => log(this.scheduler.now, node, severity, subsystem, text),
@@ -269,21 +266,6 @@ export class Simulation {
     });
     this.probes[position] = probe;
     return probe;
-  }
-
-  private answersOf(position: number, life: ProcessInfo): Answers {
-    const { answers = 0, netmtu, quietAt } = this.plan;
-    const random = this.random.split(`answers of ${life.index}`);
-    const messages = { node: position, leastBytes: PROBE_HEADER_BYTES, mostBytes: 2 * netmtu, safe: 0.1 };
-    return {
-      expected: () => answers > 0 && this.scheduler.now < quietAt,
-      wake: () => undefined,
-      within: () => {
-        if (!random.chance(answers)) return false;
-        send(this.sender(position), messages, random, false);
-        return true;
-      },
-    };
   }
 
   private start(position: number): void {

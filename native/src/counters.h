@@ -19,7 +19,6 @@ enum Counter {
   kPolls,
   kPollsRewarded,
   kPollsGivenUp,
-  kReadPauses,
   kSentDatagrams,
   kSentBytes,
   kSendBufferFull,
@@ -34,7 +33,7 @@ enum Counter {
 constexpr const char* kCounterNames[] = {
     "receivedDatagrams", "receivedBytes",    "receiveWakeups", "receiveUnlisted", "receiveOwn",
     "receiveNoFrame",    "receiveEmpty",     "receiveDiscarded", "receiveErrors", "receiveNotOpened", "receiveRepeated",
-    "refusals",          "polls",            "pollsRewarded",  "pollsGivenUp",    "readPauses",
+    "refusals",          "polls",            "pollsRewarded",  "pollsGivenUp",
     "sentDatagrams",     "sentBytes",        "sendBufferFull", "sendUnreachable", "sendForbidden",
     "sendTooLong",       "sendErrors",       "sendInvalid",
 };

@@ -6,7 +6,6 @@ import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../core/totem/s
 import { MCAST_HEADER_BYTES, type RingPortListener } from '../../core/totem/srp/port.js';
 import type { RingState } from '../../core/totem/srp/ring-state.js';
 import { SingleRing } from '../../core/totem/srp/single-ring.js';
-import type { Answers } from '../../core/base/answers.js';
 import { FrameType } from '../../core/totem/wire/header.js';
 import type { CommitEntry, CommitToken, Join } from '../../core/totem/wire/membership.js';
 import { FakeClock } from './fake-clock.js';
@@ -46,7 +45,6 @@ export interface BenchOptions {
   kept?: () => Kept;
   below?: (limit: number) => number;
   slots?: number;
-  answers?: Answers;
   witness?: Witness;
   /** The same for each node of several benches. */
   witnessOf?: (nodeId: number) => Witness;
@@ -100,7 +98,6 @@ export class RingBench {
       parameters: { ...DEFAULT_RING_PARAMETERS, ...options.parameters },
       netmtu: options.netmtu ?? 1500,
       nodes: this.nodes,
-      answers: options.answers,
       witness: options.witness ?? options.witnessOf?.(this.nodeId),
       ...(options.littleEndian === undefined ? {} : { littleEndian: options.littleEndian }),
       ...(options.firstSeq === undefined ? {} : { firstSeq: options.firstSeq }),

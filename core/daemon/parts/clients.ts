@@ -31,13 +31,6 @@ export const ipcPart = definePart('ipc', (daemon): Part & { readonly serveEarly:
       server?.recent.pauseForFlood();
       server?.recent.serve();
     },
-    bindings: {
-      answers: {
-        expected: () => server?.recent.expected() === true,
-        wake: () => server?.recent.wake(),
-        within: (ms) => server?.recent.within(ms) === true,
-      },
-    },
     start: () => {
       const { node, map, config } = daemon;
       server = openLibqbServer({ node, map, config, log: daemon.loggerOf('IPC'), path });

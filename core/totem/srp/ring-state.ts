@@ -16,7 +16,6 @@ import type { RingPortListener } from './port.js';
 import { RingOrder } from './ring-order.js';
 import { SendQueue } from './send-queue.js';
 import { RingStatistics } from './statistics.js';
-import type { Answers } from '../../base/answers.js';
 
 export type RingPhase = 'operational' | 'gather' | 'commit' | 'recovery';
 
@@ -33,8 +32,6 @@ export interface SingleRingOptions {
   readonly netmtu: number;
   /** Node ids of the configured nodes, this one among them. Frames of others are dropped. */
   readonly nodes: readonly number[];
-  /** Without it the token is never held for replies. */
-  readonly answers?: Answers | undefined;
   /** The failure detector. Without it an exited process is detected only by timeouts. */
   readonly witness?: Witness | undefined;
   /** Without it this node offers no leases. */
@@ -72,7 +69,6 @@ export class RingState {
   readonly entropy: Entropy;
   readonly store: Store;
   readonly logger: Logger;
-  readonly answers: Answers | undefined;
   readonly witness: Witness | undefined;
   readonly statistics = new RingStatistics();
   readonly flow = new FlowControl();
@@ -156,7 +152,6 @@ export class RingState {
     this.entropy = options.entropy;
     this.store = options.store;
     this.logger = options.logger;
-    this.answers = options.answers;
     this.witness = options.witness;
     this.parameters = options.parameters;
     this.nodes = new Set(options.nodes);

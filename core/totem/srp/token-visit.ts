@@ -10,7 +10,6 @@ import type { RingState } from './ring-state.js';
 import { before, distance, earlier, next, notAfter } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
 import type { ReceiveStall } from './receive-stall.js';
-import { ReplyHold } from './reply-hold.js';
 
 /** Token events that the rest of the state machine acts on. */
 export interface TokenVisitListener {
@@ -44,7 +43,6 @@ export class TokenVisit {
   private readonly holdTimer: Timer;
   private readonly retransmission: Retransmission;
   private readonly newMessages: NewMessages;
-  private readonly replyHold: ReplyHold;
 
   constructor(
     private readonly ring: RingState,
@@ -55,7 +53,6 @@ export class TokenVisit {
     this.holdTimer = ring.clock.timer(() => this.holdExpired());
     this.retransmission = new Retransmission(ring, this.token);
     this.newMessages = new NewMessages(ring, this.token);
-    this.replyHold = new ReplyHold(ring, this.newMessages);
   }
 
   /** Prepares for the tokens of a new ring. */
@@ -200,7 +197,6 @@ export class TokenVisit {
       statistics.rotationMs += ROTATION_SMOOTHING * (now - statistics.lastTokenAt - statistics.rotationMs);
     }
     statistics.lastTokenAt = now;
-    this.replyHold.tokenArrived(now);
   }
 
   /** Samples only some visits: reading the clock costs as much as a small message. */
@@ -245,10 +241,9 @@ export class TokenVisit {
       forward = true;
     }
     allowed = flow.withinWindow(allowed, token, order.queue.lastReleased, parameters);
-    let sent =
+    const sent =
       ring.phase === 'recovery' ? recovery.sendOldMessages(token, allowed) : this.newMessages.number(order, allowed);
     order.advanceAru();
-    if (sent > 0 && ring.phase === 'operational') sent += this.replyHold.sendReplies(order, allowed - sent);
     flow.update(token, retransmitted + sent);
     return forward;
   }

@@ -20,8 +20,6 @@ constexpr uint64_t kMillisecond = 1'000'000;
 constexpr uint64_t kCheckEvery = 2 * kMillisecond;
 /** A polling thread that gets less than this share of a CPU is competing with threads that have work. */
 constexpr double kMinShare = 0.2;
-/** About this many nodes of one ring may poll on one machine; more would take CPU time that others need. */
-constexpr double kMaxPollers = 2.4;
 /** The backoff doubles at each check that finds contention, and halves at each check that does not. */
 constexpr uint64_t kMinBackoff = 2 * kMillisecond;
 constexpr uint64_t kMaxBackoff = 1280 * kMillisecond;
@@ -40,7 +38,7 @@ uint64_t CpuTime() {
 }  // namespace
 
 BusyPoll::BusyPoll(uint64_t limit, double* counters)
-    : maxPoll_(limit), counters_(counters), cpus_(sysconf(_SC_NPROCESSORS_ONLN)) {}
+    : maxPoll_(limit), counters_(counters), cpus_(uv_available_parallelism()) {}
 
 BusyPoll::~BusyPoll() {
   if (load_ != -1) close(load_);
@@ -50,8 +48,8 @@ void BusyPoll::Arrived() {
   if (maxPoll_ > 0) prompt_ = uv_hrtime() - handledAt_ <= maxPoll_;
 }
 
-void BusyPoll::Handled(int32_t members) {
-  members_ = members;
+void BusyPoll::Handled(bool expectsMore) {
+  expectsMore_ = expectsMore;
   if (maxPoll_ > 0) handledAt_ = uv_hrtime();
 }
 
@@ -85,7 +83,7 @@ int BusyPoll::Wait(int epoll, epoll_event* events, int limit, int timeout, PollS
 }
 
 bool BusyPoll::ShouldPoll(uint64_t now) {
-  if (members_ <= 0 || !prompt_ || now < backoffUntil_) return false;
+  if (!expectsMore_ || !prompt_ || now < backoffUntil_) return false;
   if (!awake_) {
     awake_ = true;
     awakeSince_ = checkedAt_ = now;
@@ -100,7 +98,7 @@ bool BusyPoll::IsCpuContended(uint64_t now) {
   const double share = static_cast<double>(used - usedBefore_) / static_cast<double>(now - checkedAt_);
   usedBefore_ = used;
   checkedAt_ = now;
-  if (share < std::max(kMinShare, 1 - kMaxPollers / members_) || StarvesOthers(now)) return true;
+  if (share < kMinShare || StarvesOthers(now)) return true;
   backoff_ /= 2;
   return false;
 }

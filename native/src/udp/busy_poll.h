@@ -33,8 +33,8 @@ class BusyPoll {
 
   /** Called when datagrams have arrived. */
   void Arrived();
-  /** Called after they are handled. `members` is the ring size if more are expected soon, else 0. */
-  void Handled(int32_t members);
+  /** Called after they are handled. */
+  void Handled(bool expectsMore);
   /**
    * Like epoll_wait, but busy-polls first when that pays off. `timeout` is in milliseconds, -1 for none. Also returns 0 if `source`
    * has data.
@@ -48,12 +48,13 @@ class BusyPoll {
 
   const uint64_t maxPoll_;
   double* const counters_;
+  /** The CPUs that this process may run on: its clients are usually confined to the same ones. */
   const long cpus_;
   /** /proc/loadavg, open while this process has real-time priority. */
   int load_ = -1;
   uint64_t handledAt_ = 0;
   bool prompt_ = false;
-  int32_t members_ = 0;
+  bool expectsMore_ = false;
   /** The thread has not slept since `awakeSince_`. */
   bool awake_ = false;
   uint64_t awakeSince_ = 0;

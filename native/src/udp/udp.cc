@@ -201,13 +201,12 @@ void UdpEndpoints::Start(const Napi::CallbackInfo& info) {
   if (napi_add_async_cleanup_hook(env, CleanUp, handles_, &handles_->hook) != napi_ok)
     throw Napi::Error::New(env, "The environment is ending.");
   handles_->busyPoll = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
-  handles_->batching = std::make_unique<ReadBatching>(loop);
   uv_prepare_init(loop, &handles_->waiting);
   handles_->waiting.data = handles_;
   uv_prepare_start(&handles_->waiting, [](uv_prepare_t* waiting) {
     static_cast<Handles*>(waiting->data)->owner->WaitForRing();
   });
-  handles_->open += 2;
+  handles_->open++;
   for (auto& socket : sockets_) {
     if (!socket->receives()) continue;
     const int refused = uv_poll_init(loop, &socket->poll, socket->fd);
@@ -244,13 +243,9 @@ void UdpEndpoints::CloseSockets() {
   sockets_.clear();
   if (handles_ == nullptr) return;
   handles_->owner = nullptr;
-  const auto close = [&](uv_handle_t* handle) {
-    handle->data = handles_;
-    uv_close(handle, [](uv_handle_t* closed) { Closed(static_cast<Handles*>(closed->data)); });
-  };
-  if (handles_->batching != nullptr) {
-    close(reinterpret_cast<uv_handle_t*>(&handles_->batching->timer));
-    close(reinterpret_cast<uv_handle_t*>(&handles_->waiting));
+  if (handles_->busyPoll != nullptr) {
+    uv_close(reinterpret_cast<uv_handle_t*>(&handles_->waiting),
+             [](uv_handle_t* closed) { Closed(static_cast<Handles*>(closed->data)); });
   }
   if (handles_->open == 0) ForgetHandles(handles_);
   handles_ = nullptr;

@@ -10,7 +10,6 @@
 #include "arena.h"
 #include "busy_poll.h"
 #include "../counters.h"
-#include "read_batching.h"
 #include "../crypto/legacy_hosts.h"
 #include "../crypto/keys.h"
 #include "suspect_senders.h"
@@ -24,7 +23,6 @@ struct Handles {
   int open = 0;
   napi_async_cleanup_hook_handle hook = nullptr;
   std::unique_ptr<BusyPoll> busyPoll;
-  std::unique_ptr<ReadBatching> batching;
   /** Runs just before the event loop blocks. */
   uv_prepare_t waiting;
 };
@@ -82,7 +80,6 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   void WaitForRing();
   bool AreOurs(const epoll_event* events, int count) const;
   bool Receive();
-  void PauseReading(uint64_t milliseconds);
   int Read(UdpSocket& socket, Received* out, int limit, bool* drained);
   int Prepare(const UdpSocket& socket, int limit);
   int Accept(int arrived, const UdpSocket& socket, Received* out);

@@ -101,15 +101,11 @@ bool UdpEndpoints::Receive() {
   handles_->busyPoll->Arrived();
 
   bool tokensDrained = true;
-  bool tokenCame = false;
-  bool hasTokenSocket = false;
   for (auto& socket : sockets_) {
     if (socket->role != Role::kToken) continue;
-    hasTokenSocket = true;
     bool empty = false;
     const int tokens = Read(*socket, tokens_ + tokenCount_, kTokenBatch - tokenCount_, &empty);
     tokenCount_ += tokens;
-    tokenCame = tokenCame || tokens > 0;
     tokensDrained = tokensDrained && empty;
   }
 
@@ -136,28 +132,8 @@ bool UdpEndpoints::Receive() {
   if (count > 0) Deliver(count);
   // The receiver may have closed all this.
   if (closed_) return true;
-  handles_->busyPoll->Handled(*expecting_);
-  if (tokenCame) handles_->batching->TokenCame();
-  if (hasTokenSocket) {
-    if (const uint64_t pause = handles_->batching->PauseAfter(count); pause > 0) PauseReading(pause);
-  }
+  handles_->busyPoll->Handled(*expecting_ > 0);
   return tokensDrained && dataDrained;
-}
-
-/** During the pause only a token wakes this node to read pending messages. */
-void UdpEndpoints::PauseReading(uint64_t milliseconds) {
-  uv_timer_t* timer = &handles_->batching->timer;
-  if (uv_is_active(reinterpret_cast<uv_handle_t*>(timer))) return;
-  Count(kReadPauses);
-  for (auto& socket : sockets_)
-    if (socket->role == Role::kData) uv_poll_stop(&socket->poll);
-  uv_update_time(loop_);
-  // Closed with the sockets, and so never after them.
-  timer->data = this;
-  uv_timer_start(timer, [](uv_timer_t* over) {
-    for (auto& socket : static_cast<UdpEndpoints*>(over->data)->sockets_)
-      if (socket->role == Role::kData) uv_poll_start(&socket->poll, UV_READABLE, OnPoll);
-  }, milliseconds, 0);
 }
 
 int UdpEndpoints::Append(const Received* from, int howMany, int count) {

@@ -93,7 +93,7 @@ void VerbsEndpoints::Receive() {
   TakeSent();
   if (count_ > 0) Deliver(count_);
   // The receiver may have closed all this.
-  if (queues_) busyPoll_->Handled(*expecting_);
+  if (queues_) busyPoll_->Handled(*expecting_ > 0);
 }
 
 void VerbsEndpoints::Deliver(int count) {

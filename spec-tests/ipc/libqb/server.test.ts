@@ -220,39 +220,6 @@ describe("libqb's server", function () {
     expect(cpg.multicasts).to.deep.equal([1, 2, 3]);
   });
 
-  it('waits a moment for a client that answers at once, and longer and longer not for one that does not', async () => {
-    const { cpg, server } = fixture;
-    const { recent } = server;
-    expect(recent.expected()).to.equal(false);
-    const client = await connect();
-    client.send(Request.MULTICAST, u32s(1));
-    await client.until('the first multicast', () => cpg.multicasts.length === 1);
-    expect(recent.expected()).to.equal(true);
-    client.send(Request.MULTICAST, u32s(2));
-    expect(recent.within(1000)).to.equal(true);
-    expect(cpg.multicasts).to.deep.equal([1, 2]);
-    const chances = (): number => {
-      for (let asked = 1; ; asked++) if (recent.expected()) return asked;
-    };
-    const doubts = Array.from({ length: 9 }, () => {
-      const waited = chances();
-      expect(recent.within(1000)).to.equal(false);
-      return waited;
-    });
-    expect(doubts).to.deep.equal([1, 2, 3, 5, 9, 17, 33, 65, 65]);
-  });
-
-  it('waits for nobody who sends without waiting for its messages', async () => {
-    const { cpg, server } = fixture;
-    const client = await connect();
-    client.send(Request.MULTICAST, u32s(1));
-    await client.until('the first multicast', () => cpg.multicasts.length === 1);
-    client.send(Request.MULTICAST, u32s(2));
-    expect(server.recent.expected()).to.equal(false);
-    server.recent.serve();
-    expect(cpg.multicasts).to.deep.equal([1, 2]);
-  });
-
   it('handles what a client sent before it ended, then removes everything of it', async () => {
     const client = await connect();
     for (let i = 0; i < 200; i++) client.send(Request.MULTICAST, u32s(i));
