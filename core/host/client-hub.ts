@@ -210,8 +210,7 @@ export class ClientHub implements ClientGate {
   }
 
   /** @internal */
-  hold(session: ClientSession): void {
-    const { requestRoom: room } = session.service;
+  hold(session: ClientSession, room: RequestPostponed['room'] = session.service.requestRoom): void {
     if (room !== undefined) return room.whenRoom(() => session.retry());
     if (!this.held.includes(session)) this.held.push(session);
     this.wait();
@@ -317,7 +316,7 @@ export class ClientSession implements Client, ClientPort {
       this.service.request(id, this, request);
     } catch (error) {
       rethrowViolation(error);
-      if (error instanceof RequestPostponed) return this.keep();
+      if (error instanceof RequestPostponed) return this.keep(error.room);
       const refusal = error instanceof CsError ? error : new RequestFailure(messageOf(error));
       if (!this.service.isUnanswered(id)) this.answer(refusal.code);
       else if (refusal.code === CsErrorCode.ERR_TRY_AGAIN && this.service.isFlowControlled(id)) return this.keep();
@@ -350,9 +349,9 @@ export class ClientSession implements Client, ClientPort {
     this.service.clientDisconnected(this);
   }
 
-  private keep(): false {
+  private keep(room?: RequestPostponed['room']): false {
     this.waiting = true;
-    this.hub.hold(this);
+    this.hub.hold(this, room);
     return false;
   }
 

@@ -142,7 +142,8 @@ export type RequestHandler = (client: Client, request: MessageView) => void;
  * later ones.
  */
 export class RequestPostponed extends CsError {
-  constructor() {
+  /** With `room`, the request waits for that instead of the next token. */
+  constructor(readonly room?: Pick<RequestRoom, 'whenRoom'>) {
     super('ERR_TRY_AGAIN', 'the ring is busy');
   }
 }

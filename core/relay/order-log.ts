@@ -1,3 +1,4 @@
+import { Fifo } from '../base/fifo.js';
 import type { RingId } from '../base/ring.js';
 import { sameRing } from '../base/ring.js';
 import { isAfter } from './place.js';
@@ -32,7 +33,7 @@ export interface OrderChunk {
 
 /** The latest part of the ring's total order, for readers outside the ring that are slow or fail over from another ring node. */
 export class OrderLog<Chunk extends OrderChunk> {
-  private readonly chunks: Chunk[] = [];
+  private readonly chunks = new Fifo<Chunk>();
   /** Number of the oldest retained chunk. */
   first = 0;
   private bytes = 0;
@@ -56,7 +57,7 @@ export class OrderLog<Chunk extends OrderChunk> {
   }
 
   at(number: number): Chunk {
-    return this.chunks[number - this.first]!;
+    return this.chunks.at(number - this.first)!;
   }
 
   add(chunk: Chunk): void {
@@ -87,7 +88,7 @@ export class OrderLog<Chunk extends OrderChunk> {
 
   private behind(place: Place): number | undefined {
     for (let i = this.chunks.length - 1; i >= 0; i--) {
-      const { sections, through } = this.chunks[i]!;
+      const { sections, through } = this.chunks.at(i)!;
       const isHere = sections.some(({ ringId }) => sameRing(ringId, place.ringId));
       if (sameRing(sections.at(-1)!.ringId, place.ringId) && !isAfter(through, place.frame)) return this.first + i + 1;
       // On the same ring, the missing entries may start in an earlier chunk.
@@ -102,7 +103,7 @@ export class OrderLog<Chunk extends OrderChunk> {
 
   /** Whether a whole chunk precedes the position. */
   private isBefore(i: number, place: Place): boolean {
-    const { sections, through } = this.chunks[i]!;
+    const { sections, through } = this.chunks.at(i)!;
     return !sameRing(sections.at(-1)!.ringId, place.ringId) || !isAfter(through, place.frame);
   }
 

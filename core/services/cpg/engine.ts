@@ -30,6 +30,7 @@ import { CpgRequests } from './requests.js';
 import type { FindProcesses } from './requests.js';
 import type { Session } from './sessions.js';
 import { CpgSynchronization } from './synchronization.js';
+import type { WideAccess, WideGroups } from './wide.js';
 import { ZeroCopyBuffers } from './zero-copy.js';
 import type { ZeroCopyMemory } from './zero-copy.js';
 
@@ -123,6 +124,21 @@ export class CpgEngine implements ServiceEngine {
     this.membership.changed = nodes && ((...change) => nodes.changed(...change));
   }
 
+  /** Hands the groups that span rings to the wide service. Call it before any program has joined a group. */
+  serveWide(wide: WideGroups): WideAccess {
+    const { membership } = this;
+    membership.wide = wide;
+    membership.table.isWide = (name) => wide.isWide(name);
+    return {
+      membership,
+      deliver: (message) => {
+        const { group, nodeId, pid, data, part } = message;
+        if (this.outside?.follows(group) === true) this.outside.delivered(message);
+        this.deliverMessage(group, nodeId, pid, data, part);
+      },
+    };
+  }
+
   get proxyAccess(): ProxyAccess {
     const { membership, ring } = this;
     return { table: membership.table, ring, rejoin: (processes) => membership.rejoin(processes) };
@@ -142,7 +158,9 @@ export class CpgEngine implements ServiceEngine {
     const session = this.membership.session(client);
     if (!session) return;
     const { group, state, pid } = session;
-    if (group && state !== 'leave started') {
+    if (group?.isWide === true) {
+      if (state !== 'leave started') this.membership.wide!.leave(group, pid, Reason.PROCESS_DOWN);
+    } else if (group && state !== 'leave started') {
       const leave = processBody(group.field, pid, Reason.PROCESS_DOWN);
       this.lists.behind(session, () => this.outbox.send(RingFn.PROCLEAVE, leave));
     }
@@ -188,11 +206,21 @@ export class CpgEngine implements ServiceEngine {
     return this.outside.accepts(sender, markOf(message, fn), fn);
   }
 
+  /** Whether a CPG message names a wide group. It is then from a satellite, or from a node that has no wide groups. */
+  private isForWide(message: MessageView, fn: number, sender: number): boolean {
+    const { wide, table } = this.membership;
+    if (wide === undefined || !(table.find(message, 16)?.isWide ?? wide.isWide(nameAt(message, 16)))) return false;
+    if (this.ringMembers.has(sender)) wide.keepsOut(nameAt(message, 16), sender);
+    else wide.relay(fn, message, sender);
+    return true;
+  }
+
   private processJoined(message: MessageView, sender: number): void {
     if (!this.counts(message, RingFn.PROCJOIN, sender)) return;
     const name = nameAt(message, 16);
     const pid = message.u32(152);
     const { membership } = this;
+    if (this.isForWide(message, RingFn.PROCJOIN, sender)) return;
     const group = membership.table.named(name);
     // A merge can bring back a process of a satellite's earlier run, whose pid is in use again.
     const isOutside = this.outside !== undefined && !this.ringMembers.has(sender);
@@ -201,7 +229,7 @@ export class CpgEngine implements ServiceEngine {
   }
 
   private processLeft(message: MessageView, sender: number): void {
-    if (!this.counts(message, RingFn.PROCLEAVE, sender)) return;
+    if (!this.counts(message, RingFn.PROCLEAVE, sender) || this.isForWide(message, RingFn.PROCLEAVE, sender)) return;
     const group = this.membership.table.open(nameAt(message, 16));
     const pid = message.u32(152);
     if (this.synchronization.left(group, sender, pid)) this.membership.table.close(group);
@@ -211,7 +239,7 @@ export class CpgEngine implements ServiceEngine {
   private multicastDelivered(message: MessageView, sender: number): void {
     const length = message.u32(152);
     checkLength(message, Size.MCAST, length);
-    if (!this.counts(message, RingFn.MCAST, sender)) return;
+    if (!this.counts(message, RingFn.MCAST, sender) || this.isForWide(message, RingFn.MCAST, sender)) return;
     if (this.outside !== undefined) this.follow(message, RingFn.MCAST, sender, message.u32(160));
     const group = this.receivingGroup(message, sender);
     if (!group) return;
@@ -255,6 +283,7 @@ export class CpgEngine implements ServiceEngine {
     if (sender === this.membership.nodeId) this.lists.returned(message);
     if (!this.synchronization.allReadLists) return;
     checkList(message, Size.MCAST);
+    if (this.isForWide(message, RingFn.MULTICASTS, sender)) return;
     if (this.outside !== undefined) this.followList(message, sender);
     const group = this.receivingGroup(message, sender);
     if (!group) return;
@@ -289,7 +318,8 @@ export class CpgEngine implements ServiceEngine {
   private fragmentDelivered(message: MessageView, sender: number): void {
     const length = message.u32(160);
     checkLength(message, Size.PARTIAL_MCAST, length);
-    if (!this.counts(message, RingFn.PARTIAL_MCAST, sender)) return;
+    if (!this.counts(message, RingFn.PARTIAL_MCAST, sender) || this.isForWide(message, RingFn.PARTIAL_MCAST, sender))
+      return;
     if (this.outside !== undefined) this.follow(message, RingFn.PARTIAL_MCAST, sender, message.u32(168));
     const group = this.receivingGroup(message, sender);
     if (!group) return;

@@ -5,6 +5,7 @@ import type { Address } from '../../protocol/cpg.js';
 import type { OutsideNodes } from './outside.js';
 import { ProcessTable } from './processes.js';
 import type { Group, Process } from './processes.js';
+import type { WideGroups } from './wide.js';
 import { Session } from './sessions.js';
 
 /** A ring configuration on which CPG completed synchronization. */
@@ -22,6 +23,8 @@ export class Membership {
   completed: CompletedConfiguration = { ringId: { representative: 0, seq: 0 }, members: [] };
   /** Called for every change of a group, before its connections are notified. */
   changed: OutsideNodes['changed'] | undefined;
+  /** Undefined without a `rings` section. */
+  wide: WideGroups | undefined;
   private readonly byClient = new Map<Client, Session>();
   private serial = 0;
 

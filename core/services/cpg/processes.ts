@@ -31,7 +31,11 @@ export class Group {
   private readonly nodes = new Map<number, Map<number, Process>>();
   private head: Uint8Array | undefined;
 
-  constructor(readonly name: Uint8Array) {
+  constructor(
+    readonly name: Uint8Array,
+    /** It spans rings: its members and messages come from the wide service, not from this ring's CPG messages. */
+    readonly isWide = false,
+  ) {
     this.key = keyOf(name);
     this.field = nameField(name);
   }
@@ -97,6 +101,8 @@ export class ProcessTable {
   readonly all: Process[] = [];
   private readonly buckets = new Map<number, Group[]>();
   private last: Group | undefined;
+  /** Set before any group is opened. */
+  isWide: (name: Uint8Array) => boolean = () => false;
 
   /**
    * The group named by the name field at `at` of a message, or undefined if there is none. Allocates nothing.
@@ -119,13 +125,18 @@ export class ProcessTable {
     return this.buckets.get(hash(name, 0, name.length))?.find((group) => sameBytes(group.name, name, 0, name.length));
   }
 
+  /** The processes of the groups that do not span rings. */
+  get local(): Process[] {
+    return this.all.filter(({ group }) => !group.isWide);
+  }
+
   /** Finds or creates the group. */
   open(name: Uint8Array): Group {
     const found = this.named(name);
     if (found) return found;
     const key = hash(name, 0, name.length);
     const bucket = this.buckets.get(key);
-    const group = new Group(name);
+    const group = new Group(name, this.isWide(name));
     if (bucket) bucket.push(group);
     else this.buckets.set(key, [group]);
     return group;

@@ -8,9 +8,10 @@ import type { Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/outbox.js';
 import { response, RESPONSE_HEADER } from '../../protocol/packet.js';
 import { Iteration } from './iteration.js';
-import { Lists } from './lists.js';
+import { checkList, Lists } from './lists.js';
 import {
   CpgGuarantee,
+  entryData,
   FragmentType,
   FRAGMENT_LIMIT,
   IterationType,
@@ -18,6 +19,7 @@ import {
   NAME_BYTES,
   NAME_LIMIT,
   nameAt,
+  nextEntry,
   partialHead,
   processBody,
   Reason,
@@ -28,9 +30,11 @@ import {
   Size,
 } from '../../protocol/cpg.js';
 import type { Membership } from './membership.js';
+import type { DeliveredMessage } from './outside.js';
 import { keyOf } from './processes.js';
-import type { ProcessTable } from './processes.js';
+import type { Group, ProcessTable } from './processes.js';
 import type { Session } from './sessions.js';
+import type { WideGroups } from './wide.js';
 import type { ZeroCopyBuffers } from './zero-copy.js';
 
 const {
@@ -128,12 +132,23 @@ export class CpgRequests {
     if (session.state === 'leave started') return ERR_BUSY;
     if (session.state !== 'unjoined') return ERR_EXIST;
     const group = table.open(name);
-    if (!this.send(RingFn.PROCJOIN, processBody(group.field, pid, Reason.JOIN))) {
+    const error = this.sendJoin(group, pid);
+    if (error !== OK) {
       table.close(group);
-      return ERR_TRY_AGAIN;
+      return error;
     }
     session.enter(group, pid, flags, nodeId);
     return OK;
+  }
+
+  private sendJoin(group: Group, pid: number): number {
+    if (group.isWide) return this.wide.join(group, pid);
+    return this.send(RingFn.PROCJOIN, processBody(group.field, pid, Reason.JOIN)) ? OK : ERR_TRY_AGAIN;
+  }
+
+  /** For a wide group. */
+  private get wide(): WideGroups {
+    return this.membership.wide!;
   }
 
   /** Leaves the group the connection is in; the name in the request, which could be another's, is not used. */
@@ -142,7 +157,8 @@ export class CpgRequests {
     if (state === 'join started') return ERR_BUSY;
     if (state !== 'join completed' || !group) return ERR_NOT_EXIST;
     const body = processBody(group.field, pid, Reason.LEAVE);
-    if (session.listsInFlight > 0) this.lists.behind(session, () => this.outbox.send(RingFn.PROCLEAVE, body));
+    if (group.isWide) this.wide.leave(group, pid, Reason.LEAVE);
+    else if (session.listsInFlight > 0) this.lists.behind(session, () => this.outbox.send(RingFn.PROCLEAVE, body));
     else if (!this.send(RingFn.PROCLEAVE, body)) return ERR_TRY_AGAIN;
     session.state = 'leave started';
     return OK;
@@ -163,7 +179,9 @@ export class CpgRequests {
       return;
     }
     const data = request.piece(Size.REQUEST_MCAST, length);
-    if (!this.lists.sendOne(session, data, ringGuarantee(guarantee))) throw LATER;
+    if (session.group!.isWide) {
+      if (!this.multicastData(session, data, ringGuarantee(guarantee))) throw this.wide.full;
+    } else if (!this.lists.sendOne(session, data, ringGuarantee(guarantee))) throw LATER;
   }
 
   private multicasts(client: Client, request: MessageView): void {
@@ -173,10 +191,33 @@ export class CpgRequests {
       this.refusals.note(`process ${client.pid} multicast without being in a group`);
       return;
     }
-    if (!this.lists.sendAll(session, request, ringGuarantee(request.u32(16)))) throw LATER;
+    const guarantee = ringGuarantee(request.u32(16));
+    if (session.group!.isWide) this.multicastWideList(session, request, guarantee);
+    else if (!this.lists.sendAll(session, request, guarantee)) throw LATER;
+  }
+
+  private multicastWideList({ group, pid }: Session, list: MessageView, guarantee: Guarantee): void {
+    const { wide } = this;
+    if (!wide.hasRoom) throw wide.full;
+    checkList(list, Size.MULTICASTS);
+    for (let at: number = Size.MULTICASTS; at < list.length; at = nextEntry(list, at)) {
+      wide.multicast(group!, pid, entryData(list, at), guarantee);
+    }
+  }
+
+  private multicastWide(
+    session: Session,
+    data: Uint8Array,
+    guarantee: Guarantee,
+    part?: DeliveredMessage['part'],
+  ): boolean {
+    if (!this.wide.hasRoom) return false;
+    this.wide.multicast(session.group!, session.pid, data, guarantee, part);
+    return true;
   }
 
   private multicastData(session: Session, data: Uint8Array, guarantee: Guarantee): boolean {
+    if (session.group!.isWide) return this.multicastWide(session, data, guarantee);
     this.mcastParts[0] = session.multicastHead(data.length);
     this.mcastParts[1] = data;
     return this.ring.multicast(RingFn.MCAST, this.mcastParts, guarantee);
@@ -202,9 +243,11 @@ export class CpgRequests {
     if (session.transitions !== session.transitionsAtFirstFragment) return CsErrorCode.ERR_INTERRUPT;
     const { group } = session;
     if (!session.mayMulticast || !group) return ERR_NOT_EXIST;
+    const guarantee = ringGuarantee(request.u32(24));
+    if (group.isWide) return this.multicastWide(session, data, guarantee, fragment) ? OK : ERR_TRY_AGAIN;
     const head = partialHead(group.field, session.pid, this.membership.nodeId, session.client.id, fragment);
     if (this.ring.synchronizing) return ERR_TRY_AGAIN;
-    const taken = this.ring.multicast(RingFn.PARTIAL_MCAST, [head, data], ringGuarantee(request.u32(24)));
+    const taken = this.ring.multicast(RingFn.PARTIAL_MCAST, [head, data], guarantee);
     return taken ? OK : ERR_TRY_AGAIN;
   }
 

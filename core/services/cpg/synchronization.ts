@@ -65,7 +65,7 @@ export class CpgSynchronization implements SyncParticipant {
     const { membership } = this;
     const down = new Set(membership.completed.members.filter((node) => !this.survivors.has(node)));
     membership.removeAll(
-      membership.table.all.filter(({ nodeId }) => down.has(nodeId)),
+      membership.table.local.filter(({ nodeId }) => down.has(nodeId)),
       Reason.NODE_DOWN,
     );
   }
@@ -78,7 +78,7 @@ export class CpgSynchronization implements SyncParticipant {
       this.downlistSent = true;
       this.proxiedLists = this.listsOf(this.outside()?.proxiedNodes() ?? []);
     }
-    const own = table.all.filter((process) => process.nodeId === nodeId);
+    const own = table.local.filter((process) => process.nodeId === nodeId);
     while (this.joinlistSent < own.length) {
       const part = own.slice(this.joinlistSent, this.joinlistSent + JOINLIST_LIMIT);
       const body = joinlistBody(part.map(({ pid, group }) => ({ pid, name: group.field })));
@@ -99,7 +99,7 @@ export class CpgSynchronization implements SyncParticipant {
   /** Each list fits one frame: several members may send for the same node, and their fragments could interleave. */
   private listsOf(nodes: readonly number[]): { readonly nodeId: number; readonly body: Uint8Array }[] {
     const processes = new Map<number, Process[]>(nodes.map((node) => [node, []]));
-    for (const process of this.membership.table.all) processes.get(process.nodeId)?.push(process);
+    for (const process of this.membership.table.local) processes.get(process.nodeId)?.push(process);
     return [...processes].flatMap(([nodeId, all]) =>
       Array.from({ length: Math.ceil(all.length / OUTSIDE_JOINLIST_LIMIT) }, (_, i) => {
         const part = all.slice(i * OUTSIDE_JOINLIST_LIMIT, (i + 1) * OUTSIDE_JOINLIST_LIMIT);
@@ -137,6 +137,7 @@ export class CpgSynchronization implements SyncParticipant {
     }
     for (const { pid, name } of entries) {
       const key = identity(sender, pid, keyOf(name));
+      if (this.membership.wide?.keepsOut(name, sender) === true) continue;
       if (!this.gone.has(key)) this.announced.set(key, { nodeId: sender, pid, name });
     }
   }
@@ -163,7 +164,7 @@ export class CpgSynchronization implements SyncParticipant {
   /** A remote process that no join list named must have left during a partition. */
   private removeUnannounced(): void {
     const { membership } = this;
-    for (const { nodeId, pid, group } of [...membership.table.all]) {
+    for (const { nodeId, pid, group } of membership.table.local) {
       if (nodeId === membership.nodeId || this.announced.has(identity(nodeId, pid, group.key))) continue;
       membership.leave(group, nodeId, pid, Reason.PROCESS_DOWN);
     }

@@ -1,0 +1,29 @@
+import type { MessageView } from '../../base/message-view.js';
+import type { Guarantee } from '../../base/ring.js';
+import type { RequestPostponed } from '../../host/service-engine.js';
+import type { Membership } from './membership.js';
+import type { DeliveredMessage } from './outside.js';
+import type { Group } from './processes.js';
+
+/** The service that orders the groups which span rings. CPG keeps their connections and member lists, and sends nothing for them. */
+export interface WideGroups {
+  isWide(name: Uint8Array): boolean;
+  /** Whether a program may multicast now. If not, throwing `full` holds its request until it may. */
+  readonly hasRoom: boolean;
+  readonly full: RequestPostponed;
+  /** Returns a cs_error. */
+  join(group: Group, pid: number): number;
+  leave(group: Group, pid: number, reason: number): void;
+  /** Copies the data. */
+  multicast(group: Group, pid: number, data: Uint8Array, guarantee: Guarantee, part?: DeliveredMessage['part']): void;
+  /** Takes a satellite's CPG message for a wide group, which this ring has ordered. */
+  relay(fn: number, message: MessageView, satellite: number): void;
+  /** A node uses a group as a local one. Returns whether it is wide, in which case that node's processes are ignored. */
+  keepsOut(name: Uint8Array, nodeId: number): boolean;
+}
+
+/** The wide service's access to CPG. */
+export interface WideAccess {
+  readonly membership: Membership;
+  deliver(message: DeliveredMessage): void;
+}

@@ -1,0 +1,59 @@
+import { Fifo } from '../../base/fifo.js';
+import type { Batch } from './wire.js';
+
+interface Sender {
+  readonly run: number;
+  /** The number of its last batch that has come back to it. */
+  taken: number;
+  /** The batches after that one, without a gap. `serial` is their order on this ring. */
+  readonly batches: Fifo<{ readonly batch: Batch; readonly serial: number }>;
+}
+
+/**
+ * The batches that this ring has ordered, and that have not come back to their senders. Every member keeps them, so that any member can
+ * forward them, and in the same order.
+ */
+export class Backlog {
+  bytes = 0;
+  private senders = new Map<number, Sender>();
+  private serial = 0;
+
+  /** The members of a new ring. They send their batches again, which fills in what this node lacks. */
+  reset(members: ReadonlyMap<number, { readonly run: number; readonly taken: number }>): void {
+    const before = this.senders;
+    this.senders = new Map();
+    for (const [nodeId, { run, taken }] of members) {
+      const known = before.get(nodeId);
+      this.senders.set(
+        nodeId,
+        known?.run === run && known.taken <= taken ? known : { run, taken, batches: new Fifo() },
+      );
+      this.cameBack(nodeId, taken);
+    }
+    this.bytes = this.all.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  }
+
+  /** False for a copy, and for a batch that has overtaken one which its sender is about to send again. */
+  add(batch: Batch): boolean {
+    const sender = this.senders.get(batch.nodeId);
+    if (sender?.run !== batch.run || batch.number !== sender.taken + sender.batches.length + 1) return false;
+    sender.batches.push({ batch, serial: ++this.serial });
+    this.bytes += batch.bytes.length;
+    return true;
+  }
+
+  cameBack(nodeId: number, number: number): void {
+    const sender = this.senders.get(nodeId);
+    if (sender === undefined || number <= sender.taken) return;
+    sender.taken = number;
+    const { batches } = sender;
+    while (batches.length > 0 && batches.at(0)!.batch.number <= number)
+      this.bytes -= batches.shift()!.batch.bytes.length;
+  }
+
+  /** In the ring's order. */
+  get all(): Batch[] {
+    const all = [...this.senders.values()].flatMap(({ batches }) => batches.toArray());
+    return all.sort((a, b) => a.serial - b.serial).map(({ batch }) => batch);
+  }
+}

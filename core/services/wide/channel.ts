@@ -1,0 +1,112 @@
+import { concat } from '../../base/bytes.js';
+import { Fifo } from '../../base/fifo.js';
+import { PIECE_BYTES } from './limits.js';
+import { setU32, u32At } from './wire.js';
+
+/** u32 each: the message's kind, its length, and the offset of this piece. */
+const PIECE_HEADER = 12;
+
+export interface Outgoing {
+  readonly kind: number;
+  readonly parts: readonly Uint8Array[];
+  readonly isSafe?: boolean;
+}
+
+export interface ChannelOptions {
+  readonly nodeId: number;
+  /** The limit for the bytes that are multicast and not delivered yet. */
+  readonly windowBytes: number;
+  /** Never refuses, and does not deliver before it returns. */
+  readonly multicast: (piece: Uint8Array, isSafe: boolean) => void;
+  /** The next message to send when none is queued. */
+  readonly pull: () => Outgoing | undefined;
+  /** The receiver may keep `bytes`. */
+  readonly receive: (kind: number, bytes: Uint8Array, sender: number) => void;
+}
+
+/** Messages of any length on a ring, of which only a window is in the ring's send queue. */
+export class Channel {
+  private readonly queue = new Fifo<Outgoing>();
+  /** The message whose pieces are being sent. */
+  private current: Outgoing | undefined;
+  private offset = 0;
+  private inFlight = 0;
+  /** By sender: the pieces of its incomplete message. */
+  private readonly collected = new Map<number, { readonly pieces: Uint8Array[]; length: number }>();
+
+  constructor(private readonly options: ChannelOptions) {}
+
+  send(message: Outgoing): void {
+    this.queue.push(message);
+    this.pump();
+  }
+
+  /** The ring has changed: incomplete and unsent messages are dropped. */
+  reset(): void {
+    this.queue.clear();
+    this.collected.clear();
+    this.current = undefined;
+    this.inFlight = 0;
+  }
+
+  /** Call it when `pull` may have a message. */
+  pump(): void {
+    const { windowBytes, pull, multicast } = this.options;
+    while (this.inFlight < windowBytes) {
+      if (this.current === undefined) {
+        this.current = this.queue.shift() ?? pull();
+        this.offset = 0;
+      }
+      if (this.current === undefined) return;
+      const isSafe = this.current.isSafe === true;
+      const piece = this.nextPiece(this.current);
+      this.inFlight += piece.length;
+      multicast(piece, isSafe);
+    }
+  }
+
+  /** Takes a delivered piece, and keeps it. */
+  delivered(piece: Uint8Array, sender: number): void {
+    const isOwn = sender === this.options.nodeId;
+    // Pieces from before a reset are still delivered.
+    if (isOwn) this.inFlight = Math.max(0, this.inFlight - piece.length);
+    const whole = this.collect(piece, sender);
+    if (whole !== undefined) this.options.receive(u32At(piece, 0), whole, sender);
+    if (isOwn) this.pump();
+  }
+
+  private nextPiece({ kind, parts }: Outgoing): Uint8Array {
+    let total = 0;
+    for (const part of parts) total += part.length;
+    const length = Math.min(PIECE_BYTES, total - this.offset);
+    const piece = new Uint8Array(PIECE_HEADER + length);
+    setU32(piece, 0, kind);
+    setU32(piece, 4, total);
+    setU32(piece, 8, this.offset);
+    let start = -this.offset;
+    for (const part of parts) {
+      if (start >= 0 && start + part.length <= length) piece.set(part, PIECE_HEADER + start);
+      else if (start < length)
+        piece.set(part.subarray(Math.max(0, -start), length - start), PIECE_HEADER + Math.max(0, start));
+      start += part.length;
+    }
+    this.offset += length;
+    if (this.offset === total) this.current = undefined;
+    return piece;
+  }
+
+  private collect(piece: Uint8Array, sender: number): Uint8Array | undefined {
+    const total = u32At(piece, 4);
+    const offset = u32At(piece, 8);
+    const data = piece.subarray(PIECE_HEADER);
+    if (data.length === total) return data;
+    const message = offset === 0 ? { pieces: [], length: 0 } : this.collected.get(sender);
+    this.collected.delete(sender);
+    if (message?.length !== offset) return undefined;
+    message.pieces.push(data);
+    message.length += data.length;
+    if (message.length >= total) return concat(message.pieces);
+    this.collected.set(sender, message);
+    return undefined;
+  }
+}

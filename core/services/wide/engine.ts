@@ -1,0 +1,302 @@
+import type { Timer } from '../../base/clock.js';
+import type { MessageView } from '../../base/message-view.js';
+import type { MessageReceiver, RingId } from '../../base/ring.js';
+import { SERVICE_IDS } from '../../base/service-table.js';
+import { Outbox } from '../../host/outbox.js';
+import type { PluginContext } from '../../host/plugin.js';
+import type { ServiceEngine } from '../../host/service-engine.js';
+import { REQUEST_HEADER } from '../../protocol/packet.js';
+import type { WideStatus } from '../../protocol/wide.js';
+import type { SyncParticipant } from '../../sync/participant.js';
+import type { CpgEngine } from '../cpg/engine.js';
+import { Backlog } from './backlog.js';
+import { Candidate } from './candidate.js';
+import { Channel } from './channel.js';
+import { Cohorts } from './cohorts.js';
+import { Gateways } from './gateways.js';
+import { RING_WINDOW_BYTES } from './limits.js';
+import type { RingLinks } from './links.js';
+import { Members } from './members.js';
+import { Admission, Hello, Report } from './messages.proto.js';
+import { WideNames } from './names.js';
+import { WidePrograms } from './programs.js';
+import { Receiver } from './receiver.js';
+import { Replica } from './replica.js';
+import { reachedRings } from './status.js';
+import type { WideTopics } from './topics.js';
+import { Uplink } from './uplink.js';
+import { Kind, decodeBatch, decodePosition, encodePositions, outsidePosition, u32At } from './wire.js';
+import type { WidePosition } from './wire.js';
+
+const Fn = { PIECE: 0, HELLO: 1, REPORT: 2 } as const;
+/** Quorum has no listener for engines, so it is read at this interval, and when the ring changes. */
+const QUORUM_MS = 1000;
+/** How often a daemon that is about to stop looks whether its messages have come back. */
+const DRAIN_MS = 10;
+
+export interface WideOptions {
+  /** The name of this node's ring. */
+  readonly ring: string;
+  /** The names of wide groups and topics; one that ends in `*` is a prefix. */
+  readonly wide: readonly string[];
+}
+
+/** An engine that carries topics. */
+interface TopicService {
+  serveWide?(topics: WideTopics | undefined): void;
+}
+
+/** Groups and topics that span rings (service 42): see docs/internals/wide-groups.md. */
+export class WideEngine implements ServiceEngine, SyncParticipant {
+  readonly name = 'wide';
+  readonly id = SERVICE_IDS.wideGroups;
+  readonly priority = 20;
+  readonly version = 1;
+  readonly sync: SyncParticipant = this;
+  readonly messages: readonly MessageReceiver[];
+  /** Called when the roles, the rings reached or their quorum may have changed. */
+  onChange: (() => void) | undefined;
+  private readonly names: WideNames;
+  private readonly members: Members;
+  private readonly cohorts = new Cohorts();
+  private readonly backlog = new Backlog();
+  private readonly outbox: Outbox;
+  private readonly channel: Channel;
+  private readonly uplink: Uplink;
+  private readonly programs: WidePrograms;
+  private readonly replica: Replica;
+  private readonly receiver: Receiver;
+  private readonly gateways: Gateways;
+  private readonly quorumTimer: Timer;
+  private candidate: Candidate | undefined;
+  /** This node's position until its first synchronization. No other node has it. */
+  private readonly firstPosition: WidePosition;
+  private isSynchronized = false;
+  /** The members that have been on every ring with this node since its last synchronization. */
+  private stayed: readonly number[] = [];
+  private isQuorate = false;
+  private reported = '';
+  private announced = '';
+
+  constructor(
+    private readonly context: PluginContext,
+    private readonly options: WideOptions,
+    cpg: CpgEngine,
+    private readonly links: RingLinks,
+  ) {
+    const { nodeId, ring, clock, entropy, log } = context;
+    const { cohorts, backlog } = this;
+    const run = entropy.below(2 ** 32);
+    this.firstPosition = outsidePosition(nodeId, run);
+    this.names = new WideNames(options.wide);
+    this.members = new Members({ ring: options.ring, namesDigest: this.names.digest }, log);
+    this.outbox = new Outbox(ring, true);
+    const channel = (this.channel = new Channel({
+      nodeId,
+      windowBytes: RING_WINDOW_BYTES,
+      multicast: (piece) => this.outbox.send(Fn.PIECE, piece),
+      pull: () => this.gateways.serving?.nextDown(),
+      receive: (kind, bytes, sender) => this.receive(kind, bytes, sender),
+    }));
+    const uplink = (this.uplink = new Uplink(nodeId, run, ({ bytes }) => {
+      if (this.isSynchronized) channel.send({ kind: Kind.BATCH, parts: [bytes] });
+    }));
+    this.programs = new WidePrograms(nodeId, this.names, uplink, cpg, log, () => this.onChange?.());
+    const own = { nodeId, run, ring: options.ring, taken: 0, isPresent: true, isQuorate: false, processes: [] };
+    const replica = (this.replica = new Replica(own, this.programs));
+    this.receiver = new Receiver({ nodeId, cohorts, backlog, uplink, replica });
+    const reportChanged = (): void => this.follow();
+    this.gateways = new Gateways(
+      { nodeId, name: options.ring, clock, entropy, channel, cohorts, backlog, reportChanged },
+      links,
+      log,
+    );
+    this.quorumTimer = clock.timer(() => this.readQuorum());
+    const takesPart = (sender: number): boolean => this.isSynchronized && this.members.hellos.has(sender);
+    this.messages = [
+      (message, sender) => void (takesPart(sender) && channel.delivered(bodyOf(message), sender)),
+      (message, sender) => this.members.hello(Hello.view(bodyOf(message)), sender),
+      (message, sender) =>
+        void (takesPart(sender) && this.members.report(Report.view(bodyOf(message)), sender) && this.follow()),
+    ];
+  }
+
+  get topics(): WideTopics {
+    return this.programs;
+  }
+
+  get status(): WideStatus {
+    const { nodeId } = this.context;
+    const { roles, hellos, excluded } = this.members;
+    const { real } = this.gateways;
+    const { state } = this.replica;
+    const { ring } = this.options;
+    const active = roles.isAlone ? 0 : roles.active;
+    const isWaiting = roles.active === 0 || !this.receiver.isAdmitted || (!roles.isAlone && real?.isChanging === true);
+    const duplicates = [...hellos.keys()]
+      .flatMap((member) => state.nodes.get(member) ?? [])
+      .filter((record) => record.isPresent && record.ring !== ring)
+      .map((record) => ({ nodeId: record.nodeId, reason: `its node id is in use on ring "${record.ring}"` }));
+    return {
+      ring,
+      role: real === undefined ? 'member' : active === nodeId ? 'active' : 'standby',
+      state: isWaiting ? 'waiting' : roles.isAlone ? 'alone' : 'connected',
+      active,
+      gateways: roles.gateways,
+      rings: reachedRings(state, roles.isAlone),
+      excluded: [...excluded, ...duplicates],
+      sendingBytes: this.uplink.bytes,
+      upBacklogBytes: this.backlog.bytes,
+      downBacklogBytes: real?.backlogBytes ?? 0,
+      slowRings: real?.slowRings ?? [],
+      sent: this.programs.sent,
+      delivered: this.programs.delivered,
+      admissions: this.receiver.admissions,
+    };
+  }
+
+  start(): void {
+    const candidate = (this.candidate = new Candidate(this.context.clock, () => this.report()));
+    this.links.listen(
+      (heard) => candidate.hear(heard),
+      (event) => this.gateways.real?.backboneEvent(event),
+    );
+    this.context.service?.<TopicService>('coordination')?.serveWide?.(this.programs);
+  }
+
+  /** What this node has sent is dropped when it leaves, so it waits for that to come back. */
+  prepareStop(done: () => void): void {
+    const { uplink } = this;
+    const last = uplink.last;
+    const timer = this.context.clock.timer(() => check());
+    const check = (): void => (uplink.taken >= last ? done() : timer.start(DRAIN_MS));
+    check();
+  }
+
+  stop(): void {
+    this.isSynchronized = false;
+    this.context.service?.<TopicService>('coordination')?.serveWide?.(undefined);
+    this.outbox.close();
+    this.gateways.stop();
+    this.programs.stop();
+  }
+
+  isolated(): void {
+    this.stop();
+  }
+
+  dump(): unknown {
+    return this.status;
+  }
+
+  syncInit(transitional: readonly number[], _members: readonly number[], ringId: RingId): void {
+    this.isSynchronized = false;
+    this.stayed = this.stayed.filter((nodeId) => transitional.includes(nodeId));
+    this.members.begin(ringId);
+    this.gateways.suspend();
+    this.channel.reset();
+    this.outbox.forget();
+  }
+
+  syncProcess(): boolean {
+    const { nodeId, ring } = this.context;
+    const { run, taken } = this.uplink;
+    const position = encodePositions(this.cohorts.of(nodeId)?.position ?? this.firstPosition);
+    const report = this.ownReport;
+    this.reported = JSON.stringify(report);
+    const hello = { ring: this.options.ring, namesDigest: this.names.digest, run, position, taken, report };
+    return ring.multicast(Fn.HELLO, [Hello.encode(hello)]);
+  }
+
+  syncActivate(): void {
+    const { members } = this;
+    members.activate();
+    this.cohorts.reset(
+      new Map([...members.hellos].map(([nodeId, { position }]) => [nodeId, decodePosition(position)])),
+    );
+    this.backlog.reset(members.hellos);
+    this.isSynchronized = true;
+    this.uplink.resend();
+    this.programs.satellites.ringChanged([...members.hellos.keys()], this.stayed);
+    this.stayed = [...members.hellos.keys()];
+    this.gateways.real?.assess(true);
+    this.follow();
+    this.quorumTimer.start(0);
+  }
+
+  syncAbort(): void {
+    // `syncInit` follows.
+  }
+
+  private receive(kind: number, bytes: Uint8Array, sender: number): void {
+    const { receiver, gateways } = this;
+    const isActive = sender === this.members.roles.active;
+    if (kind === Kind.BATCH) {
+      const batch = decodeBatch(bytes);
+      if (!this.backlog.add(batch)) return;
+      gateways.serving?.forward(batch);
+      if (sender === this.context.nodeId) this.uplink.onRing(batch.number);
+    } else if (kind === Kind.DOWN_BATCH && isActive) receiver.batch(bytes);
+    else if (kind === Kind.DOWN_UPDATE && isActive) this.moved(receiver.update(bytes));
+    else if (kind === Kind.WELCOME) this.moved(receiver.welcome(bytes));
+    else if (kind === Kind.OFFER) gateways.serving?.offered(Admission.decode(bytes));
+    else if (kind === Kind.ASK && u32At(bytes, 0) === this.context.nodeId) {
+      this.channel.send({ kind: Kind.OFFER, parts: [Admission.encode(receiver.offer)] });
+    }
+  }
+
+  /** `left` is a position that members have left for another than the next. */
+  private moved(left: WidePosition | undefined): void {
+    if (left !== undefined) this.gateways.serving?.jumped(left);
+    this.gateways.real?.assess(false);
+    this.onChange?.();
+  }
+
+  /** Carries out the roles. */
+  private follow(): void {
+    if (!this.isSynchronized) return;
+    const { ringId, runs, roles, reports } = this.members;
+    this.gateways.follow({ ringId, members: runs, roles, own: reports.get(this.context.nodeId)! });
+    this.report();
+    const ring = {
+      ringId,
+      members: [...reports.keys()],
+      gateways: roles.gateways,
+      active: roles.isAlone ? 0 : roles.active,
+    };
+    const text = JSON.stringify(ring);
+    if (text !== this.announced) this.links.announce(ring);
+    this.announced = text;
+    this.onChange?.();
+  }
+
+  private get ownReport(): Report {
+    const { real } = this.gateways;
+    const backbone = real?.report;
+    return {
+      ringSeq: this.members.ringId.seq,
+      ...this.candidate!.report,
+      isGateway: real !== undefined,
+      ...(backbone && { backbone }),
+    };
+  }
+
+  private report(): void {
+    const report = this.ownReport;
+    const text = JSON.stringify(report);
+    if (!this.isSynchronized || text === this.reported) return;
+    this.reported = text;
+    this.outbox.send(Fn.REPORT, Report.encode(report));
+  }
+
+  private readQuorum(): void {
+    const { quorate } = this.context.quorum;
+    if (quorate !== this.isQuorate) this.programs.tellQuorum(quorate);
+    this.isQuorate = quorate;
+    this.quorumTimer.start(QUORUM_MS, QUORUM_MS / 2);
+  }
+}
+
+function bodyOf(message: MessageView): Uint8Array {
+  return message.copy(REQUEST_HEADER, message.length - REQUEST_HEADER);
+}

@@ -1,0 +1,268 @@
+import type { Clock, Timer } from '../../base/clock.js';
+import type { Entropy } from '../../base/entropy.js';
+import { Fifo } from '../../base/fifo.js';
+import { sameRing } from '../../base/ring.js';
+import { Admissions } from './admissions.js';
+import type { Backlog } from './backlog.js';
+import { Channel } from './channel.js';
+import type { Outgoing } from './channel.js';
+import type { Cohort, Cohorts } from './cohorts.js';
+import { BACKBONE_WINDOW_BYTES, SLOW_BYTES, STALLED_MS } from './limits.js';
+import type { BackboneEvent } from './links.js';
+import { Claim } from './messages.proto.js';
+import type { Admission, BackboneReport, NodeRun } from './messages.proto.js';
+import { Sequencer } from './sequencer.js';
+import { Kind, encodePositions, samePosition } from './wire.js';
+import type { Batch, WidePosition } from './wire.js';
+
+/** The `loss` of a gateway whose log does not have the ring's position. */
+const NO_POSITION = 0xffff_ffff;
+/** The ring's backlog is measured each time the log has grown by this much, and at this interval while the ring is slow. */
+const MEASURE_BYTES = 512 << 10;
+const MEASURE_MS = 50;
+
+/** The own ring, as a gateway sees it. */
+export interface GatewayRing {
+  readonly nodeId: number;
+  readonly name: string;
+  readonly clock: Clock;
+  readonly entropy: Entropy;
+  readonly channel: Channel;
+  readonly cohorts: Cohorts;
+  readonly backlog: Backlog;
+  /** `Gateway.report` may have changed. */
+  reportChanged(): void;
+}
+
+/** What the election asks of a gateway. */
+export interface Duties {
+  /** The ring's members, or none if the ring follows another backbone ring. */
+  readonly claimed: readonly NodeRun[];
+  readonly isActive: boolean;
+  readonly forwards: boolean;
+}
+
+/** Joins the own ring to a backbone: forwards the ring's batches, and multicasts the wide order on the ring. */
+export class Gateway {
+  readonly sequencer: Sequencer;
+  private readonly channel: Channel;
+  private readonly admissions: Admissions;
+  private duties: Duties = { claimed: [], isActive: false, forwards: false };
+  private isTransitional = false;
+  private sentClaim = '';
+  private loss = NO_POSITION;
+  private readonly unforwarded = new Fifo<Batch>();
+  /** The next chunk for the own ring; undefined if no member is at a position of the log. */
+  private cursor: number | undefined;
+  private isSlow = false;
+  private measuredAt = 0;
+  private progress: { readonly position: WidePosition; readonly at: number } | undefined;
+  private readonly slowTimer: Timer;
+
+  constructor(
+    private readonly ring: GatewayRing,
+    multicast: (piece: Uint8Array, isSafe: boolean) => void,
+  ) {
+    this.sequencer = new Sequencer(ring.entropy, {
+      merged: () => this.merged(),
+      admitted: (...admitted) => this.admitted(...admitted),
+    });
+    this.channel = new Channel({
+      nodeId: ring.nodeId,
+      windowBytes: BACKBONE_WINDOW_BYTES,
+      multicast,
+      pull: () => this.nextUp(),
+      receive: (kind, bytes, sender) => this.receive(kind, bytes, sender),
+    });
+    this.admissions = new Admissions(ring, this.sequencer, this.channel);
+    this.slowTimer = ring.clock.timer(() => this.measure());
+  }
+
+  stop(): void {
+    this.slowTimer.stop();
+  }
+
+  get report(): BackboneReport | undefined {
+    const { backbone, claims } = this.sequencer;
+    const rings = new Set([...claims.values()].map(({ ring }) => ring)).size;
+    return backbone && { ...backbone.ringId, members: [...backbone.members], rings, loss: this.loss };
+  }
+
+  /** Bytes of the log that this node has not delivered. */
+  get backlogBytes(): number {
+    const next = this.ownChunk;
+    return next === undefined ? 0 : this.sequencer.log.bytesFrom(next);
+  }
+
+  get isChanging(): boolean {
+    return this.duties.claimed.length > 0 && !this.sequencer.isStable;
+  }
+
+  get slowRings(): string[] {
+    return [...new Set([...this.sequencer.claims.values()].filter(({ isSlow }) => isSlow).map(({ ring }) => ring))];
+  }
+
+  backboneEvent(event: BackboneEvent): void {
+    if (event.kind === 'message') return this.channel.delivered(event.bytes, event.sender);
+    this.isTransitional = event.kind === 'transitional';
+    this.sequencer.isStable = false;
+    if (event.kind === 'transitional') return;
+    this.channel.reset();
+    const { claim } = this;
+    this.sentClaim = JSON.stringify(claim);
+    this.channel.send({ kind: Kind.STATE, parts: [this.sequencer.begin(event, claim)] });
+  }
+
+  /** The duties for a backbone ring end when it changes: the ring must first learn which of its gateways is cut off. */
+  assign(duties: Duties): void {
+    const before = this.duties;
+    this.duties = duties;
+    this.sendClaim();
+    if (duties.forwards !== before.forwards) this.forwardAgain();
+    if (duties.isActive && !before.isActive) {
+      this.admissions.askAgain();
+      this.resume();
+    }
+  }
+
+  get claimed(): readonly NodeRun[] {
+    return this.duties.claimed;
+  }
+
+  /** The own ring has ordered a batch. */
+  forward(batch: Batch): void {
+    if (!this.duties.forwards) return;
+    this.unforwarded.push(batch);
+    this.channel.pump();
+  }
+
+  /** The next message for the own ring. */
+  nextDown(): Outgoing | undefined {
+    const { chunks } = this.sequencer.log;
+    if (!this.isActive || this.cursor === undefined || this.cursor === chunks.end) return undefined;
+    if (this.cursor < chunks.first) {
+      this.findCursor();
+      return this.nextDown();
+    }
+    const { kind, from, to, bytes } = chunks.at(this.cursor++);
+    return { kind, parts: [encodePositions(from, to), bytes] };
+  }
+
+  /** A member has answered with the records of its cohort. */
+  offered(offer: Admission): void {
+    if (this.isActive) this.admissions.offered(offer);
+  }
+
+  /** The members at a position were welcomed, or have lost it. */
+  jumped(from: WidePosition): void {
+    this.admissions.ended(from);
+    this.resume();
+  }
+
+  /** Determines what the ring would lose with this gateway. Between ring changes it only drops to 0, so that roles change rarely. */
+  assess(isNewRing: boolean): void {
+    const { backbone, log } = this.sequencer;
+    if (backbone === undefined || (this.loss === 0 && !isNewRing)) return;
+    const isCurrent = ({ position }: Cohort): boolean => sameRing(position.ringId, backbone.ringId);
+    if (isNewRing) {
+      const next = this.ownChunk;
+      const own = this.ring.cohorts.of(this.ring.nodeId);
+      this.loss = next === undefined ? NO_POSITION : isCurrent(own!) ? 0 : log.leavesFrom(next);
+    } else if (this.ring.cohorts.all.every((cohort) => isCurrent(cohort) || this.admissions.isRefused(cohort))) {
+      this.loss = 0;
+      this.ring.reportChanged();
+    }
+  }
+
+  private get isActive(): boolean {
+    return this.duties.isActive && this.sequencer.isStable;
+  }
+
+  private get ownChunk(): number | undefined {
+    const own = this.ring.cohorts.of(this.ring.nodeId);
+    return own && this.sequencer.log.find(own.position);
+  }
+
+  private get claim(): Claim {
+    const { claimed } = this.duties;
+    return { ring: this.ring.name, nodes: [...claimed], isSlow: this.isSlow && claimed.length > 0 };
+  }
+
+  /** Safe delivery, here and for admissions: the active gateway must not deliver a message that only it has. */
+  private sendClaim(): void {
+    const { claim } = this;
+    const text = JSON.stringify(claim);
+    if (!this.sequencer.isStable || text === this.sentClaim) return;
+    this.sentClaim = text;
+    this.channel.send({ kind: Kind.CLAIM, parts: [Claim.encode(claim)], isSafe: true });
+  }
+
+  private receive(kind: number, bytes: Uint8Array, sender: number): void {
+    this.sequencer.receive(kind, bytes, sender, this.isTransitional);
+    if (kind === Kind.CLAIM) {
+      this.channel.pump();
+      // The claim may have freed a duplicate node id.
+      if (this.isActive) this.admissions.ask();
+    }
+    this.ring.channel.pump();
+    if (this.sequencer.log.total - this.measuredAt >= MEASURE_BYTES) this.measure();
+  }
+
+  private merged(): void {
+    this.admissions.reset();
+    this.assign({ claimed: this.duties.claimed, isActive: false, forwards: false });
+    this.assess(true);
+    this.ring.reportChanged();
+  }
+
+  private admitted(admission: Admission, sender: number): void {
+    if (admission.nodes.some(({ ring }) => ring === this.ring.name)) this.forwardAgain();
+    if (sender === this.ring.nodeId) this.admissions.ordered(admission, this.isActive);
+  }
+
+  private forwardAgain(): void {
+    this.unforwarded.clear();
+    if (this.duties.forwards) for (const batch of this.ring.backlog.all) this.unforwarded.push(batch);
+    this.channel.pump();
+  }
+
+  private nextUp(): Outgoing | undefined {
+    const { isStable, state, claims } = this.sequencer;
+    if (!isStable || this.unforwarded.length === 0) return undefined;
+    for (const { isSlow } of claims.values()) if (isSlow) return undefined;
+    for (let batch; (batch = this.unforwarded.shift()) !== undefined;) {
+      const record = state.nodes.get(batch.nodeId);
+      const isWanted = record?.isPresent === true && record.run === batch.run && batch.number > record.taken;
+      if (isWanted) return { kind: Kind.BATCH, parts: [batch.bytes], isSafe: batch.isSafe };
+    }
+    return undefined;
+  }
+
+  private resume(): void {
+    if (!this.isActive) return;
+    this.findCursor();
+    this.ring.channel.pump();
+  }
+
+  /** Continues from the member that is furthest behind. The others ignore what they have. */
+  private findCursor(): void {
+    const known = this.ring.cohorts.all.flatMap(({ position }) => this.sequencer.log.find(position) ?? []);
+    this.cursor = known.length === 0 ? undefined : Math.min(...known);
+    this.admissions.ask();
+  }
+
+  /** Holds back the senders of all rings while this ring is far behind, so that its position stays in the log. */
+  private measure(): void {
+    const { clock, cohorts, nodeId } = this.ring;
+    this.measuredAt = this.sequencer.log.total;
+    const position = cohorts.of(nodeId)?.position;
+    if (position === undefined || this.backlogBytes <= (this.isSlow ? SLOW_BYTES / 2 : SLOW_BYTES))
+      this.progress = undefined;
+    else if (this.progress === undefined || !samePosition(this.progress.position, position)) {
+      this.progress = { position, at: clock.now() };
+    }
+    this.isSlow = this.progress !== undefined && clock.now() - this.progress.at < STALLED_MS;
+    if (this.isSlow) this.slowTimer.start(MEASURE_MS);
+    this.sendClaim();
+  }
+}

@@ -1,0 +1,23 @@
+/* The limits of wide groups; docs/internals/wide-groups.md explains them. */
+
+/** A node's senders wait while this much of what it has sent has not come back. */
+export const SEND_WINDOW_BYTES = 1 << 20;
+/** What a batch costs in memory beside its bytes. It counts towards the window. */
+export const BATCH_COST = 256;
+/** Satellites cannot be held back by that window. Beyond this backlog, one that sends is removed from its group. */
+export const SATELLITE_BACKLOG_BYTES = 32 << 20;
+/** The members of wide groups on one node, and on all satellites of one ring. */
+export const MAX_NODE_PROCESSES = 1024;
+
+/** Longer messages travel in pieces, so that they do not delay a ring's other traffic. */
+export const PIECE_BYTES = 32 << 10;
+/** What a node has queued on its own ring at a time, and a gateway on the backbone. */
+export const RING_WINDOW_BYTES = 128 << 10;
+export const BACKBONE_WINDOW_BYTES = 1 << 20;
+
+/** A gateway's log of the backbone's order. */
+export const LOG_BYTES = 48 << 20;
+/** A ring that is this far behind holds back all senders, until it has caught up half of it. */
+export const SLOW_BYTES = 8 << 20;
+/** A ring that delivers nothing for this long holds back nobody. It loses its position when the log is full. */
+export const STALLED_MS = 30_000;

@@ -1,0 +1,160 @@
+import { CsError, CsErrorCode } from '../../base/errors.js';
+import type { Logger } from '../../base/logger.js';
+import type { MessageView } from '../../base/message-view.js';
+import { printableName } from '../../base/printable.js';
+import { Guarantee } from '../../base/ring.js';
+import { RequestPostponed } from '../../host/service-engine.js';
+import { Reason } from '../../protocol/cpg.js';
+import type { CpgEngine } from '../cpg/engine.js';
+import { NO_MARK } from '../cpg/outside.js';
+import type { DeliveredMessage } from '../cpg/outside.js';
+import { keyOf } from '../cpg/processes.js';
+import type { Group } from '../cpg/processes.js';
+import type { WideAccess, WideGroups } from '../cpg/wide.js';
+import { Refusals } from '../handlers.js';
+import { MAX_NODE_PROCESSES } from './limits.js';
+import type { NodeRecord } from './messages.proto.js';
+import type { WideNames } from './names.js';
+import type { ReplicaListener } from './replica.js';
+import { SatelliteRelay } from './satellite-relay.js';
+import type { WideTopicListener, WideTopics } from './topics.js';
+import type { Uplink } from './uplink.js';
+import { EntryKind, entryHead, partOf } from './wire.js';
+import type { Entry } from './wire.js';
+
+const NO_NAME = new Uint8Array(0);
+
+/** Connects this node's groups and topics to the wide order, in both directions. */
+export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
+  readonly full: RequestPostponed;
+  readonly satellites: SatelliteRelay;
+  sent = 0;
+  delivered = 0;
+  private readonly cpg: WideAccess;
+  private readonly refusals: Refusals;
+  private topics: WideTopicListener | undefined;
+  private processes = 0;
+  private isStopped = false;
+
+  constructor(
+    private readonly nodeId: number,
+    private readonly names: WideNames,
+    private readonly uplink: Uplink,
+    cpg: CpgEngine,
+    private readonly log: Logger,
+    private readonly quorumChanged: () => void,
+  ) {
+    this.full = new RequestPostponed(uplink);
+    this.refusals = new Refusals(log);
+    this.cpg = cpg.serveWide(this);
+    this.satellites = new SatelliteRelay(nodeId, uplink, log);
+  }
+
+  /** The members of wide groups would get nothing more, so they are disconnected. */
+  stop(): void {
+    this.isStopped = true;
+    const reason = new CsError('ERR_LIBRARY', 'the service for wide groups has stopped; see the log of the daemon');
+    for (const { group, client } of this.cpg.membership.sessions) if (group?.isWide === true) client.end?.(reason);
+  }
+
+  isWide(name: Uint8Array): boolean {
+    return this.names.has(name);
+  }
+
+  get hasRoom(): boolean {
+    return this.uplink.hasRoom;
+  }
+
+  join(group: Group, pid: number): number {
+    if (this.isStopped) return CsErrorCode.ERR_LIBRARY;
+    if (this.processes >= MAX_NODE_PROCESSES) {
+      const limit = `this node has ${MAX_NODE_PROCESSES} members of wide groups, which is the limit`;
+      this.refusals.note(`process ${pid} cannot join group ${group.text}: ${limit}; use fewer groups, or local ones`);
+      return CsErrorCode.ERR_TOO_MANY_GROUPS;
+    }
+    if (!this.hasRoom) return CsErrorCode.ERR_TRY_AGAIN;
+    this.processes++;
+    this.uplink.add(entryHead(EntryKind.JOIN, group.name, this.nodeId, pid), []);
+    return CsErrorCode.OK;
+  }
+
+  leave(group: Group, pid: number, reason: number): void {
+    this.processes--;
+    this.uplink.add(entryHead(EntryKind.LEAVE, group.name, this.nodeId, pid, reason), []);
+  }
+
+  multicast(group: Group, pid: number, data: Uint8Array, guarantee: Guarantee, part?: DeliveredMessage['part']): void {
+    this.sent++;
+    const head = entryHead(EntryKind.MESSAGE, group.name, this.nodeId, pid, part?.type, part?.messageLength);
+    this.uplink.add(head, [data], guarantee === Guarantee.SAFE);
+  }
+
+  relay(fn: number, message: MessageView, satellite: number): void {
+    this.satellites.relay(fn, message, satellite);
+  }
+
+  keepsOut(name: Uint8Array, nodeId: number): boolean {
+    if (!this.isWide(name)) return false;
+    const remedy = 'run the program on a Chorale node that has the rings section';
+    this.refusals.note(`node ${nodeId} uses the wide group ${printableName(keyOf(name))} as a local one: ${remedy}`);
+    return true;
+  }
+
+  publish(parts: readonly Uint8Array[]): boolean {
+    if (!this.hasRoom) return false;
+    this.sent++;
+    this.uplink.add(entryHead(EntryKind.TOPIC, NO_NAME, this.nodeId, 0), parts);
+    return true;
+  }
+
+  whenRoom(listener: () => void): void {
+    this.uplink.whenRoom(listener);
+  }
+
+  listen(listener: WideTopicListener | undefined): void {
+    this.topics = listener;
+  }
+
+  tellQuorum(isQuorate: boolean): void {
+    this.uplink.add(entryHead(EntryKind.QUORUM, NO_NAME, this.nodeId, 0, Number(isQuorate)), []);
+  }
+
+  entry(entry: Entry, sender: number): void {
+    const { membership } = this.cpg;
+    const { kind, nodeId, pid, data } = entry;
+    if (kind === EntryKind.MESSAGE) {
+      this.delivered++;
+      const group = membership.table.named(entry.group);
+      const part = partOf(entry);
+      const mark = nodeId === sender ? NO_MARK : entry.mark;
+      if (group !== undefined) this.cpg.deliver({ group, nodeId, pid, mark, data, ...(part && { part }) });
+    } else if (kind === EntryKind.TOPIC) {
+      this.delivered++;
+      this.topics?.message(data, sender);
+    } else if (kind === EntryKind.JOIN) {
+      if (nodeId !== sender) this.satellites.joined(entry);
+      membership.join(membership.table.open(entry.group.slice()), nodeId, pid);
+    } else if (kind === EntryKind.LEAVE) {
+      membership.leave(membership.table.open(entry.group.slice()), nodeId, pid, entry.detail);
+    } else if (kind === EntryKind.QUORUM) this.quorumChanged();
+  }
+
+  nodesChanged(left: readonly NodeRecord[], joined: readonly NodeRecord[]): void {
+    const { membership } = this.cpg;
+    const gone = left.flatMap(({ processes }) => processes);
+    membership.removeAll(
+      [...new Set(gone.flatMap(({ group, nodeId, pid }) => membership.table.named(group)?.find(nodeId, pid) ?? []))],
+      Reason.NODE_DOWN,
+    );
+    membership.addAll(
+      joined.flatMap(({ processes }) =>
+        processes.map(({ group, nodeId, pid }) => ({ name: group.slice(), nodeId, pid })),
+      ),
+      Reason.NODE_UP,
+    );
+    if (left.length + joined.length === 0) return;
+    const [leftIds, joinedIds] = [left, joined].map((records) => records.map(({ nodeId }) => nodeId));
+    this.log.log('info', `Nodes of wide groups: left [${leftIds!.join(' ')}], joined [${joinedIds!.join(' ')}]`);
+    this.topics?.nodesChanged?.(leftIds!, joinedIds!);
+  }
+}

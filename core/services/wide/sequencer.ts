@@ -1,0 +1,134 @@
+import type { Entropy } from '../../base/entropy.js';
+import { sameRing } from '../../base/ring.js';
+import type { RingId } from '../../base/ring.js';
+import { Admission, Claim, GatewayState, Update } from './messages.proto.js';
+import type { NodeRecord } from './messages.proto.js';
+import { WideState, mergeRecords, sameRecord } from './state.js';
+import { WideLog } from './wide-log.js';
+import { Kind, decodeBatch, mix, outsidePosition } from './wire.js';
+import type { WidePosition } from './wire.js';
+
+/** A backbone ring. */
+export interface Backbone {
+  readonly ringId: RingId;
+  readonly members: readonly number[];
+}
+
+export interface SequencerListener {
+  /** The gateways have merged their states on a new backbone ring. */
+  merged(): void;
+  /** `admission.nodes` are those that were admitted, at the head of the log. */
+  admitted(admission: Admission, sender: number): void;
+}
+
+/**
+ * Turns the backbone's messages into the wide order. It is replicated: the gateways of a backbone ring log the same chunks.
+ *
+ * A node is present from its admission for as long as any gateway claims it. The parts of a split ring are claimed by their own
+ * gateways, so no timeout is needed to tell a split from a loss.
+ */
+export class Sequencer {
+  readonly state = new WideState();
+  readonly log: WideLog;
+  /** By gateway. */
+  readonly claims = new Map<number, Claim>();
+  /** The last backbone ring on which the states were merged. */
+  backbone: Backbone | undefined;
+  /** That ring has not begun to change. */
+  isStable = false;
+  private forming: (Backbone & { readonly states: Map<number, GatewayState> }) | undefined;
+
+  constructor(
+    private readonly entropy: Entropy,
+    private readonly listener: SequencerListener,
+  ) {
+    this.log = new WideLog(outsidePosition(entropy.below(2 ** 32), entropy.below(2 ** 32)));
+  }
+
+  /** A backbone ring is installed. Returns this gateway's first message on it. */
+  begin({ ringId, members }: Backbone, claim: Claim): Uint8Array {
+    this.isStable = false;
+    this.forming = { ringId, members, states: new Map() };
+    return GatewayState.encode({ ...ringId, nonce: this.entropy.below(2 ** 32), claim, nodes: this.state.whole.nodes });
+  }
+
+  /** Messages that were queued for an earlier ring precede their sender's state. They are dropped, and sent again after the merge. */
+  receive(kind: number, bytes: Uint8Array, sender: number, isTransitional: boolean): void {
+    if (kind === Kind.STATE) this.collect(GatewayState.decode(bytes), sender, isTransitional);
+    else if (this.forming !== undefined) return;
+    else if (kind === Kind.BATCH) this.order(bytes);
+    else if (kind === Kind.CLAIM) this.claim(Claim.decode(bytes), sender);
+    else if (kind === Kind.ADMIT) this.admit(Admission.decode(bytes), sender);
+  }
+
+  /** The name of another ring on which a node with this id is present. */
+  otherRingOf(nodeId: number, ring: string): string | undefined {
+    const record = this.state.nodes.get(nodeId);
+    return record?.isPresent === true && record.ring !== ring ? record.ring : undefined;
+  }
+
+  private order(bytes: Uint8Array): void {
+    const batch = decodeBatch(bytes);
+    if (!this.state.isNext(batch)) return;
+    this.log.add(Kind.DOWN_BATCH, bytes, this.log.after(batch.nodeId, batch.number));
+    this.state.take(batch);
+  }
+
+  private claim(claim: Claim, sender: number): void {
+    this.claims.set(sender, claim);
+    const isClaimed = this.claimed();
+    const lost = this.state.whole.nodes.filter((record) => record.isPresent && !isClaimed(record));
+    if (lost.length > 0) this.change(lost.map((record) => ({ ...record, isPresent: false })));
+  }
+
+  /** A node that is still present has missed messages. Its new record makes all others see its processes leave and join. */
+  private admit({ position, nodes: offered }: Admission, sender: number): void {
+    const isClaimed = this.claimed();
+    const nodes = offered
+      .filter((record) => isClaimed(record) && this.otherRingOf(record.nodeId, record.ring) === undefined)
+      .map((record) => {
+        const known = this.state.nodes.get(record.nodeId);
+        return { ...(known?.run === record.run && known.taken > record.taken ? known : record), isPresent: true };
+      });
+    if (nodes.length > 0) this.change(nodes);
+    this.listener.admitted({ position, nodes }, sender);
+  }
+
+  private collect(state: GatewayState, sender: number, isTransitional: boolean): void {
+    const { forming } = this;
+    if (forming === undefined || !sameRing(state, forming.ringId) || !forming.members.includes(sender)) return;
+    forming.states.set(sender, state);
+    if (forming.states.size < forming.members.length) return;
+    const { ringId, members } = forming;
+    const states = members.map((member) => forming.states.get(member)!);
+    this.claims.clear();
+    members.forEach((member, at) =>
+      this.claims.set(member, states[at]!.claim ?? { ring: '', nodes: [], isSlow: false }),
+    );
+    const isClaimed = this.claimed();
+    const changed = [...mergeRecords(states.map(({ nodes }) => nodes)).values()]
+      .map((record) => ({ ...record, isPresent: record.isPresent && isClaimed(record) }))
+      .filter((record) => !sameRecord(record, this.state.nodes.get(record.nodeId)));
+    this.change(changed, { ringId, frame: 0, digest: states.map(({ nonce }) => nonce).reduce(mix) });
+    this.forming = undefined;
+    this.backbone = { ringId, members };
+    this.isStable = !isTransitional;
+    this.listener.merged();
+  }
+
+  private claimed(): (record: NodeRecord) => boolean {
+    const runs = new Set(
+      [...this.claims.values()].flatMap(({ nodes }) => nodes.map(({ nodeId, run }) => `${nodeId} ${run}`)),
+    );
+    return ({ nodeId, run }) => runs.has(`${nodeId} ${run}`);
+  }
+
+  private change(nodes: NodeRecord[], first?: WidePosition): void {
+    const { state, log } = this;
+    const update = { nodes, gateways: [...this.claims].map(([nodeId, { ring }]) => ({ nodeId, ring })) };
+    const leaves = nodes.filter(({ nodeId }) => state.nodes.get(nodeId)?.isPresent).length;
+    const to = first ?? log.after(...nodes.flatMap(({ nodeId, isPresent }) => [nodeId, Number(isPresent)]));
+    log.add(Kind.DOWN_UPDATE, Update.encode(update), to, leaves);
+    state.update(update);
+  }
+}

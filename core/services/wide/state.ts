@@ -1,0 +1,70 @@
+import type { GatewayName, NodeRecord, Update } from './messages.proto.js';
+import { EntryKind, forEachEntry } from './wire.js';
+import type { Batch, Entry } from './wire.js';
+
+/** What the wide order decides. Each gateway has it at the end of its log, and each node at its own position. */
+export class WideState {
+  readonly nodes = new Map<number, NodeRecord>();
+  gateways: readonly GatewayName[] = [];
+
+  get whole(): Update {
+    return { nodes: [...this.nodes.values()], gateways: [...this.gateways] };
+  }
+
+  /** Whether a batch is the next one of a present node. That drops the copies which are sent after a gateway has changed. */
+  isNext({ nodeId, run, number }: Batch): boolean {
+    const record = this.nodes.get(nodeId);
+    return record?.isPresent === true && record.run === run && number === record.taken + 1;
+  }
+
+  /** Applies the next batch of a node. `visit` gets its entries, except for joins and leaves that change nothing. */
+  take(batch: Batch, visit?: (entry: Entry) => void): void {
+    const record = this.nodes.get(batch.nodeId)!;
+    record.taken = batch.number;
+    forEachEntry(batch, (entry) => {
+      if (apply(record, entry)) visit?.(entry);
+    });
+  }
+
+  /** Keeps the records. */
+  update({ nodes, gateways }: Update): void {
+    for (const record of nodes) this.nodes.set(record.nodeId, record);
+    this.gateways = gateways;
+  }
+}
+
+function apply(record: NodeRecord, { kind, detail, group, nodeId, pid }: Entry): boolean {
+  if (kind === EntryKind.QUORUM) record.isQuorate = detail === 1;
+  if (kind !== EntryKind.JOIN && kind !== EntryKind.LEAVE) return true;
+  const { processes } = record;
+  const at = processes.findIndex((one) => one.pid === pid && one.nodeId === nodeId && sameName(one.group, group));
+  if (kind === EntryKind.JOIN && at < 0) processes.push({ group: group.slice(), nodeId, pid });
+  else if (kind === EntryKind.LEAVE && at >= 0) processes.splice(at, 1);
+  else return false;
+  return true;
+}
+
+function sameName(a: Uint8Array, b: Uint8Array): boolean {
+  return a.length === b.length && a.every((byte, index) => byte === b[index]);
+}
+
+export function sameRecord(a: NodeRecord, b: NodeRecord | undefined): boolean {
+  return a.run === b?.run && a.taken === b.taken && a.isPresent === b.isPresent;
+}
+
+/**
+ * Merges the states of the gateways of a new backbone ring. A node's record comes from the side with the most nodes on which it is
+ * present. The smaller side is a gateway that was cut off, and has ordered batches which its ring has not delivered.
+ */
+export function mergeRecords(sides: readonly (readonly NodeRecord[])[]): Map<number, NodeRecord> {
+  const size = (records: readonly NodeRecord[]): number => records.filter(({ isPresent }) => isPresent).length;
+  const merged = new Map<number, NodeRecord>();
+  for (const records of [...sides].sort((a, b) => size(b) - size(a))) {
+    for (const record of records) {
+      const best = merged.get(record.nodeId);
+      const isLater = record.run === best?.run && record.taken > best.taken;
+      if (best === undefined || (!best.isPresent && (record.isPresent || isLater))) merged.set(record.nodeId, record);
+    }
+  }
+  return merged;
+}
