@@ -30,6 +30,11 @@ export interface ProcessCommand {
   readonly outputAfterEnd?: boolean;
   /** The program keeps running, unobserved, after the engine stops. Missing: it is killed then, with its descendants. */
   readonly outlives?: boolean;
+  /**
+   * With `outlives` and `input`: its standard input stays open, and ends at the moment when the program would otherwise be killed.
+   * The program can then clean up after a daemon that has died or lost its lease.
+   */
+  readonly holdsInput?: boolean;
 }
 
 export type ProcessEvent =

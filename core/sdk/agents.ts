@@ -6,6 +6,7 @@
 
 export { OCF_ROOT, OcfCode, agentName, ocfCodeText, parseResourceAgent } from '../supervision/agents/agent.js';
 export type { ActionResult, ResourceAction, ResourceAgent } from '../supervision/agents/agent.js';
+export type { GuardEvents, StopGuard } from '../supervision/agents/guard.js';
 export { parseAgentMetadata } from '../supervision/agents/metadata.js';
 export type { AdvisedAction, AgentMetadata, AgentParameter } from '../supervision/agents/metadata.js';
 export { AgentRunner } from '../supervision/agents/runner.js';

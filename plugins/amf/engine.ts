@@ -113,7 +113,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   prepareStop(done: () => void): void {
-    this.duty.gate.retire(done);
+    this.duty.retire(done);
+  }
+
+  get stopTimeoutMs(): number {
+    return this.duty.stopTimeoutMs;
   }
 
   override stop(): void {
@@ -246,7 +250,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.serve(Operations.configure, (source, context) => {
       const client = isOfNode(context) ? undefined : { owner: context.owner, call: context.call };
       if (client === undefined && this.state.configuration !== undefined) return LATER;
-      if (this.generation === 0) this.loaded(client, this.loader.parseNow(source));
+      if (this.generation === 0) this.loaded(client, this.loader.parseAsEarlierRelease(source));
       else {
         this.loader.propose({ ...source, id: context.sequence, ...(client && { client }), checkedBy: [] });
         if (client !== undefined && this.isLocal(client.owner)) this.loading.push({ ...client });
@@ -499,6 +503,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       quorum: context.quorum,
       fencing: () => this.fencing,
       crashLoops: this.crashLoops,
+      hostName: this.machine.name,
       processes: context.capability<Processes>('processes'),
       power: context.settings['reboot'] === 'yes' ? context.capability<Power>('power') : undefined,
       folder: this.files.configuration.replace(/\/[^/]*$/, '') || '/',

@@ -1,5 +1,6 @@
 import type { ReplyTo, Workers } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
+import { usesAgents } from './configuration/agents.js';
 import parseTask from './configuration/parse-task.js';
 import type { Parsed } from './configuration/parse-task.js';
 import type { ClusterConfiguration } from './configuration/types.js';
@@ -62,6 +63,14 @@ export class Loader {
   /** For a ring with members of earlier releases, which use a configuration as soon as it is delivered. */
   parseNow(source: ConfigurationText): ClusterConfiguration | SaError {
     return resultOf(this.cached(source) ?? parseTask.run(source));
+  }
+
+  /** Like `parseNow`, but rejects what those members reject. */
+  parseAsEarlierRelease(source: ConfigurationText): ClusterConfiguration | SaError {
+    const result = this.parseNow(source);
+    if (result instanceof SaError || !usesAgents(result)) return result;
+    const problem = 'it has components with an agent, and a member runs an earlier release: upgrade all nodes first';
+    return new SaError('ERR_INVALID_PARAM', `${source.file}: ${problem}`);
   }
 
   /** Throws an SaError if too many are waiting. */

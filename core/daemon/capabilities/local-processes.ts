@@ -31,7 +31,7 @@ export class LocalProcesses implements Processes {
     let group: number | undefined;
     let hasEnded = false;
     const waiting: string[] = [];
-    const mark = command.outlives ? {} : { mark: this.markOf(command.name) };
+    const mark = command.outlives && !command.holdsInput ? {} : { mark: this.markOf(command.name) };
     const masked = command.secrets?.length ? new MaskedOutput(command.secrets) : undefined;
     const id = this.helper.ask({ kind: 'start', command, ...mark }, (event) => {
       if (masked !== undefined && event.kind === 'output') return masked.add(event.bytes);

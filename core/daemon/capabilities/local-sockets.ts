@@ -61,7 +61,8 @@ class LocalSocket implements ListeningSocket {
   }
 
   end(connection: number): void {
-    this.connections.get(connection)?.end();
+    // `end` alone would keep the descriptor for as long as the peer likes.
+    this.connections.get(connection)?.destroySoon();
   }
 
   close(): void {

@@ -12,9 +12,9 @@ export interface ProcessEntry {
 const THREADS = 17;
 const START_TIME = 19;
 
-/** All processes of the machine. */
-export function processTable(): ProcessEntry[] {
-  return readdirSync('/proc').flatMap((name) => {
+/** All processes of the machine, or those of `pids` that exist. */
+export function processTable(pids?: readonly number[]): ProcessEntry[] {
+  return (pids?.map(String) ?? readdirSync('/proc')).flatMap((name) => {
     const stat = /^\d+$/.test(name) ? readProcessFile(Number(name), 'stat') : '';
     if (stat === '') return [];
     // "pid (name) state parent"; the name may hold anything.

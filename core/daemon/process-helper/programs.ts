@@ -20,7 +20,7 @@ export interface ProgramsOptions {
 
 interface StartRequest {
   readonly command: ProcessCommand;
-  /** Undefined: the program outlives the daemon. */
+  /** Undefined: the program outlives the daemon, and does not hold its input. */
   readonly mark: string | undefined;
   readonly listener: (event: ProgramEvent) => void;
 }
@@ -79,6 +79,7 @@ export class Programs {
   private kill(prefix: string): Subreaper[] {
     const matching = [...this.subreapers].filter(({ launch }) => launch.mark?.startsWith(prefix));
     for (const subreaper of matching) subreaper.kill();
+    for (const subreaper of this.subreapers) if (subreaper.launch.inputMark?.startsWith(prefix)) subreaper.endInput();
     for (const request of this.queued) {
       if (!request.mark?.startsWith(prefix)) continue;
       this.queued.delete(request);
@@ -88,12 +89,13 @@ export class Programs {
   }
 
   private launch(request: StartRequest): void {
-    const { command, mark, listener } = request;
+    const { command, listener } = request;
+    const [mark, inputMark] = command.outlives ? [undefined, request.mark] : [request.mark, undefined];
     const { socket, cgroups, ended } = this.options;
     const cgroup = mark === undefined ? undefined : cgroups?.create(command.name ?? '');
     try {
       const subreaper: Subreaper = new Subreaper(
-        { command, socket, mark, cgroup },
+        { command, socket, mark, inputMark, cgroup },
         {
           event: (event) => {
             listener(event);

@@ -26,6 +26,8 @@ export interface Launch {
   readonly socket: string;
   /** Undefined: the program outlives the daemon. */
   readonly mark: string | undefined;
+  /** Of a program that outlives the daemon and holds its input. */
+  readonly inputMark?: string | undefined;
   readonly cgroup: string | undefined;
 }
 
@@ -78,12 +80,17 @@ export class Subreaper {
     this.control = control as Socket;
     this.control.on('error', () => undefined).write(request);
     // The program need not read it.
-    this.child.stdin?.on('error', () => undefined).end(input);
+    this.child.stdin?.on('error', () => undefined).write(input);
+    if (launch.inputMark === undefined) this.endInput();
     this.follow();
   }
 
   get pid(): number | undefined {
     return this.child.pid;
+  }
+
+  endInput(): void {
+    this.child.stdin?.end();
   }
 
   /** Kills the whole tree. The cgroup and the process group are killed before this returns, the rest when the subreaper runs. */

@@ -35,8 +35,11 @@ export class WatchedProcesses {
   private poll(): void {
     clearTimeout(this.timer);
     if (this.watches.size === 0) return;
+    const watches = [...this.watches.values()];
+    // Only descendants need a scan of all processes.
+    const pids = watches.every(({ depth }) => depth === 0) ? watches.map(({ pid }) => pid) : undefined;
     const parents = new Map(
-      processTable().flatMap(({ pid, parent, isZombie }) => (isZombie ? [] : [[pid, parent] as const])),
+      processTable(pids).flatMap(({ pid, parent, isZombie }) => (isZombie ? [] : [[pid, parent] as const])),
     );
     for (const { pid, depth, listener, known } of this.watches.values()) {
       for (const one of known) {

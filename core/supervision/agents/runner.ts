@@ -4,10 +4,11 @@ import type { ProcessEnd, Processes, RunningProcess } from '../../base/processes
 import { OutputLines } from '../output-lines.js';
 import { OcfCode, agentName } from './agent.js';
 import type { ActionResult, ResourceAction } from './agent.js';
-import { lsbSteps, ocfSteps } from './scripts.js';
+import { startGuard } from './guard.js';
+import type { GuardEvents, StopGuard } from './guard.js';
+import { stepsOf } from './scripts.js';
 import { reasonIn } from './steps.js';
 import type { Outcome, Step, Steps } from './steps.js';
-import { systemdSteps } from './systemd.js';
 
 const MAX_OUTPUT_LENGTH = 256 * 1024;
 /** An agent that waits for a dead disk does not exit when it is killed. Its timeout is reported this much later. */
@@ -28,6 +29,14 @@ export class AgentRunner {
   /** Calls `done` exactly once, and never before it returns. A daemon that the agent starts keeps running after the action. */
   run(action: ResourceAction, done: (result: ActionResult) => void): RunningAction {
     return new Run(this.processes, this.clock, action, done);
+  }
+
+  /**
+   * Has `stop` run if the engine stops, the daemon dies or its lease expires. Killing processes does not remove an address, a mount or
+   * a systemd unit. Start the resource when the guard is ready, and cancel the guard when the resource has stopped.
+   */
+  guard(stop: ResourceAction, events: GuardEvents): StopGuard {
+    return startGuard(this.processes, stop, events);
   }
 }
 
@@ -121,10 +130,4 @@ class Run implements RunningAction {
     const text = `${agentName(this.call.agent)} ${this.call.action} ${outcome}`;
     this.done({ ...result, hasTimedOut, output: this.output, text });
   }
-}
-
-function stepsOf(call: ResourceAction): Steps {
-  const { agent } = call;
-  if (agent.kind === 'systemd') return systemdSteps(agent.unit, call.action);
-  return agent.kind === 'ocf' ? ocfSteps(agent, call) : lsbSteps(agent.path, call);
 }

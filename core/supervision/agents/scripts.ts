@@ -2,11 +2,18 @@ import { OcfCode, agentName, ocfCodeText } from './agent.js';
 import type { ResourceAction, ResourceAgent } from './agent.js';
 import { EXIT_REASON_PREFIX, reasonIn } from './steps.js';
 import type { Steps } from './steps.js';
+import { systemdSteps } from './systemd.js';
 
 /** The exit codes of an init script's `status`: running, dead with a pid file, dead with a lock file, stopped. */
 const LSB_STATUS = [OcfCode.Success, OcfCode.NotRunning, OcfCode.NotRunning, OcfCode.NotRunning];
 
-export function* ocfSteps(agent: ResourceAgent & { kind: 'ocf' }, call: ResourceAction): Steps {
+export function stepsOf(call: ResourceAction): Steps {
+  const { agent } = call;
+  if (agent.kind === 'systemd') return systemdSteps(agent.unit, call.action);
+  return agent.kind === 'ocf' ? ocfSteps(agent, call) : lsbSteps(agent.path, call);
+}
+
+function* ocfSteps(agent: ResourceAgent & { kind: 'ocf' }, call: ResourceAction): Steps {
   const { action, parameters = {}, depth = 0 } = call;
   const environment = {
     OCF_ROOT: agent.root,
@@ -31,7 +38,7 @@ export function* ocfSteps(agent: ResourceAgent & { kind: 'ocf' }, call: Resource
   return { code: exitCode, outcome: outcomeOf(exitCode, ocfCodeText(exitCode), output) };
 }
 
-export function* lsbSteps(path: string, call: ResourceAction): Steps {
+function* lsbSteps(path: string, call: ResourceAction): Steps {
   const action = call.action === 'monitor' ? 'status' : call.action;
   const environment = call.environment ?? {};
   const { exitCode, output } = yield { program: path, arguments: [action, ...(call.arguments ?? [])], environment };

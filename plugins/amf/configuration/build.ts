@@ -1,3 +1,4 @@
+import { AGENT_KEYS, agentSettings } from './agents.js';
 import { ARGUMENTS, CLUSTER } from './directives.js';
 import type { Directive, EntityClass } from './directives.js';
 import { AmfConfigurationError, quotedWordsOf, wordsOf } from './tree.js';
@@ -10,12 +11,17 @@ const NAME = /^[^\s,={}/\\]{1,100}$/;
 /** The limit of Node's timers, about 24 days. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 /** Settings that only the builder uses, or that are ignored: the counts in openais's own example are wrong. */
-const WITHOUT_EFFECT = new Set(['clmCluster', 'external', 'works', 'path', 'commandTimeout', 'callbackTimeout']);
+const WITHOUT_EFFECT = new Set([
+  ...['clmCluster', 'external', 'works', 'path', 'commandTimeout', 'callbackTimeout'],
+  ...AGENT_KEYS,
+]);
 
 /** Builds the configuration from entries. With `strict`, the settings that openais requires must be present. */
 export class Builder {
   /** The SUs generated from an SG's `nodes` share their components, which are built once. */
   private readonly components = new Map<Entry, Entity>();
+  /** After a daemon's death its agents need up to this long to stop their resources. */
+  private longestAgentCleanup = 0;
 
   constructor(
     private readonly file: string,
@@ -23,7 +29,9 @@ export class Builder {
   ) {}
 
   cluster(name: string, line: number, entries: readonly Entry[]): ClusterConfiguration {
-    return this.entity(CLUSTER, { key: 'cluster', name, line, entries }, '') as unknown as ClusterConfiguration;
+    const cluster = this.entity(CLUSTER, { key: 'cluster', name, line, entries }, '');
+    if (!entries.some(({ key }) => key === 'takeoverDelay')) cluster['takeoverDelay'] = this.longestAgentCleanup;
+    return cluster as unknown as ClusterConfiguration;
   }
 
   private entity(of: EntityClass, entry: Entry, path: string): Entity {
@@ -61,7 +69,14 @@ export class Builder {
     if (of.name === 'component') this.commands(entity, entries, commandPath);
     const used: Entity = {};
     for (const key in entity) if (!WITHOUT_EFFECT.has(key)) used[key] = entity[key];
-    if (of.name === 'component') this.components.set(entry, used);
+    if (of.name !== 'component') return used;
+    Object.assign(
+      used,
+      agentSettings(entity, entries, (at, problem) => this.bad(at, `component "${name}": ${problem}`)),
+    );
+    if ('agent' in used)
+      this.longestAgentCleanup = Math.max(this.longestAgentCleanup, used['cleanupTimeout'] as number);
+    this.components.set(entry, used);
     return used;
   }
 

@@ -100,6 +100,8 @@ export interface ComponentConfiguration {
   readonly instantiate: readonly string[];
   readonly terminate: readonly string[];
   readonly cleanup: readonly string[];
+  /** Replaces the commands. It is missing in other components, whose JSON is thus that of earlier releases. */
+  readonly agent?: AgentConfiguration;
   readonly environment: Readonly<Record<string, string>>;
   readonly directory: string;
   /** `user` or `uid:gid`. */
@@ -118,6 +120,16 @@ export interface ComponentConfiguration {
   /** For a proxied component: the CSI that its proxy must hold. */
   readonly proxyWork: string;
   readonly healthChecks: readonly HealthCheckConfiguration[];
+}
+
+/** An OCF agent, an init script or a systemd unit that controls a component. */
+export interface AgentConfiguration {
+  /** `ocf:PROVIDER:TYPE`, `lsb:SCRIPT` or `systemd:UNIT`. */
+  readonly name: string;
+  readonly parameters: Readonly<Record<string, string>>;
+  /** 0: it is not monitored. */
+  readonly monitorInterval: number;
+  readonly monitorTimeout: number;
 }
 
 export interface HealthCheckConfiguration {

@@ -16,6 +16,8 @@ const MAX_BUSY_PER_TURN = 100;
 
 export interface DutyDependencies {
   readonly nodeId: number;
+  /** This node's name in the cluster. */
+  readonly hostName: string;
   readonly clock: Clock;
   readonly log: Logger;
   readonly quorum: QuorumView;
@@ -56,6 +58,9 @@ export class NodeDuty {
   /** Components whose records may have changed since they were handled. */
   private readonly pending = new Set<Component>();
   private readonly nextTurn: Timer;
+  private isRetiring = false;
+  /** Before its first announcement, the node has to stop what an earlier daemon has left. */
+  private hasAnnounced = false;
 
   constructor(private readonly dependencies: DutyDependencies) {
     const { clock, processes } = dependencies;
@@ -92,11 +97,14 @@ export class NodeDuty {
     );
     this.gate = new QuorumGate({
       ...dependencies,
-      announce: dependencies.serve,
+      announce: (on, life) => {
+        this.hasAnnounced = true;
+        dependencies.serve(on, life);
+      },
       killAll: (gone) => {
         this.callbacks.clear();
         this.backoff.clear();
-        this.supervisor.stop(gone);
+        this.supervisor.stop(gone, this.isRetiring);
       },
     });
   }
@@ -105,6 +113,7 @@ export class NodeDuty {
   update(cluster: Cluster, changed: readonly Application[]): void {
     const isNew = cluster !== this.cluster;
     if (isNew) this.pending.clear();
+    if (isNew && !this.hasAnnounced) this.supervisor.agents.suspect(this.ownComponents(cluster));
     this.cluster = cluster;
     for (const { groups } of isNew ? cluster.applications : changed) {
       for (const { units } of groups)
@@ -118,8 +127,26 @@ export class NodeDuty {
     this.gate.close(power !== undefined);
   }
 
+  /** The time that the agents may need in `retire`. */
+  get stopTimeoutMs(): number {
+    return this.supervisor.agents.stopTimeoutMs;
+  }
+
+  /** Ends all components for a graceful shutdown. */
+  retire(done: () => void): void {
+    this.isRetiring = true;
+    this.gate.retire(done);
+  }
+
   stop(): void {
-    this.supervisor.stop(() => undefined);
+    this.supervisor.agents.abandon();
+    this.supervisor.stop(() => undefined, false);
+  }
+
+  private ownComponents({ nodes }: Cluster): Component[] {
+    const { hostName, nodeId } = this.dependencies;
+    const own = nodes.filter(({ configuration }) => [hostName, `${nodeId}`].includes(configuration.host));
+    return own.flatMap(({ units }) => units.flatMap(({ components }) => components));
   }
 
   private handlePending(): void {

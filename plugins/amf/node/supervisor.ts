@@ -4,6 +4,7 @@ import type { Component } from '../model/entities.js';
 import { proxyOf } from '../model/life-cycle.js';
 import type { Order } from '../model/records.js';
 import { HaState } from '../states.js';
+import { AgentComponents } from './agent-components.js';
 import type { Backoff } from './backoff.js';
 
 export interface SupervisorDependencies {
@@ -24,6 +25,7 @@ export interface SupervisorDependencies {
 
 /** Carries out the orders for this node's components, each once. */
 export class Supervisor {
+  readonly agents: AgentComponents;
   private readonly programs: ProgramSupervisor;
   /** By component: the last order that was started. */
   private readonly begun = new Map<string, number>();
@@ -32,6 +34,7 @@ export class Supervisor {
 
   constructor(private readonly dependencies: SupervisorDependencies) {
     const { processes, clock, log } = dependencies;
+    this.agents = new AgentComponents(dependencies);
     this.programs = new ProgramSupervisor(processes, clock, log, (component, life, cause) =>
       dependencies.failed(component, life, cause),
     );
@@ -46,10 +49,13 @@ export class Supervisor {
     this.carryOut(component, order);
   }
 
-  /** Kills all components at once, because another node may take over soon. */
-  stop(gone: () => void): void {
+  /** Kills all components at once, because another node may take over soon. With `isGraceful`, agents stop theirs first. */
+  stop(gone: () => void, isGraceful: boolean): void {
     this.begun.clear();
-    this.programs.killAll(gone);
+    let left = 2;
+    const ended = (): void => void (--left === 0 && gone());
+    this.programs.killAll(ended);
+    this.agents.stopAll(ended, isGraceful);
   }
 
   private carryOut(component: Component, { id, kind }: Order): void {
@@ -63,7 +69,10 @@ export class Supervisor {
       return true;
     };
     const program = programOf(component, this.dependencies.folder);
-    if (kind === 'instantiate') {
+    if (component.configuration.agent !== undefined) {
+      if (kind === 'cleanup') this.dependencies.forget(name);
+      this.agents.carryOut(component, { id, kind }, program.options.environment!, done);
+    } else if (kind === 'instantiate') {
       this.used.add(name);
       this.programs.start(program, id, done);
     } else if (kind === 'cleanup') {

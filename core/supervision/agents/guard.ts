@@ -1,0 +1,56 @@
+import type { Processes } from '../../base/processes.js';
+import type { ResourceAction } from './agent.js';
+import { stepsOf } from './scripts.js';
+import type { Step } from './steps.js';
+
+/** systemd kills a unit's processes when its daemon dies, so the guard moves to a scope of its own if it may. */
+const LAUNCH = `scope='systemd-run --scope --quiet --collect --no-ask-password --property=DefaultDependencies=no'
+[ -d /run/systemd/system ] && $scope true </dev/null >/dev/null 2>&1 || scope=
+exec $scope sh -s -- "$@"`;
+
+/** The shell reads this from its input, and then waits for more. The trap runs when the input ends. */
+const SCRIPT = `trap 'timeout -s KILL "$@" </dev/null >/dev/null 2>&1 || logger -p daemon.crit -t choraled "failed: $*"' EXIT
+echo ready; exec >/dev/null 2>&1
+`;
+
+export interface GuardEvents {
+  ready(): void;
+  /** The guard has run `stop`, was killed, or could not start. */
+  ended(): void;
+}
+
+export interface StopGuard {
+  /** No event follows. */
+  cancel(): void;
+}
+
+export function startGuard(processes: Processes, stop: ResourceAction, events: GuardEvents): StopGuard {
+  const { program, arguments: words = [], environment = {} } = stepsOf(stop).next().value as Step;
+  const command = {
+    program: 'sh',
+    arguments: ['-c', LAUNCH, 'chorale-guard', `${stop.timeoutMs / 1000}`, program, ...words],
+    environment,
+    cleanEnvironment: true,
+    directory: '/',
+    name: `guard of ${stop.instance}`,
+    input: SCRIPT,
+    output: true,
+    outlives: true,
+    holdsInput: true,
+  };
+  let state: 'starting' | 'ready' | 'cancelled' = 'starting';
+  const running = processes.start(command, (event) => {
+    if (state === 'cancelled') return;
+    if (event.kind === 'ended') return events.ended();
+    if (state === 'ready' || event.kind !== 'output' || !new TextDecoder().decode(event.bytes).includes('ready'))
+      return;
+    state = 'ready';
+    events.ready();
+  });
+  return {
+    cancel: () => {
+      state = 'cancelled';
+      running.signal('SIGKILL');
+    },
+  };
+}

@@ -1,0 +1,45 @@
+import { parseResourceAgent } from 'chorale/sdk/agents';
+import type { Entry } from './tree.js';
+import type { AgentConfiguration, ClusterConfiguration, ComponentConfiguration } from './types.js';
+
+/** The settings that make up a component's `agent`. */
+export const AGENT_KEYS = ['agent', 'parameters', 'monitorInterval', 'monitorTimeout'];
+const NOT_WITH_AGENT = ['command', 'instantiate', 'terminate', 'cleanup', 'user', 'directory', 'openFiles'];
+const PARAMETER_NAME = /^[\w-]+$/;
+
+/** What an agent adds to a component's configuration; nothing if it has none. */
+export function agentSettings(
+  component: Readonly<Record<string, unknown>>,
+  entries: readonly Entry[],
+  bad: (line: number, problem: string) => Error,
+): Partial<ComponentConfiguration> {
+  const find = (...keys: string[]): Entry | undefined => entries.find(({ key }) => keys.includes(key));
+  const [own, any, conflict] = [find('agent'), find(...AGENT_KEYS), find(...NOT_WITH_AGENT)];
+  if (any === undefined) return {};
+  if (own === undefined) throw bad(any.line, `${any.key} needs an agent`);
+  if (conflict !== undefined) throw bad(conflict.line, `it has an agent and ${conflict.key}: keep one`);
+  if (component['category'] !== 'local') throw bad(own.line, 'with an agent its category must be local');
+  const agent = {
+    name: component['agent'],
+    parameters: component['parameters'],
+    monitorInterval: component['monitorInterval'],
+    monitorTimeout: component['monitorTimeout'] ?? component['commandTimeout'],
+  } as AgentConfiguration;
+  const names = Object.keys(agent.parameters).sort();
+  try {
+    const { kind } = parseResourceAgent(agent.name);
+    if (kind !== 'ocf' && names.length > 0) throw new Error('only an OCF agent has parameters');
+    const invalid = names.find((name) => !PARAMETER_NAME.test(name));
+    if (invalid !== undefined) throw new Error(`"${invalid}" is not a parameter's name`);
+  } catch (error) {
+    throw bad(own.line, (error as Error).message);
+  }
+  // A node of an earlier release knows no agents, but gets this configuration when it joins. With this command it fails to start the
+  // component at once, and agrees with the other nodes on whether a changed one needs a restart.
+  return { agent, instantiate: ['false', agent.name, ...names.map((name) => `${name}=${agent.parameters[name]}`)] };
+}
+
+export function usesAgents({ applications }: ClusterConfiguration): boolean {
+  const units = applications.flatMap(({ groups }) => groups.flatMap((group) => group.units));
+  return units.some(({ components }) => components.some(({ agent }) => agent !== undefined));
+}

@@ -1,0 +1,160 @@
+import { expect } from 'chai';
+import { B_01_01 } from 'chorale/sdk';
+import amfPlugin, { readConfiguration } from '../../../plugins/amf/index.js';
+import { AisCluster } from '../cluster.js';
+import { libraries } from '../libraries.js';
+import { olderPlugin } from '../older.js';
+import { quorumPlugins } from '../quorum-plugins.js';
+import { AgentMachine } from './agent-machine.js';
+
+const NODES = [1, 2, 3];
+const STEP_MS = 20;
+
+function fileOf(settings: object = {}, cluster: object = {}): string {
+  const usual = { agent: 'ocf:test:Address', monitorInterval: 500, commandTimeout: 3000, ...settings };
+  const components = { a: { parameters: { name: 'a' }, ...usual } };
+  return JSON.stringify({ ...cluster, applications: { app: { nodes: NODES.map(String), components } } });
+}
+
+async function threeNodes({
+  file = fileOf(),
+  older = 0,
+  prepare = (_machine: AgentMachine, _id: number): unknown => undefined,
+} = {}) {
+  const machines = new Map(NODES.map((id) => [id, new AgentMachine(id, () => ais.cluster, file)]));
+  const holders = (): number[] => NODES.filter((id) => machines.get(id)!.active.has('a'));
+  const overlaps: number[][] = [];
+  for (const [id, machine] of machines) {
+    machine.activated = () => void (holders().length > 1 && overlaps.push(holders()));
+    prepare(machine, id);
+  }
+  const votes = new Map(NODES.map((id) => [id, 1]));
+  let ais!: AisCluster;
+  const plugins = (id: number) => [
+    ...quorumPlugins(id, votes),
+    id === older ? olderPlugin(amfPlugin, 0, 25) : amfPlugin,
+  ];
+  await AisCluster.of(NODES, plugins, {
+    capabilities: (id, made) => {
+      ais = made;
+      return machines.get(id)!.capabilities;
+    },
+  });
+  const run = async (milliseconds: number): Promise<void> => {
+    for (let left = milliseconds; left > 0; left -= STEP_MS) {
+      await ais.quiet(STEP_MS);
+      for (const machine of machines.values()) machine.advance();
+    }
+    expect(overlaps, 'nodes that were active at once').to.deep.equal([]);
+  };
+  const kill = (id: number): void => {
+    machines.get(id)!.daemonDied();
+    ais.cluster.crash(id);
+  };
+  const load = async (text: string) => {
+    const amf = await ais.settled(libraries.amf(ais.cluster.program(1), undefined).initialize({}, B_01_01));
+    return ais.settled(amf.load(text, 'new.json'));
+  };
+  await run(2000);
+  return { ais, first: machines.get(1)!, holders, run, kill, load };
+}
+
+describe('AMF components with an agent', () => {
+  it('are probed, started on one node, monitored, and restarted after a failed check', async () => {
+    const { first, holders, run } = await threeNodes();
+    expect(first.calls.slice(0, 3)).to.deep.equal(['monitor a', 'start a', 'monitor a']);
+    first.active.clear();
+    first.calls.length = 0;
+    await run(1000);
+    expect(first.calls.slice(0, 3)).to.deep.equal(['monitor a', 'stop a', 'start a']);
+    expect(holders()).to.deep.equal([1]);
+  });
+
+  it('fail over from a node that lacks the agent', async () => {
+    const { holders } = await threeNodes({ prepare: (machine, id) => id === 1 && (machine.fault = () => 5) });
+    expect(holders()).to.deep.equal([2]);
+  });
+
+  it('start nowhere else after a stop that fails or hangs', async () => {
+    for (const fault of [1, 'hang'] as const) {
+      const { first, holders, run } = await threeNodes({ file: fileOf({ recovery: 'component_failover' }) });
+      first.fault = () => fault;
+      await run(15_000);
+      expect(holders()).to.deep.equal([1]);
+    }
+  });
+
+  it("wait for the guard's stop after the daemon has died", async () => {
+    const { first, holders, run, kill } = await threeNodes({ file: fileOf({ cleanupTimeout: 12_000 }) });
+    first.delayMs = () => 11_000;
+    kill(1);
+    await run(25_000);
+    expect(holders()).to.deep.equal([2]);
+  });
+
+  it('are stopped by a restarted daemon before its node serves, if the guard has died too', async () => {
+    const { ais, first, holders, run, kill } = await threeNodes({ file: fileOf({ cleanupTimeout: 12_000 }) });
+    first.hasGuards = false;
+    first.delayMs = () => 2000;
+    kill(1);
+    ais.cluster.start(1);
+    await run(25_000);
+    expect(first.calls).to.include('stop a');
+    expect(holders()).to.have.length(1);
+  });
+
+  it('are stopped by a node that loses quorum, which retries until that succeeds', async () => {
+    const { ais, first, holders, run } = await threeNodes({ file: fileOf({}, { takeoverDelay: 15_000 }) });
+    let failures = 1;
+    first.fault = (action) => (action === 'stop' && failures-- > 0 ? 1 : undefined);
+    ais.cluster.partition([1], [2, 3]);
+    await run(30_000);
+    expect(holders()).to.deep.equal([2]);
+  });
+
+  it('are stopped in a graceful shutdown, after which the others do not wait', async () => {
+    const { ais, first, holders, run } = await threeNodes({ file: fileOf({ cleanupTimeout: 60_000 }) });
+    first.delayMs = () => 1000;
+    const { host } = ais.cluster.node(1);
+    expect(host.services.find(({ engine }) => engine.name === 'amf')!.engine.stopTimeoutMs).to.be.above(60_000);
+    void host.prepareStop().then(() => ais.cluster.node(1).leave());
+    await run(3000);
+    expect(holders()).to.deep.equal([2]);
+  });
+
+  it('are stopped with their old parameters and started with the new ones', async () => {
+    const { first, holders, run, load } = await threeNodes();
+    expect((await load(fileOf({ parameters: { name: 'b' } }))).join()).to.contain('is restarted with its new settings');
+    await run(3000);
+    expect(holders()).to.deep.equal([]);
+    expect(first.calls).to.include('stop a').and.not.include('stop b');
+  });
+
+  it('are refused while a node of an earlier release is on the ring', async () => {
+    const { ais, holders, load } = await threeNodes({ older: 3 });
+    expect(holders()).to.deep.equal([]);
+    expect((await load(fileOf()).catch((error: Error) => error.message)).toString()).to.contain(
+      'upgrade all nodes first',
+    );
+    ais.cluster.close();
+  });
+
+  it('leave the configuration of other components as it was', () => {
+    const file = { applications: { app: { nodes: ['1'], components: { a: { command: '/a' } } } } };
+    const configuration = readConfiguration(JSON.stringify(file), 'amf.json');
+    expect(configuration.takeoverDelay).to.equal(0);
+    expect(JSON.stringify(configuration)).not.to.match(/agent|parameters|monitor/);
+  });
+
+  for (const [settings, problem] of [
+    [{ agent: 'nginx' }, /amf.json:1: component "a": "nginx" is not a resource agent/],
+    [{ agent: 'systemd:nginx' }, /only an OCF agent has parameters/],
+    [{ agent: undefined, command: '/a' }, /parameters needs an agent/],
+    [{ user: 'www' }, /it has an agent and user/],
+    [{ category: 'sa_aware' }, /must be local/],
+  ] as const) {
+    it(`reject ${JSON.stringify(settings)}`, () => {
+      expect(() => readConfiguration(fileOf(settings), 'amf.json')).to.throw(problem);
+    });
+  }
+});
