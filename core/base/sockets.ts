@@ -5,7 +5,7 @@ export interface ListenOptions {
   readonly everybody?: boolean;
   /** The file's mode, for others to connect: 0o660 is the daemon's user and group. */
   readonly mode?: number;
-  /** Reports the user of each connection. */
+  /** Finds out the user of each connection, for `peerUserOf`. */
   readonly identify?: boolean;
   /** Creates the file's directory if it is missing. */
   readonly createDirectory?: boolean;
@@ -15,11 +15,15 @@ export type SocketEvent =
   | { readonly kind: 'listening' }
   /** The path cannot be bound; no event follows. */
   | { readonly kind: 'failed'; readonly why: string }
-  /** With the option `identify`, `uid` is the peer's user, unless that is unknown. */
-  | { readonly kind: 'connected'; readonly connection: number; readonly uid?: number }
+  | { readonly kind: 'connected'; readonly connection: number }
   | { readonly kind: 'received'; readonly connection: number; readonly bytes: Uint8Array }
   /** The connection was closed by either side, or because its peer did not read. */
   | { readonly kind: 'ended'; readonly connection: number };
+
+/** The user that has connected; undefined if that is unknown, or without the option `identify`. */
+export function peerUserOf(event: SocketEvent & { readonly kind: 'connected' }): number | undefined {
+  return (event as { readonly uid?: number }).uid;
+}
 
 export interface ListeningSocket {
   /** Does nothing for a connection that has ended. */

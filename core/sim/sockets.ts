@@ -59,7 +59,7 @@ export class SimulatedSockets {
     if (emit === undefined) throw new Error(`nobody listens at ${path}`);
     const connection = new SimulatedConnection(this.connections.size + 1, emit);
     this.connections.set(connection.id, connection);
-    emit({ kind: 'connected', connection: connection.id, uid });
+    emit({ kind: 'connected', connection: connection.id, ...{ uid } });
     return connection;
   }
 

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect } from 'chai';
@@ -11,6 +10,7 @@ import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
 import { loadNative } from '../../core/platform/native.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { EngineUser } from '../daemon/engine-user.js';
+import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 
 const TIMEOUT_MS = 60_000;

@@ -85,7 +85,7 @@ class LocalSocket implements ListeningSocket {
   private connected(socket: Socket): void {
     const connection = ++this.accepted;
     this.connections.set(connection, socket);
-    const uid = this.options.identify === true ? peerUserOf(socket) : undefined;
+    const uid = this.options.identify === true ? userOf(socket) : undefined;
     this.port.emit({ kind: 'connected', connection, ...(uid !== undefined && { uid }) });
     socket.on('data', (bytes) => this.port.emit({ kind: 'received', connection, bytes: new Uint8Array(bytes) }));
     socket.on('error', () => socket.destroy());
@@ -130,7 +130,7 @@ function createDirectoryOf(path: string): void {
 }
 
 /** Node.js has no public way to a socket's descriptor. */
-function peerUserOf(socket: Socket): number | undefined {
+function userOf(socket: Socket): number | undefined {
   const fd = (socket as { _handle?: { fd?: number } })._handle?.fd;
   return fd === undefined ? undefined : loadNative().peerUser(fd);
 }

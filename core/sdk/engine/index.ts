@@ -102,6 +102,7 @@ export type {
   RunningProcess,
   WatchedEnd,
 } from '../../base/processes.js';
+export { peerUserOf } from '../../base/sockets.js';
 export type { ListenOptions, ListeningSocket, SocketEvent, Sockets } from '../../base/sockets.js';
 export type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
 export type { NextConfiguration, NodeControl, ReloadOrder } from '../../services/cfg/control.js';

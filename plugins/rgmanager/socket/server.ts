@@ -1,3 +1,4 @@
+import { peerUserOf } from 'chorale/sdk/engine';
 import type { ListeningSocket, Logger, SocketEvent, Sockets } from 'chorale/sdk/engine';
 import { RESULT_NUMBERS } from '../types.js';
 import type { Manager, ManagerRequest, RequestResult } from '../types.js';
@@ -41,7 +42,7 @@ export class ToolServer {
       );
     }
     const id = event.connection;
-    if (event.kind === 'connected') return this.accept(id, event.uid);
+    if (event.kind === 'connected') return this.accept(id, peerUserOf(event));
     if (event.kind === 'ended') return this.forget(id);
     const connection = this.connections.get(id);
     if (connection === undefined) return;

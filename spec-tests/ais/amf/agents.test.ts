@@ -16,17 +16,20 @@ function fileOf(settings: object = {}, cluster: object = {}): string {
   return JSON.stringify({ ...cluster, applications: { app: { nodes: NODES.map(String), components } } });
 }
 
-async function threeNodes({
-  file = fileOf(),
-  older = 0,
-  prepare = (_machine: AgentMachine, _id: number): unknown => undefined,
-} = {}) {
+interface Setup {
+  readonly file?: string;
+  /** The node of an earlier release. */
+  readonly older?: number;
+  readonly prepare?: (machine: AgentMachine, id: number) => unknown;
+}
+
+async function threeNodes({ file = fileOf(), older, prepare }: Setup = {}) {
   const machines = new Map(NODES.map((id) => [id, new AgentMachine(id, () => ais.cluster, file)]));
   const holders = (): number[] => NODES.filter((id) => machines.get(id)!.active.has('a'));
   const overlaps: number[][] = [];
   for (const [id, machine] of machines) {
     machine.activated = () => void (holders().length > 1 && overlaps.push(holders()));
-    prepare(machine, id);
+    prepare?.(machine, id);
   }
   const votes = new Map(NODES.map((id) => [id, 1]));
   let ais!: AisCluster;
