@@ -14,13 +14,6 @@ describe("V8's memory for a daemon's new objects", function () {
     return (JSON.parse(execFileSync(process.execPath, node, { encoding: 'utf8', env })) as { bytes: number }).bytes;
   };
 
-  if (!process.versions.v8.startsWith('11.')) {
-    it("is left to V8's defaults after Node.js 20", () => {
-      expect(bytes()).to.be.above(4 * 1024 * 1024);
-    });
-    return;
-  }
-
   it('grows to 4 MiB, and no further while a daemon starts', () => {
     expect(bytes()).to.equal(4 * 1024 * 1024);
   });
