@@ -24,6 +24,7 @@ import { wholeNumber } from './whole-number.js';
 interface Options {
   readonly only?: readonly Section[];
   readonly quick: boolean;
+  readonly normalPriority: boolean;
   readonly runs?: number;
   readonly otherRuns?: number;
   readonly seconds?: number;
@@ -44,12 +45,19 @@ const command = new Command('bench')
   .description('Compare Chorale with Corosync on netlab hosts (needs root). Nothing else should run meanwhile.')
   .addOption(new Option('--only <section,...>', `some of ${SECTIONS.join(', ')} (default: all)`).argParser(sectionsOf))
   .option('--quick', 'one short run of everything, as a smoke test', false)
+  .option('--normal-priority', 'run the daemons with sched_rr: no', false)
   .option('--runs <n>', `runs on three nodes and udpu (default: ${DEFAULTS.mainRuns})`, wholeNumber(1, 100))
   .option('--other-runs <n>', `runs on other rings (default: ${DEFAULTS.otherRuns})`, wholeNumber(1, 100))
   .option('--seconds <s>', `flood duration; shorter on other rings (default: ${DEFAULTS.seconds})`, seconds)
   .option('--at-most <minutes>', 'start no further step after this time', wholeNumber(1, 1000), 30)
   .option('--plan', 'only print what would be measured, and how long that takes', false)
-  .addOption(new Option('--resume <file>', 'resume the comparison that --json wrote').conflicts(['only', 'quick']))
+  .addOption(
+    new Option('--resume <file>', 'resume the comparison that --json wrote').conflicts([
+      'only',
+      'quick',
+      'normalPriority',
+    ]),
+  )
   .option('--show <file>', 'measure nothing: show the comparison that --json wrote')
   .option('--json <file>', 'where to write all figures', 'bench-result.json')
   .option('--picture <file>', 'where to draw throughput and latency by size', 'bench-result.svg')
@@ -79,10 +87,11 @@ function settingsOf(options: Options): Settings {
     otherRuns: Math.min(mainRuns, otherRuns ?? usual.otherRuns),
     seconds: seconds ?? usual.seconds,
     idleSeconds: usual.idleSeconds,
+    realTime: !options.normalPriority,
   };
 }
 
-/** Daemons and clients inherit the scheduling policy of this process. */
+/** Clients inherit the scheduling policy of this process. */
 function refuseRealTime(): void {
   const own = readScheduling('self');
   if (own.policy === 'SCHED_OTHER') return;
@@ -131,7 +140,7 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
   };
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   try {
-    laboratory = new Laboratory();
+    laboratory = new Laboratory(settings.realTime === true);
     const from = performance.now();
     for (const [i, step] of steps.entries()) {
       if (signal.aborted || performance.now() - from > options.atMost * 60_000) break;

@@ -111,6 +111,7 @@ export class ClientWorker implements Worker {
       cpuPercent: most((node) => (100 * (after[node]!.cpuSeconds - before[node]!.cpuSeconds)) / passed),
       wakeupsPerSecond: most((node) => (after[node]!.wakeups - before[node]!.wakeups) / passed),
       residentMegabytes: most((node) => after[node]!.residentBytes) / 1e6,
+      proportionalMegabytes: this.ring.proportionalMegabytes,
     };
   }
 

@@ -1,11 +1,18 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { configurationOf } from '../ring/cluster-config.js';
 import { DaemonProcess } from '../ring/daemon-process.js';
 import type { System } from '../ring/daemon-process.js';
 import type { Hosts } from '../ring/hosts.js';
-import { forgetPeak, readScheduling, readUdpOverflows, schedulingText, usageOf } from '../ring/proc.js';
+import {
+  forgetPeak,
+  readProportionalBytes,
+  readScheduling,
+  readUdpOverflows,
+  schedulingText,
+  usageOf,
+} from '../ring/proc.js';
 import type { Usage } from '../ring/proc.js';
 import type { Ring } from './plan.js';
 
@@ -28,13 +35,22 @@ export class DaemonRing {
   ) {}
 
   /** Starts the daemons and waits until all are on one ring. */
-  static async form(hosts: Hosts, system: System, { nodes, transport }: Ring): Promise<DaemonRing> {
+  static async form(
+    hosts: Hosts,
+    system: System,
+    { nodes, transport, isPinned }: Ring,
+    realTime: boolean,
+  ): Promise<DaemonRing> {
+    if (isPinned === true && nodes > availableParallelism()) throw new Error(`this ring needs ${nodes} CPUs`);
     const directory = mkdtempSync(join(tmpdir(), `${system}-bench-`));
     const configuration = join(directory, 'corosync.conf');
     const addressOf = (id: number): string => hosts.addressOf(id);
     const { network } = hosts;
-    writeFileSync(configuration, configurationOf({ nodes, transport, addressOf, network, spinning: false }));
-    const start = (host: number) => new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`));
+    writeFileSync(configuration, configurationOf({ nodes, transport, addressOf, network, spinning: false, realTime }));
+    const start = (host: number) =>
+      new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`), {
+        cpu: isPinned === true ? host - 1 : undefined,
+      });
     const ring = new DaemonRing(directory, start);
     try {
       for (let host = 1; host <= nodes; host++) ring.daemons.push(start(host));
@@ -75,6 +91,11 @@ export class DaemonRing {
 
   usages(): Usage[] {
     return this.daemons.map(({ pid }) => usageOf(pid));
+  }
+
+  /** The largest PSS: resident memory, with each shared page divided among the processes that map it. */
+  get proportionalMegabytes(): number {
+    return Math.max(...this.daemons.map(({ pid }) => readProportionalBytes(pid))) / 1e6;
   }
 
   async counters(): Promise<Counters> {

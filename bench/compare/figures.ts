@@ -32,6 +32,8 @@ export interface Values {
   readonly wakeupsPerSecond?: number;
   /** Resident memory of the largest daemon. */
   readonly residentMegabytes?: number;
+  /** The largest PSS. */
+  readonly proportionalMegabytes?: number;
   /** Time from a daemon's start until it accepts clients, and until it has joined the full ring. */
   readonly secondsToServe?: number;
   readonly secondsToJoin?: number;
@@ -61,6 +63,7 @@ const P99 = figure('microsecondsP99', 'p99 µs', 'less');
 const CPU_PERCENT = figure('cpuPercent', 'CPU %', 'less');
 const WAKEUPS = figure('wakeupsPerSecond', 'wake-ups/s', 'less');
 const RESIDENT = figure('residentMegabytes', 'RSS MB', 'less');
+const PROPORTIONAL = figure('proportionalMegabytes', 'PSS MB', 'less');
 const TO_SERVE = figure('secondsToServe', 's until it serves', 'less');
 const TO_JOIN = figure('secondsToJoin', 's until it has joined', 'less');
 const CALLS = figure('callsPerSecond', 'calls/s', 'more');
@@ -103,7 +106,7 @@ export function headlinesOf(work: Work): readonly Figure[] {
     case 'group ping':
       return [P50, P99];
     case 'idle':
-      return [CPU_PERCENT, WAKEUPS, RESIDENT];
+      return [CPU_PERCENT, WAKEUPS, RESIDENT, PROPORTIONAL];
   }
 }
 
@@ -136,7 +139,7 @@ const MAIN_LOADS: ReadonlyMap<number, number> = new Map([
 ]);
 
 /** Upper bounds for a daemon's footprint. */
-const MAX_FOOTPRINT: Values = { cpuPercent: 0.5, residentMegabytes: 80, secondsToServe: 1 };
+const MAX_FOOTPRINT: Values = { cpuPercent: 0.5, residentMegabytes: 80, secondsToServe: 0.4 };
 
 const below = (limit?: number): Goal | undefined => (limit === undefined ? undefined : { of: 'chorale', below: limit });
 

@@ -53,8 +53,8 @@ export class Laboratory {
   private readonly estimates = new Map<string, number>();
   private readonly schedulings: Record<System, Set<string>> = { chorale: new Set(), corosync: new Set() };
 
-  /** Throws if the laboratory or libcpg is missing. */
-  constructor() {
+  /** Throws if the laboratory or libcpg is missing. `realTime` leaves daemons with clients at their default priority. */
+  constructor(private readonly realTime: boolean) {
     this.hostsOf(1);
     const compile = (program: string, source: string): void => {
       execFileSync('cc', ['-O2', '-o', program, inCheckout(source), '-lcpg', '-lpthread'], { stdio: 'inherit' });
@@ -119,7 +119,7 @@ export class Laboratory {
       return new GroupWorker(JGroupsGroup.start(hosts, ring.nodes, encrypted, join(this.directory, 'jgroups')), warmUp);
     }
     const system = peer === 'chorale/cpg' ? 'chorale' : peer;
-    const daemons = await DaemonRing.form(hosts, system, ring);
+    const daemons = await DaemonRing.form(hosts, system, ring, this.realTime);
     for (const one of daemons.scheduling) this.schedulings[system].add(one);
     if (!isMembersRing(ring)) return new ClientWorker(this.client, daemons);
     try {

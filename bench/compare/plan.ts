@@ -18,6 +18,7 @@ export const SECTIONS = [
   'multicast',
   'knet',
   'sealed',
+  'pinned',
   'large-ring',
   'members',
   'start',
@@ -39,6 +40,8 @@ export interface Ring {
   readonly name: string;
   readonly nodes: number;
   readonly transport: Transport;
+  /** Each node and its clients have a CPU of their own, as on separate hosts. */
+  readonly isPinned?: boolean;
 }
 
 /** A workload on a ring. Sizes are in bytes. */
@@ -102,6 +105,7 @@ const ring = (name: string, nodes: number, transport: Transport): Ring => ({ nam
 export const MAIN_RING = ring('3 nodes, udpu', 3, 'udpu');
 export const LARGE_RING = ring('32 nodes, udp', 32, 'udp');
 export const ENCRYPTED_RING = ring('3 nodes, knet, encrypted', 3, 'sealed knet');
+const PINNED_RING: Ring = { ...ring('2 nodes, one CPU each, knet, encrypted', 2, 'sealed knet'), isPinned: true };
 const OTHER_RINGS: readonly (readonly [Section, Ring])[] = [
   ['nodes', ring('2 nodes, udpu', 2, 'udpu')],
   ['nodes', ring('8 nodes, udpu', 8, 'udpu')],
@@ -158,6 +162,7 @@ export function planOf(options: PlanOptions): Job[] {
     // The cost of an idle node depends on the transport, not on the number of nodes.
     if (section === 'knet' || section === 'sealed') add(section, other, otherRuns, idle);
   }
+  add('pinned', PINNED_RING, mainRuns, ...floods(shorter), { kind: 'ping', size: 64, count: PINGS });
   for (const on of [MAIN_RING, ENCRYPTED_RING]) {
     add('start', on, mainRuns, { kind: 'first pings', size: 64, count: FIRST_PINGS }, { kind: 'start' });
   }

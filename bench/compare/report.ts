@@ -7,7 +7,11 @@ import { costsOf, rowsOf } from './results.js';
 import type { CostRow, Measurement, Row } from './results.js';
 
 /** The options of a comparison. */
-export type Settings = Omit<PlanOptions, 'sections'> & { readonly sections: readonly Section[] };
+export type Settings = Omit<PlanOptions, 'sections'> & {
+  readonly sections: readonly Section[];
+  /** Daemons with clients run at their default priority. */
+  readonly realTime?: boolean;
+};
 
 /** A comparison: its settings, measurements and derived results. */
 export interface Report {

@@ -71,6 +71,10 @@ export function usageOf(pid: number): Usage {
   };
 }
 
+export function readProportionalBytes(pid: number): number {
+  return statusField(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'), 'Pss') ?? 0;
+}
+
 /** Resets the peak RSS to the current RSS. */
 export function forgetPeak(pid: number): void {
   writeFileSync(`/proc/${pid}/clear_refs`, '5');

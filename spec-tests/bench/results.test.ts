@@ -47,7 +47,7 @@ describe('goals', () => {
       '6x or more',
     ]);
     expect(goalOfWork('ping', 'ping', 64)).to.deep.equal(['1x or less, aim 0.8x', '1x or less, aim 0.8x']);
-    expect(goalOfWork('idle', 'idle')).to.deep.equal(['< 0.5', '', '< 80']);
+    expect(goalOfWork('idle', 'idle')).to.deep.equal(['< 0.5', '', '< 80', '']);
   });
 
   it('ask that no work on another ring is slower, and a rate of 32 nodes', () => {

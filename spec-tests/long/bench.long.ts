@@ -47,7 +47,7 @@ describe('npm run bench', function () {
     const [code] = (await once(child, 'close')) as [number];
     expect(code, said.progress).to.equal(0);
     const report = JSON.parse(readFileSync(json, 'utf8')) as Report;
-    expect(report.scheduling).to.match(/^SCHED_OTHER, nice -?\d+$/);
+    expect(report.scheduling).to.match(/^SCHED_RR \d+$/);
     for (const work of ['ping 64 B', 'ping 64 B beside a flood of 1000 B', 'load 64 B', 'load 1000 B']) {
       const row = report.rows.find((one) => one.work === work)!;
       expect(row.systems.chorale!.median, work).to.be.above(0);
