@@ -288,7 +288,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     message.set(this.header);
     message.set(body, OPERATION_BYTES);
     if (this[DURABLE]?.volatile.has(operation.id) === true) this.outbox.send(Fn.OPERATION, message);
-    else this.#originate('OPERATION', message);
+    else this.#originate('OPERATION', message, operation.safe === true ? Guarantee.SAFE : undefined);
   }
 
   /**
@@ -367,8 +367,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   /** Sends a message of the node itself, as soon as possible. */
-  #originate(kind: 'OPERATION' | 'GONE' | 'EXPIRED', body: Uint8Array): void {
-    if (this[DURABLE] === undefined) this.outbox.send(Fn[kind], body);
+  #originate(kind: 'OPERATION' | 'GONE' | 'EXPIRED', body: Uint8Array, guarantee?: Guarantee): void {
+    if (this[DURABLE] === undefined) this.outbox.send(Fn[kind], body, guarantee);
     else this[DURABLE].propose(EntryKind[kind], body);
   }
 

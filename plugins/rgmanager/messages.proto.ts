@@ -108,6 +108,121 @@ function readJson(reader: protobuf.Reader, length: number): Json {
   return message;
 }
 
+/** It is void on another ring, where the sender may have no quorum. */
+export interface OnRing {
+  ring: string;
+  json: string;
+}
+
+export const OnRing = codec('OnRing', writeOnRing, readOnRing, false);
+
+function writeOnRing(writer: protobuf.Writer, message: OnRing): void {
+  if (message.ring !== '') writer.uint32(10).string(message.ring);
+  if (message.json !== '') writer.uint32(18).string(message.json);
+}
+
+function readOnRing(reader: protobuf.Reader, length: number): OnRing {
+  const end = reader.pos + length;
+  const message: OnRing = {
+    ring: '',
+    json: '',
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.ring = reader.string();
+        break;
+      case 18:
+        message.json = reader.string();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** From a quorate node: an absent node runs nothing. */
+export interface Release {
+  ring: string;
+  node: number;
+  /** False: the configuration does without fencing. */
+  isFenced: boolean;
+}
+
+export const Release = codec('Release', writeRelease, readRelease, false);
+
+function writeRelease(writer: protobuf.Writer, message: Release): void {
+  if (message.ring !== '') writer.uint32(10).string(message.ring);
+  if (message.node !== 0) writer.uint32(16).uint32(message.node);
+  if (message.isFenced !== false) writer.uint32(24).bool(message.isFenced);
+}
+
+function readRelease(reader: protobuf.Reader, length: number): Release {
+  const end = reader.pos + length;
+  const message: Release = {
+    ring: '',
+    node: 0,
+    isFenced: false,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.ring = reader.string();
+        break;
+      case 16:
+        message.node = reader.uint32();
+        break;
+      case 24:
+        message.isFenced = reader.bool();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** The sender has written this version of the flags to its disk, or has failed to. */
+export interface Saved {
+  version: number;
+  hasFailed: boolean;
+}
+
+export const Saved = codec('Saved', writeSaved, readSaved, false);
+
+function writeSaved(writer: protobuf.Writer, message: Saved): void {
+  if (!Object.is(message.version, 0)) writer.uint32(9).double(message.version);
+  if (message.hasFailed !== false) writer.uint32(16).bool(message.hasFailed);
+}
+
+function readSaved(reader: protobuf.Reader, length: number): Saved {
+  const end = reader.pos + length;
+  const message: Saved = {
+    version: 0,
+    hasFailed: false,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 9:
+        message.version = reader.double();
+        break;
+      case 16:
+        message.hasFailed = reader.bool();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 /** Binary data is not copied, and a string is encoded as UTF-8. */
 function toBytes(value: unknown, what: string): Uint8Array {
   if (value instanceof Uint8Array) return value;

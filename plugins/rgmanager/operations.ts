@@ -1,7 +1,24 @@
-import { Nothing, SERVICE_IDS, local, notice } from 'chorale/sdk/library';
-import { Json, Request, Text } from './messages.proto.js';
+import { Nothing, SERVICE_IDS, local, notice, ordered } from 'chorale/sdk/library';
+import { Json, OnRing, Release, Request, Saved, Text } from './messages.proto.js';
 
 export const SERVICE = { id: SERVICE_IDS.rgmanager, name: 'rgmanager' } as const;
+
+/** A node acts on a decision only if every member has the messages that led to it, and so knows whom to fence. */
+const safe = { safe: true };
+
+/** Operations that only nodes send. */
+export const NodeOperations = {
+  /** Introduction. */
+  introduce: ordered(0, OnRing, Nothing, safe),
+  /** Report[]. */
+  report: ordered(1, Json, Nothing, safe),
+  release: ordered(2, Release, Nothing, safe),
+  /** ManagerRequest with an `id`. */
+  request: ordered(3, OnRing, Nothing, safe),
+  saved: ordered(4, Saved, Nothing, safe),
+  /** The nodes that are not ready yet are no longer awaited. */
+  settled: ordered(5, Nothing, Nothing, safe),
+} as const;
 
 export const Operations = {
   /** RequestResult, when the request has been carried out or refused. */

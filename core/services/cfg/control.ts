@@ -11,6 +11,9 @@ export interface NextConfiguration extends Pick<ConfigurationView, 'get' | 'keys
 /** Replaces the node's own reload. On failure `done` gets the reason. */
 export type ReloadOrder = (done: (problem?: string) => void) => void;
 
+/** Examines a configuration before it is applied. `done` must be called once, with the reason if it is refused. */
+export type ConfigurationCheck = (next: NextConfiguration, done: (refusal?: string) => void) => void;
+
 /** The `cfg` capability: control of the node for other services. */
 export interface NodeControl {
   /** Leaves the ring gracefully and stops the daemon. */
@@ -21,4 +24,6 @@ export interface NodeControl {
   readConfiguration(done: (next: NextConfiguration | string) => void): void;
   /** Delegates all later reloads of this node to `order`. Undefined restores the node's own reload. */
   takeReloads(order: ReloadOrder | undefined): void;
+  /** Lets `check` refuse what `readConfiguration` reads, until the function returned is called. */
+  checkConfigurations?(check: ConfigurationCheck): () => void;
 }

@@ -9,7 +9,7 @@ import { ValueType } from '../../protocol/cmap.js';
 import { Refusals, ringHandlers } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
-import type { NextConfiguration, NodeControl, ReloadOrder } from './control.js';
+import type { ConfigurationCheck, NextConfiguration, NodeControl, ReloadOrder } from './control.js';
 import type { CfgEffects, CfgNetwork, NextKeys } from './effects.js';
 import { KeyRotation } from './key-rotation.js';
 import { KeyIds } from './key-store.js';
@@ -56,6 +56,7 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   private readonly reloads: { readonly done: ReloadDone; readonly next?: NextKeys }[] = [];
   private reloadRunning = false;
   private order: ReloadOrder | undefined;
+  private readonly checks = new Set<ConfigurationCheck>();
 
   constructor(dependencies: CfgDependencies) {
     this.dependencies = dependencies;
@@ -152,7 +153,18 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   readConfiguration(done: (next: NextConfiguration | string) => void): void {
     const { effects } = this.dependencies;
     if (effects.readNext === undefined) return done('this node has no configuration to reload');
-    effects.readNext((next, problem) => done(next === undefined ? problem! : this.toBeUsed(next, problem)));
+    const examine = (next: NextConfiguration, [check, ...rest]: ConfigurationCheck[]): void => {
+      if (check === undefined || next.refusal !== undefined) return done(next);
+      check(next, (refusal) => examine(refusal === undefined ? next : { ...next, refusal }, rest));
+    };
+    effects.readNext((next, problem) =>
+      next === undefined ? done(problem!) : examine(this.toBeUsed(next, problem), [...this.checks]),
+    );
+  }
+
+  checkConfigurations(check: ConfigurationCheck): () => void {
+    this.checks.add(check);
+    return () => void this.checks.delete(check);
   }
 
   takeReloads(order: ReloadOrder | undefined): void {

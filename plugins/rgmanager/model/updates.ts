@@ -15,10 +15,13 @@ export function chooseConfiguration(cluster: Cluster): void {
   const isValid = ({ error }: Offer): number => Number(error === undefined);
   const votes = ({ key }: Offer): number => offers.filter((other) => other.key === key).length;
   const [best] = [...offers].sort((a, b) => isValid(b) - isValid(a) || b.version - a.version || votes(b) - votes(a));
-  if (best === undefined || best.key === state.policyKey) return;
-  if (state.hasServed && !offers.every((offer) => isValid(offer) && offer.key === best.key)) return;
-  state.policyKey = best.key;
-  apply(cluster, state.offered[best.key]!);
+  if (best === undefined) return;
+  const isAgreed = !state.hasServed || offers.every((offer) => isValid(offer) && offer.key === best.key);
+  if (isAgreed && best.key !== state.policyKey) {
+    state.policyKey = best.key;
+    apply(cluster, state.offered[best.key]!);
+  }
+  state.hasServed ||= participants.some((nodeId) => cluster.isReady(nodeId));
 }
 
 /** Drops a service that is no longer configured, and runs nowhere. */

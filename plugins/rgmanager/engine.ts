@@ -1,0 +1,352 @@
+import { CLUSTER_DOCUMENT_KEY, LATER, ReplicatedEngine, formatRingId, parseClusterDocument } from 'chorale/sdk/engine';
+import type {
+  Activation,
+  Branch,
+  Client,
+  Configuration,
+  Machine,
+  OwnerId,
+  PluginContext,
+  Power,
+} from 'chorale/sdk/engine';
+import { SaError } from 'chorale/sdk/library';
+import type { Nothing, Operation } from 'chorale/sdk/library';
+import type { Resource } from './configuration/types.js';
+import { Configurations } from './local/configurations.js';
+import { Executor } from './local/executor.js';
+import { FlagStore } from './local/flag-store.js';
+import { Loader } from './local/loader.js';
+import type { Load } from './local/loader.js';
+import { Member } from './local/member.js';
+import { Cluster } from './model/cluster.js';
+import type { Effects } from './model/cluster.js';
+import { install, introduce, mergeStates, release } from './model/membership.js';
+import type { Introduction } from './model/membership.js';
+import { applyRequest } from './model/requests.js';
+import { schedule } from './model/scheduler.js';
+import { ManagerState } from './model/state.js';
+import type { Report } from './model/state.js';
+import { applyReport } from './model/transitions.js';
+import { chooseConfiguration } from './model/updates.js';
+import type { RunnerEvents, ServiceRunner } from './node/types.js';
+import { NodeOperations, Operations, SERVICE, event } from './operations.js';
+import { OriginalTools } from './socket/tools.js';
+import { eventTextOf, explanationOf, previewOf, serviceStatusOf, statusOf } from './status.js';
+import type { LocalView } from './status.js';
+import { SERVICE_ACTIONS, fullNameOf } from './types.js';
+import type { Explanation, Manager, ManagerEvent, ManagerRequest, ManagerStatus, RequestResult } from './types.js';
+
+const FOR_ROOT: readonly number[] = [Operations.request.id, Operations.preview.id];
+const ACTIONS: readonly string[] = [...SERVICE_ACTIONS, 'lock', 'unlock'];
+const MAX_HISTORY = 500;
+const MAX_NAME_LENGTH = 256;
+/** The time that a shutdown allows for a resource whose agent names no timeout, and for the probes and messages. */
+const DEFAULT_STOP_MS = 60_000;
+
+/** What the engine needs of the machine. A simulation replaces it. */
+export interface Environment {
+  readonly load: Load;
+  createRunner(events: RunnerEvents): ServiceRunner;
+}
+
+/** The resource manager. `model/` has the replicated rules and `local/` this node's part; this class connects them to the ring and the clients. */
+export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Manager {
+  readonly history: ManagerEvent[] = [];
+  private readonly configurations = new Configurations(this.log, () => this.state.policy.hash);
+  private readonly flags: FlagStore;
+  private readonly executor: Executor;
+  private readonly member: Member;
+  private readonly loader: Loader;
+  private readonly tools: OriginalTools;
+  private readonly followers = new Set<OwnerId>();
+  private readonly callers = new Map<number, (result: RequestResult) => void>();
+  private lastCall = 0;
+  private cluster = new Cluster(this.state, this.effects);
+  private ringId = '';
+  private members: readonly number[] = [];
+  /** Reports wait here while earlier ones are on their way, so that a burst takes few messages. */
+  private reports: Report[] = [];
+  private isReporting = false;
+
+  constructor(
+    private readonly context: PluginContext,
+    private readonly environment: Environment,
+  ) {
+    super(context, { ...SERVICE, catchUp: false }, new ManagerState());
+    const { configurations, nodeId } = this;
+    this.flags = new FlagStore(context.store, this.clock, (version, hasFailed) =>
+      this.command(NodeOperations.saved, { version, hasFailed }),
+    );
+    this.executor = new Executor({
+      ...{ nodeId, configurations },
+      createRunner: (events) => environment.createRunner(events),
+      report: (report) => this.report(report),
+      changed: () => this.member.update(),
+      hardRecover: (service) => this.hardRecover(service),
+    });
+    this.tools = new OriginalTools(context, this, () => this.executor.services.length > 0);
+    this.member = new Member({
+      ...{ context, configurations, executor: this.executor, flags: this.flags },
+      cluster: () => this.cluster,
+      originalNodes: () => this.tools.originalNodes((other) => this.ring.servicesOf?.(other)?.has(this.id) ?? true),
+      introduce: (one) => this.command(NodeOperations.introduce, { ring: this.ringId, json: JSON.stringify(one) }),
+      release: (node, isFenced) => this.command(NodeOperations.release, { ring: this.ringId, node, isFenced }),
+      settled: () => this.command(NodeOperations.settled, {}),
+      quorumLost: () => this.endCalls({ code: 'noQuorum', text: 'this node has lost quorum: ask a node that has it' }),
+    });
+    this.loader = new Loader(context, environment.load, (root, configuration) => {
+      configurations.add(root, configuration);
+      this.member.update();
+    });
+    this.serveNodes();
+    this.serveClients();
+  }
+
+  // Manager
+
+  get status(): ManagerStatus {
+    return statusOf(this.cluster, this.view);
+  }
+
+  explain(service: string): Explanation | undefined {
+    const record = this.state.services[fullNameOf(service)];
+    return record && explanationOf(this.cluster, record, this.view, this.history);
+  }
+
+  request(request: ManagerRequest, done: (result: RequestResult) => void): void {
+    const { action, service = '', nodeId, by = 'a program' } = request;
+    if (!ACTIONS.includes(action)) return done({ code: 'invalid', text: `give one of ${ACTIONS.join(', ')}` });
+    if (!this.context.quorum.quorate) return done({ code: 'noQuorum', text: 'this node is not quorate' });
+    if (this.state.policyKey === '' || this.state.nodes[this.nodeId]?.presence === undefined)
+      return done({ code: 'tryAgain', text: 'the resource manager is starting: try again' });
+    const id = ++this.lastCall;
+    this.callers.set(id, done);
+    const names = { service: service.slice(0, MAX_NAME_LENGTH), by: by.slice(0, MAX_NAME_LENGTH) };
+    this.command(NodeOperations.request, { ring: this.ringId, json: JSON.stringify({ id, action, nodeId, ...names }) });
+  }
+
+  dump(): unknown {
+    return { ...this.status, history: this.history };
+  }
+
+  // ServiceEngine
+
+  get stopTimeoutMs(): number {
+    const timeOf = ({ actions, children }: Resource): number =>
+      (actions.find(({ name }) => name === 'stop')?.timeoutMs || DEFAULT_STOP_MS) +
+      children.reduce((sum, child) => sum + timeOf(child), 0);
+    return this.executor.services.reduce((sum, { root }) => sum + timeOf(root), DEFAULT_STOP_MS);
+  }
+
+  start(): void {
+    this.flags.load(this.log);
+    this.loader.start();
+    this.tools.start();
+  }
+
+  ringLeft(): void {
+    this.member.ringChanged();
+  }
+
+  configurationChanged({ members }: Configuration): void {
+    this.members = members;
+    this.member.ringChanged();
+  }
+
+  prepareStop(done: () => void): void {
+    this.member.leave(done);
+  }
+
+  override stop(): void {
+    this.isolated();
+    super.stop();
+  }
+
+  /** The services keep running. The others leave them alone until this node probes them, or is fenced. */
+  isolated(): void {
+    this.loader.stop();
+    this.tools.stop();
+    this.executor.runner.close();
+  }
+
+  // ReplicatedEngine
+
+  protected override allow({ uid }: Client, operation: number): void {
+    if (FOR_ROOT.includes(operation) && uid !== 0 && uid !== this.context.capability<Machine>('machine').userId())
+      throw new SaError('ERR_ACCESS', 'this operation requires root or the user that the daemon runs as');
+  }
+
+  protected override stage(): ManagerState {
+    return new ManagerState();
+  }
+
+  protected override *snapshot({ services, offered, policy, ...rest }: ManagerState): Iterable<Uint8Array> {
+    const encoder = new TextEncoder();
+    for (const part of [rest, { policy }, { offered }, { services }]) yield encoder.encode(JSON.stringify(part));
+  }
+
+  protected override load(stage: ManagerState, record: Uint8Array): void {
+    Object.assign(stage, JSON.parse(new TextDecoder().decode(record)));
+  }
+
+  protected override merge(branches: readonly Branch<ManagerState>[]): ManagerState {
+    return mergeStates(branches);
+  }
+
+  protected override activated({ ringId }: Activation): void {
+    this.ringId = formatRingId(ringId);
+    this.cluster = new Cluster(this.state, this.effects);
+    this.installParticipants();
+    if (this.state.nodes[this.nodeId]?.presence === undefined)
+      this.endCalls({ code: 'tryAgain', text: 'this node has rejoined the cluster: check the status, and try again' });
+    this.member.synchronized();
+  }
+
+  protected override nodeStopped(): void {
+    // The synchronization that is running will find the engine gone.
+    if (this.ring.synchronizing) return;
+    this.installParticipants();
+    this.member.reintroduce();
+  }
+
+  protected override ownersGone(): void {
+    // A request goes on without its client.
+  }
+
+  protected override clientGone(owner: OwnerId): void {
+    this.followers.delete(owner);
+  }
+
+  private installParticipants(): void {
+    install(this.cluster, new Map([...this.participants].map(([nodeId, { run }]) => [nodeId, run])));
+  }
+
+  private serveNodes(): void {
+    this.fromNodes(NodeOperations.introduce, ({ ring, json }, node) => {
+      if (ring !== this.ringId) return;
+      introduce(this.cluster, node, JSON.parse(json) as Introduction);
+      chooseConfiguration(this.cluster);
+      if (node === this.nodeId) this.member.introduced();
+    });
+    this.fromNodes(NodeOperations.report, ({ json }, node) => {
+      const reports = JSON.parse(json) as Report[];
+      for (const report of reports) applyReport(this.cluster, node, report);
+      if (node !== this.nodeId) return;
+      for (const report of reports) this.executor.delivered(report);
+      this.isReporting = false;
+      this.report();
+    });
+    this.fromNodes(NodeOperations.release, ({ ring, node, isFenced }) => {
+      if (ring === this.ringId) release(this.cluster, node, isFenced);
+    });
+    this.fromNodes(NodeOperations.request, ({ ring, json }, node) => {
+      const { id, ...request } = JSON.parse(json) as ManagerRequest & { id: number };
+      if (ring === this.ringId) return applyRequest(this.cluster, { node, run: this.runOf(node), id }, request);
+      const done = node === this.nodeId ? this.callers.get(id) : undefined;
+      if (done !== undefined && this.callers.delete(id)) this.request(request, done);
+    });
+    this.fromNodes(NodeOperations.saved, ({ version, hasFailed }, node) => {
+      Object.assign(this.state.nodes[node]!, { saved: version, hasDiskError: hasFailed });
+    });
+    this.fromNodes(NodeOperations.settled, () => {
+      this.state.isSettling = false;
+    });
+  }
+
+  private fromNodes<Q>(operation: Operation<Q, Nothing>, handle: (request: Q, node: number) => void): void {
+    this.serve(operation, (request, { owner, node, time }) => {
+      if (!owner.endsWith('.0')) throw new SaError('ERR_BAD_OPERATION', 'only nodes may send this operation');
+      this.cluster.timeMs = Number(time / 1_000_000n);
+      handle(request, node);
+      schedule(this.cluster);
+      this.member.update();
+      return LATER;
+    });
+  }
+
+  private serveClients(): void {
+    const json = (value: unknown): { json: string } => ({ json: JSON.stringify(value) });
+    this.serveLocal(Operations.status, () => json(this.status));
+    this.serveLocal(Operations.history, () => json(this.history));
+    this.serveLocal(Operations.follow, (_nothing, { owner }) => {
+      this.followers.add(owner);
+      return {};
+    });
+    this.serveLocal(Operations.explain, ({ text }) => {
+      const explanation = this.explain(text);
+      if (explanation === undefined) throw new SaError('ERR_NOT_EXIST', `there is no ${fullNameOf(text)}`);
+      return json(explanation);
+    });
+    this.serveLocal(Operations.request, ({ action, service, node, by }, to) => {
+      const request = { action: action as ManagerRequest['action'], service, nodeId: node, by };
+      this.request(request, (result) => this.reply(to, Operations.request, json(result)));
+      return LATER;
+    });
+    this.serveLocal(Operations.preview, ({ text }, to) => {
+      try {
+        parseClusterDocument(text);
+      } catch (error) {
+        throw new SaError('ERR_INVALID_PARAM', (error as Error).message);
+      }
+      const keys = { get: (key: string) => (key === CLUSTER_DOCUMENT_KEY ? text : undefined), keys: () => [] };
+      this.environment.load(keys, (_root, next) => {
+        const current = this.configurations.inEffect?.configuration;
+        this.reply(to, Operations.preview, json(previewOf(this.cluster, current, next)));
+      });
+      return LATER;
+    });
+  }
+
+  private report(...reports: Report[]): void {
+    this.reports.push(...reports);
+    if (this.isReporting || this.reports.length === 0) return;
+    this.isReporting = true;
+    this.command(NodeOperations.report, { json: JSON.stringify(this.reports) });
+    this.reports = [];
+  }
+
+  private get effects(): Effects {
+    return {
+      changed: (record, severity) => {
+        const [service, text] = [serviceStatusOf(this.cluster, record), eventTextOf(this.cluster, record)];
+        this.publish({ timeMs: this.cluster.timeMs, kind: 'state', service, severity, text });
+      },
+      event: (kind, severity, text) => this.publish({ timeMs: this.cluster.timeMs, kind, severity, text }),
+      answer: ({ node, run, id }, result) => {
+        const done = node === this.nodeId && run === this.runOf(node) ? this.callers.get(id) : undefined;
+        if (done !== undefined && this.callers.delete(id)) done(result);
+      },
+    };
+  }
+
+  private publish(happened: ManagerEvent): void {
+    if (this.history.push(happened) > MAX_HISTORY) this.history.shift();
+    this.log.log(happened.severity, happened.text);
+    for (const follower of this.followers) this.notify(follower, event, { json: JSON.stringify(happened) });
+  }
+
+  private endCalls(result: RequestResult): void {
+    const callers = [...this.callers.values()];
+    this.callers.clear();
+    for (const done of callers) done(result);
+  }
+
+  private hardRecover(service: string): void {
+    const subject = `${service} has failed to stop, and has hardrecovery`;
+    if (this.context.settings['reboot'] !== 'yes')
+      return this.log.log('warning', `${subject}; set reboot="yes" on the service chorale/rgmanager to allow it`);
+    this.log.log('crit', `${subject}: this node reboots`);
+    this.context.capability<Power>('power').restartMachine();
+  }
+
+  private runOf(nodeId: number): number {
+    return this.participants.get(nodeId)!.run;
+  }
+
+  private get view(): LocalView {
+    const { nodeId, members } = this;
+    const { obstacle, doesWithoutFencing, fencing } = this.member;
+    const { quorate } = this.context.quorum;
+    return { nodeId, members, quorate, obstacle, doesWithoutFencing, hasFencing: fencing !== undefined };
+  }
+}

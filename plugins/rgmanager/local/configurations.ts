@@ -1,0 +1,86 @@
+import { childrenOf, isSecretParameter } from 'chorale/sdk/engine';
+import type { ClusterElement, Logger } from 'chorale/sdk/engine';
+import { problemText } from '../configuration/types.js';
+import type { Resource, RmConfiguration, Service } from '../configuration/types.js';
+import type { Policy, ServicePolicy } from '../model/policy.js';
+import type { Offer, Presence } from '../model/state.js';
+
+/** The cluster may still switch to a configuration that this node has offered and then replaced. */
+const MAX_KEPT = 3;
+
+export interface KnownConfiguration {
+  readonly configuration: RmConfiguration;
+  readonly services: ReadonlyMap<string, Service>;
+  readonly policy: Policy;
+  readonly offer: Offer;
+}
+
+/** The configurations that this node has read: the latest, which it offers, and the earlier ones that the cluster may use. */
+export class Configurations {
+  latest: KnownConfiguration | undefined;
+  /** By hash, the oldest first. */
+  private readonly known = new Map<string, KnownConfiguration>();
+
+  constructor(
+    private readonly log: Logger,
+    private readonly hashInEffect: () => string,
+  ) {}
+
+  get inEffect(): KnownConfiguration | undefined {
+    return this.known.get(this.hashInEffect());
+  }
+
+  get summary(): Presence['configurations'] {
+    return Object.fromEntries([...this.known].map(([hash, one]) => [hash, one.configuration.invalidServices]));
+  }
+
+  add(root: ClusterElement, configuration: RmConfiguration): void {
+    const { known, log } = this;
+    for (const problem of configuration.warnings) log.log('warning', `<rm>: ${problemText(problem)}`);
+    for (const problem of configuration.errors) log.log('error', `<rm>: ${problemText(problem)}`);
+    const policy = policyOf(root, configuration);
+    const { hash, version } = policy;
+    const [error] = configuration.errors.map(problemText);
+    const offer = { hash, version, key: `${hash} ${hashOf(configuration.invalidServices)}`, error };
+    const services = new Map(configuration.services.map((service) => [service.name, service]));
+    this.latest = { configuration, services, policy, offer };
+    if (error !== undefined && known.has(hash)) return;
+    known.delete(hash);
+    known.set(hash, this.latest);
+    for (const old of [...known.keys()].slice(0, -MAX_KEPT)) if (old !== this.hashInEffect()) known.delete(old);
+  }
+
+  /** The best definition that this node has of a service, for finding and stopping it. */
+  definitionOf(name: string): Service | undefined {
+    const all = [this.inEffect, ...[...this.known.values()].reverse()];
+    return all.find((one) => one?.services.has(name))?.services.get(name);
+  }
+}
+
+function policyOf(root: ClusterElement, { domains, services }: RmConfiguration): Policy {
+  const version = Number(root[1]['config_version']) || 0;
+  const nodes = childrenOf(childrenOf([root], 'clusternodes'), 'clusternode').map(([, { name = '', nodeid }]) => ({
+    nodeId: Number(nodeid),
+    name,
+  }));
+  const hash = hashOf([version, nodes, childrenOf([root], 'rm')]);
+  return { hash, version, nodes, domains, services: services.map(servicePolicyOf) };
+}
+
+function servicePolicyOf({ root, domain, ...rest }: Service): ServicePolicy {
+  const idsOf = ({ id, children }: Resource): string[] => [id, ...children.flatMap(idsOf)];
+  return { ...rest, ...(domain && { domain: domain.name }), digest: hashOf(root), resources: idsOf(root).slice(1) };
+}
+
+/** Two independent 32-bit hashes. Passwords are left out, because the hash is multicast and recorded. */
+function hashOf(value: unknown): string {
+  const text = JSON.stringify(value, (key, one: unknown) => (isSecretParameter(key) ? '' : one));
+  let [a, b] = [0x811c9dc5, text.length];
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    a = Math.imul(a ^ code, 0x01000193);
+    b = Math.imul(b ^ code, 0x5bd1e995);
+    b ^= b >>> 15;
+  }
+  return `${(a >>> 0).toString(36)}-${(b >>> 0).toString(36)}`;
+}

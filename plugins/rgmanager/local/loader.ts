@@ -1,0 +1,55 @@
+import type { ClusterElement, ConfigurationView, NodeControl, PluginContext, Timer } from 'chorale/sdk/engine';
+import { problemText } from '../configuration/types.js';
+import type { RmConfiguration } from '../configuration/types.js';
+
+/** The document itself is not followed: a change of only a password would be missing in a replay. */
+const RELOADING = 'config.totemconfig_reload_in_progress';
+const MAX_REFUSAL_LENGTH = 1000;
+
+type Keys = Pick<ConfigurationView, 'get' | 'keys'>;
+
+/** Reads the `<rm>` section of the configuration that has these keys, and checks it against this node's agents. */
+export type Load = (keys: Keys, done: (root: ClusterElement, configuration: RmConfiguration) => void) => void;
+
+/** Reads this node's configuration after each reload, and refuses a reload whose `<rm>` section is invalid here. */
+export class Loader {
+  private readonly reload: Timer;
+  private loads = 0;
+  private endChecks: (() => void) | undefined;
+  private readonly checking = new Set<() => void>();
+
+  constructor(
+    private readonly context: PluginContext,
+    private readonly load: Load,
+    loaded: Parameters<Load>[1],
+  ) {
+    this.reload = context.clock.timer(() => {
+      const number = ++this.loads;
+      load(this.keys, (root, configuration) => number === this.loads && loaded(root, configuration));
+    });
+  }
+
+  start(): void {
+    const { keys, reload } = this;
+    // A reload that loads this service creates it before the new keys are in place.
+    reload.start(0);
+    keys.follow(RELOADING, () => keys.get(RELOADING) === 0 && reload.start(0));
+    this.endChecks = this.context.service?.<NodeControl>('cfg')?.checkConfigurations?.((next, done) => {
+      this.checking.add(done);
+      this.load(next, (_root, { errors }) => {
+        const refusal = `<rm> is invalid: ${errors.map(problemText).join('; ')}`.slice(0, MAX_REFUSAL_LENGTH);
+        if (this.checking.delete(done)) done(errors.length > 0 ? refusal : undefined);
+      });
+    });
+  }
+
+  stop(): void {
+    this.endChecks?.();
+    for (const done of this.checking) done();
+    this.checking.clear();
+  }
+
+  private get keys(): ConfigurationView {
+    return this.context.capability<ConfigurationView>('configuration');
+  }
+}

@@ -1,0 +1,224 @@
+import type { Fencing, PluginContext, Timer } from 'chorale/sdk/engine';
+import type { Cluster } from '../model/cluster.js';
+import { lostNodes } from '../model/membership.js';
+import type { Introduction } from '../model/membership.js';
+import { mergeFlags } from '../model/state.js';
+import type { Presence } from '../model/state.js';
+import type { Configurations } from './configurations.js';
+import type { Executor } from './executor.js';
+import type { FlagStore } from './flag-store.js';
+
+/** Quorum can change without a membership change, and without a notice to engines. */
+const POLL_MS = 100;
+/** A node that has just started usually joins a quorate ring within this time. Probing earlier would mean probing twice. */
+const JOIN_MS = 2000;
+/** How long the first ready node waits for the others. */
+const SETTLE_MS = 1000;
+/** A restarted daemon that finds services running stops them if it has no quorum after this time. */
+const QUORUM_GRACE_MS = 10_000;
+
+export interface MemberDependencies {
+  readonly context: PluginContext;
+  readonly configurations: Configurations;
+  readonly executor: Executor;
+  readonly flags: FlagStore;
+  cluster(): Cluster;
+  /** The nodes on which the original rgmanager runs; undefined while that is unknown. */
+  originalNodes(): readonly number[] | undefined;
+  introduce(introduction: Introduction): void;
+  release(nodeId: number, isFenced: boolean): void;
+  settled(): void;
+  /** This node has lost quorum. */
+  quorumLost(): void;
+}
+
+/** This node's part in the cluster: it follows quorum and fencing, which change outside the order, and tells the others. */
+export class Member {
+  private readonly poll: Timer;
+  private readonly soon: Timer;
+  private readonly settle: Timer;
+  private readonly startedAt: number;
+  /** The current ring is synchronized, and has not begun to change. */
+  private isOnRing = false;
+  /** The presence of this node's last introduction on this ring, as JSON. */
+  private sent: string | undefined;
+  private isIntroducing = false;
+  /** An introduction has been delivered on this ring, so all members have the state that this node acts on. */
+  private isIntroduced = false;
+  private readonly released = new Set<number>();
+  private watched: Fencing | undefined;
+  private originals: readonly number[] | undefined;
+  private wasQuorate = false;
+  private isLeaving = false;
+  private whenLeft: (() => void) | undefined;
+
+  constructor(private readonly dependencies: MemberDependencies) {
+    const { clock } = dependencies.context;
+    this.startedAt = clock.now();
+    this.poll = clock.timer(() => this.update());
+    this.soon = clock.timer(() => this.update());
+    this.settle = clock.timer(() => dependencies.settled());
+  }
+
+  get fencing(): Fencing | undefined {
+    return this.dependencies.context.service?.<Fencing>('fence');
+  }
+
+  /** `<rm fencing="no">`, which counts only without the fence service. */
+  get doesWithoutFencing(): boolean {
+    const { inEffect, latest } = this.dependencies.configurations;
+    const value = (inEffect ?? latest)?.configuration.attributes['fencing'] ?? '';
+    return this.fencing === undefined && /^(no|0|off|false)$/i.test(value);
+  }
+
+  /** Why this node may start no service. */
+  get obstacle(): string | undefined {
+    const { context, configurations, cluster } = this.dependencies;
+    const { fencing, originals } = this;
+    const { latest, inEffect = latest } = configurations;
+    const names = (nodeIds: readonly number[]): string => nodeIds.map((id) => cluster().nameOf(id)).join(', ');
+    if (latest === undefined) return 'it is reading its configuration';
+    if (inEffect!.configuration.isDisabled) return 'the configuration has <rm disabled="1">';
+    if (!context.quorum.quorate) return 'it is not quorate';
+    if (originals === undefined) return 'it is asking the other nodes whether they run the original rgmanager';
+    if (originals.length > 0) return `the original rgmanager runs on ${names(originals)}: stop it`;
+    if (fencing?.isExcluded === true) return 'it has been fenced: restart it';
+    if (fencing !== undefined) return fencing.mayStartWork ? undefined : 'it waits for fencing: see "chorale fence status"';
+    const { nodes, hasServed } = cluster().state;
+    const unseen = latest.policy.nodes.map(({ nodeId }) => nodeId).filter((nodeId) => !(nodeId in nodes));
+    if (hasServed || unseen.length === 0 || this.doesWithoutFencing) return undefined;
+    return `${names(unseen)} may run services: start the resource manager there, load chorale/fence, or set <rm fencing="no">`;
+  }
+
+  ringChanged(): void {
+    this.isOnRing = this.isIntroduced = false;
+    this.update();
+  }
+
+  synchronized(): void {
+    this.isOnRing = true;
+    this.isIntroduced = this.isIntroducing = false;
+    this.sent = undefined;
+    this.released.clear();
+    this.dependencies.flags.forgetVersion();
+    // Quorum and the fence service follow the synchronization of all services.
+    this.soon.start(0);
+  }
+
+  /** This node's introduction has been delivered on the ring that it was meant for. */
+  introduced(): void {
+    this.isIntroducing = false;
+    const { context, cluster } = this.dependencies;
+    const isTaken = JSON.stringify(cluster().state.nodes[context.nodeId]?.presence) === this.sent;
+    if (isTaken) this.isIntroduced = this.isOnRing;
+    else this.sent = undefined;
+  }
+
+  /** A member has gone without a change of the ring. The next message lets all nodes decide what follows. */
+  reintroduce(): void {
+    if (!this.isIntroducing) this.sent = undefined;
+    this.released.clear();
+    this.soon.start(0);
+  }
+
+  /** Hands this node's services over, and calls `done` when the cluster knows that they have stopped. */
+  leave(done: () => void): void {
+    this.isLeaving = true;
+    this.whenLeft = done;
+    this.update();
+  }
+
+  update(): void {
+    const { context, executor, flags, configurations } = this.dependencies;
+    const cluster = this.dependencies.cluster();
+    const { state } = cluster;
+    this.poll.start(POLL_MS, POLL_MS / 4);
+    this.watchFencing();
+    this.originals = this.dependencies.originalNodes() ?? this.originals;
+    this.checkQuorum(cluster);
+    if (!this.isOnRing || context.ring.synchronizing || configurations.latest === undefined) return this.checkLeft();
+    const mayStart = this.obstacle === undefined;
+    this.introduce(cluster, mayStart);
+    if (context.quorum.quorate) this.releaseLost(cluster);
+    if (!state.isSettling) this.settle.stop();
+    else if (!this.settle.running) this.settle.start(SETTLE_MS);
+    if (this.isIntroduced) flags.save(state.flags, state.flagsVersion);
+    const isCurrent = this.isIntroduced && state.nodes[context.nodeId]?.presence?.generation === executor.generation;
+    if (isCurrent && this.originals?.includes(context.nodeId) !== true) {
+      executor.runner.configure((configurations.inEffect ?? configurations.latest).configuration);
+      executor.update(cluster, mayStart && !this.isLeaving);
+    }
+    this.checkLeft();
+  }
+
+  private watchFencing(): void {
+    const { fencing } = this;
+    if (fencing !== this.watched) fencing?.watch?.(() => this.soon.start(0));
+    this.watched = fencing;
+  }
+
+  private checkQuorum(cluster: Cluster): void {
+    const { context, executor } = this.dependencies;
+    const { quorate } = context.quorum;
+    const isLost = this.wasQuorate && !quorate;
+    const isExcluded = this.fencing?.isExcluded === true;
+    const isLate = !quorate && (this.isLeaving || context.clock.now() - this.startedAt >= QUORUM_GRACE_MS);
+    this.wasQuorate = quorate;
+    if (isLost) this.dependencies.quorumLost();
+    if (!isLost && !isExcluded && !isLate) return;
+    const { services } = cluster.state;
+    // A frozen service that a restarted daemon finds was left running on purpose.
+    const isSpared = (name: string): boolean =>
+      !isLost && !isExcluded && name in services && cluster.has(services[name]!, 'frozen');
+    const isFailed = (name: string): boolean => !isLost && name in services && cluster.has(services[name]!, 'failed');
+    const stopped = executor.abandon((name) => !isSpared(name) && !isFailed(name));
+    const cause = isExcluded ? 'has been fenced' : 'has no quorum';
+    if (stopped.length > 0) context.log.log('crit', `This node ${cause}, and stops ${stopped.join(', ')}`);
+  }
+
+  private introduce({ state }: Cluster, isReady: boolean): void {
+    const { context, configurations, executor, flags } = this.dependencies;
+    const isEarly = context.clock.now() - this.startedAt < JOIN_MS && !context.quorum.quorate && !this.isLeaving;
+    if (this.isIntroducing || isEarly) return;
+    const { offer, policy } = configurations.latest!;
+    const { isLeaving } = this;
+    const { generation } = executor;
+    const presence: Presence = { generation, isReady, isLeaving, offer, configurations: configurations.summary };
+    const text = JSON.stringify(presence);
+    if (text === this.sent) return;
+    this.sent = text;
+    this.isIntroducing = true;
+    const news = { ...state.flags };
+    const newer = mergeFlags(news, flags.flags).map((key) => [key, news[key]!] as const);
+    const introduction = { presence, flags: Object.fromEntries(newer) };
+    this.dependencies.introduce(offer.key in state.offered ? introduction : { ...introduction, policy });
+  }
+
+  private releaseLost(cluster: Cluster): void {
+    const { fencing, released } = this;
+    for (const [nodeId, { isNeeded }] of lostNodes(cluster)) {
+      // A node on the ring has only lost its engine, which finds the services again when it restarts.
+      const isOnRing = this.dependencies.context.ring.servicesOf?.(nodeId) !== undefined;
+      if (isNeeded) fencing?.demand(nodeId);
+      const isFenced = fencing?.stateOf(nodeId) === 'fenced';
+      if (released.has(nodeId) || !(isFenced || (isNeeded && !isOnRing && this.doesWithoutFencing))) continue;
+      released.add(nodeId);
+      this.dependencies.release(nodeId, isFenced);
+    }
+  }
+
+  private checkLeft(): void {
+    const { whenLeft, dependencies } = this;
+    if (whenLeft === undefined || dependencies.executor.isAbandoning) return;
+    const { nodeId } = dependencies.context;
+    const cluster = dependencies.cluster();
+    const isBusy = (record: (typeof cluster.records)[number]): boolean =>
+      nodeId in record.tasks ||
+      record.copies[nodeId] === 'incoming' ||
+      (record.owner === nodeId && !cluster.has(record, 'frozen'));
+    const isKnown = cluster.state.nodes[nodeId]?.presence !== undefined || dependencies.executor.services.length > 0;
+    if (isKnown && (!cluster.isLeaving(nodeId) || this.isIntroducing || cluster.records.some(isBusy))) return;
+    this.whenLeft = undefined;
+    whenLeft();
+  }
+}

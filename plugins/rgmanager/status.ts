@@ -1,0 +1,152 @@
+import { changesOf } from './configuration/diff.js';
+import { EMPTY_CONFIGURATION, problemText } from './configuration/types.js';
+import type { RmConfiguration } from './configuration/types.js';
+import type { Cluster } from './model/cluster.js';
+import { lostNodes } from './model/membership.js';
+import { Placement } from './model/placement.js';
+import { nodesIn } from './model/state.js';
+import type { ServiceRecord } from './model/state.js';
+import type {
+  Explanation,
+  ManagerEvent,
+  ManagerNodeState,
+  ManagerStatus,
+  Preview,
+  ServiceChange,
+  ServiceStatus,
+} from './types.js';
+
+/** What only this node knows. */
+export interface LocalView {
+  readonly nodeId: number;
+  readonly quorate: boolean;
+  readonly members: readonly number[];
+  readonly hasFencing: boolean;
+  readonly doesWithoutFencing: boolean;
+  /** Why this node may start no service. */
+  readonly obstacle: string | undefined;
+}
+
+export function serviceStatusOf(cluster: Cluster, record: ServiceRecord): ServiceStatus {
+  const { policy, state, owner, lastOwner, partial, restarts, timeMs, reason } = record;
+  return {
+    ...{ name: policy.name, state, frozen: cluster.has(record, 'frozen'), partial, restarts, reason },
+    ...(owner !== 0 && { owner }),
+    ...(lastOwner !== 0 && { lastOwner }),
+    ...(policy.domain !== undefined && { domain: policy.domain }),
+    lastTransitionMs: timeMs,
+  };
+}
+
+export function eventTextOf(cluster: Cluster, { policy, state, owner, reason }: ServiceRecord): string {
+  return `${policy.name} is ${state}${owner === 0 ? '' : ` on ${cluster.nameOf(owner)}`}: ${reason}`;
+}
+
+export function statusOf(cluster: Cluster, view: LocalView): ManagerStatus {
+  const { policy, isLocked, nodes } = cluster.state;
+  const placement = new Placement(cluster);
+  const lost = lostNodes(cluster);
+  const stateOf = (nodeId: number): ManagerNodeState => {
+    if (cluster.isLeaving(nodeId)) return 'leaving';
+    if (cluster.isPresent(nodeId)) return cluster.isReady(nodeId) ? 'ready' : 'probing';
+    if (view.members.includes(nodeId)) return 'absent';
+    return lost.get(nodeId)?.isNeeded === true ? 'lost' : 'offline';
+  };
+  const nodeIds = new Set([...policy.nodes.map(({ nodeId }) => nodeId), ...nodesIn(nodes).filter((id) => nodes[id]!.run)]);
+  return {
+    ...{ nodeId: view.nodeId, quorate: view.quorate, locked: isLocked, configVersion: policy.version },
+    nodes: [...nodeIds].map((nodeId) => ({ nodeId, name: cluster.nameOf(nodeId), state: stateOf(nodeId) })),
+    services: cluster.records.map((record) => currentStatusOf(cluster, placement, record, view)),
+    warnings: warningsOf(cluster, view),
+  };
+}
+
+export function explanationOf(
+  cluster: Cluster,
+  record: ServiceRecord,
+  view: LocalView,
+  history: readonly ManagerEvent[],
+): Explanation {
+  const placement = new Placement(cluster);
+  const domain = placement.domainOf(record);
+  const merit = (nodeId: number): string => {
+    if (domain === undefined) return 'the service has no failover domain';
+    if (!placement.isInDomain(record, nodeId)) return `it is outside the domain ${domain.name}, so it is a last resort`;
+    const priority = domain.ordered ? `has priority ${placement.rank(record, nodeId)}` : 'is';
+    return `it ${priority} in the domain ${domain.name}${domain.nofailback ? ', which does not fail back' : ''}`;
+  };
+  const nodes = cluster.state.policy.nodes.map(({ nodeId, name }) => {
+    const obstacle = placement.obstacleOn(record, nodeId);
+    return { nodeId, name, eligible: obstacle === undefined, reason: obstacle?.text ?? merit(nodeId) };
+  });
+  const rankOf = ({ nodeId }: { nodeId: number }): number => placement.rank(record, nodeId);
+  return {
+    service: currentStatusOf(cluster, placement, record, view),
+    nodes: nodes.sort((a, b) => Number(b.eligible) - Number(a.eligible) || rankOf(a) - rankOf(b)),
+    history: history.filter(({ service }) => service?.name === record.policy.name),
+  };
+}
+
+export function previewOf(cluster: Cluster, current = EMPTY_CONFIGURATION, next: RmConfiguration): Preview {
+  const [errors, warnings] = [next.errors.map(problemText), next.warnings.map(problemText)];
+  if (errors.length > 0) return { errors, warnings, changes: [] };
+  const changed = new Map(changesOf(current, next).map((change) => [change.service, change]));
+  const definitions = new Map(next.services.map((service) => [service.name, service]));
+  const changes = [...new Set([...definitions.keys(), ...changed.keys()])].flatMap((service): ServiceChange[] => {
+    const { kind = 'changed', stop = [], start = [], reconfigure = [] } = changed.get(service) ?? {};
+    const record = cluster.state.services[service];
+    const { domain, autostart } = definitions.get(service) ?? {};
+    const owner = record?.owner || undefined;
+    const mustMove = owner && domain?.restricted && !domain.members.some(({ nodeId }) => nodeId === owner);
+    if (!changed.has(service) && !mustMove) return [];
+    const isDisabled = kind === 'added' && autostart === false;
+    const steps = mustMove
+      ? [`stop the service, and start it in the restricted domain ${domain.name}`]
+      : Object.entries({ stop, start, reconfigure }).flatMap(([verb, ids]) => ids.map((id) => `${verb} ${id}`));
+    if (owner && cluster.has(record!, 'frozen')) steps.unshift('wait until the service is unfrozen');
+    return [{ service, change: kind, owner, steps: isDisabled || (kind !== 'added' && !owner) ? [] : steps }];
+  });
+  return { errors, warnings, changes };
+}
+
+/** The status with what the service waits for. */
+function currentStatusOf(cluster: Cluster, placement: Placement, record: ServiceRecord, view: LocalView): ServiceStatus {
+  const status = serviceStatusOf(cluster, record);
+  const { owner, state, reason, held, update } = record;
+  const node = cluster.nameOf(owner);
+  if (owner !== 0 && !cluster.isPresent(owner)) {
+    if (status.frozen || view.members.includes(owner))
+      return { ...status, reason: `${node} does not run the resource manager, so nobody checks the service` };
+    return { ...status, state: 'recovering', reason: `${node} has failed, and may run it until it is fenced` };
+  }
+  if (state === 'failed') return { ...status, reason: `${reason}. Make sure that it has stopped, then disable it` };
+  if (status.frozen) return { ...status, reason: `it is frozen${update ? ', and its update waits' : ''}; ${reason}` };
+  const waits = update === 'startChanged' ? placement.releaseObstacle(record) : undefined;
+  if (waits !== undefined) return { ...status, reason: `its update waits: ${waits.text}` };
+  if (owner !== 0 || state === 'disabled' || held === 'stopped') return status;
+  if (held === 'exhausted') return { ...status, reason: `no node could start it; ${reason}. Enable it to try again` };
+  if (!view.quorate) return { ...status, reason: 'this node is not quorate' };
+  return { ...status, reason: (placement.obstacle(record) ?? placement.noNodeObstacle(record)).text };
+}
+
+function warningsOf(cluster: Cluster, view: LocalView): string[] {
+  const { state, records } = cluster;
+  const warnings: string[] = [];
+  if (view.obstacle !== undefined) warnings.push(`this node starts no service, because ${view.obstacle}`);
+  if (!view.hasFencing && !view.doesWithoutFencing)
+    warnings.push('the services of a failed node will not move: load chorale/fence, or set <rm fencing="no">');
+  for (const [nodeId, { isNeeded }] of lostNodes(cluster)) {
+    const remedy = view.members.includes(nodeId) ? 'loads chorale/rgmanager again' : 'is fenced or returns';
+    if (isNeeded) warnings.push(`the services of ${cluster.nameOf(nodeId)} wait until it ${remedy}`);
+  }
+  for (const nodeId of cluster.participants) {
+    const { error, hash, version } = { error: undefined, ...(state.nodes[nodeId]!.presence?.offer ?? state.policy) };
+    const subject = `configuration ${version} of ${cluster.nameOf(nodeId)}`;
+    if (error !== undefined) warnings.push(`${subject} is invalid: ${error}`);
+    else if (hash !== state.policy.hash) warnings.push(`${subject} is not in effect until all nodes have the same`);
+  }
+  for (const record of records.filter((one) => cluster.has(one, 'failed')))
+    warnings.push(`${record.policy.name} has failed to stop on ${cluster.nameOf(cluster.flag(record, 'failed'))}`);
+  if (state.isLocked) warnings.push('services are locked, and none starts');
+  return warnings;
+}
