@@ -1,1 +1,43 @@
+import { definePlugin } from 'chorale/sdk/engine';
+import type { Files, PluginContext, Processes } from 'chorale/sdk/engine';
+import { InstalledAgents } from './agents/installed.js';
+import { loadConfiguration } from './configuration/load.js';
+import { documentOf } from './configuration/source.js';
+import { ManagerEngine } from './engine.js';
+import type { Environment } from './engine.js';
+import { monitoring } from './monitoring.js';
+import { LocalRunner } from './node/runner.js';
+import { SERVICE } from './operations.js';
+import { refuseBesideOriginal } from './original.js';
+
 export * from './client.js';
+
+function environmentOf(context: PluginContext): Environment {
+  const { clock, log } = context;
+  const [processes, files] = [context.capability<Processes>('processes'), context.capability<Files>('files')];
+  const host = { processes, files, clock, log };
+  return {
+    load: (keys, done) => {
+      const source = documentOf(keys);
+      loadConfiguration(source, host, (configuration) => done(source.root, configuration));
+    },
+    createRunner: (events) => new LocalRunner(new InstalledAgents(host), clock, log, events),
+  };
+}
+
+/** The resource manager, for the `<rm>` section of a cluster.conf: `<service name="chorale/rgmanager"/>`. */
+export default definePlugin({
+  name: 'rgmanager',
+  version: '1.0.0',
+  sdk: 1,
+  service: SERVICE,
+  requires: ['configuration', 'files', 'machine', 'power', 'processes', 'sockets'],
+  ringExtensions: ['membershipHints', 'safeDelivery'],
+  create: (context) => {
+    refuseBesideOriginal(context);
+    return new ManagerEngine(context, environmentOf(context));
+  },
+  hostCheck: new URL('./cli/host-check.js', import.meta.url),
+  commands: { rgmanager: new URL('./cli/index.js', import.meta.url) },
+  monitoring,
+});

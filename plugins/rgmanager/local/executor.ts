@@ -22,7 +22,6 @@ interface Instance {
   service: Service;
   /** It runs as a whole, and the runner has it. */
   isUp: boolean;
-  isPaused: boolean;
   /** This node stops it without a task. */
   isAbandoned?: boolean;
 }
@@ -39,6 +38,8 @@ export class Executor {
   private readonly failedStops = new Map<string, string>();
   /** Services with a finding that has not been delivered. */
   private readonly unconfirmed = new Set<string>();
+  /** Services that this node has stopped by itself. Some agents report every resource as running, and would be stopped without end. */
+  private readonly abandoned = new Set<string>();
   private probes = 0;
   private abandoning = 0;
 
@@ -76,7 +77,8 @@ export class Executor {
       this.abandoning++;
       this.stop(instance.service, (outcome) => {
         this.abandoning--;
-        if (!outcome.ok) this.failedStops.set(name, outcome.reason);
+        if (outcome.ok) this.abandoned.add(name);
+        else this.failedStops.set(name, outcome.reason);
         this.dependencies.changed();
       });
     }
@@ -93,6 +95,7 @@ export class Executor {
     // In the order of their ids, which is that of the services' priorities.
     for (const record of records.filter(isNew).sort((a, b) => a.tasks[nodeId]!.id - b.tasks[nodeId]!.id))
       this.begin(cluster, record, record.tasks[nodeId]!, mayStart);
+    if (mayStart && this.probes === 0) this.abandoned.clear();
     for (const record of records) if (!(nodeId in record.tasks)) this.keep(cluster, record);
     for (const name of this.begun.keys()) if (!(name in services)) this.begun.delete(name);
     for (const [name, { service }] of this.instances)
@@ -123,16 +126,17 @@ export class Executor {
     if (kind === 'probe') return this.probe(wanted, isCurrent, end);
     if (kind === 'stop') return this.stop(wanted, done);
     if (kind === 'start') {
-      const instance = { service: wanted, isUp: false, isPaused: false };
+      const instance = { service: wanted, isUp: false };
       instances.set(name, instance);
+      this.abandoned.delete(name);
       return runner.start(wanted, (outcome) => {
         instance.isUp = outcome.ok && this.begun.get(name) === task.id && !instances.get(name)?.isAbandoned;
         done(outcome);
       });
     }
     // The service may have arrived by a migration in the same turn.
-    const instance = instances.get(name) ?? this.adopt(service!);
-    this.pause(instance, false);
+    const known = instances.get(name);
+    const instance = known?.isUp === true || this.unconfirmed.has(name) ? known! : this.adopt(service!);
     if (kind === 'convalesce') return runner.convalesce(name, done);
     if (kind === 'startChanged') return runner.startChanged(name, done);
     if (kind === 'stopChanged') {
@@ -152,15 +156,15 @@ export class Executor {
     // Its status checks are more recent than the merge that asks for the probe.
     if (this.instances.get(name)?.isUp === true) return end('running');
     this.probes++;
-    this.runner.probe(service, (presence) => {
+    this.runner.probe(service, (found) => {
       this.probes--;
+      const presence = this.abandoned.has(name) ? 'stopped' : found;
       const failure = this.failedStops.get(name);
       if (isCurrent()) {
         this.failedStops.delete(name);
-        this.release(name);
-        // It counts as a user of its shared resources, but is not checked until the cluster has decided.
-        if (presence === 'running' && failure === undefined) this.pause(this.adopt(service), true);
-        else if (presence === 'mixed') this.instances.set(name, { service, isUp: false, isPaused: false });
+        if (presence === 'stopped' || failure !== undefined) this.release(name);
+        // It is checked only when the cluster has made this node its owner.
+        else this.instances.set(name, { service, isUp: false });
       }
       end(failure === undefined ? presence : 'failed', failure);
     });
@@ -172,6 +176,7 @@ export class Executor {
     if (instance !== undefined) instance.isUp = false;
     this.runner.stop(service, (outcome) => {
       if (this.instances.get(name) === instance) this.instances.delete(name);
+      this.runner.freeze(name, false);
       if (!outcome.ok && service.hardRecovery) this.dependencies.hardRecover(name);
       done(outcome);
     });
@@ -193,7 +198,7 @@ export class Executor {
     if (isStarted && instance?.isUp !== true && service !== undefined) instance = this.adopt(service);
     if (instance?.isUp !== true) return;
     const isFrozen = cluster.has(record, 'frozen');
-    this.pause(instance, isFrozen || !isStarted);
+    this.runner.freeze(name, isFrozen || !isStarted);
     const configured = configurations.inEffect?.services.get(name);
     if (!isStarted || isFrozen || record.update !== undefined) return;
     if (configured === undefined || configured === instance.service) return;
@@ -202,20 +207,16 @@ export class Executor {
   }
 
   private adopt(service: Service): Instance {
-    const instance = { service, isUp: true, isPaused: false };
-    this.release(service.name);
+    const instance = { service, isUp: true };
     this.instances.set(service.name, instance);
     this.runner.adopt(service);
     return instance;
   }
 
   private release(name: string): void {
-    if (this.instances.delete(name)) this.runner.release(name);
-  }
-
-  private pause(instance: Instance, isPaused: boolean): void {
-    if (instance.isPaused !== isPaused) this.runner.freeze(instance.service.name, isPaused);
-    instance.isPaused = isPaused;
+    this.instances.delete(name);
+    this.runner.release(name);
+    this.runner.freeze(name, false);
   }
 
   private announce(service: string, finding: Finding, text?: string): void {

@@ -69,7 +69,7 @@ class Pass {
     if (isFrozen) return;
     for (const nodeId of nodes) {
       if (!cluster.isPresent(nodeId) || nodeId in tasks) continue;
-      if (copies[nodeId] === 'running' && !mayAdopt) {
+      if (copies[nodeId] === 'running' && !mayAdopt && (record.owner !== 0 || !cluster.isProbing(record))) {
         // Such a service, a virtual machine, is managed only while it is enabled.
         if (!record.policy.initOnAdd && record.owner === 0 && cluster.has(record, 'disabled')) remove(copies, nodeId);
         else copies[nodeId] = 'mixed';
