@@ -1,4 +1,4 @@
-import type { PluginEvent, PluginMonitoring } from 'chorale/sdk/engine';
+import type { PluginEvent, PluginMonitoring, ServiceEngine } from 'chorale/sdk/engine';
 import { nodeNameOf, placeText } from './service-text.js';
 import { STATE_NUMBERS } from './types.js';
 import type { Manager, ManagerEvent, ManagerStatus, ServiceState, ServiceStatus } from './types.js';
@@ -19,7 +19,7 @@ const perService = (name: string, help: string, value: (service: ServiceStatus) 
   samples: ({ status }: Manager) => status.services.map((one) => [{ service: one.name }, value(one)] as const),
 });
 
-export const monitoring: PluginMonitoring<Manager> = {
+export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
   status: ({ status, history }) => ({
     fields: fieldsOf(status),
     warnings: status.warnings,

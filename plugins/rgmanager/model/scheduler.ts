@@ -94,8 +94,11 @@ class Pass {
     const candidates = placement.candidates(record);
     const plan = (record.plan ??= { excluded: [] });
     const untried = candidates.filter((nodeId) => !plan.excluded.includes(nodeId));
-    let node = untried.find((nodeId) => nodeId === plan.target) ?? untried[0];
-    if (node === undefined && candidates.includes(plan.fallback!)) [node, plan.fallback] = [plan.fallback, undefined];
+    let node: number | undefined = untried.find((nodeId) => nodeId === plan.target) ?? untried[0];
+    if (node === undefined && candidates.includes(plan.fallback!)) {
+      node = plan.fallback;
+      delete plan.fallback;
+    }
     if (node !== undefined) return this.start(record, node);
     if (candidates.length === 0 && state === 'stopped') return;
     // With candidates, every one has failed. Without any, it starts as soon as there is one.

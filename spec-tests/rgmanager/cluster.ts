@@ -1,0 +1,267 @@
+import { CLUSTER_DOCUMENT_KEY, definePlugin } from 'chorale/sdk';
+import type { Capabilities, Clock, ClusterElement, ConfigurationView, Plugin, Processes } from 'chorale/sdk';
+import { SimulatedCluster, SimulatedProcesses } from 'chorale/testing';
+import fencePlugin from '../../plugins/fence/index.js';
+import { readConfiguration } from '../../plugins/rgmanager/configuration/read.js';
+import { documentOf } from '../../plugins/rgmanager/configuration/source.js';
+import { ManagerEngine } from '../../plugins/rgmanager/engine.js';
+import type { Environment } from '../../plugins/rgmanager/engine.js';
+import managerPlugin from '../../plugins/rgmanager/index.js';
+import { LocalRunner } from '../../plugins/rgmanager/node/runner.js';
+import type { AgentCall, AgentResult } from '../../plugins/rgmanager/node/types.js';
+import { fullNameOf } from '../../plugins/rgmanager/types.js';
+import type { ManagerRequest, RequestResult, ServiceState, ServiceStatus } from '../../plugins/rgmanager/types.js';
+import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+
+type Attributes = Readonly<Record<string, string>>;
+
+export const element = (name: string, attributes: Attributes, ...children: ClusterElement[]): ClusterElement => [
+  name,
+  attributes,
+  children,
+];
+
+/** A script that is checked every second. */
+export const script = (name: string, attributes: Attributes = {}): ClusterElement =>
+  element(
+    'script',
+    { name, file: `/etc/init.d/${name}`, ...attributes },
+    element('action', { name: 'status', depth: '*', interval: '1' }),
+  );
+
+/** By default a service has one script of its own name. */
+export const service = (name: string, attributes: Attributes = {}, ...resources: ClusterElement[]): ClusterElement =>
+  element('service', { name, ...attributes }, ...(resources.length > 0 ? resources : [script(name)]));
+
+/** The domain `d`, whose nodes have the priorities 1, 2 and so on. */
+export function domain(attributes: Attributes, ...nodeIds: number[]): ClusterElement {
+  const nodes = nodeIds.map((id, at) => element('failoverdomainnode', { name: `n${id}`, priority: `${at + 1}` }));
+  return element('failoverdomains', {}, element('failoverdomain', { name: 'd', ...attributes }, ...nodes));
+}
+
+export interface Call {
+  readonly at: number;
+  readonly node: number;
+  readonly action: AgentCall['action'] | 'probe';
+  /** Such as `script:web`. */
+  readonly id: string;
+}
+
+/** A number is an exit code without any effect. */
+export type Behaviour = 'works' | 'fails' | 'hangs' | { readonly afterMs: number } | number;
+
+export interface ManagerClusterOptions {
+  /** The children of `<rm>`. */
+  readonly rm: readonly ClusterElement[];
+  readonly attributes?: Attributes;
+  readonly nodes?: number;
+  readonly seed?: number;
+  /** Default: true. */
+  readonly hasFence?: boolean;
+}
+
+const RELOADING = 'config.totemconfig_reload_in_progress';
+export const AGENT_MS = 10;
+
+/** Simulated hosts with the resource manager and the fence service. Resources outlive a daemon, and end with the host's power. */
+export class ManagerCluster {
+  readonly ids: number[];
+  readonly cluster: SimulatedCluster;
+  /** The nodes whose daemon exists, paused or not. */
+  readonly up = new Set<number>();
+  /** By node: the resources that run, or have begun to start. */
+  readonly resources: Map<number, Set<string>>;
+  readonly calls: Call[] = [];
+  readonly fencings: { readonly at: number; readonly node: number }[] = [];
+  /** Each time that a resource began to start while another node had it. */
+  readonly duplicates: string[] = [];
+  behaviour: (call: Call) => Behaviour = () => 'works';
+  canFence = true;
+  private readonly documents = new Map<number, string>();
+  private readonly followers = new Map<number, (() => void)[]>();
+  private version = 0;
+
+  constructor(private readonly options: ManagerClusterOptions) {
+    this.ids = Array.from({ length: options.nodes ?? 3 }, (_, at) => at + 1);
+    this.resources = new Map(this.ids.map((id) => [id, new Set()]));
+    this.configure(options.rm);
+    this.cluster = new SimulatedCluster({
+      nodes: this.ids,
+      seed: options.seed ?? 1,
+      coreServices: true,
+      parameters: QUICK_RING,
+      plugins: (nodeId) => [...(options.hasFence === false ? [] : [fencePlugin]), this.plugin(nodeId)],
+      capabilities: (nodeId) => this.capabilities(nodeId),
+    });
+  }
+
+  /** The starts, stops and migrations, as `start script:web on 1`. */
+  get actions(): string[] {
+    const changes = this.calls.filter(({ action }) => action !== 'status' && action !== 'probe');
+    return changes.map(({ action, id, node }) => `${action} ${id} on ${node}`);
+  }
+
+  engine(nodeId = Math.min(...this.up)): ManagerEngine {
+    return this.cluster.node(nodeId).host.service('rgmanager')!.engine as ManagerEngine;
+  }
+
+  status(name: string, nodeId?: number): ServiceStatus | undefined {
+    return this.engine(nodeId).status.services.find((one) => one.name === fullNameOf(name));
+  }
+
+  nodesWith(id: string): number[] {
+    return this.ids.filter((nodeId) => this.resources.get(nodeId)!.has(id));
+  }
+
+  /** Waits until a node shows the service in this state, and on this owner if one is given. */
+  reaches(name: string, state: ServiceState, owner?: number, nodeId?: number): Promise<void> {
+    const isReached = (status?: ServiceStatus): boolean =>
+      status?.state === state && (owner === undefined || status.owner === owner);
+    return this.cluster.until(() => isReached(this.status(name, nodeId)), `${name} ${state} on ${owner ?? 'any node'}`);
+  }
+
+  /** Waits until all running nodes are ready, and no agent has changed anything for a moment. */
+  async settle(): Promise<void> {
+    const isReady = (nodeId: number): boolean =>
+      this.engine(nodeId).status.nodes.every((node) => (node.state === 'ready') === this.up.has(node.nodeId));
+    const isQuiet = (): boolean => this.cluster.now - (this.calls.findLast(isChange)?.at ?? 0) > 10 * AGENT_MS;
+    await this.cluster.until(() => [...this.up].every((id) => this.engine(id).status.quorate && isReady(id)), 'ready');
+    await this.cluster.run(10 * AGENT_MS);
+    await this.cluster.until(isQuiet, 'quiet agents');
+  }
+
+  request(action: ManagerRequest['action'], name?: string, nodeId?: number, via?: number): Promise<RequestResult> {
+    return this.cluster.settled(this.ask({ action, service: name, nodeId }, via));
+  }
+
+  ask(request: ManagerRequest, via?: number): Promise<RequestResult> {
+    return new Promise((resolve) => this.engine(via).request(request, resolve));
+  }
+
+  /** Gives these nodes, or all, the next version of the configuration. */
+  configure(rm: readonly ClusterElement[], nodeIds = this.ids, version = ++this.version): void {
+    const fence = (port: string) => element('method', { name: '1' }, element('device', { name: 'power', port }));
+    const nodes = this.ids.map((id) =>
+      element('clusternode', { name: `n${id}`, nodeid: `${id}` }, element('fence', {}, fence(`${id}`))),
+    );
+    const root = element(
+      'cluster',
+      { name: 'test', config_version: `${version}` },
+      element('fence_daemon', { post_join_delay: '3' }),
+      element('clusternodes', {}, ...nodes),
+      element('fencedevices', {}, element('fencedevice', { name: 'power', agent: 'fence_power' })),
+      element('rm', { status_poll_interval: '1', ...this.options.attributes }, ...rm),
+    );
+    for (const nodeId of nodeIds) {
+      this.documents.set(nodeId, JSON.stringify(root));
+      if (this.up.has(nodeId)) for (const changed of this.followers.get(nodeId)!) changed();
+    }
+  }
+
+  start(...nodeIds: number[]): void {
+    for (const nodeId of nodeIds) this.up.add(nodeId);
+    this.cluster.start(...nodeIds);
+  }
+
+  killDaemon(nodeId: number): void {
+    if (this.up.delete(nodeId)) this.cluster.crash(nodeId);
+  }
+
+  powerOff(nodeId: number): void {
+    this.killDaemon(nodeId);
+    this.resources.get(nodeId)!.clear();
+  }
+
+  async shutDown(nodeId: number): Promise<void> {
+    await this.cluster.settled(this.cluster.node(nodeId).host.prepareStop());
+    await this.cluster.leave(nodeId);
+    this.up.delete(nodeId);
+  }
+
+  private plugin(nodeId: number): Plugin {
+    return definePlugin({
+      ...managerPlugin,
+      create: (context) => {
+        const { clock, log } = context;
+        const environment: Environment = {
+          load: (keys, done) => done(documentOf(keys).root, readConfiguration(documentOf(keys))),
+          createRunner: (events) =>
+            new LocalRunner({ run: (call, done) => this.runAgent(nodeId, clock, call, done) }, clock, log, events),
+        };
+        return new ManagerEngine(context, environment);
+      },
+    });
+  }
+
+  private runAgent(node: number, clock: Clock, agent: AgentCall, done: (result: AgentResult) => void): () => void {
+    const { id } = agent.resource;
+    const call: Call = { at: this.cluster.now, node, id, action: agent.isProbe === true ? 'probe' : agent.action };
+    this.calls.push(call);
+    const behaviour = this.behaviour(call);
+    const here = this.resources.get(node)!;
+    if (agent.action === 'start') this.activate(node, id);
+    const act = (): number => {
+      if (typeof behaviour === 'number') return behaviour;
+      if (behaviour === 'fails') return 1;
+      if (agent.action === 'status') return here.has(id) ? 0 : 7;
+      if (agent.action === 'stop' || agent.action === 'migrate') here.delete(id);
+      const target = Number(agent.target?.slice(1));
+      if (agent.action === 'migrate' && this.up.has(target)) this.activate(target, id);
+      return 0;
+    };
+    let isKilled = false;
+    const timer = clock.timer(() => done({ code: isKilled ? undefined : act(), text: 'as the test wants' }));
+    if (behaviour !== 'hangs') timer.start(typeof behaviour === 'object' ? behaviour.afterMs : AGENT_MS);
+    return () => {
+      isKilled = true;
+      timer.start(1);
+    };
+  }
+
+  private activate(node: number, id: string): void {
+    const others = this.nodesWith(id).filter((other) => other !== node);
+    const text = `${id} starts on node ${node} at ${Math.round(this.cluster.now)} ms, and runs on ${others.join()}`;
+    if (others.length > 0) this.duplicates.push(text);
+    this.resources.get(node)!.add(id);
+  }
+
+  private capabilities(nodeId: number): Capabilities {
+    const processes = new SimulatedProcesses();
+    const followers: (() => void)[] = [];
+    this.followers.set(nodeId, followers);
+    return {
+      files: () => ({ configuration: '/etc/cluster.conf', read: () => undefined, variable: () => undefined }),
+      machine: () => ({ userId: () => 0, processName: () => '' }),
+      sockets: () => ({ listen: () => ({ write() {}, end() {}, close() {} }) }),
+      power: () => ({}),
+      configuration: (user): ConfigurationView => ({
+        get: (key) => ({ [CLUSTER_DOCUMENT_KEY]: this.documents.get(nodeId), [RELOADING]: 0 })[key],
+        keys: () => [],
+        follow: (key, changed) => void followers.push(() => user.run('reload', () => changed(key))),
+      }),
+      processes: (user): Processes => {
+        const inner = processes.capability(user);
+        return {
+          ...inner,
+          start: (command, listener) => {
+            const running = inner.start(command, listener);
+            const process = processes.started.at(-1)!;
+            const victim = Number(/^port=(\d+)/m.exec(command.input ?? '')?.[1]);
+            const fence = (): void => {
+              if (!this.up.has(nodeId) || this.followers.get(nodeId) !== followers || !process.running) return;
+              if (this.canFence && victim > 0) {
+                this.powerOff(victim);
+                this.fencings.push({ at: this.cluster.now, node: victim });
+              }
+              process.exit(this.canFence ? 0 : 1);
+            };
+            this.cluster.program(nodeId).clock.timer(fence).start(AGENT_MS);
+            return { signal: (name) => queueMicrotask(() => running.signal(name)) };
+          },
+        };
+      },
+    };
+  }
+}
+
+const isChange = ({ action }: Call): boolean => action !== 'status';
