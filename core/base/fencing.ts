@@ -20,4 +20,6 @@ export interface Fencing {
    * ring or already fenced. Repeat the call until the state is `fenced`.
    */
   demand(nodeId: number): void;
+  /** Calls `listener` whenever one of these answers may have changed. It runs inside the fence service, so it should only start a timer. */
+  watch?(listener: () => void): void;
 }

@@ -52,7 +52,10 @@ export function statusOf(cluster: Cluster, view: LocalView): ManagerStatus {
     if (view.members.includes(nodeId)) return 'absent';
     return lost.get(nodeId)?.isNeeded === true ? 'lost' : 'offline';
   };
-  const nodeIds = new Set([...policy.nodes.map(({ nodeId }) => nodeId), ...nodesIn(nodes).filter((id) => nodes[id]!.run)]);
+  const nodeIds = new Set([
+    ...policy.nodes.map(({ nodeId }) => nodeId),
+    ...nodesIn(nodes).filter((id) => nodes[id]!.run),
+  ]);
   return {
     ...{ nodeId: view.nodeId, quorate: view.quorate, locked: isLocked, configVersion: policy.version },
     nodes: [...nodeIds].map((nodeId) => ({ nodeId, name: cluster.nameOf(nodeId), state: stateOf(nodeId) })),
@@ -110,7 +113,12 @@ export function previewOf(cluster: Cluster, current = EMPTY_CONFIGURATION, next:
 }
 
 /** The status with what the service waits for. */
-function currentStatusOf(cluster: Cluster, placement: Placement, record: ServiceRecord, view: LocalView): ServiceStatus {
+function currentStatusOf(
+  cluster: Cluster,
+  placement: Placement,
+  record: ServiceRecord,
+  view: LocalView,
+): ServiceStatus {
   const status = serviceStatusOf(cluster, record);
   const { owner, state, reason, held, update } = record;
   const node = cluster.nameOf(owner);

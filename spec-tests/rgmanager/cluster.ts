@@ -125,7 +125,10 @@ export class ManagerCluster {
     const isReady = (nodeId: number): boolean =>
       this.engine(nodeId).status.nodes.every((node) => (node.state === 'ready') === this.up.has(node.nodeId));
     const isQuiet = (): boolean => this.cluster.now - (this.calls.findLast(isChange)?.at ?? 0) > 10 * AGENT_MS;
-    await this.cluster.until(() => [...this.up].every((id) => this.engine(id).status.quorate && isReady(id)), 'ready');
+    await this.cluster.until(
+      () => [...this.up].every((id) => this.engine(id).status.configVersion > 0 && isReady(id)),
+      'ready',
+    );
     await this.cluster.run(10 * AGENT_MS);
     await this.cluster.until(isQuiet, 'quiet agents');
   }
@@ -246,7 +249,8 @@ export class ManagerCluster {
           start: (command, listener) => {
             const running = inner.start(command, listener);
             const process = processes.started.at(-1)!;
-            const victim = Number(/^port=(\d+)/m.exec(command.input ?? '')?.[1]);
+            const { input = '' } = command;
+            const victim = input.includes('action=monitor') ? 0 : Number(/^port=(\d+)/m.exec(input)?.[1]);
             const fence = (): void => {
               if (!this.up.has(nodeId) || this.followers.get(nodeId) !== followers || !process.running) return;
               if (this.canFence && victim > 0) {

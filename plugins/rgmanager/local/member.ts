@@ -83,7 +83,8 @@ export class Member {
     if (originals === undefined) return 'it is asking the other nodes whether they run the original rgmanager';
     if (originals.length > 0) return `the original rgmanager runs on ${names(originals)}: stop it`;
     if (fencing?.isExcluded === true) return 'it has been fenced: restart it';
-    if (fencing !== undefined) return fencing.mayStartWork ? undefined : 'it waits for fencing: see "chorale fence status"';
+    if (fencing !== undefined)
+      return fencing.mayStartWork ? undefined : 'it waits for fencing: see "chorale fence status"';
     const { nodes, hasServed } = cluster().state;
     const unseen = latest.policy.nodes.map(({ nodeId }) => nodeId).filter((nodeId) => !(nodeId in nodes));
     if (hasServed || unseen.length === 0 || this.doesWithoutFencing) return undefined;

@@ -183,4 +183,3 @@ class Pass {
     delete record.arrivals;
   }
 }
-
