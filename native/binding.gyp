@@ -24,6 +24,7 @@
           'src/udp/compression.cc',
           'src/ipc/direct_channel.cc',
           'src/errors.cc',
+          'src/disk/file_writer.cc',
           'src/ipc/fault_guard.cc',
           'src/udp/interface_of.cc',
           'src/udp/interfaces.cc',

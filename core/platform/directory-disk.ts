@@ -1,4 +1,4 @@
-import { close, constants, fdatasync, open, writev } from 'node:fs';
+import { close, constants, fdatasync, open } from 'node:fs';
 import { mkdir, open as openHandle, readdir, rename, rm, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { messageOf } from '../base/errors.js';
 import type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../base/service-disk.js';
 import { checkMounted, deviceOf, using } from './file-disk.js';
+import { startWriteThread, writeParts } from './write-thread.js';
 
 const { O_CREAT, O_DSYNC, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 /** Neither a symbolic link nor a pipe in the directory may redirect or block a request. */
@@ -28,8 +29,8 @@ interface OpenFile {
 }
 
 /**
- * A ServiceDisk on a real directory, which is created with its first file and is readable only by its owner. The thread pool does the
- * I/O. Files are opened with O_DSYNC, so that a durable write is one round trip to the pool.
+ * A ServiceDisk on a real directory, which is created with its first file and is readable only by its owner. Other threads do the
+ * I/O. Files are opened with O_DSYNC, so that a durable write is one round trip to them.
  */
 export class DirectoryDisk implements ServiceDisk {
   private readonly directory: string;
@@ -126,6 +127,7 @@ export class DirectoryDisk implements ServiceDisk {
       throw error;
     }
     for (const [other, { isBusy }] of this.files) if (this.files.size >= OPEN_FILES && !isBusy) this.close(other);
+    startWriteThread();
     const file = { fd, needsSync, openUntil: performance.now() + REOPEN_MS, isBusy: true };
     this.files.set(name, file);
     this.closeLater(name, file);
@@ -152,8 +154,8 @@ export class DirectoryDisk implements ServiceDisk {
       this.close(name);
       done({ error: `${cause} (${this.path(name)})` });
     };
-    writev(file.fd, parts, offset, (error, written) => {
-      if (error !== null) finish(error.message);
+    writeParts(file.fd, parts, length, offset, (error, written) => {
+      if (error !== undefined) finish(error);
       else if (written < length) finish(`only ${written} of ${length} bytes were written; the disk may be full`);
       else if (file.needsSync) fdatasync(file.fd, (failure) => finish(failure?.message));
       else finish(undefined);

@@ -187,10 +187,18 @@ export interface NativeAlarm {
   keepAlive(users: number): void;
 }
 
+/** A thread that performs one write at a time. */
+export interface NativeFileWriter {
+  /** Writes the first `length` bytes of the buffer, and keeps the process alive until then. */
+  write(fd: number, length: number, offset: number): void;
+}
+
 /** The native addon. It knows no protocol. */
 export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   /** An alarm lives as long as its thread. */
   readonly Alarm: new (onRing: () => void) => NativeAlarm;
+  /** `result` is the number of bytes written, or a negative errno. A writer lives as long as the thread that created it. */
+  readonly FileWriter: new (buffer: ArrayBuffer, onWritten: (result: number) => void) => NativeFileWriter;
   readonly Arena: new (slotBytes: number, slots: number, largeSlots: number) => FrameBuffers;
   readonly UdpEndpoints: new (arena: FrameBuffers, onReceive: (count: number) => void) => NativeUdpEndpoints;
   readonly Cryptor: new () => NativeCryptor;

@@ -5,6 +5,7 @@
 #include "udp/compression.h"
 #include "ipc/direct_channel.h"
 #include "udp/echo_socket.h"
+#include "disk/file_writer.h"
 #include "udp/interface_of.h"
 #include "ipc/ipc_poller.h"
 #include "udp/lease_socket.h"
@@ -20,6 +21,7 @@ namespace {
 
 Napi::Object Init(Napi::Env env, Napi::Object exports) {
   chorale::Alarm::Define(env, exports);
+  chorale::FileWriter::Define(env, exports);
   chorale::ArenaObject::Define(env, exports);
   chorale::UdpEndpoints::Define(env, exports);
   chorale::CryptorObject::Define(env, exports);

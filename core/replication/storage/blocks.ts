@@ -10,7 +10,11 @@ export const BLOCK_HEADER_BYTES = 32;
 export const BLOCK_BYTES = 1024 * 1024;
 
 const [HEADER_CRC, BODY_CRC, LENGTH, ZERO_SECTORS, FILE, OFFSET, COMMITTED] = [0, 4, 8, 12, 16, 20, 24];
-const PADDING = new Uint8Array(BLOCK_HEADER_BYTES);
+const PADDINGS = Array.from({ length: BLOCK_HEADER_BYTES }, (_, length) => new Uint8Array(length));
+/** Headers are encoded here, because a view of a small array makes V8 move that array out of its heap. */
+const scratch = new Uint8Array(BLOCK_HEADER_BYTES);
+const scratchView = viewOf(scratch);
+const checkedScratch = scratch.subarray(BODY_CRC);
 
 export interface BlockHeader {
   /** Of the body. */
@@ -40,15 +44,16 @@ export function encodeBlock(file: number, offset: number, body: readonly Uint8Ar
     if (part.length > 0) crc = crc32(part, crc);
   }
   const header = new Uint8Array(BLOCK_HEADER_BYTES);
-  const parts = [header, ...body, PADDING.subarray(0, blockSize(length) - BLOCK_HEADER_BYTES - length)];
-  const view = viewOf(header);
+  const parts = [header, ...body, PADDINGS[blockSize(length) - BLOCK_HEADER_BYTES - length]!];
+  const view = scratchView;
   view.setUint32(BODY_CRC, crc, true);
   view.setUint32(LENGTH, length, true);
   view.setUint32(FILE, file, true);
   view.setUint32(OFFSET, offset, true);
   view.setFloat64(COMMITTED, committed, true);
   view.setUint32(ZERO_SECTORS, zeroSectors(offset, parts), true);
-  view.setUint32(HEADER_CRC, crc32(header.subarray(BODY_CRC)), true);
+  view.setUint32(HEADER_CRC, crc32(checkedScratch), true);
+  header.set(scratch);
   return parts;
 }
 
