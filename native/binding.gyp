@@ -36,6 +36,7 @@
           'src/udp/tcp_socket.cc',
           'src/udp/echo_socket.cc',
           'src/ipc/mapping.cc',
+          'src/process/memory_holder.cc',
           'src/process/memory_lock.cc',
           'src/process/memory_release.cc',
           'src/module.cc',

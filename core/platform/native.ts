@@ -245,6 +245,8 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
    * in. Memory locked by `lockMemory` is not released.
    */
   releaseMemory(): void;
+  /** Starts a child that frees this process's memory after its end, so that its sockets close at once. False if that is impossible. */
+  holdMemoryAtExit(): boolean;
   /** Sends a message to a Unix datagram socket, without waiting: EAGAIN if its queue is full. */
   sendDatagram(path: string, text: string): void;
   /** Notifies systemd (`READY=1`); false if NOTIFY_SOCKET is not set. */

@@ -15,11 +15,13 @@ import { createLogging } from '../../log/logging.js';
 import type { Logging } from '../../log/logging.js';
 import { RecentLines } from '../../log/recent-lines.js';
 import { loadNative } from '../../platform/native.js';
+import { nodeClock } from '../../platform/node-clock.js';
 import { createDaemonNode } from '../compose.js';
 import { roleOf } from '../roles/index.js';
 import { builtInFeatures, packageVersion } from '../../platform/version.js';
 import { BLACKBOX_FILE, writeRecords } from '../../log/record-file.js';
 import { DaemonExit } from './exit-codes.js';
+import { watchForLargeMemory } from './large-memory.js';
 import { DaemonLifecycle } from './lifecycle.js';
 import type { RunOptions } from './options.js';
 import { PidFile } from './pid-file.js';
@@ -65,6 +67,7 @@ class DaemonProcess {
   private config: ClusterConfig | undefined;
   private pidFile: PidFile | undefined;
   private namedPidFile: PidFile | undefined;
+  private endMemoryWatch: (() => void) | undefined;
   private readonly recent = new RecentLines();
 
   constructor(private readonly options: RunOptions) {}
@@ -109,6 +112,7 @@ class DaemonProcess {
         return next.config;
       },
     });
+    this.endMemoryWatch = watchForLargeMemory(nodeClock, native, log);
     const systemd = new Systemd(native, notifyEnvironment(), log);
     const lifecycle = new DaemonLifecycle(daemon, logging, systemd, this.options.withStdin ? process.stdin : undefined);
     const running = (): bigint => daemon.config.totem.configVersion;
@@ -125,6 +129,7 @@ class DaemonProcess {
   }
 
   async finish(exitCode: number): Promise<number> {
+    this.endMemoryWatch?.();
     if (this.pidFile !== undefined) loadNative().endWithin(END_DEADLINE_MS, exitCode);
     this.namedPidFile?.remove();
     this.pidFile?.remove();

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "../errors.h"
+#include "memory_holder.h"
 #include "memory_lock.h"
 #include "memory_release.h"
 
@@ -197,6 +198,7 @@ void DefineProcess(Napi::Env env, Napi::Object exports) {
   exports.Set("setRoundRobin", Napi::Function::New(env, SetRoundRobin, "setRoundRobin"));
   exports.Set("setNice", Napi::Function::New(env, SetNice, "setNice"));
   exports.Set("lockMemory", Napi::Function::New(env, LockMemory, "lockMemory"));
+  exports.Set("holdMemoryAtExit", Napi::Function::New(env, HoldMemoryAtExit, "holdMemoryAtExit"));
   exports.Set("releaseMemory", Napi::Function::New(env, ReleaseMemory, "releaseMemory"));
   exports.Set("sendDatagram", Napi::Function::New(env, SendDatagram, "sendDatagram"));
   exports.Set("sdNotify", Napi::Function::New(env, SdNotify, "sdNotify"));
