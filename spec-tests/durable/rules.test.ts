@@ -156,7 +156,7 @@ describe('a durable service', () => {
     });
 
     for (const unstable of [false, true]) {
-      it(`serves meanwhile, and starts over after an interruption (${unstable ? 'no' : 'a'} stable snapshot)`, async () => {
+      it(`serves meanwhile, and goes on after an interruption (${unstable ? 'no' : 'a'} stable snapshot)`, async () => {
         await begin({ journal: () => ({ unstable, logLimits: { ...TINY_LOG, backlogBytes: 1 << 24 } }) });
         await appendMany(1, 30, 50_000);
         wipe(3);
@@ -168,6 +168,51 @@ describe('a durable service', () => {
         await cluster.append(1, 'later');
         await cluster.until(() => statusOf(3).counts, 'the end of the catch-up');
         expect(cluster.engine(3).tip).to.deep.equal(cluster.engine(1).tip);
+      });
+    }
+
+    /** Node 3 has lost its disk, and has a part of a snapshot of 1.5 MB. Returns a function that awaits a fifth of it. */
+    async function beginTransfer(nodes = [1, 2, 3]): Promise<() => Promise<void>> {
+      await begin({ nodes, journal: () => ({ logLimits: { ...TINY_LOG, backlogBytes: 1 << 24 } }) });
+      await appendMany(1, 30, 50_000);
+      wipe(3);
+      cluster.start(3);
+      const delivered = (): number => cluster.node(3).ringCounters.ring.messagesDelivered;
+      const receive = async (): Promise<void> => {
+        while (!statusOf(3).counts && !/catching up/.test(statusOf(3).text)) await cluster.run(1);
+        for (const enough = delivered() + 200; !statusOf(3).counts && delivered() < enough;) await cluster.run(0.2);
+      };
+      await receive();
+      expect(statusOf(3).counts).to.equal(false);
+      return receive;
+    }
+
+    it('completes a snapshot although no ring lasts long enough for it', async () => {
+      const receive = await beginTransfer();
+      let rings = 0;
+      for (; rings < 20 && !statusOf(3).counts; rings++) {
+        cluster.partition([1, 2], [3]);
+        await cluster.append(2, `ring ${rings}`);
+        await cluster.formed(3);
+        cluster.partition();
+        await receive();
+      }
+      expect(rings).to.be.within(3, 10);
+      expect(cluster.engine(3).tip).to.deep.equal(cluster.engine(1).tip);
+    });
+
+    const interruptions: Record<string, () => Promise<void>> = {
+      'has left': () => (crash(1), cluster.together(2, 3, 4, 5)),
+      'has restarted': () => (crash(1), cluster.together(1, 2, 3, 4, 5)),
+    };
+    for (const [what, interrupt] of Object.entries(interruptions)) {
+      it(`begins another snapshot if the sender ${what}`, async () => {
+        await beginTransfer([1, 2, 3, 4, 5]);
+        await interrupt();
+        await cluster.append(2, 'later');
+        await cluster.until(() => statusOf(3).counts, 'the end of the catch-up');
+        await cluster.run(50);
+        expect(cluster.engine(3).tip).to.deep.equal(cluster.engine(2).tip);
       });
     }
 

@@ -1,18 +1,13 @@
 import { chunksOf } from '../snapshot-chunks.js';
-import type { ChunkContent } from '../snapshot-chunks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
-import { Part } from './messages.proto.js';
-import type { StateMachine } from './state-machine.js';
-import { pair } from './wire.js';
+import type { Plan } from './election.js';
+import type { EpochContext } from './epoch.js';
+import { PartStream } from './transfers.js';
+import { Fn, comparePositions, pair } from './wire.js';
 import type { Fetch } from './wire.js';
 
 /** Parts on their way to one member. Other messages of this node wait behind no more than these. */
 const WINDOW = 6;
-
-interface Stream {
-  readonly chunks: Iterator<ChunkContent>;
-  readonly snapshot: Position | undefined;
-}
 
 /** Whether the log has this position, and so also the same entries before it. */
 export function logHas(log: DurableLog, { epoch, index }: Position): boolean {
@@ -21,29 +16,44 @@ export function logHas(log: DurableLog, { epoch, index }: Position): boolean {
 
 /** Sends members that are behind what they lack. It reads only memory, so it works while the disk fails. */
 export class CatchUpSource<S> {
-  private readonly streams = new Map<number, Stream>();
+  private readonly streams = new Map<number, PartStream>();
+  /** The requests that wait until this node has the epoch's log itself. */
+  private waiting: Map<number, Fetch> | undefined = new Map();
   private isClosed = false;
 
   constructor(
-    private readonly log: DurableLog,
-    private readonly machine: StateMachine<S>,
-    private readonly send: (node: number, part: Uint8Array) => void,
+    private readonly context: EpochContext<S>,
+    private readonly plan: Plan,
   ) {}
 
-  fetch(node: number, { last, committed, through, needsSnapshot }: Fetch): void {
-    const shared = [last, committed].find((position) => logHas(this.log, position));
-    if (shared !== undefined && !(needsSnapshot && shared.index < this.machine.applied))
-      return this.begin(node, this.entries(shared.index + 1, through), undefined);
-    this.machine.capture(({ position, records }) => this.begin(node, records, position));
+  /** This node's log has become the epoch's. */
+  open(): void {
+    const { waiting } = this;
+    this.waiting = undefined;
+    for (const [node, fetch] of waiting ?? []) this.fetch(node, fetch);
+  }
+
+  /** Every member sees the request. The sender of an interrupted snapshot answers it, and otherwise the source of the epoch's log. */
+  fetch(node: number, fetch: Fetch): void {
+    const { nodeId, log, machine, transfers } = this.context;
+    const { last, committed, through, needsSnapshot, resumeFrom, resumeAfter } = fetch;
+    if (resumeFrom !== nodeId) transfers.forget(node);
+    if ((resumeFrom ?? this.plan.source) !== nodeId) return;
+    if (this.waiting !== undefined) return void this.waiting.set(node, fetch);
+    if (resumeFrom !== undefined) return this.begin(node, this.resumed(node, last, resumeAfter));
+    const shared = [last, committed].find((position) => logHas(log, position));
+    if (shared !== undefined && !(needsSnapshot && shared.index < machine.applied))
+      return this.begin(node, new PartStream(chunksOf(this.entries(shared.index + 1, through), [])));
+    machine.capture(({ position, records }) => this.begin(node, new PartStream(chunksOf(records, []), position)));
   }
 
   /** A part for this member has been delivered: sends the next. */
   proceed(node: number): void {
     const stream = this.streams.get(node);
-    if (stream === undefined) return;
-    const { records, cut, last } = stream.chunks.next().value as ChunkContent;
-    if (last) this.streams.delete(node);
-    this.send(node, Part.encode({ ...(stream.snapshot && { snapshot: stream.snapshot }), records, cut, last }));
+    const part = stream?.next();
+    if (stream === undefined || part === undefined) return void this.streams.delete(node);
+    if (stream.snapshot !== undefined) this.context.transfers.keep(node, stream);
+    this.context.outbox.send(Fn.PART, pair(this.plan.epoch, node, part));
   }
 
   close(): void {
@@ -51,15 +61,24 @@ export class CatchUpSource<S> {
     this.streams.clear();
   }
 
-  private begin(node: number, records: Iterable<Uint8Array>, snapshot: Position | undefined): void {
+  private begin(node: number, stream: PartStream): void {
     if (this.isClosed) return;
-    this.streams.set(node, { chunks: chunksOf(records, []), snapshot });
+    this.streams.set(node, stream);
     for (let i = 0; i < WINDOW; i++) this.proceed(node);
+  }
+
+  /** The rest of a snapshot, or else an empty answer. After a split brain or an accepted loss, the epoch's log may not include it. */
+  private resumed(node: number, position: Position, parts: number): PartStream {
+    const stream = this.context.transfers.streamTo(node);
+    const isSame = stream?.snapshot !== undefined && comparePositions(stream.snapshot, position) === 0;
+    return isSame && logHas(this.context.log, position) && stream.rewind(parts)
+      ? stream
+      : new PartStream(chunksOf([], []));
   }
 
   /** Ends early if the log is compacted meanwhile. The member then asks again. */
   private *entries(from: number, through: number): Generator<Uint8Array, void> {
-    const { log } = this;
+    const { log } = this.context;
     for (let index = from; index <= Math.min(through, log.lastIndex) && index > log.base.index; index++)
       yield pair(log.epochAt(index), index, log.entry(index));
   }

@@ -6,6 +6,7 @@ import type { EpochContext } from './epoch.js';
 import { Fetch } from './messages.proto.js';
 import type { Part } from './messages.proto.js';
 import { StagedSnapshot } from './snapshots.js';
+import type { IncomingSnapshot } from './transfers.js';
 import { Fn, PAIR_BYTES, doubleAt } from './wire.js';
 
 /** Beyond this, the oldest of the entries that were ordered during the catch-up are dropped, and fetched later. */
@@ -20,9 +21,8 @@ export class CatchUpTarget<S> {
   private held: Uint8Array[] = [];
   private heldFrom: number;
   private heldBytes = 0;
-  private staged: StagedSnapshot<S> | undefined;
-  /** The beginning of a record that continues in the next part. */
-  private pieces: Uint8Array[] = [];
+  /** The beginning of an entry that continues in the next part. */
+  private readonly pieces: Uint8Array[] = [];
   private bytes = 0;
   private hadSnapshot = false;
   private readonly began: number;
@@ -34,7 +34,7 @@ export class CatchUpTarget<S> {
   ) {
     this.heldFrom = plan.last.index + 1;
     this.began = this.progressLogged = context.clock.now();
-    this.fetch();
+    if (!this.resume()) this.fetch();
   }
 
   /** Keeps a copy of the epoch's next entry. */
@@ -48,19 +48,24 @@ export class CatchUpTarget<S> {
   }
 
   /** Returns true when the log has all entries of the epoch so far. */
-  receive({ snapshot, records, cut, last }: Part): boolean {
-    if (snapshot !== undefined) this.staged ??= new StagedSnapshot(this.context.service);
+  receive({ snapshot, records, cut, last }: Part, source: number): boolean {
+    const incoming = snapshot && this.incoming(source, snapshot);
+    const pieces = incoming?.pieces ?? this.pieces;
     for (const [at, piece] of records.entries()) {
       this.bytes += piece.length;
-      this.pieces.push(piece);
+      pieces.push(piece);
       if (cut && at === records.length - 1) break;
-      const record = joined(this.pieces.splice(0));
-      if (snapshot === undefined) this.takeEntry(this.context.log, record);
-      else this.staged!.load(record);
+      const record = joined(pieces.splice(0));
+      if (incoming === undefined) this.takeEntry(this.context.log, record);
+      else incoming.staged.load(record);
     }
+    if (incoming !== undefined) incoming.parts++;
     if (!last) return this.report(false);
-    if (snapshot !== undefined) this.install(snapshot);
-    if (this.matched < this.heldFrom - 1) {
+    // An answer without a snapshot may be the refusal to resume one.
+    const isRefused = incoming === undefined && this.context.transfers.incoming !== undefined;
+    this.context.transfers.incoming = undefined;
+    if (incoming !== undefined) this.install(incoming);
+    if (isRefused || this.matched < this.heldFrom - 1) {
       this.fetch();
       return false;
     }
@@ -70,13 +75,32 @@ export class CatchUpTarget<S> {
     return this.report(true);
   }
 
+  private incoming(source: number, position: Position): IncomingSnapshot<S> {
+    const { transfers, service } = this.context;
+    return (transfers.incoming ??= { source, position, staged: new StagedSnapshot(service), pieces: [], parts: 0 });
+  }
+
+  /** Asks for the rest of a snapshot that began in an earlier epoch, if its sender is a member and this node can apply what follows it. */
+  private resume(): boolean {
+    const { transfers, service, outbox } = this.context;
+    const { epoch, loggedGeneration, start } = this.plan;
+    if (transfers.incoming === undefined || service.generation < loggedGeneration) return false;
+    const { source: resumeFrom, parts: resumeAfter, position: last } = transfers.incoming;
+    if (!start.members.some(({ node }) => node === resumeFrom)) return false;
+    const fetch = { epoch, last, committed: last, through: 0, needsSnapshot: true, resumeFrom, resumeAfter };
+    outbox.send(Fn.FETCH, Fetch.encode(fetch));
+    return true;
+  }
+
   private fetch(): void {
-    const { log, machine, service, outbox } = this.context;
+    const { log, machine, service, outbox, transfers } = this.context;
     const { epoch, loggedGeneration } = this.plan;
+    transfers.incoming = undefined;
     const committed = { epoch: log.epochAt(machine.committed), index: machine.committed };
     const last = this.matched > 0 ? { epoch: log.epochAt(this.matched), index: this.matched } : log.last;
     const needsSnapshot = service.generation < loggedGeneration && !this.hadSnapshot;
-    outbox.send(Fn.FETCH, Fetch.encode({ epoch, last, committed, through: this.heldFrom - 1, needsSnapshot }));
+    const through = this.heldFrom - 1;
+    outbox.send(Fn.FETCH, Fetch.encode({ epoch, last, committed, through, needsSnapshot, resumeAfter: 0 }));
   }
 
   /** An entry is dropped only if it conflicts: an equal one may be committed on the strength of this node's disk. */
@@ -90,10 +114,8 @@ export class CatchUpTarget<S> {
     log.append(epoch, record, PAIR_BYTES);
   }
 
-  private install(position: Position): void {
+  private install({ position, staged }: IncomingSnapshot<S>): void {
     const { log, machine, logger, service } = this.context;
-    const staged = this.staged!;
-    this.staged = undefined;
     this.hadSnapshot = true;
     if (machine.divergesFrom(staged, position)) {
       logger.log(

@@ -10,6 +10,7 @@ import { EpochStart, Part, Promised } from './messages.proto.js';
 import type { Metadata } from './messages.proto.js';
 import type { DurableService } from './service.js';
 import type { StateMachine } from './state-machine.js';
+import type { Transfers } from './transfers.js';
 import { informsElections, isQuorum, quorumIndex } from './voters.js';
 import type { Nodes } from './voters.js';
 import {
@@ -34,6 +35,7 @@ export interface EpochContext<S> {
   readonly service: DurableService<S>;
   readonly log: DurableLog;
   readonly machine: StateMachine<S>;
+  readonly transfers: Transfers<S>;
   /** Changes the metadata, after all earlier writes to the log. */
   store(change: Partial<Metadata>): void;
   /** A snapshot is about to replace the state. */
@@ -65,7 +67,7 @@ export class Epoch<S> {
   private isElected = false;
   private isClosed = false;
   private target: CatchUpTarget<S> | undefined;
-  private source: CatchUpSource<S> | undefined;
+  private readonly source: CatchUpSource<S>;
   /** The log up to the first entry, and the metadata, are on this node's disk. */
   private mayAcknowledge = false;
   private announcedIndex = 0;
@@ -78,6 +80,7 @@ export class Epoch<S> {
     const { epoch, last, committed, isNewCluster } = plan;
     this.first = last.index + 1;
     this.committed = committed;
+    this.source = new CatchUpSource(context, plan);
     // Otherwise a crash during the first epoch would leave nodes that seem to have lost their disks.
     context.store({ promised: epoch, ...(isNewCluster && { intact: true }) });
     this.whenSynced(() => context.outbox.send(Fn.PROMISED, Promised.encode({ epoch })));
@@ -98,21 +101,16 @@ export class Epoch<S> {
 
   close(): void {
     this.isClosed = true;
-    this.source?.close();
+    this.source.close();
   }
 
   promiseCame(sender: number): void {
     this.promised.add(sender);
     if (this.isElected || !this.agree((node) => this.promised.has(node))) return;
     this.isElected = true;
-    const { log, nodeId, machine } = this.context;
+    const { log } = this.context;
     const { plan } = this;
     if (comparePositions(log.last, plan.last) !== 0) this.target = new CatchUpTarget(this.context, plan);
-    if (plan.source === nodeId) {
-      this.source = new CatchUpSource(log, machine, (node, part) =>
-        this.context.outbox.send(Fn.PART, pair(plan.epoch, node, part)),
-      );
-    }
     this.append(entryOf(EntryKind.START, 0, 0, 0, [EpochStart.encode(plan.start)]), 0);
     if (this.target === undefined) this.join();
   }
@@ -135,14 +133,14 @@ export class Epoch<S> {
   }
 
   fetchCame(fetch: Fetch, sender: number): void {
-    this.source?.fetch(sender, fetch);
+    this.source.fetch(sender, fetch);
   }
 
-  partCame(message: Uint8Array): void {
+  partCame(message: Uint8Array, sender: number): void {
     const receiver = doubleAt(message, EPOCH_BYTES);
-    this.source?.proceed(receiver);
+    if (sender === this.context.nodeId) this.source.proceed(receiver);
     if (receiver !== this.context.nodeId || this.target === undefined) return;
-    const isComplete = this.target.receive(Part.decode(message.subarray(PAIR_BYTES)));
+    const isComplete = this.target.receive(Part.decode(message.subarray(PAIR_BYTES)), sender);
     this.context.machine.saveIfDue();
     if (!isComplete) return this.applyCommitted();
     this.target = undefined;
@@ -174,6 +172,7 @@ export class Epoch<S> {
   }
 
   private join(): void {
+    this.context.transfers.incoming = undefined;
     this.context.store({ intact: true, restored: false });
     this.whenSynced(() => {
       this.mayAcknowledge = true;
@@ -181,6 +180,7 @@ export class Epoch<S> {
     });
     this.applyCommitted();
     this.context.joined();
+    this.source.open();
   }
 
   private applyCommitted(): void {

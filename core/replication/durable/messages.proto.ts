@@ -337,7 +337,7 @@ function readSnapshotHeader(reader: protobuf.Reader, length: number): SnapshotHe
   return message;
 }
 
-/** What a node stores beside its log. */
+/** The data that a node stores beside its log. */
 export interface Metadata {
   /** The node takes no part in an epoch below this. */
   promised: number;
@@ -625,6 +625,9 @@ export interface Fetch {
   through: number;
   /** It cannot apply the entries of newer generations. */
   needsSnapshot: boolean;
+  /** It has the beginning of this node's snapshot at the position `last`, and asks for the parts after so many. */
+  resumeFrom?: number;
+  resumeAfter: number;
 }
 
 export const Fetch = codec('Fetch', writeFetch, readFetch, false);
@@ -635,6 +638,8 @@ function writeFetch(writer: protobuf.Writer, message: Fetch): void {
   if (message.committed !== undefined) nested(writer.uint32(26), message.committed, writeLogPosition);
   if (message.through !== 0) writer.uint32(32).uint64(whole(message.through));
   if (message.needsSnapshot !== false) writer.uint32(40).bool(message.needsSnapshot);
+  if (message.resumeFrom !== undefined) writer.uint32(48).uint32(message.resumeFrom);
+  if (message.resumeAfter !== 0) writer.uint32(56).uint32(message.resumeAfter);
 }
 
 function readFetch(reader: protobuf.Reader, length: number): Fetch {
@@ -643,6 +648,7 @@ function readFetch(reader: protobuf.Reader, length: number): Fetch {
     epoch: 0,
     through: 0,
     needsSnapshot: false,
+    resumeAfter: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -661,6 +667,12 @@ function readFetch(reader: protobuf.Reader, length: number): Fetch {
         break;
       case 40:
         message.needsSnapshot = reader.bool();
+        break;
+      case 48:
+        message.resumeFrom = reader.uint32();
+        break;
+      case 56:
+        message.resumeAfter = reader.uint32();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

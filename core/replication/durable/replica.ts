@@ -20,6 +20,7 @@ import type { DurableService } from './service.js';
 import { areConfigured, standingOf } from './standing.js';
 import type { Standing } from './standing.js';
 import { needsOperator, statusOf } from './status.js';
+import { Transfers } from './transfers.js';
 import { meetsEveryMajority } from './voters.js';
 import { EPOCH_BYTES, Fn, decodeFetch, decodeReport, doubleAt, pair } from './wire.js';
 
@@ -37,6 +38,7 @@ export class Replica<S> implements Durability {
   private readonly outbox: Outbox;
   private readonly rounds = new Rounds();
   private readonly continuity: Continuity;
+  private readonly transfers: Transfers<S>;
   private readonly timer: Timer;
   private epoch: Epoch<S> | undefined;
   private isServing = false;
@@ -59,6 +61,7 @@ export class Replica<S> implements Durability {
     this.cluster = cluster;
     this.outbox = new Outbox(ring, true);
     this.requests = new Requests(ring, service);
+    this.transfers = new Transfers(clock);
     this.timer = clock.timer(() => this.tick());
     this.continuity = new Continuity(nodeId, clock, () => ring.extensions?.contact?.timeoutMs ?? CHECK_MS);
     this.copy = new LocalCopy(service, {
@@ -92,7 +95,7 @@ export class Replica<S> implements Durability {
         const fetch = decodeFetch(bodyOf(message));
         if (this.epoch?.plan.epoch === fetch.epoch) this.epoch.fetchCame(fetch, sender);
       },
-      inEpoch((epoch, body) => epoch.partCame(body)),
+      inEpoch((epoch, body, sender) => epoch.partCame(body, sender)),
     ];
   }
 
@@ -206,6 +209,7 @@ export class Replica<S> implements Durability {
     const checkMs = this.cluster.rules().disjoint ? UNANIMOUS_CHECK_MS : CHECK_MS;
     this.timer.start(checkMs, checkMs / 2);
     this.continuity.tick(checkMs);
+    this.transfers.forgetUnused();
     this.checkStanding();
   }
 
@@ -268,7 +272,7 @@ export class Replica<S> implements Durability {
   }
 
   private begin(plan: Plan): void {
-    const { context, service, copy, outbox } = this;
+    const { context, service, copy, outbox, transfers } = this;
     const { nodeId, clock, log: logger } = context;
     this.verdict = undefined;
     if (plan.start.minRevision > 0) {
@@ -277,7 +281,7 @@ export class Replica<S> implements Durability {
     }
     this.epoch = new Epoch(
       {
-        ...{ nodeId, clock, logger, outbox, service, log: copy.log, machine: copy.machine },
+        ...{ nodeId, clock, logger, outbox, service, transfers, log: copy.log, machine: copy.machine },
         store: (change) => copy.store(change),
         replacing: () => this.requests.proposals.forgetSent(),
         joined: () => {
@@ -295,7 +299,9 @@ export class Replica<S> implements Durability {
     const failing = epoch.failing.size;
     epoch.acknowledgementCame(message, sender);
     if (failing !== epoch.failing.size) this.update();
-    if (!isFirst || sender !== this.context.nodeId || !epoch.durable.has(sender)) return;
+    if (!isFirst || !epoch.durable.has(sender)) return;
+    this.transfers.forget(sender);
+    if (sender !== this.context.nodeId) return;
     // This node has caught up, and can now become a voter.
     if (epoch.plan.latecomers.includes(sender) && !this.reported!.diskFails) this.requestRound();
   }

@@ -110,6 +110,27 @@ async function changeIsOvertaken(run: DurableRun, [node, other]: number[]): Prom
   for (let line = 0; line < 4; line++) await cluster.settled(run.append(cluster.client(other!), 2000));
 }
 
+/** A node loses its disk. While a snapshot is on its way, nodes are cut off with parts of it in flight, or restart. */
+export async function transferIsInterrupted(run: DurableRun, nodes: number[]): Promise<void> {
+  const { cluster, random } = run;
+  const [empty, other] = nodes as [number, number];
+  for (let line = 0; line < 25; line++) await cluster.settled(run.append(cluster.client(other), 30_000));
+  run.crash(empty);
+  cluster.disk(empty).clear();
+  run.start(empty);
+  const status = () => cluster.durability(empty).status;
+  for (let ring = 0; ring < 4; ring++) {
+    await cluster.until(() => status().counts || /catching up/.test(status().text), 'the catch-up');
+    await cluster.run(random.logUniform(1, 15));
+    const node = random.chance(0.5) ? empty : random.pick(nodes);
+    if (node !== empty && random.chance(0.3)) run.crash(node);
+    else run.part([node]);
+    await run.settleAndCall();
+    run.start(node);
+    cluster.partition();
+  }
+}
+
 /** A busy ring loses frames and then splits, so that each side delivers its own messages past those that it lacks. */
 async function sidesDeliverApart(run: DurableRun, nodes: number[]): Promise<void> {
   const { cluster } = run;

@@ -6,7 +6,7 @@ import type { JournalClient } from '../../durable/journal-cluster.js';
 import { DurableProperty, JournalHistory } from '../../durable/journal-history.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
-import { SETTLES_MS, episodesOf } from './durable-episodes.js';
+import { SETTLES_MS, episodesOf, transferIsInterrupted } from './durable-episodes.js';
 
 const EPISODES = 3;
 const STEPS = 8;
@@ -20,11 +20,13 @@ export interface Kind {
   /** Quorum itself is not exclusive under partitions or pauses: it relies on fencing. */
   readonly onlyCrashes?: boolean;
   readonly isUnanimous?: boolean;
+  /** The run ends with a snapshot of many parts. */
+  readonly hasLargeState?: boolean;
 }
 
 const KINDS: readonly Kind[] = [
   { sizes: [3, 3, 5], quorum: {} },
-  { sizes: [3, 3, 4, 5] },
+  { sizes: [3, 3, 4, 5], hasLargeState: true },
   { sizes: [3, 4, 5], votes: 'changing' },
   { sizes: [2, 4], quorum: { auto_tie_breaker: 1 }, isUnanimous: true },
   { sizes: [1, 2, 3, 4], quorum: {}, votes: 'weighted' },
@@ -111,6 +113,11 @@ export class DurableRun extends ClusterRun {
     }
     if (this.violations.length > 0) return;
     await this.recover('in the end');
+    if (this.kind.hasLargeState) {
+      this.isCalm = true;
+      await transferIsInterrupted(this, random.shuffled(nodeIds));
+      await this.recover('after an interrupted transfer');
+    }
     for (const node of nodeIds) this.crash(node);
     await this.recover('after a power loss');
   }

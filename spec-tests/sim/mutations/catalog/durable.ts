@@ -144,6 +144,14 @@ export const durableMutations: readonly Mutation[] = [
     'undefined',
   ),
   mutation(
+    'resumes-a-snapshot-past-lost-parts',
+    'an interrupted snapshot continues after the last part that has arrived',
+    'transfers.ts',
+    'this.cursor = parts;',
+    '',
+    [...SAFETY, ...LIVENESS],
+  ),
+  mutation(
     'refuses-a-sent-change',
     'the outcome of a change that was sent is unknown',
     'proposals.ts',
