@@ -72,6 +72,58 @@ function readTopicMessage(reader: protobuf.Reader, length: number): TopicMessage
   return message;
 }
 
+/** A message of a topic that spans rings. */
+export interface WideTopicMessage {
+  message?: TopicMessage;
+  /** The sending node's number for it. */
+  number: number;
+}
+
+export const WideTopicMessage = codec('WideTopicMessage', writeWideTopicMessage, readWideTopicMessage, true);
+
+function writeWideTopicMessage(writer: protobuf.Writer, message: WideTopicMessage): void {
+  if (message.message !== undefined) nested(writer.uint32(10), message.message, writeTopicMessage);
+  if (message.number !== 0) writer.uint32(16).uint64(whole(message.number));
+}
+
+function readWideTopicMessage(reader: protobuf.Reader, length: number): WideTopicMessage {
+  const end = reader.pos + length;
+  const message: WideTopicMessage = {
+    number: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.message = readTopicMessage(reader, reader.uint32());
+        break;
+      case 16:
+        message.number = whole(reader.uint64());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+function nested<T>(writer: protobuf.Writer, message: T, write: (writer: protobuf.Writer, message: T) => void): void {
+  writer.fork();
+  write(writer, message);
+  writer.ldelim();
+}
+
+/** A 64-bit integer as a number. */
+function whole(value: number | { low: number; high: number; unsigned: boolean }): number {
+  const number =
+    typeof value === 'number'
+      ? value
+      : (value.unsigned ? value.high >>> 0 : value.high) * 4294967296 + (value.low >>> 0);
+  if (!Number.isSafeInteger(number)) throw new RangeError(`${number} is not an integer below 2^53`);
+  return number;
+}
+
 function bytesOf(reader: protobuf.Reader): Uint8Array {
   const bytes = reader.bytes();
   return bytes.length === 0 ? noBytes : bytes;

@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { Configuration } from '../../base/ring.js';
 import type { PluginContext } from '../../host/plugin.js';
+import type { Nothing } from '../../protocol/operations.js';
 import type { ClusterError, Notice, SessionOperation } from '../../protocol/sessions.js';
 import type { Availability } from '../durable/availability.js';
 import type { LATER } from '../replicated-engine.js';
@@ -65,6 +66,7 @@ export interface OpenCall<R> {
 }
 
 export type ChangeHandler<Q, R> = (request: Q, context: ChangeContext) => R;
+export type Diversion<Q> = (request: Q, open: () => OpenCall<Nothing>) => boolean;
 export type CallHandler<Q, R> = (request: Q, call: OpenCall<R>) => R | typeof LATER;
 
 /**
@@ -90,6 +92,8 @@ export interface PartHost<S> {
   serveQuery<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: CallHandler<Q, R>): void;
   /** `handle` is called on every member of the ring, and must neither throw nor change `state`. */
   serveBroadcast<Q>(operation: SessionOperation<Q, unknown, 'broadcast'>, handle: (request: Q) => void): void;
+  /** Offers this node's broadcasts of one kind to `take` first. If it returns true, it answers the call, and nothing is multicast. */
+  divertBroadcast<Q>(operation: SessionOperation<Q, unknown, 'broadcast'>, take: Diversion<Q> | undefined): void;
   /** Serves a change that only nodes can make, with `command`. */
   serveCommand<Q>(
     operation: SessionOperation<Q, unknown, 'change'>,

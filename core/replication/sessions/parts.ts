@@ -1,5 +1,5 @@
 import { MalformedMessage } from '../../base/message-view.js';
-import { viewed } from '../../protocol/operations.js';
+import { Nothing, viewed } from '../../protocol/operations.js';
 import type { Codec } from '../../protocol/operations.js';
 import { FIRST_PART_ID } from '../../protocol/sessions.js';
 import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
@@ -8,7 +8,7 @@ import { LATER } from '../replicated-engine.js';
 import { DONE, failureOf, unknownOperation } from './client-end.js';
 import type { ClientEnd } from './client-end.js';
 import { Counters } from './messages.proto.js';
-import type { CallHandler, ChangeContext, ChangeHandler, CommandContext, LocalPart, Part } from './part.js';
+import type { CallHandler, ChangeContext, ChangeHandler, CommandContext, Diversion, LocalPart, Part } from './part.js';
 import { Sessions } from './table.js';
 
 /** The replicated state of a service with sessions. */
@@ -32,6 +32,8 @@ interface Served<H> {
 /** The parts of a service: their handlers, and their share of the snapshot. */
 export class Parts {
   readonly all: Partial<Part<unknown>>[] = [];
+  /** By the id of a broadcast. */
+  readonly diversions = new Map<number, Diversion<never>>();
   private readonly served = new Map<number, Served<unknown>>();
 
   add(part: Part<unknown> | LocalPart): void {
@@ -71,6 +73,19 @@ export class Parts {
     } catch (thrown) {
       // No one waits for a command, so a refusal has no receiver.
       failureOf(thrown);
+    }
+  }
+
+  /** Returns true if a part has taken over this broadcast of a local client. */
+  diverts({ operation, number, body }: Call, end: ClientEnd): boolean {
+    const take = this.diversions.get(operation);
+    if (take === undefined) return false;
+    try {
+      const { request } = this.find('broadcast', operation);
+      return take(viewed(request, body) as never, () => end.open(number, Nothing));
+    } catch (thrown) {
+      end.callResult(number, failureOf(thrown));
+      return true;
     }
   }
 

@@ -190,8 +190,10 @@ export class SessionEngine extends DurableEngine<SessionState> {
     });
     serve(Requests.fragment, (bytes, end) => end.addFragment(bytes));
     serve(Requests.broadcast, (last, end) => {
-      const batch = end.whole(last);
-      CallBatch.view(batch);
+      const whole = end.whole(last);
+      const all = CallBatch.view(whole).calls;
+      const calls = all.filter((call) => !this.parts.diverts(call, end));
+      const batch = calls.length === all.length ? whole : CallBatch.encode({ calls });
       ends.charge(end, batch.length);
       for (const piece of this.pieces.split(end.owner, batch)) this.command(Ordered.broadcast, piece);
     });
@@ -320,6 +322,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       serveRead: (operation, handle) => parts.serve('read', operation, handle),
       serveQuery: (operation, handle) => parts.serve('query', operation, handle),
       serveBroadcast: (operation, handle) => parts.serve('broadcast', operation, handle),
+      divertBroadcast: ({ id }, take) => void (take ? parts.diversions.set(id, take) : parts.diversions.delete(id)),
       serveCommand: (operation, handle) => parts.serve('command', operation, handle),
       command: ({ id, request }, body) => this.command(Ordered.command, { operation: id, body: request.encode(body) }),
       notify: (to, what, body) => {

@@ -9,7 +9,7 @@ import { SessionRecord } from './messages.proto.js';
 import type { Result } from './messages.proto.js';
 import type { ChangeContext, CommandContext, DetachCause, Session } from './part.js';
 
-/** How long the results of an ended session are kept for a client that returns. */
+/** The time for which the results of an ended session are kept for a client that returns. */
 export const RESULT_RETENTION_MS = 10 * 60_000;
 
 const MAX_TEXT_LENGTH = 1024;

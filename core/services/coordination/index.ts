@@ -3,6 +3,7 @@ import type { Plugin } from '../../host/plugin.js';
 import { COORDINATION_SERVICE } from '../../protocol/coordination/service.js';
 import type { PartFactory } from '../../replication/sessions/part.js';
 import { SessionEngine } from '../../replication/sessions/session-engine.js';
+import type { WideTopics } from '../wide/topics.js';
 import { lockList } from './locks/list.js';
 import { LockPart } from './locks/lock-part.js';
 import { mapList } from './map/list.js';
@@ -12,6 +13,13 @@ import type { NodeLookup } from './members.js';
 import { TopicsPart } from './topics.js';
 import { jobsMetric, queueList } from './queues/monitoring.js';
 import { QueuePart } from './queues/queue-part.js';
+
+class CoordinationEngine extends SessionEngine {
+  /** The service for wide groups calls it when it starts, and with undefined when it stops. */
+  serveWide(topics: WideTopics | undefined): void {
+    this.part(TopicsPart).serveWide(topics);
+  }
+}
 
 /** The plugin that serves `connect()`. */
 export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin {
@@ -28,7 +36,7 @@ export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin 
     sdk: 1,
     service: COORDINATION_SERVICE,
     ringExtensions: ['contact'],
-    create: (context) => new SessionEngine(context, COORDINATION_SERVICE, parts),
+    create: (context) => new CoordinationEngine(context, COORDINATION_SERVICE, parts),
     monitoring: { lists: [lockList, queueList, mapList], metrics: [jobsMetric] },
   });
 }

@@ -1,13 +1,17 @@
 import { MAX_TOPICS, MAX_UNREAD_BYTES, TopicNotices, Topics } from '../../protocol/coordination/topics.js';
+import type { TopicMessage } from '../../protocol/coordination/topics.proto.js';
 import { ClusterError } from '../../protocol/sessions.js';
 import type { Connection, LocalPart, PartHost } from '../../replication/sessions/part.js';
+import type { WideTopics } from '../wide/topics.js';
+import { WidePublisher } from './wide-publisher.js';
 
 /** Passes published messages, in the ring's order, to the subscribers on this node. Nothing is stored or replicated. */
 export class TopicsPart implements LocalPart {
   private readonly subscribers = new Map<string, Set<Connection>>();
   private readonly topics = new Map<Connection, Set<string>>();
+  private wide: WidePublisher | undefined;
 
-  constructor(host: PartHost<unknown>) {
+  constructor(private readonly host: PartHost<unknown>) {
     host.serveQuery(Topics.subscribe, ({ topic }, { connection }) => {
       const topics = this.topics.get(connection) ?? new Set();
       if (topics.size >= MAX_TOPICS && !topics.has(topic)) {
@@ -21,21 +25,35 @@ export class TopicsPart implements LocalPart {
       this.unsubscribe(topic, connection);
       return {};
     });
-    host.serveBroadcast(Topics.publish, (message) => {
-      const { topic } = message;
-      for (const connection of this.subscribers.get(topic) ?? []) {
-        if (connection.backlog < MAX_UNREAD_BYTES) host.notify(connection, TopicNotices.message, message);
-        else {
-          this.unsubscribe(topic, connection);
-          host.notify(connection, TopicNotices.overflow, { topic });
-        }
-      }
-    });
+    host.serveBroadcast(Topics.publish, (message) => this.deliver(message));
+  }
+
+  /** Sends the topics that `rings.wide` names through the service for wide groups, or stops doing so. */
+  serveWide(topics: WideTopics | undefined): void {
+    const { host } = this;
+    this.wide?.close();
+    const wide = (this.wide = topics && new WidePublisher(topics, host.context, (message) => this.deliver(message)));
+    host.divertBroadcast(Topics.publish, wide && ((message, open) => wide.take(message, open)));
+  }
+
+  stop(): void {
+    this.serveWide(undefined);
   }
 
   connectionClosed(connection: Connection): void {
     for (const topic of this.topics.get(connection) ?? []) this.unsubscribe(topic, connection);
     this.topics.delete(connection);
+  }
+
+  private deliver(message: TopicMessage): void {
+    const { topic } = message;
+    for (const connection of this.subscribers.get(topic) ?? []) {
+      if (connection.backlog < MAX_UNREAD_BYTES) this.host.notify(connection, TopicNotices.message, message);
+      else {
+        this.unsubscribe(topic, connection);
+        this.host.notify(connection, TopicNotices.overflow, { topic });
+      }
+    }
   }
 
   private unsubscribe(topic: string, connection: Connection): void {
