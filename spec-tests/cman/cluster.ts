@@ -1,5 +1,5 @@
 import { definePlugin } from 'chorale/sdk';
-import type { ConfigurationView, NodeControl, ReloadOrder, ServiceEngine } from 'chorale/sdk';
+import type { ConfigurationView, NodeControl, Plugin, ReloadOrder, ServiceEngine } from 'chorale/sdk';
 import { SimulatedCluster, SimulatedSockets } from 'chorale/testing';
 import type { SimulatedClusterOptions, SimulatedConnection } from 'chorale/testing';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
@@ -98,6 +98,7 @@ export class CmanCluster {
     nodes: readonly number[],
     keys: Keys = {},
     options: Pick<SimulatedClusterOptions, 'seed' | 'parameters'> = {},
+    plugins: readonly Plugin[] = [],
   ) {
     const configured = Object.fromEntries(
       nodes.flatMap((id, i) => [
@@ -112,7 +113,7 @@ export class CmanCluster {
     this.simulated = new SimulatedCluster({
       ...options,
       nodes,
-      plugins: (id) => [this.machines.get(id)!.control, quorumPlugin(true), cman],
+      plugins: (id) => [this.machines.get(id)!.control, quorumPlugin(true), cman, ...plugins],
       capabilities: (id) => {
         const { sockets, configuration } = this.machines.get(id)!;
         return {
@@ -124,8 +125,8 @@ export class CmanCluster {
     });
   }
 
-  static async formed(nodes: readonly number[], keys?: Keys): Promise<CmanCluster> {
-    const cluster = new CmanCluster(nodes, keys);
+  static async formed(nodes: readonly number[], keys?: Keys, plugins?: readonly Plugin[]): Promise<CmanCluster> {
+    const cluster = new CmanCluster(nodes, keys, {}, plugins);
     cluster.simulated.start();
     await cluster.simulated.formed(...nodes);
     return cluster;

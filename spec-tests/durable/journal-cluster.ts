@@ -20,7 +20,7 @@ export interface JournalClusterOptions {
   readonly nodes: readonly number[];
   readonly seed?: number;
   /** The keys of the `quorum` section. Without them there is no provider, and every partition is quorate. */
-  readonly quorum?: Readonly<Record<string, number>>;
+  readonly quorum?: Readonly<Record<string, number | string>>;
   /** The nodelist's votes as a node sees them, or an empty map for no nodelist. Without a provider they may change at any time. */
   readonly votes?: (node: number) => ReadonlyMap<number, number>;
   /** Undefined: the node does not run the service. */
@@ -123,7 +123,8 @@ function pluginsOf(node: number, options: JournalClusterOptions): Plugin[] {
   const listed = [...(votes?.(node) ?? nodes.map((id) => [id, 1] as const))];
   const entries: ConfigurationEntry[] = [
     ...Object.entries(quorum).map(([key, value]): ConfigurationEntry => {
-      return { path: `quorum.${key}`, type: /votes|window/.test(key) ? 'u32' : 'u8', value };
+      if (typeof value === 'string') return { path: `quorum.${key}`, type: 'str', value };
+      return { path: `quorum.${key}`, type: /votes|window|timeout/.test(key) ? 'u32' : 'u8', value };
     }),
     ...listed.flatMap(([id, value], at): ConfigurationEntry[] => [
       { path: `nodelist.node.${at}.nodeid`, type: 'u32', value: id },
