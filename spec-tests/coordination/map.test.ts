@@ -1,16 +1,27 @@
 import { expect } from 'chai';
+import type { MapEntry } from '../../core/client/cluster/index.js';
 import { Action } from '../../core/protocol/coordination/map.proto.js';
 import { encodeValue } from '../../core/protocol/coordination/values.js';
 import { SortedKeys } from '../../core/services/coordination/map/sorted-keys.js';
 import { MapState } from '../../core/services/coordination/map/state.js';
 import { checkTransaction } from '../../core/services/coordination/map/transaction.js';
 import { seededRandom } from '../support/ring-fake.js';
-import { failure, pairs, take, test } from './map-bench.js';
+import { failure, scenario } from './scenario.js';
 
 const MIB = 1024 * 1024;
 
+async function take<T>(watch: AsyncIterator<T>, count: number): Promise<T[]> {
+  const items: T[] = [];
+  while (items.length < count) items.push((await watch.next()).value as T);
+  return items;
+}
+
+function pairs(entries: readonly MapEntry<unknown>[]): unknown[] {
+  return entries.map(({ key, value }) => [key, value]);
+}
+
 describe('the map', () => {
-  test('returns each value with its type and revision, on any node', async ({ one: { map }, two: other }) => {
+  scenario('returns each value with its type and revision, on any node', async ({ one: { map }, two: other }) => {
     expect(await map.get('key')).to.deep.equal({ key: 'key', value: undefined, revision: 0 });
     for (const value of ['', 'text', '7', 7, null, false, { a: [1] }, new Uint8Array(0), new Uint8Array([0, 255])]) {
       const { revision } = await map.set('key', value);
@@ -20,7 +31,7 @@ describe('the map', () => {
     expect((await other.map.get('key')).revision).to.equal(0);
   });
 
-  test('applies a conditional write only at the given revision', async ({ one: { map }, two: other }) => {
+  scenario('applies a conditional write only at the given revision', async ({ one: { map }, two: other }) => {
     const { revision } = await map.set('key', 1, { ifRevision: 0 });
     expect(await failure(other.map.set('key', 2, { ifRevision: 0 }))).to.match(/^CONFLICT: "key" has revision \d+/);
     await other.map.set('key', 2, { ifRevision: revision });
@@ -29,7 +40,7 @@ describe('the map', () => {
     expect((await map.get('key')).value).to.equal(5);
   });
 
-  test('applies all steps of a transaction at one revision, or none', async ({ one: { map } }) => {
+  scenario('applies all steps of a transaction at one revision, or none', async ({ one: { map } }) => {
     await map.set('old', 1);
     const steps = [{ set: 'a', value: 1 }, { delete: 'old' }, { set: 'b', value: 2 }];
     expect(await failure(map.transaction([...steps, { check: 'old', ifRevision: 0 }]))).to.match(/^CONFLICT/);
@@ -42,7 +53,7 @@ describe('the map', () => {
     ]);
   });
 
-  test('lists many pages as they were at one revision', async ({ one: { map }, two: other }) => {
+  scenario('lists many pages as they were at one revision', async ({ one: { map }, two: other }) => {
     const keys = Array.from({ length: 12 }, (_, at) => `big/${at + 10}`);
     const setAll = (round: number): Promise<unknown> =>
       other.map.transaction(['big/0', 'big/z'].map((key) => ({ set: key, value: round })));
@@ -60,7 +71,7 @@ describe('the map', () => {
     await writing;
   });
 
-  test('deletes a key after its time, unless it is set again', async ({ sleep, one: { map }, two: other }) => {
+  scenario('deletes a key after its time, unless it is set again', async ({ sleep, one: { map }, two: other }) => {
     await Promise.all(['ends', 'extended', 'kept'].map((key) => map.set(key, 1, { ttlMs: 1000 })));
     await sleep(900);
     await Promise.all([map.set('extended', 1, { ttlMs: 1000 }), map.set('kept', 1)]);
@@ -71,90 +82,87 @@ describe('the map', () => {
     expect((await other.map.list()).map(({ key }) => key)).to.deep.equal(['kept']);
   });
 
-  test('deletes session keys with their client, but not with a restart of its daemon', async ({
-    cluster,
-    client,
-    one,
-    two,
-  }) => {
-    const three = await client(3, { sessionTimeoutMs: 2000 });
-    await Promise.all([one.map.set('1', 1, { session: true }), three.map.set('3', 3, { session: true })]);
-    await one.map.set('taken', 1, { session: true });
-    await two.map.set('taken', 2);
-    cluster.crash(1);
-    cluster.start(1);
-    await one.map.set('back', 1, { session: true });
-    const watch = two.map.watch('', { prefix: true });
-    expect(await take(watch, 4)).to.have.length(4);
-    await one.close();
-    cluster.partition([1, 2], [3]);
-    expect(pairs(await take(watch, 3))).to.deep.equal(['1', 'back', '3'].map((key) => [key, undefined]));
-    expect(pairs(await two.map.list())).to.deep.equal([['taken', 2]]);
-  });
+  scenario(
+    'deletes session keys with their client, but not with a restart of its daemon',
+    async ({ cluster, client, one, two }) => {
+      const three = await client(3, { sessionTimeoutMs: 2000 });
+      await Promise.all([one.map.set('1', 1, { session: true }), three.map.set('3', 3, { session: true })]);
+      await one.map.set('taken', 1, { session: true });
+      await two.map.set('taken', 2);
+      cluster.crash(1);
+      cluster.start(1);
+      await one.map.set('back', 1, { session: true });
+      const watch = two.map.watch('', { prefix: true });
+      expect(await take(watch, 4)).to.have.length(4);
+      await one.close();
+      cluster.partition([1, 2], [3]);
+      expect(pairs(await take(watch, 3))).to.deep.equal(['1', 'back', '3'].map((key) => [key, undefined]));
+      expect(pairs(await two.map.list())).to.deep.equal([['taken', 2]]);
+    },
+  );
 
-  test('watches from the present value, and without a gap through a restart and a partition', async ({
-    cluster,
-    one,
-    two: { map },
-  }) => {
-    const watch = one.map.watch<number>('key');
-    expect(await take(watch, 1)).to.deep.equal([{ key: 'key', value: undefined, revision: 0 }]);
-    const seen = take(watch, 7);
-    const { revision } = await map.set('key', 1);
-    cluster.crash(1);
-    await Promise.all([map.set('key', 2), map.set('key2', 0), map.delete('key'), map.set('key', 3)]);
-    cluster.start(1);
-    await one.map.set('key', 4);
-    cluster.partition([1], [2, 3]);
-    await Promise.all([map.set('key', 5), map.set('key', 6)]);
-    expect((await one.map.get('key', { stale: true })).value).to.equal(4);
-    expect(await failure(one.map.get('key', { timeoutMs: 100 }))).to.match(/^UNAVAILABLE/);
-    cluster.partition();
-    const changes = await seen;
-    expect(changes.map(({ value }) => value)).to.deep.equal([1, 2, undefined, 3, 4, 5, 6]);
-    expect(await take(map.watch('key', { afterRevision: revision }), 6)).to.deep.equal(changes.slice(1));
-  });
+  scenario(
+    'watches from the present value, and without a gap through a restart and a partition',
+    async ({ cluster, one, two: { map } }) => {
+      const watch = one.map.watch<number>('key');
+      expect(await take(watch, 1)).to.deep.equal([{ key: 'key', value: undefined, revision: 0 }]);
+      const seen = take(watch, 7);
+      const { revision } = await map.set('key', 1);
+      cluster.crash(1);
+      await Promise.all([map.set('key', 2), map.set('key2', 0), map.delete('key'), map.set('key', 3)]);
+      cluster.start(1);
+      await one.map.set('key', 4);
+      cluster.partition([1], [2, 3]);
+      await Promise.all([map.set('key', 5), map.set('key', 6)]);
+      expect((await one.map.get('key', { stale: true })).value).to.equal(4);
+      expect(await failure(one.map.get('key', { timeoutMs: 100 }))).to.match(/^UNAVAILABLE/);
+      cluster.partition();
+      const changes = await seen;
+      expect(changes.map(({ value }) => value)).to.deep.equal([1, 2, undefined, 3, 4, 5, 6]);
+      expect(await take(map.watch('key', { afterRevision: revision }), 6)).to.deep.equal(changes.slice(1));
+    },
+  );
 
-  test('ends a waiting watch at its signal, its return and the close of the client', async ({
-    cluster,
-    sleep,
-    one,
-  }) => {
-    const stop = new AbortController();
-    const watches = [{ signal: stop.signal }, {}, {}].map((options) => one.map.watch('', { prefix: true, ...options }));
-    const [first, second, third] = watches.map((watch) => watch.next());
-    await sleep(100);
-    stop.abort();
-    await watches[1]!.return!();
-    expect([(await first!).done, (await second!).done]).to.deep.equal([true, true]);
-    await sleep(100);
-    expect(cluster.node(1).host.service('coordination')!.dump()).to.have.nested.property('map.watches', 1);
-    await one.close();
-    expect((await third!).done).to.equal(true);
-  });
+  scenario(
+    'ends a waiting watch at its signal, its return and the close of the client',
+    async ({ cluster, sleep, one }) => {
+      const stop = new AbortController();
+      const watches = [{ signal: stop.signal }, {}, {}].map((options) =>
+        one.map.watch('', { prefix: true, ...options }),
+      );
+      const [first, second, third] = watches.map((watch) => watch.next());
+      await sleep(100);
+      stop.abort();
+      await watches[1]!.return!();
+      expect([(await first!).done, (await second!).done]).to.deep.equal([true, true]);
+      await sleep(100);
+      expect(cluster.node(1).host.service('coordination')!.dump()).to.have.nested.property('map.watches', 1);
+      await one.close();
+      expect((await third!).done).to.equal(true);
+    },
+  );
 
-  test('ends a watch whose changes were lost, and keeps one from before them', async ({
-    cluster,
-    sleep,
-    one: { map },
-  }) => {
-    const { revision: kept } = await map.set('key', 1);
-    await sleep(100);
-    cluster.crash(3);
-    const { revision: lost } = await map.set('key', 2);
-    for (const node of [1, 2]) {
-      cluster.crash(node);
-      cluster.disk(node).clear();
-    }
-    cluster.start();
-    await sleep(5000);
-    await new Promise((resolve) => cluster.node(3).host.service('coordination')!.durability!.acceptLoss(resolve));
-    expect(await failure(map.watch('key', { afterRevision: lost }).next())).to.match(/^COMPACTED: .*accepted a loss/);
-    await map.set('key', 3);
-    expect(pairs(await take(map.watch('key', { afterRevision: kept }), 1))).to.deep.equal([['key', 3]]);
-  });
+  scenario(
+    'ends a watch whose changes were lost, and keeps one from before them',
+    async ({ cluster, sleep, one: { map } }) => {
+      const { revision: kept } = await map.set('key', 1);
+      await sleep(100);
+      cluster.crash(3);
+      const { revision: lost } = await map.set('key', 2);
+      for (const node of [1, 2]) {
+        cluster.crash(node);
+        cluster.disk(node).clear();
+      }
+      cluster.start();
+      await sleep(5000);
+      await new Promise((resolve) => cluster.node(3).host.service('coordination')!.durability!.acceptLoss(resolve));
+      expect(await failure(map.watch('key', { afterRevision: lost }).next())).to.match(/^COMPACTED: .*accepted a loss/);
+      await map.set('key', 3);
+      expect(pairs(await take(map.watch('key', { afterRevision: kept }), 1))).to.deep.equal([['key', 3]]);
+    },
+  );
 
-  test('refuses bad arguments, and names each limit', async ({ one: { map } }) => {
+  scenario('refuses bad arguments, and names each limit', async ({ one: { map } }) => {
     const calls: [Promise<unknown>, RegExp][] = [
       [map.get(''), /^INVALID_ARGUMENT: .*empty/],
       [map.set('key', undefined), /^INVALID_ARGUMENT/],

@@ -1,5 +1,5 @@
 import { connect } from '../../core/client/cluster/index.js';
-import type { Cluster, ClusterError } from '../../core/client/cluster/index.js';
+import type { Cluster, ClusterError, SessionOptions } from '../../core/client/cluster/index.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
@@ -9,6 +9,7 @@ export interface Scenario {
   /** Clients on nodes 1 and 2. */
   readonly one: Cluster;
   readonly two: Cluster;
+  readonly client: (node: number, options?: SessionOptions) => Promise<Cluster>;
   readonly sleep: (ms: number) => Promise<void>;
   /** A part of the engine on node 3. */
   readonly part: SessionEngine['part'];
@@ -23,12 +24,13 @@ export function scenario(
   it(title, async () => {
     const cluster = new SimulatedCluster({ nodes: [1, 2, 3], parameters });
     const run = async (): Promise<void> => {
-      const [one, two] = [await connect(cluster.program(1)), await connect(cluster.program(2))];
+      const client: Scenario['client'] = (node, options) => connect(cluster.program(node), options);
+      const [one, two] = [await client(1), await client(2)];
       const { clock } = cluster.program(3);
       const sleep = (ms: number): Promise<void> => new Promise((resolve) => clock.timer(resolve).start(ms));
       const part: Scenario['part'] = (type) =>
         (cluster.node(3).host.service('coordination')!.engine as SessionEngine).part(type);
-      await body({ cluster, one, two, sleep, part });
+      await body({ cluster, one, two, client, sleep, part });
     };
     try {
       cluster.start();

@@ -16,7 +16,7 @@ export interface LockOptions {
   readonly signal?: AbortSignal | undefined;
   /** The longest wait, after which the call rejects with TIMEOUT. With 0 it rejects if the lock is held. Default: no limit. */
   readonly timeoutMs?: number | undefined;
-  /** How much longer the next holder waits if this one loses the lock or exits without releasing it. Default: 0. */
+  /** The extra time for which the next holder waits if this one loses the lock or exits without releasing it. Default: 0. */
   readonly lockDelayMs?: number | undefined;
   /** A value that `leader(name)` returns with the holder, such as its address; up to 1 KiB. */
   readonly value?: Value | undefined;

@@ -8,7 +8,7 @@ import type { OptionKinds, WaitOptions } from './options.js';
 import { untilStopped } from './until-stopped.js';
 import type { Job, Workers } from './workers.js';
 
-/** How a job is retried. The program that adds a job decides that. */
+/** The rules for retrying a job, which the program that adds it chooses. */
 export interface RetryOptions {
   /** After this many failed deliveries the job is set aside. Default: 5. */
   readonly maxAttempts?: number | undefined;

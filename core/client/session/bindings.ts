@@ -14,9 +14,9 @@ export interface SessionBindings extends LibraryBindings {
 export interface SessionOptions {
   /** The name under which commands such as `chorale lock` show the client. */
   readonly name?: string | undefined;
-  /** How long a call waits for a node or a cluster that does not serve. Default: 15000. */
+  /** The time for which a call waits for a node or a cluster that does not serve. Default: 15000. */
   readonly timeoutMs?: number | undefined;
-  /** How long the session outlives its connection if the program has not exited. Default: 10000. */
+  /** The time by which the session outlives its connection if the program has not exited. Default: 10000. */
   readonly sessionTimeoutMs?: number | undefined;
   /** Aborts connecting. */
   readonly signal?: AbortSignal | undefined;

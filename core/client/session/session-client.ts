@@ -30,7 +30,7 @@ const DEFAULT_TIMEOUT_MS = 15_000;
 const DEFAULT_SESSION_TIMEOUT_MS = 10_000;
 /** The delay before a refused request is sent again. */
 const RETRY_MS = 100;
-/** How long `close` waits for the cluster to end the session. */
+/** The time for which `close` waits for the cluster to end the session. */
 const CLOSE_MS = 2000;
 const END = change(SessionChange.END, Nothing, Nothing);
 const NO_OPTIONS = {};
@@ -46,7 +46,7 @@ export class SessionClient {
   localNodeId = 0;
   isConnected = false;
   isAvailable = false;
-  /** Why calls cannot complete at present. */
+  /** The reason why calls cannot complete at present. */
   trouble = '';
   /** Until the cluster has served this client once, a lack of the service on other members fails calls at once. */
   private support: 'unknown' | 'lacking' | 'seen' = 'unknown';

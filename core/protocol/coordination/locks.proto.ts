@@ -183,7 +183,7 @@ function readSetLease(reader: protobuf.Reader, length: number): SetLease {
 export interface Renewal {
   /** The length of lease that suits the ring's present failure detection. */
   leaseMs: number;
-  /** How long ago the node was last sure that it belongs to the ring that serves. Missing if it does not. */
+  /** The time since the node was last sure that it belongs to the ring that serves. Missing if it does not. */
   ageMs?: number;
 }
 

@@ -95,7 +95,7 @@ function readListedNode(reader: protobuf.Reader, length: number): ListedNode {
   return message;
 }
 
-/** What the service needs to know of a configuration. */
+/** The facts of a configuration that the service needs. */
 export interface Summary {
   /** totem.config_version. */
   version: number;
