@@ -5,7 +5,7 @@ import { Outbox } from '../../host/outbox.js';
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
-import { REQUEST_HEADER } from '../../protocol/packet.js';
+import { bodyOf } from '../../protocol/packet.js';
 import type { BackboneEvent } from './links.js';
 
 /** The only service of a backbone node. It passes the backbone's order to the wide service of the same daemon. */
@@ -23,8 +23,7 @@ export class BackboneEngine implements ServiceEngine {
   ) {
     this.outbox = new Outbox(ring, true);
     this.messages = [
-      (message, sender) =>
-        listener({ kind: 'message', sender, bytes: message.copy(REQUEST_HEADER, message.length - REQUEST_HEADER) }),
+      (message, sender) => listener({ kind: 'message', sender, bytes: new Uint8Array(bodyOf(message)) }),
     ];
   }
 

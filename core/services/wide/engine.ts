@@ -1,11 +1,10 @@
 import type { Timer } from '../../base/clock.js';
-import type { MessageView } from '../../base/message-view.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { ServiceEngine } from '../../host/service-engine.js';
-import { REQUEST_HEADER } from '../../protocol/packet.js';
+import { bodyOf } from '../../protocol/packet.js';
 import type { WideStatus } from '../../protocol/wide.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { CpgEngine } from '../cpg/engine.js';
@@ -114,8 +113,8 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.quorumTimer = clock.timer(() => this.readQuorum());
     const takesPart = (sender: number): boolean => this.isSynchronized && this.members.hellos.has(sender);
     this.messages = [
-      (message, sender) => void (takesPart(sender) && channel.delivered(bodyOf(message), sender)),
-      (message, sender) => this.members.hello(Hello.view(bodyOf(message)), sender),
+      (message, sender) => void (takesPart(sender) && channel.delivered(new Uint8Array(bodyOf(message)), sender)),
+      (message, sender) => this.members.hello(Hello.decode(bodyOf(message)), sender),
       (message, sender) =>
         void (takesPart(sender) && this.members.report(Report.view(bodyOf(message)), sender) && this.follow()),
     ];
@@ -295,8 +294,4 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.isQuorate = quorate;
     this.quorumTimer.start(QUORUM_MS, QUORUM_MS / 2);
   }
-}
-
-function bodyOf(message: MessageView): Uint8Array {
-  return message.copy(REQUEST_HEADER, message.length - REQUEST_HEADER);
 }

@@ -1,0 +1,296 @@
+import type { NetworkFault } from '../../../core/sim/conditions.js';
+import { Random } from '../../../core/sim/random.js';
+import { SimulatedRings } from '../../../core/sim/rings.js';
+import type { SimulatedRingsOptions } from '../../../core/sim/rings.js';
+import type { SimSegment } from '../../../core/sim/sim-segment.js';
+import { W2, W5, W6, W7, checkWideGroups } from '../../wide/checker.js';
+import { Member } from '../../wide/member.js';
+import { QUICK_RING } from './cluster-run.js';
+import type { ServiceRunResult } from './cluster-run.js';
+
+const STEPS = 8;
+const LOCAL = 'local';
+/** A local message takes no longer on a ring without faults. */
+const LOCAL_MS = 50;
+/** Longer than a ring needs to notice a fault and form again. */
+const REFORM_MS = 4000;
+
+/**
+ * Wide groups under random faults. Even seeds have one fault at a time, of those that nobody may notice. Odd seeds have any faults on
+ * all networks at once.
+ */
+export function runRings(seed: number): Promise<ServiceRunResult> {
+  const random = new Random(seed, 'rings');
+  const sizes = Array.from({ length: random.between(2, 4) }, () => random.between(2, 4));
+  return new RingsRun(seed, sizes).play(async (run) => {
+    for (let step = 0; step < STEPS; step++) await (seed % 2 === 0 ? run.hiddenFault() : run.anyFault());
+  });
+}
+
+export class RingsRun implements ServiceRunResult {
+  readonly violations: { property: string; text: string }[] = [];
+  readonly rings: SimulatedRings;
+  readonly members: Member[] = [];
+  readonly random: Random;
+  /** The mean interval between messages, of all members together. */
+  intervalMs = 40;
+  groups: readonly string[] = ['wide-a', 'wide-b'];
+  private isSending = true;
+  /** Since when no live member may have been seen to leave. */
+  private hiddenSince = Infinity;
+  /** Rings whose own network or nodes have had a fault. */
+  private readonly disturbed = new Set<SimSegment>();
+  private readonly paused = new Set<number>();
+  private readonly faults: [SimSegment, NetworkFault][] = [];
+  private exemptUntil = 0;
+
+  constructor(seed: number, sizes: readonly number[], options: Partial<SimulatedRingsOptions> = {}) {
+    this.random = new Random(seed, 'ring faults');
+    const rings = sizes.map((size, ring) => [
+      `ring${ring + 1}`,
+      Array.from({ length: size }, (_, at) => 100 * ring + at + 1),
+    ]);
+    this.rings = new SimulatedRings({
+      rings: Object.fromEntries(rings),
+      wide: ['wide-*'],
+      seed,
+      parameters: QUICK_RING,
+      ...options,
+    });
+  }
+
+  async play(faults: (run: this) => Promise<void>): Promise<this> {
+    const { rings } = this;
+    try {
+      rings.start();
+      await this.settle();
+      this.sendSoon();
+      await rings.run(500);
+      await faults(this);
+      this.heal();
+      await rings.run(REFORM_MS);
+      await this.settle();
+      await rings.run(500);
+      this.isSending = false;
+      await rings.run(1000);
+      this.check();
+    } catch (error) {
+      const [text] = (error as Error).message.split('\n');
+      this.violate(text!.includes('gateways') ? W7 : W2, (error as Error).message);
+    } finally {
+      rings.close();
+    }
+    return this;
+  }
+
+  get up(): number[] {
+    return this.rings.nodeIds.filter((nodeId) => this.rings.isUp(nodeId) && !this.paused.has(nodeId));
+  }
+
+  get gateways(): number[] {
+    return this.up.filter((nodeId) => this.rings.status(nodeId).role !== 'member');
+  }
+
+  /** One fault of one gateway, or a split that leaves each part of a ring a gateway. Then the rings recover. */
+  async hiddenFault(): Promise<void> {
+    const { rings, random } = this;
+    this.hiddenSince = Math.min(this.hiddenSince, rings.now);
+    const gateway = random.pick(this.gateways);
+    const ring = rings.ringOf(gateway);
+    // Messages are on their way at the moment of the fault.
+    this.burst();
+    await rings.run(random.uniform(0, 4));
+    switch (random.weighted({ kill: 3, upgrade: 2, cut: 4, split: 2 })) {
+      case 'kill':
+        this.kill(gateway);
+        break;
+      case 'upgrade':
+        await this.stop(gateway);
+        break;
+      case 'cut':
+        rings.backbone.partition([gateway]);
+        break;
+      case 'split':
+        this.disturbed.add(ring);
+        ring.partition([gateway, ...this.up.filter((id) => rings.status(id).role === 'member' && random.chance(0.5))]);
+    }
+    await rings.run(random.pick([random.uniform(500, 2500), REFORM_MS]));
+    this.heal();
+    await rings.run(REFORM_MS);
+    await this.settle();
+  }
+
+  async anyFault(): Promise<void> {
+    const { rings, random, up } = this;
+    const nodeId = random.pick(random.chance(0.7) && this.gateways.length > 0 ? this.gateways : up);
+    const ring = rings.ringOf(nodeId);
+    this.burst();
+    await rings.run(random.uniform(0, 4));
+    const kind = random.weighted({
+      kill: 3,
+      stop: 1,
+      pause: 1,
+      split: 3,
+      cutRing: 3,
+      cutAny: 2,
+      lose: 2,
+      heal: 3,
+      programs: 2,
+    });
+    if (kind === 'kill' && up.length > 1) this.kill(nodeId);
+    else if (kind === 'stop' && up.length > 1) await this.stop(nodeId);
+    else if (kind === 'pause' && up.length > 1) {
+      this.disturbed.add(ring);
+      this.paused.add(nodeId);
+      rings.pause(nodeId);
+    } else if (kind === 'split') {
+      this.disturbed.add(ring);
+      ring.partition(up.filter(() => random.chance(0.5)));
+    } else if (kind === 'cutRing') rings.backbone.partition([...ring.nodes.keys()]);
+    else if (kind === 'cutAny') {
+      this.exempt();
+      rings.backbone.partition(up.filter(() => random.chance(0.5)));
+    } else if (kind === 'lose') this.lose(random.chance(0.5) ? ring : rings.backbone);
+    else if (kind === 'heal') this.heal();
+    else if (kind === 'programs') this.replacePrograms();
+    await rings.run(random.logUniform(5, 5000));
+    this.populate();
+  }
+
+  kill(nodeId: number): void {
+    this.retire(nodeId);
+    this.rings.crash(nodeId);
+  }
+
+  heal(): void {
+    const { rings } = this;
+    for (const segment of [...rings.rings.values(), rings.backbone]) segment.partition([]);
+    for (const [{ conditions }, fault] of this.faults.splice(0)) conditions.end(fault);
+    for (const nodeId of this.paused) rings.pause(nodeId, false);
+    this.paused.clear();
+    rings.start();
+  }
+
+  /** Waits until all nodes are connected and have their programs, and each ring has its gateways. */
+  async settle(): Promise<void> {
+    const { rings } = this;
+    await rings.connected();
+    await rings.until(
+      () => [...rings.rings.values()].every((ring) => this.hasGateways(ring)),
+      'the gateways of each ring',
+    );
+    await rings.connected();
+    this.populate();
+    await rings.run(100);
+  }
+
+  private hasGateways({ nodes }: SimSegment): boolean {
+    const statuses = [...nodes.keys()].map((nodeId) => ({ nodeId, ...this.rings.status(nodeId) }));
+    const gateways = statuses.filter(({ role }) => role !== 'member').map(({ nodeId }) => nodeId);
+    const active = statuses.filter(({ role }) => role === 'active').map(({ nodeId }) => nodeId);
+    const agrees = (status: (typeof statuses)[number]): boolean =>
+      status.active === active[0] &&
+      [status, status.rings.find(({ name }) => name === status.ring)].every(
+        (view) => view?.gateways.join() === gateways.join(),
+      );
+    return gateways.length === 2 && active.length === 1 && statuses.every(agrees);
+  }
+
+  private async stop(nodeId: number): Promise<void> {
+    this.retire(nodeId);
+    await this.rings.leave(nodeId);
+  }
+
+  private retire(nodeId: number): void {
+    this.disturbed.add(this.rings.ringOf(nodeId));
+    for (const member of this.members) if (member.nodeId === nodeId) member.isAlive = false;
+  }
+
+  private lose(segment: SimSegment): void {
+    const fault = { kind: 'loss', probability: this.random.logUniform(0.005, 0.1) } as const;
+    this.disturbed.add(segment);
+    this.faults.push([segment, fault]);
+    segment.conditions.begin(fault);
+  }
+
+  /** A partition that may separate the gateways of several rings from each other. */
+  private exempt(): void {
+    this.exemptUntil = this.rings.now + REFORM_MS;
+    for (const { sent } of this.members)
+      for (const message of sent) message.isExempt ||= message.at > this.rings.now - REFORM_MS;
+  }
+
+  /** Gives each node that lacks them a member of a wide group and one of a local group. */
+  private populate(): void {
+    const { rings, members, groups } = this;
+    for (const nodeId of this.up) {
+      if (!rings.node(nodeId).hub.ready) continue;
+      for (const group of [groups[nodeId % groups.length]!, LOCAL]) {
+        const member = members.find((one) => one.isAlive && one.nodeId === nodeId && one.group === group);
+        (member ?? new Member(rings, members, nodeId, group)).join();
+      }
+    }
+  }
+
+  private replacePrograms(): void {
+    for (const member of this.running) {
+      if (this.random.chance(0.15)) member.leave();
+      else if (this.random.chance(0.15)) member.exit();
+    }
+    this.populate();
+  }
+
+  private get running(): Member[] {
+    return this.members.filter(({ isAlive, nodeId }) => isAlive && !this.paused.has(nodeId));
+  }
+
+  private burst(): void {
+    for (const member of this.running) this.send(member);
+  }
+
+  private send(member: Member): void {
+    const bytes = this.random.chance(0.005) && member.group !== LOCAL ? 70_000 : this.random.between(8, 200);
+    if (member.send(bytes, this.random.chance(0.02))) member.sent.at(-1)!.isExempt = this.rings.now < this.exemptUntil;
+  }
+
+  private sendSoon(): void {
+    const { rings, random } = this;
+    rings.scheduler.call(rings.now + random.exponential(this.intervalMs), () => {
+      const { running } = this;
+      if (running.length > 0 && this.isSending) this.send(random.pick(running));
+      this.sendSoon();
+    });
+  }
+
+  private check(): void {
+    const { members, rings } = this;
+    const wide = members.filter(({ group }) => group !== LOCAL);
+    checkWideGroups(wide, (property, text) => this.violate(property, text));
+    for (const { name, seen } of wide) {
+      for (const event of seen) {
+        const left = event.kind === 'membership' && event.at >= this.hiddenSince ? event.left : [];
+        const alive = left.find(({ pid }) => members[pid]!.isAlive);
+        if (alive)
+          this.violate(
+            W6,
+            `${name} saw process ${alive.pid} of node ${alive.nodeId} leave at ${event.at.toFixed(0)} ms`,
+          );
+      }
+    }
+    for (const { name, seen, nodeId } of members.filter(({ group }) => group === LOCAL)) {
+      const ring = rings.ringOf(nodeId);
+      for (const event of seen) {
+        const nodes = event.kind === 'message' ? [event.message.sender] : event.members;
+        if (nodes.some((other) => !ring.nodes.has(other.nodeId)))
+          this.violate(W5, `${name} saw a node of another ring`);
+        if (event.kind === 'message' && !this.disturbed.has(ring) && event.at - event.message.at > LOCAL_MS) {
+          this.violate(W5, `${name} waited ${(event.at - event.message.at).toFixed(0)} ms for a local message`);
+        }
+      }
+    }
+  }
+
+  private violate(property: string, text: string): void {
+    if (this.violations.length < 200) this.violations.push({ property, text });
+  }
+}
