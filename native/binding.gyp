@@ -37,6 +37,7 @@
           'src/udp/echo_socket.cc',
           'src/ipc/mapping.cc',
           'src/process/memory_holder.cc',
+          'src/process/descriptors.cc',
           'src/process/memory_lock.cc',
           'src/process/memory_release.cc',
           'src/module.cc',

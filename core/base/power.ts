@@ -7,10 +7,18 @@ export interface Watchdog {
   close(): void;
 }
 
+/** The outcome of `Power.arm`: the timeout in force, or the reason why the device is not armed. */
+export type Arming = { readonly seconds: number; readonly error?: undefined } | { readonly error: string };
+
 /** The capability `power`: the machine's watchdog device, reboot and power-off. */
 export interface Power {
   /** Opens the device at a path; throws an Error with the cause if it cannot. */
   open(device: string): Watchdog;
+  /**
+   * Opens a watchdog that resets the machine at most `seconds` after the last `keepAlive`, or after the daemon's death. It is not
+   * disarmed when the engine stops.
+   */
+  arm?(device: string, seconds: number, listener: (outcome: Arming) => void): Pick<Watchdog, 'keepAlive' | 'close'>;
   /** Reboots at once, without a shutdown. */
   restartMachine(): void;
   powerOff(): void;

@@ -1,7 +1,7 @@
 export interface ListenOptions {
   /** A file, or `@name` for an abstract name. */
   readonly path: string;
-  /** Every user may connect. Missing: only the daemon's user and root. */
+  /** Every user may connect. Missing: only the daemon's user and root. An abstract name is open to all: use `identify`. */
   readonly everybody?: boolean;
   /** The file's mode, for others to connect: 0o660 is the daemon's user and group. */
   readonly mode?: number;
@@ -9,6 +9,12 @@ export interface ListenOptions {
   readonly identify?: boolean;
   /** Creates the file's directory if it is missing. */
   readonly createDirectory?: boolean;
+  /** The abstract address is exactly as long as its name, as in most C programs. Otherwise Node.js decides: version 20 pads it. */
+  readonly exactLength?: boolean;
+  /** A file that is locked while the socket listens, for programs that take that as the sign of a running server. */
+  readonly lockFile?: string;
+  /** The path is a FIFO for the daemon's user and root. What programs write to it is `received` from connection 0. */
+  readonly fifo?: boolean;
 }
 
 export type SocketEvent =

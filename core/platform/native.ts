@@ -269,6 +269,14 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   hasAttribute(path: string, name: string): boolean;
   /** The user at the other end of a Unix socket (SO_PEERCRED); undefined if that is unknown. */
   peerUser(fd: number): number | undefined;
+  /** The descriptor of a stream socket whose abstract address is exactly as long as the name. */
+  bindAbstract(name: string): number;
+  /** Creates a FIFO with mode 0600. */
+  makeFifo(path: string): void;
+  /** Locks a file until this descriptor is closed. False if it cannot. */
+  lockFile(fd: number): boolean;
+  /** Requests a timeout, and returns the one in force. A driver without the magic close stops when its process dies. */
+  configureWatchdog(fd: number, seconds: number): { seconds: number; hasMagicClose: boolean };
 }
 
 let loaded: NativeAddon | undefined;

@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
-import type { ProcessCommand, ProcessEvent, Processes, RunningProcess } from '../base/processes.js';
+import type { ProcessCommand, ProcessEnd, ProcessEvent, Processes, RunningProcess } from '../base/processes.js';
 import { OutputLines } from './output-lines.js';
 
 /** A program and the commands that control it. A command is an executable with its arguments; an empty one is not run. */
@@ -64,8 +64,8 @@ export class ProgramSupervisor {
       const isStarted = !isForeground && event.exitCode === 0;
       if (isStarted && !reportsReady) finish(true);
       if (isStarted) return;
-      const wasStarting = finish(false, endOf(event));
-      if (!wasStarting && !isExpected) this.exited(name, runId, `its program ${endOf(event)}`);
+      const wasStarting = finish(false, processEndText(event));
+      if (!wasStarting && !isExpected) this.exited(name, runId, `its program ${processEndText(event)}`);
     });
   }
 
@@ -89,7 +89,7 @@ export class ProgramSupervisor {
     this.spawn(program, stopCommand, (event) => {
       if (event.kind !== 'ended') return;
       if (event.exitCode === 0) isGone();
-      else finish(false, `${stopCommand[0]} ${endOf(event)}`);
+      else finish(false, `${stopCommand[0]} ${processEndText(event)}`);
     });
   }
 
@@ -122,7 +122,7 @@ export class ProgramSupervisor {
       }
       this.spawn(program, cleanupCommand, (event) => {
         if (event.kind !== 'ended') return;
-        const outcome = `${cleanupCommand[0]} ${endOf(event)}`;
+        const outcome = `${cleanupCommand[0]} ${processEndText(event)}`;
         if (isPrecaution && event.exitCode !== 0)
           this.log.log('notice', `${program.name} has not run; ignored: ${outcome}`);
         finish(event.exitCode === 0 || isPrecaution, outcome);
@@ -211,7 +211,8 @@ export class ProgramSupervisor {
   }
 }
 
-function endOf({ exitCode, signal, failure }: ProcessEvent & { readonly kind: 'ended' }): string {
+/** How a process has ended, to follow its name in a message. */
+export function processEndText({ exitCode, signal, failure }: ProcessEnd): string {
   if (failure !== undefined) return `could not be started: ${failure}`;
   return signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`;
 }

@@ -10,6 +10,7 @@
 #include "ipc/ipc_poller.h"
 #include "udp/lease_socket.h"
 #include "udp/tcp_socket.h"
+#include "process/descriptors.h"
 #include "process/process.h"
 #include "crypto/keys.h"
 #include "ipc/shared_memory.h"
@@ -29,6 +30,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   chorale::IpcPoller::Define(env, exports);
   exports.Set("interfaceOf", Napi::Function::New(env, chorale::InterfaceOf, "interfaceOf"));
   chorale::DefineProcess(env, exports);
+  chorale::DefineDescriptors(env, exports);
   chorale::DefineCompression(env, exports);
   exports.Set("openLeaseSocket", Napi::Function::New(env, chorale::OpenLeaseSocket, "openLeaseSocket"));
   exports.Set("openEchoSocket", Napi::Function::New(env, chorale::OpenEchoSocket, "openEchoSocket"));

@@ -1,4 +1,4 @@
-import { LATER, ReplicatedEngine, formatRingId, nodeOfOwner, runOfOwner } from 'chorale/sdk/engine';
+import { LATER, ReplicatedEngine, formatRingId, nodeOfOwner, runOfOwner , assertFromNode, assertPrivileged, isFromNode } from 'chorale/sdk/engine';
 import { SERVICE_IDS, SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
 import type {
@@ -127,8 +127,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   /** Components run with the daemon's privileges, so a less privileged user must not control what runs. */
   protected override allow({ uid }: Client, operation: number): void {
-    if (!COMMANDS.includes(operation) || uid === 0 || uid === this.machineView.userId()) return;
-    throw new SaError('ERR_ACCESS', 'this operation requires root or the user that the daemon runs as');
+    if (COMMANDS.includes(operation)) assertPrivileged(uid, this.machineView);
   }
 
   protected override announcement(): Uint8Array {
@@ -248,7 +247,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       this.model.administer(operation as AdminOperation, name),
     );
     this.serve(Operations.configure, (source, context) => {
-      const client = isOfNode(context) ? undefined : { owner: context.owner, call: context.call };
+      const client = isFromNode(context) ? undefined : { owner: context.owner, call: context.call };
       if (client === undefined && this.state.configuration !== undefined) return LATER;
       if (this.generation === 0) this.loaded(client, this.loader.parseAsEarlierRelease(source));
       else {
@@ -258,7 +257,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       return LATER;
     });
     this.serve(Operations.checked, (checked, context) => {
-      assertOfNode(context);
+      assertFromNode(context);
       this.loader.checked(context.node, checked);
       return LATER;
     });
@@ -349,7 +348,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   private fromNodes<Q>(operation: Operation<Q, Nothing>, handle: (request: Q, context: OrderedContext) => void): void {
     this.change(operation, (request, context) => {
-      assertOfNode(context);
+      assertFromNode(context);
       handle(request, context);
     });
   }
@@ -535,15 +534,6 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     const loggingNode = node?.state.member ?? [...this.participants.keys()][0];
     if (loggingNode === this.nodeId) this.log.log(severity, text);
   }
-}
-
-/** Whether an operation comes from a node and not from a client. */
-function isOfNode({ owner }: OrderedContext): boolean {
-  return owner.endsWith('.0');
-}
-
-function assertOfNode(context: OrderedContext): void {
-  if (!isOfNode(context)) throw new SaError('ERR_BAD_OPERATION', 'only nodes may send this operation');
 }
 
 function isSameCall(one: ReplyTo, other: ReplyTo | undefined): boolean {

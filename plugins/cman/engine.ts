@@ -1,4 +1,4 @@
-import { ipBytes } from 'chorale/sdk/engine';
+import { ipBytes , isPrivileged } from 'chorale/sdk/engine';
 import type {
   Ballot,
   Client,
@@ -234,8 +234,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   }
 
   clientConnected(client: Client): void {
-    const daemonUser = this.context.capability<Machine>('machine').userId();
-    const mayCommand = client.uid === 0 || client.uid === daemonUser;
+    const mayCommand = isPrivileged(client.uid, this.context.capability<Machine>('machine'));
     const program = new Program(mayCommand, true, (bytes) => client.event([responseMessage(0, bytes)]));
     this.clients.set(client, [program, new PacketReader()]);
     this.programs.add(program);

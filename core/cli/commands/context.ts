@@ -2,6 +2,7 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { ConnectOptions } from '../../client/connect.js';
 import { ControlClient } from '../../client/control-client.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
+import { SaError } from '../../protocol/ais/error.js';
 import { instancePath } from '../../protocol/socket-path.js';
 import { CommandExit } from './exit-codes.js';
 
@@ -101,8 +102,10 @@ function deadline(choice: DaemonChoice): { readonly passed: Promise<never>; canc
   return { passed, cancel: () => clearTimeout(timer) };
 }
 
-/** Converts a CsError into a CommandError, with a remedy if no daemon runs. */
+/** Converts a CsError or an SaError into a CommandError, with a remedy if no daemon runs. */
 export function explained(error: unknown, choice: DaemonChoice, connected: boolean): unknown {
+  // The two share their codes.
+  if (error instanceof SaError) return explained(new CsError(error.code, error.advice), choice, connected);
   if (!(error instanceof CsError)) return error;
   const failed = (exitCode: number, text = withoutCode(error)): CommandError =>
     new CommandError(exitCode, text, error.spec);

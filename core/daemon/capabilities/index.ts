@@ -5,8 +5,10 @@ import { runTask } from '../../base/workers.js';
 import type { Workers } from '../../base/workers.js';
 import type { Capabilities } from '../../host/capabilities.js';
 import type { Icmap } from '../../services/cmap/index.js';
+import type { LocalPower } from '../machine/local-power.js';
 import { StoredFiles, StoredMachine } from '../machine/machine-store.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
+import { enginePower } from './engine-power.js';
 import type { EventPorts } from './event-ports.js';
 import { LocalProcesses, endListener } from './local-processes.js';
 import { LocalSockets } from './local-sockets.js';
@@ -15,10 +17,10 @@ import type { TaskEnd } from './local-workers.js';
 import { MapConfiguration } from './map-configuration.js';
 import { replayedDisk } from './service-disks.js';
 
-export function daemonCapabilities(map: Icmap, power: Power, ports: EventPorts, helper: ProcessHelper): Capabilities {
+export function daemonCapabilities(map: Icmap, power: LocalPower, ports: EventPorts, helper: ProcessHelper): Capabilities {
   return {
     ...internalCapabilities(map),
-    power: () => power,
+    power: (user) => enginePower(power, user, ports),
     processes: (user) => new LocalProcesses(user, ports, helper),
     sockets: (user) => new LocalSockets(user, ports),
     workers: (user) => new LocalWorkers(user, ports),
@@ -38,7 +40,13 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
   return {
     ...internalCapabilities(map),
     disk: (user) => replayedDisk(user, ports),
-    power: () => power,
+    power: (user): Power => ({
+      ...power,
+      arm: (device, _seconds, listener) => {
+        ports.open(user, `watchdog ${device}`, listener);
+        return { keepAlive: noop, close: noop };
+      },
+    }),
     processes: (user): Processes => ({
       start: ({ program }, listener) => {
         ports.open(user, `process ${program}`, listener);

@@ -2,18 +2,21 @@ import { chmodSync, mkdirSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { dirname } from 'node:path';
+import { messageOf } from '../../base/errors.js';
 import type { ListeningSocket, ListenOptions, SocketEvent, Sockets } from '../../base/sockets.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import { removeDeadSocket } from '../../platform/dead-socket.js';
 import { loadNative } from '../../platform/native.js';
 import type { EventPort, EventPorts } from './event-ports.js';
+import { LocalFifo } from './local-fifo.js';
+import { holdLockFile } from './lock-file.js';
 
 /** A connection is closed when more output than this is waiting for its program. */
 const MAX_UNREAD_BYTES = 4 << 20;
 
 /** Unix stream sockets at which an engine listens on this machine. */
 export class LocalSockets implements Sockets {
-  private readonly open = new Set<LocalSocket>();
+  private readonly open = new Set<ListeningSocket>();
 
   constructor(
     private readonly user: CapabilityUser,
@@ -26,7 +29,8 @@ export class LocalSockets implements Sockets {
 
   listen(options: ListenOptions, listener: (event: SocketEvent) => void): ListeningSocket {
     const port = this.ports.open(this.user, `socket ${options.path}`, listener);
-    const socket = new LocalSocket(options, port, () => this.open.delete(socket));
+    const closed = (): void => void this.open.delete(socket);
+    const socket: ListeningSocket = options.fifo ? new LocalFifo(options.path, port, closed) : new LocalSocket(options, port, closed);
     this.open.add(socket);
     return socket;
   }
@@ -37,6 +41,7 @@ class LocalSocket implements ListeningSocket {
   private readonly connections = new Map<number, Socket>();
   private accepted = 0;
   private isClosed = false;
+  private unlock: (() => void) | undefined;
 
   constructor(
     private readonly options: ListenOptions,
@@ -69,6 +74,8 @@ class LocalSocket implements ListeningSocket {
     this.isClosed = true;
     this.port.close();
     this.server.close();
+    this.unlock?.();
+    this.unlock = undefined;
     for (const socket of this.connections.values()) socket.destroy();
     this.closed();
   }
@@ -76,10 +83,17 @@ class LocalSocket implements ListeningSocket {
   private begin(): void {
     // The engine may have stopped between two attempts.
     if (this.isClosed) return;
-    const { path, everybody = false } = this.options;
-    const name = path.startsWith('@') ? `\0${path.slice(1)}` : path;
+    const { path, everybody = false, exactLength = false, lockFile } = this.options;
+    const isAbstract = path.startsWith('@');
+    const name = isAbstract ? `\0${path.slice(1)}` : path;
     if (this.options.createDirectory === true) createDirectoryOf(path);
-    this.server.listen({ path: name, readableAll: everybody, writableAll: everybody });
+    try {
+      if (lockFile !== undefined) this.unlock ??= holdLockFile(lockFile);
+      if (isAbstract && exactLength) this.server.listen({ fd: loadNative().bindAbstract(path.slice(1)) });
+      else this.server.listen({ path: name, readableAll: everybody, writableAll: everybody });
+    } catch (error) {
+      process.nextTick(() => this.port.emit({ kind: 'failed', why: messageOf(error) }));
+    }
   }
 
   private connected(socket: Socket): void {

@@ -2,22 +2,38 @@ import { closeSync, constants, fstatSync, openSync, readFileSync, writeSync } fr
 import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { Power, Watchdog } from '../../base/power.js';
+import { loadNative } from '../../platform/native.js';
 import { SysrqCommand, triggerSysrq } from '../../platform/sysrq.js';
 
 /** Written before closing, it disarms the watchdog. */
 const MAGIC_CLOSE = 'V';
 
 /** The local watchdog device and power control. */
-export class LocalPower implements Power {
+export class LocalPower implements Omit<Power, 'arm'> {
   constructor(private readonly log: Logger) {}
 
-  open(device: string): Watchdog {
+  open(device: string): DeviceWatchdog {
     const file = openSync(device, constants.O_WRONLY);
     if (fstatSync(file).isCharacterDevice()) return new DeviceWatchdog(file, this.log);
     closeSync(file);
     throw new Error(
       'it is not a character device: specify a watchdog such as /dev/watchdog, and load its kernel module',
     );
+  }
+
+  /** See `Power.arm`. Throws, and leaves the device disarmed, if it cannot keep that promise. */
+  arm(device: string, wanted: number): { readonly watchdog: Watchdog; readonly seconds: number } {
+    const watchdog = this.open(device);
+    try {
+      const { seconds, hasMagicClose } = loadNative().configureWatchdog(watchdog.file, wanted);
+      if (!hasMagicClose) throw new Error('its driver stops it when the daemon dies: use another, such as softdog');
+      if (seconds > wanted || seconds < 1)
+        throw new Error(`its timeout is ${seconds} s and cannot be set to ${wanted} s: configure the longer one`);
+      return { watchdog, seconds };
+    } catch (error) {
+      watchdog.close();
+      throw error;
+    }
   }
 
   restartMachine(): void {
@@ -38,10 +54,10 @@ export class LocalPower implements Power {
   }
 }
 
-/** Any write resets the watchdog's timer. The timeout is the driver's: changing it needs an ioctl, which Node.js lacks. */
+/** Any write resets the watchdog's timer. `setTimeout` leaves the driver's timeout as it is. */
 class DeviceWatchdog implements Watchdog {
   constructor(
-    private readonly file: number,
+    readonly file: number,
     private readonly log: Logger,
   ) {}
 

@@ -52,11 +52,12 @@ export type { Branch, Participant } from '../../replication/state-transfer.js';
 export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-blocks.js';
 export { nodeOfOwner, runOfOwner } from '../../replication/owner.js';
 export type { OwnerId } from '../../replication/owner.js';
+export { assertFromNode, assertPrivileged, isFromNode, isPrivileged } from '../../replication/access.js';
 export { Expiries } from '../../replication/expiries.js';
 
 // The ring
 export { Guarantee, formatRingId, sameRing } from '../../base/ring.js';
-export type { Configuration, MessageReceiver, RingId } from '../../base/ring.js';
+export type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
 
 // Dependencies of an engine
 export { clusterIdOf } from '../../base/cluster-id.js';
@@ -71,7 +72,7 @@ export type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../../base/
 export type { Store } from '../../base/store.js';
 
 // Supervision of programs
-export { ProgramSupervisor } from '../../supervision/program-supervisor.js';
+export { ProgramSupervisor, processEndText } from '../../supervision/program-supervisor.js';
 export type { ActionDone, SupervisedProgram } from '../../supervision/program-supervisor.js';
 export { QuorumGate } from '../../supervision/quorum-gate.js';
 export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
@@ -93,7 +94,7 @@ export type { ConfigurationView } from '../../base/configuration.js';
 export type { FenceState, Fencing } from '../../base/fencing.js';
 export type { Files } from '../../base/files.js';
 export type { Machine } from '../../base/machine.js';
-export type { Power, Watchdog } from '../../base/power.js';
+export type { Arming, Power, Watchdog } from '../../base/power.js';
 export type {
   ProcessCommand,
   ProcessEnd,

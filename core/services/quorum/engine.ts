@@ -101,6 +101,11 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     return this.last.quorate;
   }
 
+  /** Without a provider every partition is quorate. */
+  get hasProvider(): boolean {
+    return this.dependencies.provided;
+  }
+
   /** Whether the last synchronized ring was quorate when it ended. */
   get wasQuorate(): boolean {
     return this.decided;

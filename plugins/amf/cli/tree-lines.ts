@@ -53,12 +53,11 @@ function applicationLines(
     placeOf(one.active),
     placeOf(one.standby),
   ]);
-  const columns = (...titles: string[]) => titles.map((title) => ({ title }));
   return [
     `${style.bold(shortOf(name))}${admin === 'UNLOCKED' ? '' : ` ${style.yellow(wordsOf(admin))}`}`,
-    ...tableLines(columns('SU', 'node', 'state', 'SIs', 'components'), units, style).map(indented),
+    ...tableLines(['SU', 'node', 'state', 'SIs', 'components'], units, style).map(indented),
     '',
-    ...tableLines(columns('SI', 'assignment', 'active', 'standby'), work, style).map(indented),
+    ...tableLines(['SI', 'assignment', 'active', 'standby'], work, style).map(indented),
   ];
 }
 

@@ -1,5 +1,5 @@
-import { withoutSecrets } from 'chorale/sdk/engine';
-import type { Clock, ProcessEnd, Processes, RunningProcess } from 'chorale/sdk/engine';
+import { processEndText, withoutSecrets } from 'chorale/sdk/engine';
+import type { Clock, Processes, RunningProcess } from 'chorale/sdk/engine';
 import type { DeviceUse } from '../configuration/types.js';
 import { argumentsOf, delayMsOf, secretsOf } from './arguments.js';
 
@@ -111,7 +111,8 @@ export class Agents {
         output += decoder.decode(event.bytes, { stream: true });
       if (event.kind !== 'ended') return;
       timer.stop();
-      const how = hasTimedOut && event.exitCode === undefined ? `timed out after ${timeoutMs / 1000} s` : endOf(event);
+      const end = processEndText(event) + (event.failure === undefined ? '' : "; install it in the daemon's PATH");
+      const how = hasTimedOut && event.exitCode === undefined ? `timed out after ${timeoutMs / 1000} s` : end;
       this.ended(job, queue, resultOf(use, event.exitCode, how, withoutSecrets(output, secrets)));
     });
   }
@@ -125,11 +126,6 @@ export class Agents {
     if (queue.length > 0) this.start(queue[0]!, queue);
     if (!isRepeated && job.isCancelled !== true) job.next(result);
   }
-}
-
-function endOf({ exitCode, signal, failure }: ProcessEnd): string {
-  if (failure !== undefined) return `could not be started (${failure}); install it in the daemon's PATH`;
-  return signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`;
 }
 
 function resultOf({ device }: DeviceUse, exitCode: number | undefined, how: string, output: string): AgentResult {

@@ -37,7 +37,7 @@ function metadataLines(metadata: AgentMetadata, style: Style): string[] {
       one.default ?? (one.required ? 'required' : ''),
       one.description,
     ]);
-  const columns = ['parameter (old name)', 'type', 'default', 'meaning'].map((title) => ({ title }));
+  const columns = ['parameter (old name)', 'type', 'default', 'meaning'];
   return [
     printable(`${name}: ${summary}`),
     printable(description),

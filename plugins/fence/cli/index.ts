@@ -13,8 +13,7 @@ import {
   withService,
 } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CommandIo, JsonOption } from 'chorale/sdk/cli';
-import { CsError, SaError, SaErrorCode } from 'chorale/sdk/library';
-import type { ConnectOptions } from 'chorale/sdk/library';
+import { SaError, SaErrorCode } from 'chorale/sdk/library';
 import { openFence } from '../client.js';
 import type { FenceClient, PortStatus } from '../client.js';
 import { warningsOf } from '../warnings.js';
@@ -45,7 +44,7 @@ function addShowing(fence: Command, { io, daemon, finish }: CommandContext): voi
     .summary('nodes, pending fencing and devices (the default)')
     .description('Shows the state of each node and device. It exits with 4 if there is a warning.')
     .action(async (json: JsonOption) => {
-      const status = await withService(daemon(), open, (client) => asCsError(client.status()));
+      const status = await withService(daemon(), openFence, (client) => client.status());
       const warnings = warningsOf(status);
       show(io, json, { ...status, warnings }, () => statusLines(status, warnings, io.style).join('\n'));
       if (warnings.length > 0) finish(CommandExit.UNHEALTHY);
@@ -54,8 +53,7 @@ function addShowing(fence: Command, { io, daemon, finish }: CommandContext): voi
     .summary('past fencing')
     .description('Shows the last 500 events, oldest first. The history lasts as long as one node runs.')
     .action(async (json: JsonOption) => {
-      const [events, { nodes }] = await withService(daemon(), open, (client) =>
-        asCsError(Promise.all([client.history(), client.status()])),
+      const [events, { nodes }] = await withService(daemon(), openFence, (client) => Promise.all([client.history(), client.status()]),
       );
       show(io, json, events, () => historyLines(events, nodes, io.style).join('\n'));
     });
@@ -102,7 +100,6 @@ function addSwitching(fence: Command, context: CommandContext): void {
 
 function addDevices(fence: Command, context: CommandContext): void {
   const { io, finish } = context;
-  const columns = (...titles: string[]) => titles.map((title) => ({ title }));
   withJson(fence.command('list'))
     .summary("a device's ports and their aliases")
     .description('Asks a device, or each one, for its ports. It exits with 1 if one cannot list them.')
@@ -121,7 +118,7 @@ function addDevices(fence: Command, context: CommandContext): void {
         return (await Promise.all(devices.map(({ name }) => portsOf(name).catch(skip)))).flat();
       });
       const rows = ports.map(({ device: name, port, alias }) => [name, port, alias].map(printable));
-      show(io, json, ports, () => tableLines(columns('device', 'port', 'alias'), rows, io.style).join('\n'));
+      show(io, json, ports, () => tableLines(['device', 'port', 'alias'], rows, io.style).join('\n'));
     });
   withJson(fence.command('check'))
     .summary('test every device, without switching anything')
@@ -141,7 +138,7 @@ function addDevices(fence: Command, context: CommandContext): void {
       const rows = ports.map(({ node, method, device, status }) => [node, method, device, status].map(printable));
       show(io, json, { ports, problems }, () =>
         [
-          ...tableLines(columns('node', 'method', 'device', 'status'), rows, io.style),
+          ...tableLines(['node', 'method', 'device', 'status'], rows, io.style),
           ...problems.map((text) => `${io.style.yellow('!')} ${printable(text)}`),
         ].join('\n'),
       );
@@ -180,18 +177,5 @@ function caller(): string {
 
 /** Agents have their own timeouts, which are longer than that of a command. */
 function withAgents<T>({ daemon }: CommandContext, work: (client: FenceClient) => Promise<T>): Promise<T> {
-  return followService(daemon(), open, (client) => asCsError(work(client)));
-}
-
-function open(where: ConnectOptions): Promise<FenceClient> {
-  return asCsError(openFence(where));
-}
-
-/** Commands explain a CsError, which has the same codes. */
-async function asCsError<T>(work: Promise<T>): Promise<T> {
-  try {
-    return await work;
-  } catch (error) {
-    throw error instanceof SaError ? new CsError(error.code, error.advice) : error;
-  }
+  return followService(daemon(), openFence, work);
 }

@@ -3,7 +3,6 @@ import type { Style } from 'chorale/sdk/cli';
 import type { FenceEvent, FenceNodeStatus, FenceStatus } from '../client.js';
 import { stateText } from '../state-text.js';
 
-const columns = (...titles: string[]) => titles.map((title) => ({ title }));
 const timeText = (timeMs: number): string => new Date(timeMs).toLocaleString('sv-SE');
 
 export function statusLines(status: FenceStatus, warnings: readonly string[], style: Style): string[] {
@@ -24,8 +23,8 @@ export function statusLines(status: FenceStatus, warnings: readonly string[], st
   ]);
   const blocks = [
     warnings.map((text) => `${style.yellow('!')} ${printable(text)}`),
-    tableLines(columns('node', 'state', 'devices', 'last fenced'), nodes, style),
-    tableLines(columns('device', 'agent', 'monitoring'), devices, style),
+    tableLines(['node', 'state', 'devices', 'last fenced'], nodes, style),
+    tableLines(['device', 'agent', 'monitoring'], devices, style),
   ];
   return blocks.filter((lines) => lines.length > 0).flatMap((lines, at) => (at === 0 ? lines : ['', ...lines]));
 }
@@ -41,5 +40,5 @@ export function historyLines(events: readonly FenceEvent[], nodes: readonly Fenc
   ]);
   return rows.length === 0
     ? ['no node has been fenced']
-    : tableLines(columns('time', 'node', 'event', 'from', ''), rows, style);
+    : tableLines(['time', 'node', 'event', 'from', ''], rows, style);
 }
