@@ -17,6 +17,7 @@ type Form = readonly [pattern: RegExp, expected: string];
 const FLAG: Form = [/^(?:[01]|yes|no|true|false|on|off)$/i, 'yes or no'];
 const SECONDS: Form = [/^\d{1,6}(?:\.\d+)?$/, 'a number of seconds'];
 const DELAY: Form = [/^(?:-1|\d{1,6}(?:\.\d+)?)$/, 'a number of seconds, or -1 for no end'];
+const PATH: Form = [/^\//, 'an absolute path'];
 const SETTINGS: Readonly<Record<string, Form>> = {
   post_fail_delay: DELAY,
   post_join_delay: DELAY,
@@ -26,6 +27,9 @@ const SETTINGS: Readonly<Record<string, Form>> = {
   two_node_delay: SECONDS,
   agent_timeout: [/^(?=.*[1-9])\d{1,6}(?:\.\d+)?$/, 'a positive number of seconds'],
   monitor_interval: SECONDS,
+  watchdog_timeout: [/^(?!0*1$)\d{1,3}$/, 'whole seconds from 2 to 999, or 0'],
+  watchdog_device: PATH,
+  override_path: PATH,
 };
 
 /**

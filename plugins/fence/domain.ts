@@ -1,4 +1,5 @@
 import type { ReplyTo } from 'chorale/sdk/engine';
+import type { Membership } from './messages.proto.js';
 import type { Attempt, Case, DomainNode, DomainState, FenceEvent, FencedBy, NodeRecord } from './state.js';
 
 /** After this many failed attempts the next node becomes the executor: a device may be unreachable from one node only. */
@@ -36,8 +37,15 @@ export class Domain {
 
   /** The node that runs the victim's attempt, or will begin the next. */
   executorOf({ attempt, failures }: Case): number | undefined {
-    const { executors } = this;
+    // A daemon that has just started would need longer to start an agent.
+    const ready = this.executors.filter((nodeId) => this.nodes.get(nodeId)!.ready);
+    const executors = ready.length > 0 ? ready : this.executors;
     return attempt?.executor ?? executors[Math.floor(failures / ATTEMPTS_PER_EXECUTOR) % executors.length];
+  }
+
+  /** The time within which the node's watchdog resets it; 0 if it has none. */
+  watchdogMsOf(nodeId: number): number {
+    return this.state.records.get(nodeId)?.watchdogMs ?? 0;
   }
 
   get needsConfirmation(): boolean {
@@ -61,10 +69,12 @@ export class Domain {
     this.reconcile(cause);
   }
 
-  confirm(startup: readonly number[], cause: Cause): void {
+  confirm(startup: readonly number[], watchdogMs: number, cause: Cause): void {
     const { state } = this;
     for (const nodeId of state.isStarted ? [] : startup) {
-      if (!state.records.has(nodeId)) this.open(nodeId, 'startup', 'join', `${this.ring}/${nodeId}`);
+      if (state.records.has(nodeId)) continue;
+      this.open(nodeId, 'startup', 'join', `${this.ring}/${nodeId}`);
+      this.recordOf(nodeId).watchdogMs = watchdogMs;
     }
     state.isStarted = true;
     for (const [nodeId, one] of state.cases) {
@@ -79,7 +89,10 @@ export class Domain {
   begin(nodeId: number, caseId: string, attempt: Attempt): void {
     const one = this.state.records.get(nodeId)?.case;
     if (one?.id !== caseId || !one.isConfirmed || one.attempt !== undefined) return;
-    if (this.executorOf(one) === attempt.executor) one.attempt = attempt;
+    if (this.executorOf(one) !== attempt.executor) return;
+    one.attempt = attempt;
+    // Even an attempt that is cancelled may have cut the node off from its storage.
+    delete one.isFromOutage;
   }
 
   /** Ends an attempt. The result of any other attempt is ignored: the node may have been back since that began. */
@@ -129,15 +142,15 @@ export class Domain {
     delete record.case;
     record.state = 'fenced';
     record.lastFence = { ...cause, how };
+    delete record.lastRejoin;
     this.publish({ ...cause, nodeId, kind: 'fenced', how, text });
     for (const waiter of waiters) this.effects.answer(waiter);
     this.reconcile(cause);
   }
 
-  /** A ring member enters or leaves the domain. A victim cannot escape by leaving. */
-  setJoined(nodeId: number, joined: boolean, cause: Cause): void {
-    this.nodes.get(nodeId)!.joined = joined;
-    if (!joined && this.state.stateOf(nodeId) === 'member') this.recordOf(nodeId).state = 'outside';
+  /** A ring member enters or leaves the domain, or reports another change. A victim cannot escape by leaving. */
+  declare(nodeId: number, membership: Membership, cause: Cause): void {
+    Object.assign(this.nodes.get(nodeId)!, membership);
     this.reconcile(cause);
   }
 
@@ -175,10 +188,7 @@ export class Domain {
     if (node === undefined) return one.reason === 'startup';
     if (node.hasKernelState) return false;
     // After an outage the nodes return one by one, and the last must not be fenced for that.
-    return (
-      (one.isFromOutage === true && one.failures + one.waiters.length === 0) ||
-      (node.run !== record.run && !node.served)
-    );
+    return (one.isFromOutage === true && one.waiters.length === 0) || (node.run !== record.run && !node.served);
   }
 
   private hasRestarted(nodeId: number, record: NodeRecord): boolean {
@@ -187,10 +197,14 @@ export class Domain {
   }
 
   private avert(nodeId: number, one: Case, cause: Cause): void {
+    const record = this.recordOf(nodeId);
+    const isClean = this.nodes.get(nodeId)?.run !== record.run;
     this.admit(nodeId);
+    record.lastRejoin = cause;
     for (const waiter of one.waiters) this.effects.answer(waiter, 'it has restarted and rejoined before it was fenced');
     if (!one.isConfirmed) return;
-    this.publish({ ...cause, nodeId, kind: 'averted', text: 'it has rejoined cleanly' });
+    const text = isClean ? 'it has rejoined cleanly' : 'it has returned from an outage before any attempt';
+    this.publish({ ...cause, nodeId, kind: 'averted', ...(isClean && { isClean }), text });
     // While nodes keep arriving, the other victims get more time.
     for (const [, other] of this.state.cases) {
       if (other.failures > 0 || other.delay === 'none') continue;
@@ -211,6 +225,7 @@ export class Domain {
     delete record.case;
     record.state = node?.joined === true ? 'member' : 'outside';
     record.run = node?.run ?? 0;
+    record.watchdogMs = node?.joined === true ? node.watchdogMs : 0;
   }
 
   private open(nodeId: number, reason: Case['reason'], delay: Case['delay'], id: string): Case {

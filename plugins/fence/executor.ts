@@ -14,6 +14,8 @@ export interface ExecutorDependencies {
   readonly quorum: QuorumView;
   readonly agents: Agents;
   configuration(): FenceConfiguration;
+  /** The configured time within which a watchdog resets a node. */
+  watchdogMs(): number;
   // These multicast ordered messages.
   confirm(message: Confirm): void;
   begin(message: Begin): void;
@@ -74,6 +76,7 @@ export class Executor {
     for (const [nodeId, one] of domain.state.cases) {
       const schedule = this.schedules.get(nodeId);
       if (schedule === undefined || one.attempt !== undefined || domain.executorOf(one) !== self) continue;
+      if (this.hasOnlyWatchdog(nodeId, domain)) continue;
       const waitMs = this.waitMsOf(nodeId, one)!;
       if (waitMs > 0) nextMs = Math.min(nextMs, waitMs);
       if (waitMs > 0 || schedule.askedOn === domain.ring) continue;
@@ -88,11 +91,17 @@ export class Executor {
     delete this.schedules.get(nodeId)?.askedOn;
   }
 
+  private hasOnlyWatchdog(nodeId: number, domain: Domain): boolean {
+    const node = this.dependencies.configuration().nodes.find((one) => one.nodeId === nodeId);
+    return domain.watchdogMsOf(nodeId) > 0 && (node?.methods.length ?? 0) === 0;
+  }
+
   private confirm({ ring }: Domain): void {
+    const watchdogMs = this.dependencies.watchdogMs();
     const { cleanStart, skipUndefined, nodes } = this.dependencies.configuration();
-    const startup = cleanStart ? [] : nodes.filter(({ methods }) => methods.length > 0 || !skipUndefined);
+    const startup = cleanStart ? [] : nodes.filter(({ methods }) => methods.length > 0 || watchdogMs > 0 || !skipUndefined);
     this.isConfirming = true;
-    this.dependencies.confirm({ ring, startup: startup.map(({ nodeId }) => nodeId) });
+    this.dependencies.confirm({ ring, watchdogMs, startup: startup.map(({ nodeId }) => nodeId) });
   }
 
   private schedule({ state }: Domain): void {

@@ -13,8 +13,8 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  requires: ['configuration', 'files', 'machine', 'processes'],
-  ringExtensions: ['membershipHints'],
+  requires: ['configuration', 'files', 'machine', 'power', 'processes', 'sockets'],
+  ringExtensions: ['contact'],
   create: (context) => {
     refuseBesideFenced(context);
     return new FenceEngine(context, sourceOf(context.capability('configuration')));

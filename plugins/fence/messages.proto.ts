@@ -9,6 +9,9 @@ export interface Announcement {
   served: boolean;
   /** Its kernel has DLM lockspaces or GFS2 mounts. */
   hasKernelState: boolean;
+  /** As in Membership. */
+  ready: boolean;
+  watchdogMs: number;
 }
 
 export const Announcement = codec('Announcement', writeAnnouncement, readAnnouncement, false);
@@ -17,6 +20,8 @@ function writeAnnouncement(writer: protobuf.Writer, message: Announcement): void
   if (message.joined !== false) writer.uint32(8).bool(message.joined);
   if (message.served !== false) writer.uint32(16).bool(message.served);
   if (message.hasKernelState !== false) writer.uint32(24).bool(message.hasKernelState);
+  if (message.ready !== false) writer.uint32(32).bool(message.ready);
+  if (!Object.is(message.watchdogMs, 0)) writer.uint32(41).double(message.watchdogMs);
 }
 
 function readAnnouncement(reader: protobuf.Reader, length: number): Announcement {
@@ -25,6 +30,8 @@ function readAnnouncement(reader: protobuf.Reader, length: number): Announcement
     joined: false,
     served: false,
     hasKernelState: false,
+    ready: false,
+    watchdogMs: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -37,6 +44,12 @@ function readAnnouncement(reader: protobuf.Reader, length: number): Announcement
         break;
       case 24:
         message.hasKernelState = reader.bool();
+        break;
+      case 32:
+        message.ready = reader.bool();
+        break;
+      case 41:
+        message.watchdogMs = reader.double();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -52,6 +65,8 @@ export interface Confirm {
   ring: string;
   /** The configured nodes that startup fencing applies to. */
   startup: number[];
+  /** The configured time within which a watchdog resets them. */
+  watchdogMs: number;
 }
 
 export const Confirm = codec('Confirm', writeConfirm, readConfirm, false);
@@ -63,6 +78,7 @@ function writeConfirm(writer: protobuf.Writer, message: Confirm): void {
     for (const one of message.startup) writer.uint32(one);
     writer.ldelim();
   }
+  if (!Object.is(message.watchdogMs, 0)) writer.uint32(25).double(message.watchdogMs);
 }
 
 function readConfirm(reader: protobuf.Reader, length: number): Confirm {
@@ -70,6 +86,7 @@ function readConfirm(reader: protobuf.Reader, length: number): Confirm {
   const message: Confirm = {
     ring: '',
     startup: [],
+    watchdogMs: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -82,6 +99,9 @@ function readConfirm(reader: protobuf.Reader, length: number): Confirm {
         break;
       case 18:
         for (const last = packedEnd(reader); reader.pos < last;) message.startup.push(reader.uint32());
+        break;
+      case 25:
+        message.watchdogMs = reader.double();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -264,21 +284,21 @@ function readFenceRequest(reader: protobuf.Reader, length: number): FenceRequest
   return message;
 }
 
-export interface Demand {
+export interface NodeOnRing {
   ring: string;
   node: number;
 }
 
-export const Demand = codec('Demand', writeDemand, readDemand, false);
+export const NodeOnRing = codec('NodeOnRing', writeNodeOnRing, readNodeOnRing, false);
 
-function writeDemand(writer: protobuf.Writer, message: Demand): void {
+function writeNodeOnRing(writer: protobuf.Writer, message: NodeOnRing): void {
   if (message.ring !== '') writer.uint32(10).string(message.ring);
   if (message.node !== 0) writer.uint32(16).uint32(message.node);
 }
 
-function readDemand(reader: protobuf.Reader, length: number): Demand {
+function readNodeOnRing(reader: protobuf.Reader, length: number): NodeOnRing {
   const end = reader.pos + length;
-  const message: Demand = {
+  const message: NodeOnRing = {
     ring: '',
     node: 0,
   };
@@ -301,24 +321,115 @@ function readDemand(reader: protobuf.Reader, length: number): Demand {
 
 export interface Membership {
   joined: boolean;
+  /** Its process helper runs, so it can start an agent at once. */
+  ready: boolean;
+  /** Its watchdog resets it within this time of its last contact with a quorum; 0 if it does not. */
+  watchdogMs: number;
 }
 
 export const Membership = codec('Membership', writeMembership, readMembership, false);
 
 function writeMembership(writer: protobuf.Writer, message: Membership): void {
   if (message.joined !== false) writer.uint32(8).bool(message.joined);
+  if (message.ready !== false) writer.uint32(16).bool(message.ready);
+  if (!Object.is(message.watchdogMs, 0)) writer.uint32(25).double(message.watchdogMs);
 }
 
 function readMembership(reader: protobuf.Reader, length: number): Membership {
   const end = reader.pos + length;
   const message: Membership = {
     joined: false,
+    ready: false,
+    watchdogMs: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
     switch (tag) {
       case 8:
         message.joined = reader.bool();
+        break;
+      case 16:
+        message.ready = reader.bool();
+        break;
+      case 25:
+        message.watchdogMs = reader.double();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** From a quorate node: the victim's watchdog has expired. */
+export interface Expired {
+  ring: string;
+  node: number;
+  caseId: string;
+}
+
+export const Expired = codec('Expired', writeExpired, readExpired, false);
+
+function writeExpired(writer: protobuf.Writer, message: Expired): void {
+  if (message.ring !== '') writer.uint32(10).string(message.ring);
+  if (message.node !== 0) writer.uint32(16).uint32(message.node);
+  if (message.caseId !== '') writer.uint32(26).string(message.caseId);
+}
+
+function readExpired(reader: protobuf.Reader, length: number): Expired {
+  const end = reader.pos + length;
+  const message: Expired = {
+    ring: '',
+    node: 0,
+    caseId: '',
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.ring = reader.string();
+        break;
+      case 16:
+        message.node = reader.uint32();
+        break;
+      case 26:
+        message.caseId = reader.string();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+export interface Override {
+  node: number;
+  caseId: string;
+}
+
+export const Override = codec('Override', writeOverride, readOverride, false);
+
+function writeOverride(writer: protobuf.Writer, message: Override): void {
+  if (message.node !== 0) writer.uint32(8).uint32(message.node);
+  if (message.caseId !== '') writer.uint32(18).string(message.caseId);
+}
+
+function readOverride(reader: protobuf.Reader, length: number): Override {
+  const end = reader.pos + length;
+  const message: Override = {
+    node: 0,
+    caseId: '',
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.node = reader.uint32();
+        break;
+      case 18:
+        message.caseId = reader.string();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -2,13 +2,15 @@ import { Nothing, SERVICE_IDS, local, notice, ordered } from 'chorale/sdk/librar
 import {
   Begin,
   Confirm,
-  Demand,
+  Expired,
   FenceRequest,
   Json,
   Membership,
   Monitored,
   Name,
+  NodeOnRing,
   NodeRequest,
+  Override,
   Result,
 } from './messages.proto.js';
 
@@ -19,11 +21,17 @@ export const NodeOperations = {
   confirm: ordered(0, Confirm, Nothing),
   begin: ordered(1, Begin, Nothing),
   result: ordered(2, Result, Nothing),
-  demand: ordered(3, Demand, Nothing),
-  membership: ordered(4, Membership, Nothing),
+  demand: ordered(3, NodeOnRing, Nothing),
+  /** Safe, because the sender disarms its watchdog on delivery. */
+  membership: ordered(4, Membership, Nothing, { safe: true }),
   /** The sender has been fenced, and has unfenced itself. */
   readmit: ordered(5, Nothing, Nothing),
   monitored: ordered(6, Monitored, Nothing),
+  expired: ordered(7, Expired, Nothing),
+  /** fence_node has fenced the node. */
+  external: ordered(8, NodeOnRing, Nothing),
+  /** From fence_ack_manual. */
+  override: ordered(9, Override, Nothing),
 } as const;
 
 export const Operations = {

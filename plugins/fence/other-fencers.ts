@@ -1,7 +1,10 @@
 import type { Files, Machine, PluginContext } from 'chorale/sdk/engine';
 import type { FenceStatus } from './status.js';
 
-const FENCED_PID_FILE = '/var/run/fenced.pid';
+/** The directory of fenced's pid file. */
+export function runDirectoryOf({ settings }: PluginContext): string {
+  return settings['run_dir'] ?? '/var/run';
+}
 
 /** Finds other fencers by their process groups, whose names end with a NUL. */
 export function otherFencersOf(context: PluginContext): FenceStatus['otherFencers'] {
@@ -20,7 +23,7 @@ export function refuseBesideFenced(context: PluginContext): void {
 
 function fencedPid(context: PluginContext): number | undefined {
   try {
-    const pid = Number(context.capability<Files>('files').read(FENCED_PID_FILE));
+    const pid = Number(context.capability<Files>('files').read(`${runDirectoryOf(context)}/fenced.pid`));
     return pid > 0 && context.capability<Machine>('machine').processName(pid) === 'fenced' ? pid : undefined;
   } catch {
     // An unreadable file proves nothing, and the status still warns of fenced's process group.

@@ -2,8 +2,8 @@ import type { FenceState, ReplyTo } from 'chorale/sdk/engine';
 
 const MAX_HISTORY = 500;
 
-/** The evidence that a node is fenced. */
-export type FencedBy = 'agent' | 'operator';
+/** The evidence that a node is fenced. `external`: fence_node has run the agents. */
+export type FencedBy = 'agent' | 'watchdog' | 'operator' | 'external';
 
 export interface FenceEvent {
   /** Milliseconds since 1970, on the clock of the node that reported it. */
@@ -14,6 +14,8 @@ export interface FenceEvent {
   /** The node that reported it. */
   readonly reporter: number;
   readonly how?: FencedBy;
+  /** For `averted`: the node has rejoined with a new daemon, and without lockspaces or mounts. */
+  readonly isClean?: true;
   readonly text: string;
   /** For `failed`: the number of consecutive failed attempts. The text is that of the last. */
   readonly count?: number;
@@ -35,7 +37,7 @@ export interface Case {
   readonly before: FenceState;
   /** A quorate node has declared the victim. Until then, nobody can have acted on its failure. */
   isConfirmed: boolean;
-  /** It was lost when no side had quorum, as in the failure of a switch. */
+  /** It was lost when no side had quorum, as in the failure of a switch, and no agent has been started since. */
   isFromOutage?: true;
   delay: 'fail' | 'join' | 'none';
   /** Counts the restarts of the delay. */
@@ -54,12 +56,18 @@ export interface NodeRecord {
   /** Present exactly for a victim. */
   case?: Case;
   lastFence?: { readonly timeMs: number; readonly reporter: number; readonly how: FencedBy };
+  /** The node has rejoined as a victim since `lastFence`. */
+  lastRejoin?: { readonly timeMs: number; readonly reporter: number };
+  /** See `Membership`. For a victim it is the time that held when it failed. */
+  watchdogMs?: number;
 }
 
 /** A ring member that runs the service. */
 export interface DomainNode {
   readonly run: number;
   joined: boolean;
+  ready: boolean;
+  watchdogMs: number;
   readonly served: boolean;
   readonly hasKernelState: boolean;
 }

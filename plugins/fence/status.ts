@@ -2,11 +2,15 @@ import type { FenceState } from 'chorale/sdk/engine';
 import type { FenceConfiguration } from './configuration/types.js';
 import type { Domain } from './domain.js';
 import type { Case, DomainState, NodeRecord } from './state.js';
+import type { WatchdogStatus } from './watchdog.js';
 
 export interface VictimStatus {
   readonly reason: Case['reason'];
-  /** `quorum`: it waits for quorum. `delay`: it waits for a delay, or for the next attempt. `fencing`: agents are running. */
-  readonly stage: 'quorum' | 'delay' | 'fencing';
+  /** `quorum`: it waits for quorum. `delay`: it waits for a delay, or for the next attempt. `fencing`: agents are running.
+   * `watchdog`: it has no agents, and only its watchdog is awaited. */
+  readonly stage: 'quorum' | 'delay' | 'fencing' | 'watchdog';
+  /** The time until its watchdog has certainly expired. Missing while it is on the ring. */
+  readonly watchdogLeftMs?: number;
   /** Missing if the delay has no end. */
   readonly waitMs?: number;
   readonly executor?: number;
@@ -23,7 +27,10 @@ export interface FenceNodeStatus {
   readonly hasService: boolean;
   readonly methods: readonly { readonly name: string; readonly devices: readonly string[] }[];
   readonly victim?: VictimStatus;
+  /** Its watchdog resets it within this time of its last contact with a quorum; 0 if it does not. */
+  readonly watchdogMs: number;
   readonly lastFence?: NodeRecord['lastFence'];
+  readonly lastRejoin?: NodeRecord['lastRejoin'];
 }
 
 /** The fence domain as one node sees it. It has no agent parameters, and thus no passwords. */
@@ -35,6 +42,8 @@ export interface FenceStatus {
   readonly mayStartWork: boolean;
   /** The error of this node's unfencing; empty if there is none. */
   readonly unfenceError: string;
+  /** This node's watchdog. */
+  readonly watchdog: WatchdogStatus;
   readonly nodes: readonly FenceNodeStatus[];
   readonly devices: readonly { readonly name: string; readonly agent: string; readonly error: string }[];
   /** The ids of the nodes on which the original fenced, or Pacemaker's fencer, runs. */
@@ -45,27 +54,31 @@ export interface FenceStatus {
 
 export interface StatusSources extends Pick<
   FenceStatus,
-  'nodeId' | 'quorate' | 'mayStartWork' | 'unfenceError' | 'otherFencers'
+  'nodeId' | 'quorate' | 'mayStartWork' | 'unfenceError' | 'watchdog' | 'otherFencers'
 > {
   readonly state: DomainState;
   readonly domain: Domain | undefined;
   readonly configuration: FenceConfiguration;
   waitMsOf(nodeId: number, one: Case): number | undefined;
+  watchdogLeftMsOf(one: Case): number | undefined;
 }
 
-export function statusOf({ state, domain, configuration, waitMsOf, ...own }: StatusSources): FenceStatus {
+export function statusOf({ state, domain, configuration, waitMsOf, watchdogLeftMsOf, ...own }: StatusSources): FenceStatus {
   const { nodes, devices, problems } = configuration;
-  const victimOf = (nodeId: number, one: Case): VictimStatus => {
+  const victimOf = (nodeId: number, one: Case, hasOnlyWatchdog: boolean): VictimStatus => {
     const waitMs = waitMsOf(nodeId, one);
     const executor = domain?.executorOf(one);
-    const stage = waitMs === undefined ? 'quorum' : one.attempt === undefined ? 'delay' : 'fencing';
+    const watchdogLeftMs = watchdogLeftMsOf(one);
+    const idle = hasOnlyWatchdog ? 'watchdog' : 'delay';
+    const stage = waitMs === undefined ? 'quorum' : one.attempt === undefined ? idle : 'fencing';
     const { reason, failures, lastError } = one;
     const wait = stage === 'delay' && waitMs! < Infinity && { waitMs: Math.round(waitMs!) };
-    return { reason, stage, ...wait, ...(executor && { executor }), failures, lastError };
+    return { reason, stage, ...wait, ...(watchdogLeftMs !== undefined && { watchdogLeftMs }), ...(executor && { executor }), failures, lastError };
   };
   const nodeOf = (nodeId: number): FenceNodeStatus => {
     const { name = `${nodeId}`, methods = [] } = nodes.find((one) => one.nodeId === nodeId) ?? {};
     const record = state.records.get(nodeId);
+    const watchdogMs = record?.watchdogMs ?? 0;
     return {
       nodeId,
       name,
@@ -73,7 +86,9 @@ export function statusOf({ state, domain, configuration, waitMsOf, ...own }: Sta
       isOnRing: domain?.members.includes(nodeId) === true,
       hasService: domain?.nodes.has(nodeId) === true,
       methods: methods.map((method) => ({ name: method.name, devices: method.uses.map(({ device }) => device.name) })),
-      ...(record?.case && { victim: victimOf(nodeId, record.case) }),
+      watchdogMs,
+      ...(record?.case && { victim: victimOf(nodeId, record.case, watchdogMs > 0 && methods.length === 0) }),
+      ...(record?.lastRejoin && { lastRejoin: record.lastRejoin }),
       ...(record?.lastFence && { lastFence: record.lastFence }),
     };
   };

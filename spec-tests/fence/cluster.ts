@@ -1,5 +1,5 @@
 import { definePlugin } from 'chorale/sdk';
-import type { Capabilities, ClusterElement, Files, Plugin, Processes } from 'chorale/sdk';
+import type { Capabilities, ClusterElement, Files, Plugin, SocketEvent, Sockets, Processes } from 'chorale/sdk';
 import { SimulatedCluster, SimulatedProcesses } from 'chorale/testing';
 import type { SimulatedProcess } from 'chorale/testing';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
@@ -7,6 +7,7 @@ import type { RingParameters } from '../../core/totem/srp/parameters.js';
 import amfPlugin from '../../plugins/amf/index.js';
 import { configurationOf } from '../../plugins/fence/configuration/document.js';
 import { FenceEngine } from '../../plugins/fence/engine.js';
+import { SimulatedWatchdog } from './simulated-watchdog.js';
 import fencePlugin, { openFence } from '../../plugins/fence/index.js';
 import type { FenceClient } from '../../plugins/fence/index.js';
 
@@ -66,6 +67,11 @@ export class FenceCluster {
   /** The nodes with a DLM lockspace. */
   readonly lockspaces = new Set<number>();
   readonly processes = new Map<number, SimulatedProcesses>();
+  private readonly watchdogs = new Map<number, SimulatedWatchdog>();
+  /** By node and path, as in `1 @fenced_sock`. */
+  readonly sockets = new Map<string, { readonly emit: (event: SocketEvent) => void; readonly written: Uint8Array[] }>();
+  /** Called when a watchdog has reset a node. */
+  wasReset: (nodeId: number) => void = () => undefined;
   behaviour: (run: AgentRun) => AgentBehaviour = () => 'works';
   /** Called when an agent has switched a node off or cut it off. */
   switched: (run: AgentRun) => void = () => undefined;
@@ -126,6 +132,14 @@ export class FenceCluster {
   }
 
   powerOff(nodeId: number): void {
+    this.watchdogs.get(nodeId)?.close();
+    this.killDaemon(nodeId);
+  }
+
+  /** The host keeps running. */
+  killDaemon(nodeId: number): void {
+    // The kernel feeds a watchdog when its process dies.
+    if (this.up.has(nodeId)) this.watchdogs.get(nodeId)?.keepAlive();
     if (!this.up.delete(nodeId)) return;
     this.frozen.delete(nodeId);
     this.cluster.crash(nodeId);
@@ -206,8 +220,14 @@ export class FenceCluster {
       files: () => files,
       machine: () => ({ userId: () => 0, processName: () => 'program' }),
       configuration: () => ({}),
-      sockets: () => ({ listen: () => ({ write() {}, end() {}, close() {} }) }),
-      power: () => ({}),
+      sockets: (user): Sockets => ({
+        listen: ({ path }: listener) => {
+          const socket = { emit: (event: SocketEvent) => user.run(path, () => listener(event)), written: [] as Uint8Array[] };
+          this.sockets.set(`${nodeId} ${path}`, socket);
+          return { write: (_to, bytes) => void socket.written.push(bytes), end() {}, close: () => void this.sockets.delete(`${nodeId} ${path}`) };
+        },
+      }),
+      power: (user) => this.watchdogOf(nodeId).capability(user),
       processes: (user): Processes => {
         const inner = processes.capability(user);
         return {
@@ -222,6 +242,16 @@ export class FenceCluster {
         };
       },
     };
+  }
+
+  /** It outlives the node's daemon. */
+  watchdogOf(nodeId: number): SimulatedWatchdog {
+    const reset = (): void => {
+      this.powerOff(nodeId);
+      this.wasReset(nodeId);
+    };
+    if (!this.watchdogs.has(nodeId)) this.watchdogs.set(nodeId, new SimulatedWatchdog(this.cluster.program(nodeId).clock, reset));
+    return this.watchdogs.get(nodeId)!;
   }
 
   private runAgent(executor: number, process: SimulatedProcess): void {

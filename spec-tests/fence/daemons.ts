@@ -29,7 +29,7 @@ export function writeClusterConf(cluster: TestCluster, { version = 1, node, more
     <logging_daemon name="fenced" to_logfile="yes" logfile="${cluster.directory}/fenced-${id}.log"/>
   </logging>
   <service name="chorale/cman" run_dir="${directory}"/>
-  <service name="chorale/fence" ver="0"/>
+  <service name="chorale/fence" ver="0" run_dir="${directory}" socket_prefix="${directory}/fenced"/>
   <system state_dir="${cluster.stateDirectory(id)}" sched_rr="no" flight_recorder="${cluster.directory}/flight-${id}"/>
 </cluster>
 `;

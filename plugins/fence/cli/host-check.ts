@@ -17,7 +17,7 @@ interface Findings {
 
 /** For `choraled -t`: checks the fencing configuration, and each agent's parameters against its metadata. */
 const hostCheck: HostCheck = async (keys) => {
-  const { nodes, devices, problems } = readConfiguration(keys);
+  const { nodes, devices, problems, watchdogSeconds } = readConfiguration(keys);
   const found: Findings = { errors: new Set(problems), warnings: new Set() };
   const agents = new Map<string, AgentMetadata>();
   for (const agent of new Set(devices.map((device) => device.agent))) {
@@ -28,7 +28,12 @@ const hostCheck: HostCheck = async (keys) => {
       else found.warnings.add(`${messageOf(error)}, so its parameters are not checked`);
     }
   }
-  for (const node of nodes) checkNode(node, agents, found);
+  for (const node of nodes) {
+    if (node.methods.length === 0 && watchdogSeconds === 0) found.warnings.add(`node ${node.name} has no fence method`);
+    checkNode(node, agents, found);
+  }
+  if (watchdogSeconds > 0 && nodes.length === 2)
+    found.warnings.add('of two nodes, the watchdog resets the survivor too or is not used: add a third node');
   return { errors: [...found.errors], warnings: [...found.warnings] };
 };
 
@@ -36,7 +41,6 @@ export default hostCheck;
 
 function checkNode(node: ConfiguredNode, agents: ReadonlyMap<string, AgentMetadata>, found: Findings): void {
   const { name, methods, unfence } = node;
-  if (methods.length === 0) found.warnings.add(`node ${name} has no fence method`);
   for (const use of [...methods.flatMap(({ uses }) => uses), ...unfence]) {
     const metadata = agents.get(use.device.agent);
     if (metadata === undefined) continue;

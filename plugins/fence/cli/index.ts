@@ -15,8 +15,8 @@ import {
 import type { Command, CommandContext, CommandFamily, CommandIo, JsonOption } from 'chorale/sdk/cli';
 import { SaError, SaErrorCode } from 'chorale/sdk/library';
 import { openFence } from '../client.js';
-import type { FenceClient, PortStatus } from '../client.js';
-import { warningsOf } from '../warnings.js';
+import type { FenceClient, FenceStatus, PortStatus } from '../client.js';
+import { isUnprotected, warningsOf } from '../warnings.js';
 import { addAgents } from './agent-commands.js';
 import { historyLines, statusLines } from './lines.js';
 
@@ -133,7 +133,7 @@ function addDevices(fence: Command, context: CommandContext): void {
           if (!json.json && methods.length > 0) io.err(`checking ${printable(name)} ...`);
           if (methods.length > 0) ports.push(...(await client.portStatus(name)));
         }
-        return [...status.problems, ...portProblems(ports, status.nodes)];
+        return [...status.problems, ...portProblems(ports, status)];
       });
       const rows = ports.map(({ node, method, device, status }) => [node, method, device, status].map(printable));
       show(io, json, { ports, problems }, () =>
@@ -148,10 +148,11 @@ function addDevices(fence: Command, context: CommandContext): void {
 
 function portProblems(
   ports: readonly PortStatus[],
-  nodes: Awaited<ReturnType<FenceClient['status']>>['nodes'],
+  fencing: FenceStatus,
 ): string[] {
-  return nodes.flatMap(({ name, methods, state, isOnRing }) => {
-    if (methods.length === 0) return [`${name} has no fence method`];
+  return fencing.nodes.flatMap((one) => {
+    const { name, state, isOnRing } = one;
+    if (isUnprotected(one, fencing)) return [`${name} has no fence method`];
     return ports
       .filter(({ node }) => node === name)
       .flatMap(({ device, status, error }) => {

@@ -7,12 +7,13 @@ const timeText = (timeMs: number): string => new Date(timeMs).toLocaleString('sv
 
 export function statusLines(status: FenceStatus, warnings: readonly string[], style: Style): string[] {
   const nodes = status.nodes.map((node) => {
-    const { name, nodeId, state, methods, lastFence } = node;
+    const { name, nodeId, state, methods, watchdogMs, lastFence } = node;
+    const ways = [...methods.map(({ devices }) => [...new Set(devices)].join(' + ')), ...(watchdogMs > 0 ? [`watchdog (${Math.ceil(watchdogMs / 1000)} s)`] : [])];
     const paint = { member: style.green, outside: style.dim, victim: style.red, fenced: style.yellow }[state];
     return [
       printable(name),
       paint(printable(stateText(node, status))) + (nodeId === status.master ? ', master' : ''),
-      printable(methods.map(({ devices }) => [...new Set(devices)].join(' + ')).join(', then ')) || 'none',
+      printable(ways.join(', then ')) || 'none',
       lastFence === undefined ? '-' : `${timeText(lastFence.timeMs)} by ${lastFence.how}`,
     ];
   });

@@ -80,7 +80,8 @@ function parametersOf(attributes: Readonly<Record<string, string>>): Parameters 
 function settingsOf(attributes: Readonly<Record<string, string>>, report: Report): FenceSettings {
   const read = <T>(name: string, usual: T, expected: string, parse: (text: string) => T | undefined): T => {
     const text = attributes[name];
-    const value = text === undefined ? usual : parse(text.trim());
+    if (text === undefined) return usual;
+    const value = parse(text.trim());
     if (value === undefined) report(`the fencing setting ${name} is "${text}": give ${expected}`);
     return value ?? usual;
   };
@@ -90,6 +91,8 @@ function settingsOf(attributes: Readonly<Record<string, string>>, report: Report
     read(name, usual, 'a number of seconds, or -1 for no end', (text) =>
       text === '-1' ? Infinity : millisecondsOf(text),
     );
+  const path = <T>(name: string, usual: T): string | T =>
+    read<string | T>(name, usual, 'an absolute path', (text) => (text.startsWith('/') ? text : undefined));
   const defaults = DEFAULT_SETTINGS;
   return {
     cleanStart: flag('clean_start'),
@@ -105,6 +108,11 @@ function settingsOf(attributes: Readonly<Record<string, string>>, report: Report
       (text) => millisecondsOf(text) || undefined,
     ),
     monitorIntervalMs: time('monitor_interval', defaults.monitorIntervalMs),
+    watchdogSeconds: read('watchdog_timeout', defaults.watchdogSeconds, 'whole seconds from 2 to 999, or 0', (text) =>
+      /^(?!0*1$)\d{1,3}$/.test(text) ? Number(text) : undefined,
+    ),
+    watchdogDevice: path('watchdog_device', defaults.watchdogDevice),
+    overridePath: path('override_path', undefined),
   };
 }
 

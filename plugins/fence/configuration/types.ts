@@ -44,6 +44,11 @@ export interface FenceSettings {
   readonly agentTimeoutMs: number;
   /** 0: devices are not monitored. */
   readonly monitorIntervalMs: number;
+  /** 0: no watchdog self-fencing. */
+  readonly watchdogSeconds: number;
+  readonly watchdogDevice: string;
+  /** The FIFO of fence_ack_manual; undefined for the usual one. */
+  readonly overridePath?: string | undefined;
 }
 
 export interface FenceConfiguration extends FenceSettings {
@@ -62,6 +67,8 @@ export const DEFAULT_SETTINGS: FenceSettings = {
   retryMs: 3000,
   agentTimeoutMs: 120_000,
   monitorIntervalMs: 600_000,
+  watchdogSeconds: 0,
+  watchdogDevice: '/dev/watchdog',
 };
 
 /** Gives the engine its configuration, and reports a reload. */

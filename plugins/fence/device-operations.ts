@@ -1,0 +1,45 @@
+import { LATER } from 'chorale/sdk/engine';
+import type { PluginContext } from 'chorale/sdk/engine';
+import { SaError } from 'chorale/sdk/library';
+import { checkNode, listPorts, unfenceNode } from './agents/actions.js';
+import type { ConfiguredNode } from './configuration/types.js';
+import type { LocalNode } from './local-node.js';
+import { NodeOperations, Operations } from './operations.js';
+import type { OperationServer } from './server.js';
+
+/** Serves the requests that run agents on the caller's node. */
+export function serveDevices(server: OperationServer, local: LocalNode, { nodeId, quorum }: PluginContext): void {
+  const nodeNamed = (name: string): ConfiguredNode => {
+    const node = local.configuration.nodes.find((one) => one.name === name);
+    if (node === undefined) throw new SaError('ERR_NOT_EXIST', `the configuration has no node "${name}"`);
+    return node;
+  };
+  server.local(Operations.check, ({ name }, to) => {
+    local.agents.run(checkNode(nodeNamed(name)), (ports) => server.reply(to, Operations.check, { json: JSON.stringify(ports) }));
+    return LATER;
+  });
+  server.local(Operations.ports, ({ name }, to) => {
+    const device = local.configuration.devices.find((one) => one.name === name);
+    if (device === undefined) throw new SaError('ERR_NOT_EXIST', `there is no fence device "${name}"`);
+    local.agents.run(listPorts(device), (ports) => {
+      if (typeof ports === 'string') server.refuse(to, 'ERR_FAILED_OPERATION', ports);
+      else server.reply(to, Operations.ports, { json: JSON.stringify(ports) });
+    });
+    return LATER;
+  });
+  server.local(Operations.unfence, ({ name }, to) => {
+    const node = nodeNamed(name);
+    const isOwn = node.nodeId === nodeId;
+    const state = local.domain?.state.stateOf(node.nodeId);
+    if (!quorum.quorate) throw new SaError('ERR_FAILED_OPERATION', 'this node is not quorate');
+    // Its work may have moved, and it may still write.
+    if (state === 'victim' || (state === 'fenced' && !isOwn))
+      throw new SaError('ERR_BAD_OPERATION', `${name} is ${state === 'victim' ? 'being ' : ''}fenced: restart it, and it unfences itself`);
+    local.agents.run(unfenceNode(node), ({ ok, text }) => {
+      if (!ok) return server.refuse(to, 'ERR_FAILED_OPERATION', text);
+      if (isOwn) server.command(NodeOperations.readmit, {});
+      server.reply(to, Operations.unfence, {});
+    });
+    return LATER;
+  });
+}

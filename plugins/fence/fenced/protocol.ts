@@ -1,0 +1,96 @@
+import type { FenceEvent } from '../state.js';
+import type { FenceNodeStatus, FenceStatus } from '../status.js';
+
+/* libfenced's protocol: a request and a reply begin with eight 32-bit words in host order, which is little-endian on all platforms. */
+
+export const Command = { JOIN: 1, LEAVE: 2, DUMP: 3, EXTERNAL: 4, NODE_INFO: 5, DOMAIN_INFO: 6, DOMAIN_NODES: 7 } as const;
+
+const MAGIC = 0x0fe11ced;
+const VERSION = 0x0001_0001;
+const HEADER_BYTES = 32;
+const NAME_BYTES = 256;
+/** fence_tool needs a zero byte after the text, in a buffer of 1 MiB. */
+const MAX_DUMP_BYTES = (1 << 20) - 1;
+const [ENOENT, E2BIG] = [2, 7];
+const CPG_MODE = 3;
+const WaitState = { NONE: 0, QUORUM: 1, FENCING: 3 } as const;
+const HOW = { agent: 1, watchdog: 1, rejoined: 2, operator: 3, external: 4 } as const;
+/** By the option of DOMAIN_NODES. */
+const SELECTIONS: Readonly<Record<number, (node: FenceNodeStatus) => boolean>> = {
+  1: () => true,
+  2: isMember,
+  3: ({ state }) => state === 'victim',
+};
+
+export interface Request {
+  readonly command: number;
+  readonly option: number;
+  readonly data: number;
+  /** The node of EXTERNAL. */
+  readonly name: string;
+}
+
+/** Undefined while the request is incomplete. */
+export function requestIn(bytes: Uint8Array): Request | 'invalid' | undefined {
+  if (bytes.length < HEADER_BYTES) return undefined;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const word = (at: number): number => view.getInt32(4 * at, true);
+  const length = word(4);
+  if (word(0) !== MAGIC || word(1) >>> 16 !== VERSION >>> 16) return 'invalid';
+  if (length < 0 || length > HEADER_BYTES + NAME_BYTES) return 'invalid';
+  if (bytes.length < length) return undefined;
+  const [name = ''] = new TextDecoder().decode(bytes.subarray(HEADER_BYTES, length)).split('\0');
+  return { command: word(2), option: word(3), data: word(5), name };
+}
+
+/** The reply to a query; undefined for any other command. */
+export function replyTo({ command, option, data }: Request, status: FenceStatus, history: readonly FenceEvent[]): Uint8Array | undefined {
+  const reply = (result: number, body: Uint8Array): Uint8Array =>
+    joined(words(MAGIC, VERSION, command, 0, HEADER_BYTES + body.length, result, 0, 0), body);
+  const { nodes, nodeId: own, master = 0, quorate } = status;
+  const isJoined = nodes.some(({ nodeId, state }) => nodeId === own && state !== 'outside');
+  const result = isJoined ? 0 : -ENOENT;
+  if (command === Command.DUMP) return reply(0, dumpOf(history));
+  if (command === Command.NODE_INFO) {
+    const node = nodes.find(({ nodeId }) => nodeId === (data >>> 0 || own));
+    return reply(result, node === undefined ? words(data, 0, 0, 0, 0, 0, 0, 0) : nodeRecord(node));
+  }
+  if (command === Command.DOMAIN_INFO) {
+    const victims = nodes.filter(({ state }) => state === 'victim');
+    const current = victims.find(({ victim }) => victim!.stage === 'fencing' || victim!.failures > 0)?.nodeId ?? 0;
+    const wait = quorate ? (victims.length > 0 ? WaitState.FENCING : WaitState.NONE) : WaitState.QUORUM;
+    return reply(result, words(CPG_MODE, nodes.filter(isMember).length, victims.length, master, current, wait));
+  }
+  if (command !== Command.DOMAIN_NODES) return undefined;
+  const chosen = isJoined ? nodes.filter(SELECTIONS[option] ?? (() => false)) : [];
+  const records = chosen.slice(0, Math.max(0, data)).map(nodeRecord);
+  return reply(result || (records.length < chosen.length ? -E2BIG : records.length), joined(...records));
+}
+
+export function joined(...parts: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+  parts.reduce((at, part) => (bytes.set(part, at), at + part.length), 0);
+  return bytes;
+}
+
+function isMember({ state }: FenceNodeStatus): boolean {
+  return state === 'member';
+}
+
+/** The old dlm_controld waits for a fence time after the failure, which fenced also sets for a node that has rejoined cleanly. */
+function nodeRecord(node: FenceNodeStatus): Uint8Array {
+  const { nodeId, state, lastFence, lastRejoin } = node;
+  const last = lastRejoin === undefined ? lastFence : { ...lastRejoin, how: 'rejoined' as const };
+  const seconds = Math.floor((last?.timeMs ?? 0) / 1000);
+  const fencing = [last?.reporter ?? 0, last === undefined ? 0 : HOW[last.how], 0, seconds, seconds / 2 ** 32];
+  return words(nodeId, Number(isMember(node)), Number(state === 'victim'), ...fencing);
+}
+
+function dumpOf(history: readonly FenceEvent[]): Uint8Array {
+  const lines = history.map(({ timeMs, nodeId, kind, text }) => `${Math.floor(timeMs / 1000)} node ${nodeId} ${kind}: ${text}\n`);
+  return new TextEncoder().encode(lines.join('')).subarray(-MAX_DUMP_BYTES);
+}
+
+function words(...values: readonly number[]): Uint8Array {
+  return new Uint8Array(Int32Array.from(values).buffer);
+}

@@ -1,0 +1,230 @@
+import { ringExtension } from 'chorale/sdk/engine';
+import type { Files, PluginContext, Power, Processes, Timer } from 'chorale/sdk/engine';
+import type { Operation } from 'chorale/sdk/library';
+import { Agents } from './agents/agents.js';
+import type { ConfigurationSource, FenceConfiguration } from './configuration/types.js';
+import { DeviceMonitor } from './device-monitor.js';
+import type { Domain } from './domain.js';
+import { Executor } from './executor.js';
+import type { Announcement, Membership } from './messages.proto.js';
+import { NodeOperations } from './operations.js';
+import { otherFencersOf } from './other-fencers.js';
+import type { DomainState } from './state.js';
+import { statusOf } from './status.js';
+import type { FenceStatus } from './status.js';
+import { Unfencing } from './unfencing.js';
+import { WatchdogWait } from './watchdog-wait.js';
+import { SelfFencing } from './watchdog.js';
+
+/** An entry in one of these is a lockspace or a mount that outlives the daemon. */
+const KERNEL_STATE = ['/sys/kernel/dlm', '/sys/fs/gfs', '/sys/fs/gfs2'];
+const SETTLING_POLL_MS = 10;
+
+/** The engine, as its local part sees it. */
+export interface Replica {
+  state(): DomainState;
+  /** Multicasts an ordered operation in this node's name. */
+  command<Q>(operation: Operation<Q, unknown>, request: Q): void;
+  /** Called after every change. */
+  updated(): void;
+}
+
+/** What this node does for the fence domain. None of it is replicated. */
+export class LocalNode {
+  configuration: FenceConfiguration;
+  /** The domain of the last synchronized ring. */
+  domain: Domain | undefined;
+  readonly agents: Agents;
+  readonly executor: Executor;
+  private readonly unfencing: Unfencing;
+  private readonly monitor: DeviceMonitor;
+  private readonly watchdog: SelfFencing;
+  private readonly wait: WatchdogWait;
+  private readonly settling: Timer;
+  /** `domain` is that of the present ring. */
+  private isCurrent = false;
+  private wantsToJoin = true;
+  private hasServed = false;
+  private isPrepared = false;
+  /** This node's `membership` message has not been delivered yet. */
+  private isDeclaring = false;
+  private whenLeft: (() => void) | undefined;
+
+  constructor(
+    private readonly context: PluginContext,
+    private readonly source: ConfigurationSource,
+    private readonly replica: Replica,
+  ) {
+    const { clock, log, nodeId, quorum } = context;
+    const { command } = replica;
+    this.configuration = source.read();
+    const configuration = (): FenceConfiguration => this.configuration;
+    const agents = new Agents(context.capability<Processes>('processes'), clock, () => configuration().agentTimeoutMs);
+    const contact = ringExtension(context.ring, 'contact');
+    const common = { nodeId, clock, log, quorum, contact, agents, configuration, changed: () => this.update() };
+    this.agents = agents;
+    this.settling = clock.timer(common.changed);
+    this.executor = new Executor({
+      ...common,
+      watchdogMs: () => this.watchdog.configuredMs,
+      confirm: (message) => command(NodeOperations.confirm, message),
+      begin: (message) => command(NodeOperations.begin, message),
+      result: (message) => command(NodeOperations.result, message),
+    });
+    this.unfencing = new Unfencing(common);
+    this.monitor = new DeviceMonitor({
+      ...common,
+      errorOf: (device) => replica.state().deviceErrors.get(device) ?? '',
+      report: (message) => command(NodeOperations.monitored, message),
+    });
+    this.watchdog = new SelfFencing({
+      ...common,
+      power: context.capability<Power>('power'),
+      obstacle: () => watchdogObstacleOf(context),
+      isQuorateMember: () => this.isSettled && quorum.quorate && this.isMember,
+    });
+    this.wait = new WatchdogWait({ ...common, expired: (message) => command(NodeOperations.expired, message) });
+  }
+
+  get mayStartWork(): boolean {
+    const state = this.replica.state();
+    if (!state.isStarted || !this.unfencing.isDone || !this.watchdog.allowsWork) return false;
+    return this.isMember && !state.cases.some(([, { reason }]) => reason === 'startup');
+  }
+
+  get announcement(): Announcement {
+    return { ...this.membership, served: this.hasServed, hasKernelState: this.hasKernelState };
+  }
+
+  get status(): FenceStatus {
+    const { context, domain, configuration, mayStartWork } = this;
+    return statusOf({
+      ...{ nodeId: context.nodeId, state: this.replica.state(), domain, configuration, mayStartWork },
+      quorate: context.quorum.quorate,
+      unfenceError: this.unfencing.error,
+      watchdog: this.watchdog.status,
+      otherFencers: otherFencersOf(context),
+      waitMsOf: (victim, one) => this.executor.waitMsOf(victim, one),
+      watchdogLeftMsOf: ({ id }) => this.wait.leftMsOf(id),
+    });
+  }
+
+  start(): void {
+    // A reload that loads this service creates it before the new keys are in place.
+    this.readConfiguration();
+    const reload = this.context.clock.timer(() => {
+      this.readConfiguration();
+      this.monitor.restart();
+      this.update();
+    });
+    this.source.follow(() => reload.start(0));
+    this.context.cluster?.followQuorum(() => this.update());
+    this.agents.prepare(() => {
+      this.isPrepared = true;
+      this.update();
+    });
+  }
+
+  /** The domain of a new ring; undefined while one is being synchronized. */
+  setDomain(domain: Domain | undefined): void {
+    this.domain = domain ?? this.domain;
+    this.isCurrent = domain !== undefined;
+    this.isDeclaring = false;
+    this.executor.setDomain(domain);
+    this.wait.setDomain(domain);
+    this.update();
+  }
+
+  /** This node's `membership` message has been delivered. */
+  declared(): void {
+    this.isDeclaring = false;
+  }
+
+  join(): void {
+    this.wantsToJoin = true;
+    this.update();
+  }
+
+  /** Leaves the fence domain, unless others have to fence this node if it goes away. */
+  leave(done?: () => void): void {
+    if (this.hasKernelState) {
+      this.context.log.log('warning', 'This node has DLM lockspaces or GFS2 mounts, and is fenced if it leaves the ring');
+      return done?.();
+    }
+    this.wantsToJoin = false;
+    if (this.domain === undefined) return done?.();
+    this.whenLeft = done ?? this.whenLeft;
+    this.update();
+  }
+
+  stop(): void {
+    // An unloaded plugin has had no `prepareStop`, and cannot wait for the delivery.
+    if (this.wantsToJoin && !this.hasKernelState) {
+      this.replica.command(NodeOperations.membership, { ...this.membership, joined: false });
+      if (this.isSettled && this.context.quorum.quorate && this.isMember) this.watchdog.disarm();
+    }
+    this.watchdog.abandon();
+  }
+
+  /** Call it after every change of the domain, of quorum or of the configuration. */
+  update(): void {
+    const { nodeId, quorum } = this.context;
+    const { quorate } = quorum;
+    const state = this.replica.state();
+    this.executor.update();
+    this.wait.update();
+    if (state.stateOf(nodeId) === 'fenced') this.unfencing.isDone = false;
+    this.unfencing.update(this.isPrepared && quorate && this.isMember && state.isStarted);
+    this.monitor.update(this.isPrepared && quorate && this.domain?.executors[0] === nodeId);
+    if (!this.isDeclaring) this.watchdog.update(state.records.get(nodeId)?.watchdogMs ?? 0);
+    this.hasServed ||= quorate && this.mayStartWork;
+    if (this.isCurrent) this.declare(state);
+    // Other services may still be synchronizing, and the end of that has no notice.
+    if (this.isCurrent && !this.isSettled) this.settling.start(SETTLING_POLL_MS);
+    this.replica.updated();
+  }
+
+  /** Tells the domain of a change in this node's membership, and completes its leaving. */
+  private declare(state: DomainState): void {
+    const { nodeId, quorum } = this.context;
+    const { membership } = this;
+    const known = this.domain!.nodes.get(nodeId);
+    if (known === undefined || this.isDeclaring) return;
+    const keys = Object.keys(membership) as (keyof Membership)[];
+    this.isDeclaring = keys.some((key) => known[key] !== membership[key]);
+    if (this.isDeclaring) return this.replica.command(NodeOperations.membership, membership);
+    if (this.wantsToJoin || !this.isSettled) return;
+    // Without quorum, the absent nodes may have one and count on this node's reset, unless they left gracefully too.
+    const isKnownToAll = quorum.quorate || state.cases.length === 0;
+    if (isKnownToAll && state.stateOf(nodeId) === 'outside') this.watchdog.disarm();
+    this.whenLeft?.();
+    this.whenLeft = undefined;
+  }
+
+  private readConfiguration(): void {
+    this.configuration = this.source.read();
+    for (const problem of this.configuration.problems) this.context.log.log('error', problem);
+  }
+
+  private get membership(): Membership {
+    return { joined: this.wantsToJoin, ready: this.isPrepared, watchdogMs: this.watchdog.promisedMs };
+  }
+
+  private get isSettled(): boolean {
+    return this.isCurrent && !this.context.ring.synchronizing;
+  }
+
+  private get isMember(): boolean {
+    return this.domain !== undefined && this.replica.state().stateOf(this.context.nodeId) === 'member';
+  }
+
+  private get hasKernelState(): boolean {
+    const files = this.context.capability<Files>('files');
+    return KERNEL_STATE.some((directory) => (files.list?.(directory) ?? []).length > 0);
+  }
+}
+
+function watchdogObstacleOf(context: PluginContext): string {
+  if (context.service?.<{ hasProvider: boolean }>('quorum')?.hasProvider !== true) return 'there is no quorum provider';
+  return context.cluster?.rules().disjoint === false ? '' : 'quorum is not a plain majority of the nodes';
+}
