@@ -27,6 +27,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   private readonly local: LocalNode;
   private readonly tools: FencedTools;
   private readonly followers = new Set<OwnerId>();
+  private readonly watchers = new Set<() => void>();
   private ringChange: Configuration | undefined;
   /** Nodes whose fencing this node has demanded on this ring. */
   private readonly demanded = new Set<number>();
@@ -74,6 +75,10 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     if (domain === undefined || this.stateOf(nodeId) !== 'outside' || this.demanded.has(nodeId)) return;
     this.demanded.add(nodeId);
     this.command(NodeOperations.demand, { ring: domain.ring, node: nodeId });
+  }
+
+  watch(listener: () => void): void {
+    this.watchers.add(listener);
   }
 
   // For the monitoring
@@ -212,6 +217,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
 
   private updated(): void {
     this.tools.update();
+    for (const listener of this.watchers) listener();
   }
 
   private publish(happened: FenceEvent): void {

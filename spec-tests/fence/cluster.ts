@@ -53,6 +53,7 @@ export const methods = (...lists: ClusterElement[][]): ClusterElement => [
 
 export const PASSWORD = 'correct-horse';
 const AGENT_MS = 50;
+const PREPARE_STOP_MS = 3000;
 const LATE_MS = 20_000;
 
 /** Simulated nodes with the fence service. The devices `power` and `backup` switch a node off, and `fabric` cuts its storage. */
@@ -146,6 +147,10 @@ export class FenceCluster {
   }
 
   async shutDown(nodeId: number): Promise<void> {
+    const deadline = this.cluster.now + PREPARE_STOP_MS;
+    const stopping = { isPrepared: false };
+    void this.cluster.node(nodeId).host.prepareStop().then(() => (stopping.isPrepared = true));
+    while (!stopping.isPrepared && this.cluster.now < deadline) await this.cluster.run(10);
     await this.cluster.leave(nodeId);
     this.up.delete(nodeId);
   }
@@ -221,7 +226,7 @@ export class FenceCluster {
       machine: () => ({ userId: () => 0, processName: () => 'program' }),
       configuration: () => ({}),
       sockets: (user): Sockets => ({
-        listen: ({ path }: listener) => {
+        listen: ({ path }, listener) => {
           const socket = { emit: (event: SocketEvent) => user.run(path, () => listener(event)), written: [] as Uint8Array[] };
           this.sockets.set(`${nodeId} ${path}`, socket);
           return { write: (_to, bytes) => void socket.written.push(bytes), end() {}, close: () => void this.sockets.delete(`${nodeId} ${path}`) };

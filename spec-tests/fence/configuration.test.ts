@@ -115,7 +115,7 @@ describe('the fence service beside the original fenced', () => {
   const start = (program: string, nodes: number[]) => () => {
     const machine = { read: () => '77\n', processName: (pid: number) => (pid === 77 ? program : '') };
     const cpg = { nodesOf: (group: string) => (group === 'fenced:daemon\0' ? nodes : []) };
-    refuseBesideFenced({ capability: () => machine, service: () => cpg } as unknown as PluginContext);
+    refuseBesideFenced({ settings: {}, capability: () => machine, service: () => cpg } as unknown as PluginContext);
   };
 
   it('refuses to start, but not for a stale pid file', () => {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -11,7 +11,7 @@ import { Lines } from '../cli/lines.js';
 import { CHORALE, CHORALED, TestCluster, run, start } from '../cli/processes.js';
 import type { Running, TestDaemon } from '../cli/processes.js';
 import { eventually } from '../support/wait.js';
-import { writeAgent, writeClusterConf } from './daemons.js';
+import { fencedQuery, writeAgent, writeClusterConf } from './daemons.js';
 
 const PASSWORD = 'correct-horse';
 const NEW_PASSWORD = 'battery-staple';
@@ -46,6 +46,7 @@ describe('fencing on real daemons', () => {
         more: `<fence_daemon clean_start="1"/>
           <fencedevices><fencedevice name="pdu" agent="${fileOf('agent')}" ip="pdu" passwd="${password}"/></fencedevices>`,
       });
+    const fifo = fileOf('cman-1/cluster/fenced_override');
     configure(1, PASSWORD);
     writeFileSync(fileOf('broken'), '');
     daemons = await cluster.formed();
@@ -57,6 +58,10 @@ describe('fencing on real daemons', () => {
     const status = await cluster.command(2, 'fence', 'status');
     expect(status.stdout).to.contain('fencing of n3 is stuck');
     expect(status.code).to.equal(4);
+    await eventually('the FIFO', () => existsSync(fifo));
+    expect(statSync(fifo).mode).to.equal(constants.S_IFIFO | 0o600);
+    writeFileSync(fifo, 'nobody\n');
+    await daemons[0]!.log.find(/fence_ack_manual is ignored: "nobody"/);
     const shown = await Promise.all([
       output(1, 'cmap', 'list'),
       output(1, 'dump'),
@@ -79,6 +84,8 @@ describe('fencing on real daemons', () => {
     expect(await output(2, 'fence', 'history')).to.match(/n3 +fenced/);
     await eventually("the line in fenced's log", () => textOf('fenced-1.log').includes('fence n3 success'));
 
+    expect(await fencedQuery(fileOf('cman-2/fenced_query_sock'), fileOf('cman-2/fenced.pid'))).to.equal('2 locked');
+
     expect((await cluster.command(1, 'leave')).code).to.equal(0);
     await daemons[0]!.ended();
     const replayed = await cluster.command(1, 'replay', '--plugins', fileOf('flight-1'));
@@ -95,12 +102,14 @@ describe('fencing on real daemons', () => {
     const plain = [1, 2, 3].map((id) =>
       readFileSync(cluster.configFile(id), 'utf8').replace('token: 1000', 'token: 10000'),
     );
+    const service = (id: number): string =>
+      `service {\nname: chorale/fence\nrun_dir: ${cluster.stateDirectory(id)}\nsocket_prefix: ${fileOf(`fenced-${id}`)}\n}\n`;
     const configure = (parameters: string): void => {
       const node = (id: number): string =>
         `node {\nname: n${id}\nmethod {\ndevice {\nname: pdu\nport: ${id}\n}\n}\n}\n`;
       const device = `device {\nname: pdu\nagent: ${fileOf('agent')}\n${parameters}\n}\n`;
-      const section = `service {\nname: chorale/fence\n}\nfencing {\nclean_start: yes\n${device}${[1, 2, 3].map(node).join('')}}\n`;
-      for (const id of [1, 2, 3]) writeFileSync(cluster.configFile(id), plain[id - 1]! + section);
+      const section = `fencing {\nclean_start: yes\n${device}${[1, 2, 3].map(node).join('')}}\n`;
+      for (const id of [1, 2, 3]) writeFileSync(cluster.configFile(id), plain[id - 1]! + service(id) + section);
     };
     configure(`pasword: ${PASSWORD}\npower_wait: long`);
     const checked = await run(CHORALED, ['-t', ...cluster.daemonArguments(1)], cluster.env);

@@ -1,5 +1,7 @@
+import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { TestCluster } from '../cli/processes.js';
 
 export interface ClusterConfParts {
@@ -54,4 +56,17 @@ fi
 case $input in *action=*) ;; *) echo "$input" >${directory}/switched ;; esac
 `;
   writeFileSync(join(directory, 'agent'), script, { mode: 0o755 });
+}
+
+/** Asks for the member count and tests the lock, as fence_tool does. Node.js 20 can do neither: it pads abstract names. */
+export async function fencedQuery(name: string, lockFile: string): Promise<string> {
+  const script = `
+import fcntl, socket, struct, sys
+s = socket.socket(socket.AF_UNIX)
+s.connect('\\0' + sys.argv[1])
+s.sendall(struct.pack('8i', 0x0fe11ced, 0x10001, 6, 0, 32, 0, 0, 0))
+print(struct.unpack('14i', s.makefile('rb').read())[9], end=' ')
+try: fcntl.lockf(open(sys.argv[2]), fcntl.LOCK_SH | fcntl.LOCK_NB)
+except BlockingIOError: print('locked')`;
+  return (await promisify(execFile)('python3', ['-c', script, name, lockFile])).stdout.trim();
 }

@@ -122,6 +122,20 @@ describe('fence: the rules', () => {
     expect(words(world)).to.deep.equal([]);
   });
 
+  it('fences a node that returns from such a split after an attempt has begun', async () => {
+    const world = await FenceCluster.started();
+    world.behaviour = () => 'hangs';
+    world.cluster.partition([1], [2], [3]);
+    await world.cluster.run(30_000);
+    world.cluster.partition([1, 2], [3]);
+    await world.until(() => world.switches.length === 1, 'the attempt');
+    world.cluster.partition([1], [2], [3]);
+    await world.cluster.run(30_000);
+    world.behaviour = () => 'works';
+    world.cluster.partition();
+    await state(world, 3)('fenced');
+  });
+
   it('tries the methods in order, and needs every device of one', async () => {
     const port = (name: string, action: string, nodeId: number) => device(name, { port: `${nodeId}`, action });
     const fence = (id: number) => [

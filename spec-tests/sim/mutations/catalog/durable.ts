@@ -1,3 +1,4 @@
+import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
 const SAFETY = [
@@ -9,24 +10,7 @@ const SAFETY = [
 ];
 const LIVENESS = ['durable: the service recovers'];
 
-function mutation(
-  id: string,
-  breaks: string,
-  file: string,
-  find: string,
-  replace: string,
-  properties = SAFETY,
-): Mutation {
-  return {
-    id: `durable-${id}`,
-    breaks,
-    file: `core/replication/durable/${file}`,
-    find,
-    replace,
-    properties,
-    runs: 'durable',
-  };
-}
+const mutation = mutationsOf('durable', 'core/replication/durable', 'durable', SAFETY);
 
 /** Bugs in durable replication (docs/internals/durable-replication.md). */
 export const durableMutations: readonly Mutation[] = [

@@ -1,16 +1,8 @@
+import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
-function mutation(
-  id: string,
-  breaks: string,
-  file: string,
-  find: string,
-  replace: string,
-  ...properties: string[]
-): Mutation {
-  const names = properties.map((property) => `fence: ${property}`);
-  return { id: `fence-${id}`, breaks, file: `plugins/${file}`, find, replace, properties: names, runs: 'fence' };
-}
+const mutation = mutationsOf('fence', 'plugins', 'fence');
+const watchdogMutation = mutationsOf('fence-watchdog', 'plugins/fence', 'watchdog', ['fence: a node counts as fenced']);
 
 /** Bugs in fencing (docs/operating/fencing.md). */
 export const fenceMutations: readonly Mutation[] = [
@@ -20,8 +12,7 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/domain.ts',
     'if (ok) return this.fenced(',
     'if (ok || !cancelled) return this.fenced(',
-    'only an agent',
-    'no work moves',
+    ['fence: only an agent', 'fence: no work moves'],
   ),
   mutation(
     'timeout-counts',
@@ -29,8 +20,7 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/agents/actions.ts',
     'if (exitCode !== 0) return text;\n  }\n  return undefined;',
     'if (exitCode) return text;\n  }\n  return undefined;',
-    'only an agent',
-    'no work moves',
+    ['fence: only an agent', 'fence: no work moves'],
   ),
   mutation(
     'amf-does-not-wait',
@@ -38,16 +28,15 @@ export const fenceMutations: readonly Mutation[] = [
     'amf/fence-watch.ts',
     "fence?.stateOf(nodeId) !== 'fenced'",
     'fence === undefined',
-    'no work moves',
+    ['fence: no work moves'],
   ),
   mutation(
     'without-quorum',
     'only a quorate side fences',
-    'fence/engine.ts',
-    'quorum: context.quorum,',
-    'quorum: { quorate: true },',
-    'a side without quorum',
-    'the delays',
+    'fence/local-node.ts',
+    'watchdogMs: () =>',
+    'quorum: { quorate: true }, watchdogMs: () =>',
+    ['fence: a side without quorum', 'fence: the delays'],
   ),
   mutation(
     'everybody-executes',
@@ -55,7 +44,7 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/executor.ts',
     'attempt?.executor === this.dependencies.nodeId ?',
     'attempt !== undefined ?',
-    'one executor',
+    ['fence: one executor'],
   ),
   mutation(
     'dead-executor-stays',
@@ -63,7 +52,7 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/domain.ts',
     'this.nodes.get(attempt.executor)?.run !== attempt.run',
     'attempt.run === 0',
-    'every victim',
+    ['fence: every victim'],
   ),
   mutation(
     'no-retry',
@@ -71,7 +60,7 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/executor.ts',
     'waiters.length > 0 ? 0 : retryMs',
     'waiters.length > 0 ? retryMs : Infinity',
-    'every victim',
+    ['fence: every victim'],
   ),
   mutation(
     'no-timeout',
@@ -79,15 +68,15 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/agents/agents.ts',
     'timer.start(timeoutMs);',
     '',
-    'every victim',
+    ['fence: every victim'],
   ),
   mutation(
     'graceful-leave-is-fenced',
     'a node that leaves gracefully is spared',
     'fence/domain.ts',
-    "if (!joined && this.state.stateOf(nodeId) === 'member') this.recordOf(nodeId).state = 'outside';\n    this.reconcile(cause);",
-    'void cause;',
-    'a node that left',
+    'Object.assign(this.nodes.get(nodeId)!, membership);',
+    'Object.assign(this.nodes.get(nodeId)!, membership, { joined: true });',
+    ['fence: a node that left'],
   ),
   mutation(
     'clean-rejoin-is-fenced',
@@ -95,7 +84,7 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/domain.ts',
     'if (node.hasKernelState) return false;',
     'if (!node.hasKernelState) return false;',
-    'a node that left',
+    ['fence: a node that left'],
   ),
   mutation(
     'no-post-fail-delay',
@@ -103,8 +92,7 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/executor.ts',
     'postJoinDelayMs : postFailDelayMs',
     'postJoinDelayMs : 0 * postFailDelayMs',
-    'the delays',
-    'a node that left',
+    ['fence: the delays', 'fence: a node that left'],
   ),
   mutation(
     'no-post-join-delay',
@@ -112,8 +100,7 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/executor.ts',
     '? postJoinDelayMs :',
     '? 0 * postJoinDelayMs :',
-    'the delays',
-    'a node that left',
+    ['fence: the delays', 'fence: a node that left'],
   ),
   mutation(
     'no-startup-fencing',
@@ -121,15 +108,15 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/domain.ts',
     'state.isStarted ? [] : startup',
     'startup.slice(0, 0)',
-    'absent nodes',
+    ['fence: absent nodes'],
   ),
   mutation(
     'work-before-unfencing',
     'a node is unfenced before it works',
-    'fence/engine.ts',
+    'fence/local-node.ts',
     ' || !this.unfencing.isDone',
     '',
-    'a node is unfenced',
+    ['fence: a node is unfenced'],
   ),
   mutation(
     'no-race-delay',
@@ -137,6 +124,12 @@ export const fenceMutations: readonly Mutation[] = [
     'fence/executor.ts',
     '? 0 : twoNodeDelayMs',
     '? twoNodeDelayMs : 0',
-    'one of two',
+    ['fence: one of two'],
   ),
+  watchdogMutation('no-wait', 'the others wait for the reset', 'watchdog-wait.ts', 'MARGIN * domain.watchdogMsOf(nodeId) +', ''),
+  watchdogMutation('one-timeout', 'the death of a daemon feeds its watchdog once more', 'watchdog.ts', 'graceMs + 2 * 1000', 'graceMs + 1000'),
+  watchdogMutation('fed-without-quorum', 'a node without quorum stops feeding', 'local-node.ts', 'this.isSettled && quorum.quorate && this.isMember', 'this.isSettled && this.isMember'),
+  watchdogMutation('fed-by-victim', 'a victim that is back on the ring stops feeding', 'local-node.ts', 'this.isSettled && quorum.quorate && this.isMember', 'this.isSettled && quorum.quorate', ['fence: every victim']),
+  watchdogMutation('never-fed', 'a healthy node feeds its watchdog', 'watchdog.ts', 'if (mayFeed) device.keepAlive();', '', ['fence: a watchdog resets no']),
+  watchdogMutation('stays-armed', 'a graceful stop disarms', 'watchdog.ts', 'this.armed.device.close();', '', ['fence: a watchdog resets no']),
 ];
