@@ -1,4 +1,13 @@
-import { LATER, ReplicatedEngine, formatRingId, nodeOfOwner, runOfOwner , assertFromNode, assertPrivileged, isFromNode } from 'chorale/sdk/engine';
+import {
+  LATER,
+  ReplicatedEngine,
+  formatRingId,
+  nodeOfOwner,
+  runOfOwner,
+  assertFromNode,
+  assertPrivileged,
+  isFromNode,
+} from 'chorale/sdk/engine';
 import { SERVICE_IDS, SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
 import type {

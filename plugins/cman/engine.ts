@@ -1,4 +1,4 @@
-import { ipBytes , isPrivileged } from 'chorale/sdk/engine';
+import { ipBytes, isPrivileged } from 'chorale/sdk/engine';
 import type {
   Ballot,
   Client,

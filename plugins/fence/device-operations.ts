@@ -15,7 +15,9 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
     return node;
   };
   server.local(Operations.check, ({ name }, to) => {
-    local.agents.run(checkNode(nodeNamed(name)), (ports) => server.reply(to, Operations.check, { json: JSON.stringify(ports) }));
+    local.agents.run(checkNode(nodeNamed(name)), (ports) =>
+      server.reply(to, Operations.check, { json: JSON.stringify(ports) }),
+    );
     return LATER;
   });
   server.local(Operations.ports, ({ name }, to) => {
@@ -34,7 +36,10 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
     if (!quorum.quorate) throw new SaError('ERR_FAILED_OPERATION', 'this node is not quorate');
     // Its work may have moved, and it may still write.
     if (state === 'victim' || (state === 'fenced' && !isOwn))
-      throw new SaError('ERR_BAD_OPERATION', `${name} is ${state === 'victim' ? 'being ' : ''}fenced: restart it, and it unfences itself`);
+      throw new SaError(
+        'ERR_BAD_OPERATION',
+        `${name} is ${state === 'victim' ? 'being ' : ''}fenced: restart it, and it unfences itself`,
+      );
     local.agents.run(unfenceNode(node), ({ ok, text }) => {
       if (!ok) return server.refuse(to, 'ERR_FAILED_OPERATION', text);
       if (isOwn) server.command(NodeOperations.readmit, {});

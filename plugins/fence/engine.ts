@@ -1,5 +1,16 @@
 import { ReplicatedEngine, assertPrivileged, formatRingId } from 'chorale/sdk/engine';
-import type { Activation, Branch, Client, Configuration, FenceState, Fencing, Machine, OwnerId, PluginContext, ReplyTo } from 'chorale/sdk/engine';
+import type {
+  Activation,
+  Branch,
+  Client,
+  Configuration,
+  FenceState,
+  Fencing,
+  Machine,
+  OwnerId,
+  PluginContext,
+  ReplyTo,
+} from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { ConfigurationSource } from './configuration/types.js';
 import { serveDevices } from './device-operations.js';

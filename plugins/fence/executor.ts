@@ -99,7 +99,9 @@ export class Executor {
   private confirm({ ring }: Domain): void {
     const watchdogMs = this.dependencies.watchdogMs();
     const { cleanStart, skipUndefined, nodes } = this.dependencies.configuration();
-    const startup = cleanStart ? [] : nodes.filter(({ methods }) => methods.length > 0 || watchdogMs > 0 || !skipUndefined);
+    const startup = cleanStart
+      ? []
+      : nodes.filter(({ methods }) => methods.length > 0 || watchdogMs > 0 || !skipUndefined);
     this.isConfirming = true;
     this.dependencies.confirm({ ring, watchdogMs, startup: startup.map(({ nodeId }) => nodeId) });
   }

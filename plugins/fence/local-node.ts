@@ -148,7 +148,10 @@ export class LocalNode {
   /** Leaves the fence domain, unless others have to fence this node if it goes away. */
   leave(done?: () => void): void {
     if (this.hasKernelState) {
-      this.context.log.log('warning', 'This node has DLM lockspaces or GFS2 mounts, and is fenced if it leaves the ring');
+      this.context.log.log(
+        'warning',
+        'This node has DLM lockspaces or GFS2 mounts, and is fenced if it leaves the ring',
+      );
       return done?.();
     }
     this.wantsToJoin = false;

@@ -1,5 +1,10 @@
 const BADGES = { member: 'good', outside: 'plain', victim: 'bad', fenced: 'warning' };
-const STAGES = { quorum: 'waits for quorum', delay: 'waits for its next attempt', fencing: 'is being fenced', watchdog: 'waits for its watchdog' };
+const STAGES = {
+  quorum: 'waits for quorum',
+  delay: 'waits for its next attempt',
+  fencing: 'is being fenced',
+  watchdog: 'waits for its watchdog',
+};
 const MAX_EVENTS = 10;
 
 /** Draws the fence service's section of the web page. It runs in the browser. */

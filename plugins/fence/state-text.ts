@@ -7,7 +7,9 @@ export function stateText({ state, victim, isOnRing, hasService }: FenceNodeStat
   const { stage, waitMs, executor, watchdogLeftMs } = victim;
   if (stage === 'quorum') return 'lost; fencing waits for quorum';
   if (stage === 'watchdog')
-    return watchdogLeftMs === undefined ? 'its watchdog is about to reset it' : `lost; counts as reset by its watchdog in ${Math.ceil(watchdogLeftMs / 1000)} s`;
+    return watchdogLeftMs === undefined
+      ? 'its watchdog is about to reset it'
+      : `lost; counts as reset by its watchdog in ${Math.ceil(watchdogLeftMs / 1000)} s`;
   if (stage === 'fencing') return `being fenced by ${nodes.find(({ nodeId }) => nodeId === executor)?.name}`;
   return waitMs === undefined ? 'lost; the delay has no end' : `lost; next attempt in ${Math.ceil(waitMs / 1000)} s`;
 }

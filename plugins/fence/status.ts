@@ -63,7 +63,14 @@ export interface StatusSources extends Pick<
   watchdogLeftMsOf(one: Case): number | undefined;
 }
 
-export function statusOf({ state, domain, configuration, waitMsOf, watchdogLeftMsOf, ...own }: StatusSources): FenceStatus {
+export function statusOf({
+  state,
+  domain,
+  configuration,
+  waitMsOf,
+  watchdogLeftMsOf,
+  ...own
+}: StatusSources): FenceStatus {
   const { nodes, devices, problems } = configuration;
   const victimOf = (nodeId: number, one: Case, hasOnlyWatchdog: boolean): VictimStatus => {
     const waitMs = waitMsOf(nodeId, one);
@@ -73,7 +80,15 @@ export function statusOf({ state, domain, configuration, waitMsOf, watchdogLeftM
     const stage = waitMs === undefined ? 'quorum' : one.attempt === undefined ? idle : 'fencing';
     const { reason, failures, lastError } = one;
     const wait = stage === 'delay' && waitMs! < Infinity && { waitMs: Math.round(waitMs!) };
-    return { reason, stage, ...wait, ...(watchdogLeftMs !== undefined && { watchdogLeftMs }), ...(executor && { executor }), failures, lastError };
+    return {
+      reason,
+      stage,
+      ...wait,
+      ...(watchdogLeftMs !== undefined && { watchdogLeftMs }),
+      ...(executor && { executor }),
+      failures,
+      lastError,
+    };
   };
   const nodeOf = (nodeId: number): FenceNodeStatus => {
     const { name = `${nodeId}`, methods = [] } = nodes.find((one) => one.nodeId === nodeId) ?? {};

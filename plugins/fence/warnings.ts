@@ -33,14 +33,18 @@ export function warningsOf(status: FenceStatus): string[] {
 }
 
 /** A node that is down and no victim gets the configured watchdog when it starts. */
-export function isUnprotected({ methods, watchdogMs, isOnRing, state }: FenceNodeStatus, { watchdog }: FenceStatus): boolean {
+export function isUnprotected(
+  { methods, watchdogMs, isOnRing, state }: FenceNodeStatus,
+  { watchdog }: FenceStatus,
+): boolean {
   const willArm = !isOnRing && state !== 'victim' && watchdog.state === 'armed';
   return methods.length === 0 && watchdogMs === 0 && !willArm;
 }
 
 function watchdogWarnings({ state, error }: FenceStatus['watchdog']): string[] {
   if (state === 'failed') return [`this node cannot arm its watchdog, and takes no work: ${error}`];
-  if (state === 'unsafe') return [`the watchdog is not used, because both sides of a partition could be quorate: ${error}`];
+  if (state === 'unsafe')
+    return [`the watchdog is not used, because both sides of a partition could be quorate: ${error}`];
   return state === 'expiring' ? ['this node no longer feeds its watchdog, and is about to be reset'] : [];
 }
 

@@ -39,7 +39,8 @@ const resetMsOf = ({ graceMs, seconds }: Plan): number => graceMs + 2 * 1000 * s
 
 /** Watchdog self-fencing: this node's device. */
 export class SelfFencing {
-  private armed: { readonly plan: Plan; readonly device: Pick<Watchdog, 'keepAlive' | 'close'>; feedMs?: number } | undefined;
+  private armed:
+    { readonly plan: Plan; readonly device: Pick<Watchdog, 'keepAlive' | 'close'>; feedMs?: number } | undefined;
   private error = '';
   private confirmedAt = -Infinity;
   private isExpiring = false;
@@ -110,7 +111,9 @@ export class SelfFencing {
     const { configuration, obstacle, contact } = this.dependencies;
     const { watchdogDevice: device, watchdogSeconds: seconds } = configuration();
     // The survivors have no token while they replace a silent node, and a second one may fail meanwhile.
-    return seconds === 0 || obstacle() !== '' ? undefined : { device, seconds, graceMs: Math.ceil(2 * contact.timeoutMs) };
+    return seconds === 0 || obstacle() !== ''
+      ? undefined
+      : { device, seconds, graceMs: Math.ceil(2 * contact.timeoutMs) };
   }
 
   private get isOutdated(): boolean {
@@ -147,7 +150,8 @@ export class SelfFencing {
     if (mayFeed === this.isExpiring) {
       this.isExpiring = !mayFeed;
       if (mayFeed) log.log('notice', 'this node is a member of a quorate cluster again, and feeds its watchdog');
-      else log.log('alert', `this node has no quorum or is being fenced: its watchdog resets it within ${plan.seconds} s`);
+      else
+        log.log('alert', `this node has no quorum or is being fenced: its watchdog resets it within ${plan.seconds} s`);
     } else if (!this.isOutdated) return;
     changed();
   }

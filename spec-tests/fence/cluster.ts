@@ -149,7 +149,10 @@ export class FenceCluster {
   async shutDown(nodeId: number): Promise<void> {
     const deadline = this.cluster.now + PREPARE_STOP_MS;
     const stopping = { isPrepared: false };
-    void this.cluster.node(nodeId).host.prepareStop().then(() => (stopping.isPrepared = true));
+    void this.cluster
+      .node(nodeId)
+      .host.prepareStop()
+      .then(() => (stopping.isPrepared = true));
     while (!stopping.isPrepared && this.cluster.now < deadline) await this.cluster.run(10);
     await this.cluster.leave(nodeId);
     this.up.delete(nodeId);
@@ -227,9 +230,16 @@ export class FenceCluster {
       configuration: () => ({}),
       sockets: (user): Sockets => ({
         listen: ({ path }, listener) => {
-          const socket = { emit: (event: SocketEvent) => user.run(path, () => listener(event)), written: [] as Uint8Array[] };
+          const socket = {
+            emit: (event: SocketEvent) => user.run(path, () => listener(event)),
+            written: [] as Uint8Array[],
+          };
           this.sockets.set(`${nodeId} ${path}`, socket);
-          return { write: (_to, bytes) => void socket.written.push(bytes), end() {}, close: () => void this.sockets.delete(`${nodeId} ${path}`) };
+          return {
+            write: (_to, bytes) => void socket.written.push(bytes),
+            end() {},
+            close: () => void this.sockets.delete(`${nodeId} ${path}`),
+          };
         },
       }),
       power: (user) => this.watchdogOf(nodeId).capability(user),
@@ -255,7 +265,8 @@ export class FenceCluster {
       this.powerOff(nodeId);
       this.wasReset(nodeId);
     };
-    if (!this.watchdogs.has(nodeId)) this.watchdogs.set(nodeId, new SimulatedWatchdog(this.cluster.program(nodeId).clock, reset));
+    if (!this.watchdogs.has(nodeId))
+      this.watchdogs.set(nodeId, new SimulatedWatchdog(this.cluster.program(nodeId).clock, reset));
     return this.watchdogs.get(nodeId)!;
   }
 

@@ -13,11 +13,17 @@ interface Call {
 }
 
 /** Sends libfenced's request in two pieces, and returns the reply. */
-function call(world: FenceCluster, command: number, { on = 1, uid = 0, option = 0, data = 0, name }: Call = {}): Buffer {
+function call(
+  world: FenceCluster,
+  command: number,
+  { on = 1, uid = 0, option = 0, data = 0, name }: Call = {},
+): Buffer {
   const isAction = command === JOIN || command === LEAVE || command === EXTERNAL;
   const { emit, written } = world.sockets.get(`${on} @fenced${isAction ? '' : '_query'}_sock`)!;
   const request = Buffer.alloc(name === undefined ? 32 : 288);
-  [0x0fe11ced, 0x10001, command, option, request.length, data].forEach((word, at) => request.writeInt32LE(word, 4 * at));
+  [0x0fe11ced, 0x10001, command, option, request.length, data].forEach((word, at) =>
+    request.writeInt32LE(word, 4 * at),
+  );
   if (name !== undefined) request.write(name, 32);
   emit({ kind: 'connected', connection: 1, uid });
   for (const bytes of [request.subarray(0, 9), request.subarray(9)]) emit({ kind: 'received', connection: 1, bytes });

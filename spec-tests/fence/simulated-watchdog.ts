@@ -23,7 +23,9 @@ export class SimulatedWatchdog {
       arm: (device, seconds, listener) => {
         const { error } = this;
         if (error === undefined) this.expiry.start(1000 * (this.seconds = seconds));
-        this.clock.timer(() => user.run(device, () => listener(error === undefined ? { seconds } : { error }))).start(0);
+        this.clock
+          .timer(() => user.run(device, () => listener(error === undefined ? { seconds } : { error })))
+          .start(0);
         return this;
       },
     };

@@ -18,7 +18,11 @@ const NO_LINES = Object.fromEntries(
  * Formats a table without borders, so that other programs can cut and sort it. Cells may have colors. Returns no lines if there are no
  * rows.
  */
-export function tableLines(titles: readonly (Column | string)[], rows: readonly (readonly string[])[], style: Style): string[] {
+export function tableLines(
+  titles: readonly (Column | string)[],
+  rows: readonly (readonly string[])[],
+  style: Style,
+): string[] {
   if (rows.length === 0) return [];
   const columns = titles.map((title): Column => (typeof title === 'string' ? { title } : title));
   const table = new Table({

@@ -17,7 +17,12 @@ import type { TaskEnd } from './local-workers.js';
 import { MapConfiguration } from './map-configuration.js';
 import { replayedDisk } from './service-disks.js';
 
-export function daemonCapabilities(map: Icmap, power: LocalPower, ports: EventPorts, helper: ProcessHelper): Capabilities {
+export function daemonCapabilities(
+  map: Icmap,
+  power: LocalPower,
+  ports: EventPorts,
+  helper: ProcessHelper,
+): Capabilities {
   return {
     ...internalCapabilities(map),
     power: (user) => enginePower(power, user, ports),

@@ -30,7 +30,9 @@ export class LocalSockets implements Sockets {
   listen(options: ListenOptions, listener: (event: SocketEvent) => void): ListeningSocket {
     const port = this.ports.open(this.user, `socket ${options.path}`, listener);
     const closed = (): void => void this.open.delete(socket);
-    const socket: ListeningSocket = options.fifo ? new LocalFifo(options.path, port, closed) : new LocalSocket(options, port, closed);
+    const socket: ListeningSocket = options.fifo
+      ? new LocalFifo(options.path, port, closed)
+      : new LocalSocket(options, port, closed);
     this.open.add(socket);
     return socket;
   }

@@ -53,7 +53,8 @@ function addShowing(fence: Command, { io, daemon, finish }: CommandContext): voi
     .summary('past fencing')
     .description('Shows the last 500 events, oldest first. The history lasts as long as one node runs.')
     .action(async (json: JsonOption) => {
-      const [events, { nodes }] = await withService(daemon(), openFence, (client) => Promise.all([client.history(), client.status()]),
+      const [events, { nodes }] = await withService(daemon(), openFence, (client) =>
+        Promise.all([client.history(), client.status()]),
       );
       show(io, json, events, () => historyLines(events, nodes, io.style).join('\n'));
     });
@@ -146,10 +147,7 @@ function addDevices(fence: Command, context: CommandContext): void {
     });
 }
 
-function portProblems(
-  ports: readonly PortStatus[],
-  fencing: FenceStatus,
-): string[] {
+function portProblems(ports: readonly PortStatus[], fencing: FenceStatus): string[] {
   return fencing.nodes.flatMap((one) => {
     const { name, state, isOnRing } = one;
     if (isUnprotected(one, fencing)) return [`${name} has no fence method`];

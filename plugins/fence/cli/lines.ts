@@ -8,7 +8,10 @@ const timeText = (timeMs: number): string => new Date(timeMs).toLocaleString('sv
 export function statusLines(status: FenceStatus, warnings: readonly string[], style: Style): string[] {
   const nodes = status.nodes.map((node) => {
     const { name, nodeId, state, methods, watchdogMs, lastFence } = node;
-    const ways = [...methods.map(({ devices }) => [...new Set(devices)].join(' + ')), ...(watchdogMs > 0 ? [`watchdog (${Math.ceil(watchdogMs / 1000)} s)`] : [])];
+    const ways = [
+      ...methods.map(({ devices }) => [...new Set(devices)].join(' + ')),
+      ...(watchdogMs > 0 ? [`watchdog (${Math.ceil(watchdogMs / 1000)} s)`] : []),
+    ];
     const paint = { member: style.green, outside: style.dim, victim: style.red, fenced: style.yellow }[state];
     return [
       printable(name),

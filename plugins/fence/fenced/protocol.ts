@@ -3,7 +3,15 @@ import type { FenceNodeStatus, FenceStatus } from '../status.js';
 
 /* libfenced's protocol: a request and a reply begin with eight 32-bit words in host order, which is little-endian on all platforms. */
 
-export const Command = { JOIN: 1, LEAVE: 2, DUMP: 3, EXTERNAL: 4, NODE_INFO: 5, DOMAIN_INFO: 6, DOMAIN_NODES: 7 } as const;
+export const Command = {
+  JOIN: 1,
+  LEAVE: 2,
+  DUMP: 3,
+  EXTERNAL: 4,
+  NODE_INFO: 5,
+  DOMAIN_INFO: 6,
+  DOMAIN_NODES: 7,
+} as const;
 
 const MAGIC = 0x0fe11ced;
 const VERSION = 0x0001_0001;
@@ -44,7 +52,11 @@ export function requestIn(bytes: Uint8Array): Request | 'invalid' | undefined {
 }
 
 /** The reply to a query; undefined for any other command. */
-export function replyTo({ command, option, data }: Request, status: FenceStatus, history: readonly FenceEvent[]): Uint8Array | undefined {
+export function replyTo(
+  { command, option, data }: Request,
+  status: FenceStatus,
+  history: readonly FenceEvent[],
+): Uint8Array | undefined {
   const reply = (result: number, body: Uint8Array): Uint8Array =>
     joined(words(MAGIC, VERSION, command, 0, HEADER_BYTES + body.length, result, 0, 0), body);
   const { nodes, nodeId: own, master = 0, quorate } = status;
@@ -87,7 +99,9 @@ function nodeRecord(node: FenceNodeStatus): Uint8Array {
 }
 
 function dumpOf(history: readonly FenceEvent[]): Uint8Array {
-  const lines = history.map(({ timeMs, nodeId, kind, text }) => `${Math.floor(timeMs / 1000)} node ${nodeId} ${kind}: ${text}\n`);
+  const lines = history.map(
+    ({ timeMs, nodeId, kind, text }) => `${Math.floor(timeMs / 1000)} node ${nodeId} ${kind}: ${text}\n`,
+  );
   return new TextEncoder().encode(lines.join('')).subarray(-MAX_DUMP_BYTES);
 }
 

@@ -26,7 +26,9 @@ export class FencedTools {
     // "fence_tool join" checks the lock, and it keeps the original fenced from starting.
     const lockFile = `${runDirectoryOf(context)}/fenced.pid`;
     this.listen({ path: `@${prefix}_sock`, lockFile }, (request, uid) => void this.act(request, uid));
-    this.listen({ path: `@${prefix}_query_sock` }, (request) => replyTo(request, local.status, local.domain?.state.history ?? []));
+    this.listen({ path: `@${prefix}_query_sock` }, (request) =>
+      replyTo(request, local.status, local.domain?.state.history ?? []),
+    );
   }
 
   /** The FIFO exists only while fencing needs an operator: fence_ack_manual waits for it, and must not preempt the first attempt. */
@@ -78,7 +80,8 @@ export class FencedTools {
     if (command === Command.JOIN) local.join();
     if (command === Command.LEAVE) local.leave();
     const node = command === Command.EXTERNAL ? this.nodeNamed(name, 'fence_node') : undefined;
-    if (node !== undefined) this.server.command(NodeOperations.external, { ring: local.domain?.ring ?? '', node: node.nodeId });
+    if (node !== undefined)
+      this.server.command(NodeOperations.external, { ring: local.domain?.ring ?? '', node: node.nodeId });
   }
 
   private openFifo(path: string): ListeningSocket {
@@ -88,7 +91,10 @@ export class FencedTools {
         this.context.log.log('warning', `fence_ack_manual cannot be used: ${event.why}. Use "chorale fence ack"`);
       if (event.kind !== 'received') return;
       // A short write to a FIFO arrives whole.
-      const names = decoder.decode(event.bytes).split('\n').map((line) => line.trim());
+      const names = decoder
+        .decode(event.bytes)
+        .split('\n')
+        .map((line) => line.trim());
       for (const name of new Set(names)) if (name !== '') this.override(name);
     });
   }
@@ -105,9 +111,12 @@ export class FencedTools {
   private nodeNamed(given: string, tool: string): ConfiguredNode | undefined {
     const { nodes } = this.local.configuration;
     const wanted = given.toLowerCase();
-    const extend = (long: string, short: string): boolean => /^[^.]*[a-z][^.]*$/.test(short) && long.startsWith(`${short}.`);
+    const extend = (long: string, short: string): boolean =>
+      /^[^.]*[a-z][^.]*$/.test(short) && long.startsWith(`${short}.`);
     const exact = nodes.filter(({ name }) => name.toLowerCase() === wanted);
-    const similar = nodes.filter(({ name }) => extend(name.toLowerCase(), wanted) || extend(wanted, name.toLowerCase()));
+    const similar = nodes.filter(
+      ({ name }) => extend(name.toLowerCase(), wanted) || extend(wanted, name.toLowerCase()),
+    );
     const found = exact.length > 0 ? exact : similar;
     if (found.length === 1) return found[0];
     const quoted = JSON.stringify(given.slice(0, MAX_LINE_LENGTH));

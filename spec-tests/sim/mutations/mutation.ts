@@ -50,6 +50,19 @@ export interface Mutation {
 }
 
 /** The constructor of a catalog whose ids and files have a common prefix. `usual`: the properties of a mutation that names none. */
-export function mutationsOf(idPrefix: string, folder: string, runs: NonNullable<Mutation['runs']>, usual: readonly string[] = []) {
-  return (id: string, breaks: string, file: string, find: string, replace: string, properties = usual): Mutation => ({ id: `${idPrefix}-${id}`, breaks, file: `${folder}/${file}`, find, replace, properties, runs });
+export function mutationsOf(
+  idPrefix: string,
+  folder: string,
+  runs: NonNullable<Mutation['runs']>,
+  usual: readonly string[] = [],
+) {
+  return (id: string, breaks: string, file: string, find: string, replace: string, properties = usual): Mutation => ({
+    id: `${idPrefix}-${id}`,
+    breaks,
+    file: `${folder}/${file}`,
+    find,
+    replace,
+    properties,
+    runs,
+  });
 }

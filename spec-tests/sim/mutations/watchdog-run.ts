@@ -25,7 +25,14 @@ class WatchdogRun extends ClusterRun {
     super();
     this.random = new Random(seed, 'watchdog');
     const daemon = { watchdog_timeout: `${TIMEOUT_S}` };
-    const world = new FenceCluster({ nodes: seed % 3 === 0 ? 5 : 3, seed, daemon, fence: () => [], amf: true, parameters: QUICK_RING });
+    const world = new FenceCluster({
+      nodes: seed % 3 === 0 ? 5 : 3,
+      seed,
+      daemon,
+      fence: () => [],
+      amf: true,
+      parameters: QUICK_RING,
+    });
     this.world = world;
     this.cluster = world.cluster;
     this.nodeIds = world.ids;
@@ -55,7 +62,8 @@ class WatchdogRun extends ClusterRun {
   private fail(victim: number): void {
     const { world, random } = this;
     const watchdog = world.watchdogOf(victim);
-    const after = (delayMs: number, act: () => void): void => this.cluster.program(victim).clock.timer(act).start(delayMs);
+    const after = (delayMs: number, act: () => void): void =>
+      this.cluster.program(victim).clock.timer(act).start(delayMs);
     const cutOff = (): void => this.part([victim]);
     this.hit.add(victim);
     const faults = [
@@ -65,7 +73,9 @@ class WatchdogRun extends ClusterRun {
       // The latest possible reset: the daemon feeds for as long as it may, and dies just before the timeout.
       () => {
         cutOff();
-        after(2 * (QUICK_RING.tokenMs + QUICK_RING.consensusMs) + 1000 * (TIMEOUT_S - 2), () => world.killDaemon(victim));
+        after(2 * (QUICK_RING.tokenMs + QUICK_RING.consensusMs) + 1000 * (TIMEOUT_S - 2), () =>
+          world.killDaemon(victim),
+        );
       },
       // A restarted daemon finds the watchdog running, and has no quorum.
       () => {
@@ -103,7 +113,11 @@ class WatchdogRun extends ClusterRun {
     this.hit.clear();
     this.cluster.partition();
     world.start(...nodeIds);
-    await world.until(() => world.active.length === 1 && nodeIds.every((node) => world.engine(node).mayStartWork), 'work', 60_000);
+    await world.until(
+      () => world.active.length === 1 && nodeIds.every((node) => world.engine(node).mayStartWork),
+      'work',
+      60_000,
+    );
     await this.cluster.run(1000 + this.random.below(1000));
   }
 }
