@@ -25,7 +25,7 @@ function call(
     request.writeInt32LE(word, 4 * at),
   );
   if (name !== undefined) request.write(name, 32);
-  emit({ kind: 'connected', connection: 1, uid });
+  emit({ kind: 'connected', connection: 1, ...{ uid } });
   for (const bytes of [request.subarray(0, 9), request.subarray(9)]) emit({ kind: 'received', connection: 1, bytes });
   return Buffer.concat(written.splice(0));
 }

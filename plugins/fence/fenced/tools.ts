@@ -1,4 +1,4 @@
-import { isPrivileged } from 'chorale/sdk/engine';
+import { isPrivileged, peerUserOf } from 'chorale/sdk/engine';
 import type { ListenOptions, ListeningSocket, Machine, PluginContext, Sockets } from 'chorale/sdk/engine';
 import type { ConfiguredNode } from '../configuration/types.js';
 import type { LocalNode } from '../local-node.js';
@@ -59,7 +59,8 @@ export class FencedTools {
         return lockFile === undefined ? undefined : this.listen(unlocked, answer);
       }
       const { connection } = event;
-      if (event.kind === 'connected') return void pending.set(connection, { uid: event.uid, bytes: new Uint8Array(0) });
+      if (event.kind === 'connected')
+        return void pending.set(connection, { uid: peerUserOf(event), bytes: new Uint8Array(0) });
       const peer = pending.get(connection);
       if (event.kind === 'ended' || peer === undefined) return void pending.delete(connection);
       peer.bytes = joined(peer.bytes, event.bytes);
