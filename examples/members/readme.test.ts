@@ -27,7 +27,7 @@ describe('the README of the membership watcher', function () {
     await second.end('SIGKILL');
     await watcher.says(/^b left$/m);
     expect(await run.start(left!.command).output()).to.equal(left!.output);
-    // On a machine that stands still for seconds, nodes may lose sight of each other in between.
+    // On a machine that stalls for seconds, nodes may lose sight of each other in between.
     expect(watcher.text).to.match(/^a is there\nb joined\n/);
     expect(watcher.text).to.match(/\nb left\n$/);
   });

@@ -205,7 +205,7 @@ describe('cli: choraled', function () {
       expect((await cluster.command(1, 'reload')).stdout).to.contain('configuration reloaded');
     });
 
-    it('opens its log files anew', async () => {
+    it('opens its log files again', async () => {
       await make();
       const file = join(cluster.directory, 'daemon.log');
       const text = readFileSync(cluster.configFile(1), 'utf8');

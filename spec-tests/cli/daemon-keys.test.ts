@@ -67,7 +67,7 @@ describe('the keys that a daemon fills', () => {
     expect([...map.keys()]).to.deep.equal([]);
   });
 
-  it('count for the ring and for its clients, and anew when cleared', async () => {
+  it('count for the ring and for its clients, and again when cleared', async () => {
     const cluster = new TestCluster([1, 2], () => [{ plugin: counter }]);
     const { id, name } = counter.service;
     const map = new StatisticsMap(cluster.clock, () => undefined);

@@ -23,7 +23,7 @@ describe('encrypted daemons on knet', function () {
   const status = async (id: number): Promise<Overview & { warnings: string[] }> =>
     JSON.parse((await cluster.command(id, 'status', '--json')).stdout) as Overview & { warnings: string[] };
 
-  it('report a wrong key and a stranger, take a missed key alone, withdraw a rotation, and leak no key', async () => {
+  it('report a wrong key and an unknown sender, take a missed key alone, withdraw a rotation, and leak no key', async () => {
     cluster = await TestCluster.make({ nodes: 2 });
     configure(1, 'a');
     configure(2, 'b');
@@ -31,8 +31,8 @@ describe('encrypted daemons on knet', function () {
     await one.log.find(/Unable to decrypt packet from 127\.0\.0\.2/);
     await one.synchronized();
     const port = Number(/mcastport: (\d+)/.exec(readFileSync(cluster.configFile(1), 'utf8'))![1]);
-    const stranger = createSocket('udp4').bind(0, '127.0.0.3');
-    stranger.send(Buffer.alloc(100), port, '127.0.0.1', () => stranger.close());
+    const foreign = createSocket('udp4').bind(0, '127.0.0.3');
+    foreign.send(Buffer.alloc(100), port, '127.0.0.1', () => foreign.close());
     await one.log.find(/Packet rejected from 127\.0\.0\.3/);
     const { warnings, totals, rejected } = await status(1);
     expect(warnings.join()).to.contain('packets of node 2 cannot be decrypted');

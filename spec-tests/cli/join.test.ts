@@ -57,7 +57,7 @@ describe('choraled --join', () => {
       .to.match(/2130706433 +M .* n1$/m)
       .and.match(/2130706434 +M .* Node2130706434$/m);
 
-    // Though no nodelist names it, its end is seen at once, not after the token's time-out.
+    // Though no nodelist names it, its end is seen at once, not after the token's timeout.
     await endProcess(daemons[1]!, 'SIGKILL');
     await first.find(/Node 2130706434 is gone: its process has ended/);
   });

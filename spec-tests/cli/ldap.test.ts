@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { BASE, hasSlapd, TestDirectory } from '../config/slapd.js';
 import { TestCluster } from './processes.js';
 
-describe('choraled with a directory server', () => {
+describe('choraled with an LDAP server', () => {
   let cluster: TestCluster | undefined;
   let directory: TestDirectory | undefined;
   before(async function () {

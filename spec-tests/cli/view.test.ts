@@ -118,7 +118,7 @@ describe('cli: the screen', () => {
     expect(out.written).to.deep.equal([]);
   });
 
-  it('writes everything anew when the size has changed', () => {
+  it('writes everything again when the size has changed', () => {
     const out = terminal(20, 2);
     const screen = new Screen(out as never);
     screen.enter();

@@ -30,7 +30,7 @@ const withApplication = (changes: object): Overview => {
 };
 
 const missing = overview().nodes.map((node) => (node.nodeId === 3 ? { ...node, member: false } : node));
-const stranger = [...overview().nodes, { nodeId: 9, addresses: [], local: false, member: true }];
+const foreign = [...overview().nodes, { nodeId: 9, addresses: [], local: false, member: true }];
 const failed = { ...overview().status.services[0]!, state: 'failed' as const, failure: 'threw too often', bugs: 3 };
 const qdevice = { name: 'Qdevice', votes: 1, alive: false, castsVote: false, masterWins: false };
 const NOTHING_REJECTED = { undecryptablePackets: 0, undecryptable: [], unlistedPackets: 0, unlisted: [] };
@@ -64,7 +64,7 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     /key rotation waits for node 2/,
   ],
   ['a missing node', overview({ nodes: missing }), /not on this ring: node 3 \(n3\)/],
-  ['a node that is not configured', overview({ nodes: stranger }), /not in the nodelist: node 9/],
+  ['a node that is not configured', overview({ nodes: foreign }), /not in the nodelist: node 9/],
   [
     'a node that left just now',
     overview({ lastChange: { timeMs: 4_650_000, joined: [], left: [3], count: 3, departures: [] } }),
@@ -97,7 +97,7 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     /7 log lines were lost: there is no \/dev\/log; start one$/,
   ],
   [
-    'a disk that takes nothing',
+    'a disk that cannot be written',
     overview({ storeFailure: 'ENOSPC' }),
     /cannot write to the state directory: ENOSPC; free/,
   ],

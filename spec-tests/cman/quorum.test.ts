@@ -149,8 +149,8 @@ describe('cman: votes and quorum', () => {
 
   it('a node of another cluster is on the ring, and no member', async () => {
     const cluster = new CmanCluster([1, 2, 3]);
-    const stranger = cluster.machines.get(3)!;
-    stranger.keys = { ...stranger.keys, 'totem.cluster_name': 'beta' };
+    const foreign = cluster.machines.get(3)!;
+    foreign.keys = { ...foreign.keys, 'totem.cluster_name': 'beta' };
     cluster.simulated.start();
     await cluster.simulated.formed(1, 2, 3);
     const nodes = await cluster.settled(cluster.client(1).nodes());

@@ -94,7 +94,7 @@ describe('converting configurations', () => {
     expect(settings((await loadCluster(await toCluster(text), { names: {} })).config)).to.deep.equal(before);
   });
 
-  it('keeps the time-out of nodes that get a number', async () => {
+  it('keeps the timeout of nodes that get a number', async () => {
     const nodes = ['10.0.0.1', '10.0.0.2', '10.0.0.3'].map((address) => `node {\nring0_addr: ${address}\n}\n`).join('');
     const text = `totem {\nversion: 2\ntransport: udpu\ncluster_name: a\n}\nnodelist {\n${nodes}}\n`;
     const { tokenMs } = (await load(text)).config.totem;

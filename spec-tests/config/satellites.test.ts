@@ -54,7 +54,7 @@ describe('configuration: ring nodes that take satellites', () => {
     expect((await failure(conf({ rest: text }))).message).to.contain('has node id 1, which belongs to a ring node');
   });
 
-  it('is followed by a running node but for where it listens; to take satellites at all it starts anew', async () => {
+  it('is followed by a running node but for where it listens; to take satellites at all it starts again', async () => {
     const [before, after] = [await load(parent()), await load(parent('port: 6000\nlimit: 5\nrefuse: 1001'))];
     const { config, notApplied } = reloadConfig(before.config, after.config);
     expect(config.satellites).to.include({ port: 5420, limit: 5 });

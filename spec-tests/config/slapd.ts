@@ -60,7 +60,7 @@ const configuration = (directory: string): string =>
 
 const socketUrlOf = (directory: string): string => `ldapi://${encodeURIComponent(join(directory, 'ldapi'))}`;
 
-/** A directory server of this test alone, on the loopback interface. */
+/** A LDAP server of this test alone, on the loopback interface. */
 export class TestDirectory {
   private constructor(
     readonly url: string,

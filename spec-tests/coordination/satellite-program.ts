@@ -45,7 +45,7 @@ export class SatelliteProgram implements SessionBindings {
     return connectLocally({ open }, service, { pid: 1, uid: 0, gid: 0, satellite: this.nodeId }, this.clock);
   };
 
-  /** From now on the link carries nothing. Returns the functions by which the parent and the satellite notice that. */
+  /** From now on the link drops all traffic. Returns the functions by which the parent and the satellite notice that. */
   cut(): { atParent(): void; atSatellite(): void } {
     const { link } = this;
     if (link !== undefined) link.isSilent = true;

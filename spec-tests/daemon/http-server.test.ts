@@ -78,7 +78,7 @@ describe('daemon: HTTP', () => {
     expect(page.text).to.match(/^<!doctype html>/i);
   });
 
-  it('says why the node is not ready, and that the loop stands still', async () => {
+  it('says why the node is not ready, and that the loop stalls', async () => {
     await begin();
     daemon.notReady = 'not quorate: 1 of 2 votes needed';
     const { status, text } = await ask('/readyz');
@@ -183,8 +183,8 @@ describe('daemon: HTTP', () => {
     const options = { host: '127.0.0.1', port, path: '/metrics', ca: authority, agent: false };
     const [answer] = (await once(secureRequest({ ...options, ...own }).end(), 'response')) as [IncomingMessage];
     expect(answer.resume().statusCode).to.equal(200);
-    const stranger = await once(secureRequest(options).end(), 'response').catch((error: Error) => error);
-    expect(stranger).to.be.instanceOf(Error);
+    const foreign = await once(secureRequest(options).end(), 'response').catch((error: Error) => error);
+    expect(foreign).to.be.instanceOf(Error);
 
     makeCertificates(directory);
     await news.find(/^info HTTPS has a new certificate/);
@@ -207,7 +207,7 @@ describe('daemon: HTTP', () => {
     expect((await ask('/healthz')).status).to.equal(200);
   });
 
-  it('tells a loop that stands still from one that runs', async () => {
+  it('tells a loop that stalls from one that runs', async () => {
     const { port1: here, port2: there } = new MessageChannel();
     const asking = new DaemonPort(here, 50);
     expect(await asking.ask('alive', null).catch((error: Error) => error.message)).to.equal(

@@ -131,7 +131,7 @@ describe('daemon: the page (needs chromium)', () => {
   it('says that the node does not answer, and goes on when it does', async () => {
     await open();
     await page.getByText('seen from berlin-2').waitFor();
-    served.daemon.failure = 'the loop stands still';
+    served.daemon.failure = 'the loop stalls';
     await page.getByText(/^no response since .*; retrying$/).waitFor();
     served.daemon.failure = undefined;
     await page.getByText('seen from berlin-2').waitFor();

@@ -112,15 +112,15 @@ describe('processes of service engines', () => {
 
   it('are watched, whoever started them', async () => {
     const mine = run({ program: 'sh', arguments: ['-c', 'read line < /dev/null; sleep 0.3; exit 7'] });
-    const stranger = spawn('sleep', ['1000']);
+    const foreign = spawn('sleep', ['1000']);
     const ends: WatchedEnd[] = [];
     const watch = (pid: number): unknown => processes.watch(pid, 0, (end) => ends.push(end));
     const { pid } = await mine.next('started');
     watch(pid);
-    watch(stranger.pid!);
-    stranger.kill();
+    watch(foreign.pid!);
+    foreign.kill();
     await user.until(() => ends.length === 2 || undefined);
-    expect(ends).to.have.deep.members([{ pid, exitCode: 7 }, { pid: stranger.pid! }]);
+    expect(ends).to.have.deep.members([{ pid, exitCode: 7 }, { pid: foreign.pid! }]);
   });
 
   it('go on being started when the process that starts them has died', async () => {

@@ -51,12 +51,12 @@ class Program {
     return performance.now() - began;
   }
 
-  /** Has it stand still; resolves when all its threads do. */
+  /** Has it stall; resolves when all its threads do. */
   async stop(): Promise<void> {
     this.child.kill('SIGSTOP');
     const threads = `/proc/${this.child.pid}/task`;
     const stands = (thread: string): boolean => /\) T/.test(readFileSync(join(threads, thread, 'stat'), 'utf8'));
-    await eventually('a program that stands still', () => readdirSync(threads).every(stands));
+    await eventually('a program that stalls', () => readdirSync(threads).every(stands));
   }
 
   async end(): Promise<void> {
@@ -153,7 +153,7 @@ describe('direct messages between hosts', function () {
     c.send(2, 10, 9);
     expect(await c.says('delivered 9')).to.be.below(1000);
 
-    // A program that stands still has not got what was sent meanwhile, and gets it no more.
+    // A program that stalls has not got what was sent meanwhile, and gets it no more.
     await last.stop();
     typescript.send(3, 5, 10);
     c.send(3, 5, 11);

@@ -3,9 +3,12 @@ import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const FOLDERS = ['core', 'plugins', 'native', 'docs', 'examples', 'packaging'];
+const FOLDERS = ['core', 'plugins', 'native', 'docs', 'examples', 'packaging', 'bench', 'spec-tests'];
 const TEXT = /\.(ts|js|proto|cc|c|h|md|html|service)$/;
-const NOT_WRITTEN_BY_HAND = /^native\/(build|prebuilt)\/|node_modules|\.(proto|test)\.ts$/;
+/** Generated files, records of releases and specifications, and this list. */
+const EXEMPT =
+  /^native\/(build|prebuilt)\/|node_modules|\.proto\.ts$|^spec-tests\/(released|ais\/tables|docs\/vocabulary)/;
+const TESTS = /^(spec-tests|bench)\/|\.test\.ts$/;
 
 /** Words that the project has used in place of a standard term, each with that term. */
 const AVOID: readonly (readonly [RegExp, string])[] = [
@@ -22,9 +25,12 @@ const AVOID: readonly (readonly [RegExp, string])[] = [
   [/\bstrangers?\b/i, 'unlisted node'],
   // One released signature has a parameter of this name.
   [/\bcompanions?\b(?!: readonly)/i, 'surviving member'],
+  [/directory server/i, 'LDAP server'],
+];
+const AVOID_IN_PRODUCT: typeof AVOID = [
+  ...AVOID,
   [/\bmend(s|ed)?\b(?!\()/i, 'repair'],
   [/\b(takes|carries) nothing\b/i, 'cannot be written, is down'],
-  [/directory server/i, 'LDAP server'],
   [/\/\*\* (What|Who|Those)\b/, 'a comment that names its subject'],
 ];
 
@@ -33,15 +39,17 @@ const FILES = [
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
   ),
   ...readdirSync(ROOT),
-].filter((file) => TEXT.test(file) && !NOT_WRITTEN_BY_HAND.test(file));
+].filter((file) => TEXT.test(file) && !EXEMPT.test(file));
 
 function findings(file: string, text: string): string[] {
-  return AVOID.filter(([word]) => word.test(text)).flatMap(([word, term]) =>
-    text.split('\n').flatMap((line, index) => {
-      const found = word.exec(line);
-      return found === null ? [] : `${file}:${index + 1}: "${found[0]}", write ${term}`;
-    }),
-  );
+  return (TESTS.test(file) ? AVOID : AVOID_IN_PRODUCT)
+    .filter(([word]) => word.test(text))
+    .flatMap(([word, term]) =>
+      text.split('\n').flatMap((line, index) => {
+        const found = word.exec(line);
+        return found === null ? [] : `${file}:${index + 1}: "${found[0]}", write ${term}`;
+      }),
+    );
 }
 
 describe('the vocabulary', () => {
@@ -51,7 +59,7 @@ describe('the vocabulary', () => {
     ]);
   });
 
-  it('of the product and the manual has none of those words', () => {
+  it('of the product, the manual and the tests has none of those words', () => {
     expect(FILES).to.have.length.above(500);
     const found = FILES.flatMap((file) => findings(file, readFileSync(join(ROOT, file), 'utf8')));
     expect(found, `\n${found.join('\n')}\n`).to.have.length(0);

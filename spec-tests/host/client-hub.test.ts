@@ -280,7 +280,7 @@ describe('connection within the process', () => {
     expect(Buffer.from((await answers[1]!).subarray(24)).toString()).to.equal('b');
   });
 
-  it('pushes back when the ring takes nothing, and loses nothing', async () => {
+  it('pushes back when the ring is full, and loses nothing', async () => {
     const { room, service, clock, connection } = local();
     const big = Buffer.alloc(100_000);
     let sent = 0;

@@ -59,10 +59,10 @@ describe('the clock of an idle node', () => {
     expect(clock.now() - began).to.be.at.least(40);
   });
 
-  it('lets no time-out expire with it: after a pause the sockets are read first', async () => {
+  it('lets no timeout expire with it: after a pause the sockets are read first', async () => {
     const { clock } = countingClock();
     const expired: string[] = [];
-    const timedOut = new Promise<void>((resolve) => clock.timer(resolve).start(5)).then(() => expired.push('time-out'));
+    const timedOut = new Promise<void>((resolve) => clock.timer(resolve).start(5)).then(() => expired.push('timeout'));
     for (const began = clock.now(); clock.now() - began < 50;);
     clock.timer(() => expired.push('routine')).start(HOUR, HOUR);
     await new Promise((resolve) => process.nextTick(resolve));

@@ -76,7 +76,7 @@ describe('node', () => {
     expect(cluster.node(2).dump()['router']).to.deep.include({ unknownService: 1, malformed: 0, badHeader: 0 });
   });
 
-  it('leaves politely: services stop, what they still send arrives, the others form a ring at once', async () => {
+  it('leaves gracefully: services stop, what they still send arrives, the others form a ring at once', async () => {
     const { cluster, engine } = await notingCluster(1, 2);
     const last = engine(2);
     last.stop = () => {

@@ -47,7 +47,7 @@ describe('a service that keeps its node from everything else', () => {
     });
   }
 
-  it('is not named for less than a quarter of the token\u2019s time-out', async () => {
+  it('is not named for less than a quarter of the token\u2019s timeout', async () => {
     expect(await lines('syncActivate', 200)).to.deep.equal([]);
   });
 });

@@ -113,7 +113,7 @@ describe('CLM on three hosts', function () {
 
   daemonRow(['CLM-CHG-08'], 'no view was left out, and those of one number were the same', () => {
     for (const program of programs) {
-      // With its daemon a program begins anew.
+      // With its daemon a program begins again.
       for (const life of program.lines.join('\n').split(/^ready$/m))
         expectUnbroken(viewsIn(life), `host ${program.host}`);
     }

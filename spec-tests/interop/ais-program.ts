@@ -19,7 +19,7 @@ export function now(): number {
 
 /**
  * Works without end: `work` makes a library handle, calls `ready`, and uses the handle. The program says `ready` then, and `lost
- * TIME` when the service goes, with its daemon, and begins anew as soon as it is there again.
+ * TIME` when the service goes, with its daemon, and begins again as soon as it is there again.
  */
 export async function forever(work: (ready: () => void) => Promise<void>): Promise<never> {
   for (;;) {

@@ -10,7 +10,7 @@ import { forever, now, say } from './ais-program.js';
 
 const PERIODS = Array.from({ length: 20 }, (_, i) => 10 + i);
 const SINGLES = 50;
-const LONGEST_MS = 300;
+const MAX_MS = 300;
 /** Between the reading of a clock here and in the library. */
 const TICK_MS = 1;
 
@@ -56,7 +56,7 @@ await forever(async (ready) => {
     running.set(tmr.timerStart(attributes, timer).timerId, timer);
     timer.to = now();
   };
-  const single = (): void => start(1 + Math.floor(Math.random() * LONGEST_MS), 0);
+  const single = (): void => start(1 + Math.floor(Math.random() * MAX_MS), 0);
   ready();
   for (const period of PERIODS) start(period, period);
   for (let i = 0; i < SINGLES; i++) single();

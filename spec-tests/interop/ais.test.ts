@@ -25,7 +25,7 @@ const HOLDER = fileURLToPath(new URL('ais-holder.ts', import.meta.url));
 const { EX, PR } = LockMode;
 /** What a call may take on a busy machine. */
 const PATIENCE = 60n * SA_TIME_ONE_SECOND;
-/** A ring that is whole for so long has come to rest: twice the token's time-out, and what forming one takes. */
+/** A ring that is whole for so long has come to rest: twice the token's timeout, and what forming one takes. */
 const REST_MS = 3000;
 
 /** AIS services in real daemons on this host, named in corosync.conf, with clients over libqb's IPC. */

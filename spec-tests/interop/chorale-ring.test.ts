@@ -37,7 +37,7 @@ describe('a ring of three Chorale nodes', function () {
     });
   }
 
-  it('is rid of a killed node within token and consensus time-out, and takes it back', async () => {
+  it('is rid of a killed node within token and consensus timeout, and takes it back', async () => {
     const [one, two, three] = (await cluster()) as [Daemon, Daemon, Daemon];
     const mark = one.output.count;
     const killedAt = performance.now();
@@ -51,7 +51,7 @@ describe('a ring of three Chorale nodes', function () {
     await lab.oneRing();
   });
 
-  it('lets a node leave politely without waiting for time-outs', async () => {
+  it('lets a node leave gracefully without waiting for timeouts', async () => {
     const [one, two, three] = (await cluster()) as [Daemon, Daemon, Daemon];
     const mark = one.output.count;
     three.signal('SIGTERM');
@@ -123,7 +123,7 @@ describe('a ring of three Chorale nodes', function () {
     await lab.oneRing();
   });
 
-  it('takes back a node that did not run for longer than the token time-out', async () => {
+  it('takes back a node that did not run for longer than the token timeout', async () => {
     const [one, two, three] = (await cluster()) as [Daemon, Daemon, Daemon];
     three.signal('SIGSTOP');
     await Promise.all([one.on([1, 2]), two.on([1, 2])]);

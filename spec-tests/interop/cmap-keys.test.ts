@@ -125,7 +125,7 @@ describe('cmap on a Chorale and on a Corosync node', function () {
     it('clears statistics', async () => {
       const cleared = ['gather_entered', 'mcast_tx', 'memb_join_tx', 'operational_entered'];
       // Between the two tools the nodes may say something to each other, and a client before them may end late.
-      await eventually('statistics that begin anew', () => {
+      await eventually('statistics that begin again', () => {
         for (const kind of ['totem', 'ipc', 'schedmiss', 'knet', 'all']) chorale.exec('corosync-cmapctl', '-C', kind);
         const keys = dump(chorale, '-m', 'stats');
         const valueOf = (name: string): string | undefined => keys.get(`stats.${name}`)?.value;
@@ -188,7 +188,7 @@ describe('cmap on a Chorale and on a Corosync node', function () {
       expect(tries(chorale).filter((line) => line.includes('CS_ERR_ACCESS'))).to.deep.equal(refused);
     });
 
-    it('dumps its state and forms the ring anew when told so by a key', async () => {
+    it('dumps its state and forms the ring again when told so by a key', async () => {
       let mark = chorale.output.count;
       chorale.exec('corosync-cmapctl', '-s', 'runtime.blackbox.dump_state', 'str', 'yes');
       await chorale.output.find(/State of ring/, mark, chorale.name);

@@ -6,14 +6,14 @@
  *
  *   send SIZE COUNT      multicast COUNT messages of SIZE bytes; under 12 bytes they carry no head
  *   flood SIZE SECONDS   multicast messages of SIZE bytes as fast as they are taken, then print {"flooded":COUNT}
- *   mark                 multicast the message that starts the digest anew everywhere
+ *   mark                 multicast the message that starts the digest again everywhere
  *   quiet                print no line for a delivery any more, only count and check
  *   report               print {"report":{...}} with counts, errors and the digest of everything delivered
  *   quit                 leave the group and end
  *
  * A message is: u32 sender tag (node id), u32 number, u32 length, then bytes that follow from number and position.
  * A delivery is checked for its sender's order and its contents. The digest (FNV-1a over sender, number and length)
- * starts anew at a message with number 0xffffffff, so that two receivers compare from there.
+ * starts again at a message with number 0xffffffff, so that two receivers compare from there.
  */
 #include <corosync/cpg.h>
 #include <poll.h>

@@ -2,7 +2,7 @@
  * libqb-client: libcpg programs that behave as programs should not, for the tests of the server that they connect to.
  *
  *   libqb-client come COUNT             connect and finalize COUNT times; prints the errors
- *   libqb-client deaf SECONDS           join the group of cpg-bench and never read an event
+ *   libqb-client stuck SECONDS           join the group of cpg-bench and never read an event
  *   libqb-client cut                    connect, then shorten every file of the connection to nothing and ask for something
  *   libqb-client scribble               connect, then fill the rings' headers and data with noise and ring
  *   libqb-client churn SECONDS SEED     50 processes at a time that join, send and die at random points
@@ -133,7 +133,7 @@ int main(int argc, char **argv) {
   }
   printf("pid %d\n", getpid());
   fflush(stdout);
-  if (!strcmp(argv[1], "deaf")) {
+  if (!strcmp(argv[1], "stuck")) {
     join("cpg-bench");
     usleep((useconds_t)(atof(argv[2]) * 1e6));
   } else {

@@ -164,8 +164,8 @@ describe("Corosync's client libraries and choraled", function () {
 
   it('that never read are cut off by name, and others do not notice', async () => {
     await start('ipc_queue_limit: 4194304');
-    const deaf = beside('libqb-client deaf 20');
-    const pid = await deaf.pid;
+    const stuck = beside('libqb-client stuck 20');
+    const pid = await stuck.pid;
     const flood = beside('cpg-bench flood 1000 2');
     const ping = json(run('cpg-bench ping 64 200'));
     expect(ping['us_max']).to.be.lessThan(1_000_000);
@@ -173,7 +173,7 @@ describe("Corosync's client libraries and choraled", function () {
     const line = new RegExp(`client ${pid} \\(libqb-client\\) of service cpg is disconnected: it does not read`);
     await daemon.output.find(line, 0, daemon.name);
     process.kill(pid, 'SIGKILL');
-    await deaf.output;
+    await stuck.output;
     await nobodyLeft();
   });
 

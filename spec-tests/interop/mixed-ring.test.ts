@@ -80,14 +80,14 @@ for (const { mixes, carrier } of TRANSPORTS) {
         }
 
         for (const [how, signal] of [
-          ['politely', 'SIGTERM'],
+          ['gracefully', 'SIGTERM'],
           ['killed', 'SIGKILL'],
         ] as const) {
           for (const kind of ['chorale', 'corosync'] as const) {
             const leaver = daemons.find((daemon) => daemon.kind === kind)!;
             const rest = daemons.filter((daemon) => daemon !== leaver);
             // A Corosync node that is stopped may still tell that its processes ended (5) before it is gone (3).
-            const reasons = kind === 'corosync' && how === 'politely' ? [3, 5] : [3];
+            const reasons = kind === 'corosync' && how === 'gracefully' ? [3, 5] : [3];
             const [watcher] = await clientsOf([rest[0]!, leaver], `${kind} ${how}`);
             leaver.signal(signal);
             await leaver.ended();

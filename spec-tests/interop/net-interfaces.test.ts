@@ -200,7 +200,7 @@ describe('net: transports between two machines', function () {
     while (![a, b].every(works)) await new Promise((resolve) => setTimeout(resolve, 20));
   }
 
-  it('while the address is gone, sends go to the node itself only, and nothing is bound anew', async () => {
+  it('while the address is gone, sends go to the node itself only, and nothing is bound again', async () => {
     await openBoth('10.9.0.', {});
     a.ip('addr', 'del', '10.9.0.1/24', 'dev', 'v0');
     await a.until(() => a.states.length === 2);
@@ -223,7 +223,7 @@ describe('net: transports between two machines', function () {
     ['10.9.0.', '239.192.9.1'],
     ['fd09::', 'ff15::9:1'],
   ] as const) {
-    it(`joins the group ${mcastAddress} again on an interface made anew`, async () => {
+    it(`joins the group ${mcastAddress} again on an interface made again`, async () => {
       await openBoth(network, { transport: 'udp', mcastAddress });
       await expectTraffic();
       a.ip('link', 'delete', 'v0');

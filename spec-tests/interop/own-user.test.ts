@@ -12,7 +12,7 @@ import { needsLab } from './lab.js';
 
 const DIST = fileURLToPath(new URL('../../dist/core/', import.meta.url));
 const NOBODY = 65534;
-const STRANGER = 65533;
+const OTHER_UID = 65533;
 const INSTANCES = ['a', 'b', 'c'] as const;
 
 /** Tells what the daemons of three instances answer to each service's client, and who delivers a message of each. */
@@ -137,6 +137,6 @@ describe('a development cluster of a user who is not root', function () {
     const asked = `import { openCmap } from '${DIST}client/cmap/index.js';
       await openCmap({ instance: 'b' }).then((cmap) => { cmap.close(); console.log('in'); }, (e) => console.log(e.spec));`;
     const args = ['--input-type=module', '-e', asked];
-    expect((await run(STRANGER, args)).output.trim()).to.equal('CS_ERR_ACCESS');
+    expect((await run(OTHER_UID, args)).output.trim()).to.equal('CS_ERR_ACCESS');
   });
 });

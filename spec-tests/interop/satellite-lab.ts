@@ -9,7 +9,7 @@ import type { Daemon } from './lab.js';
 /** Three ring nodes, the last of them Corosync's, and hosts for satellites, whose node ids are 1000 more than their hosts' numbers if not said otherwise. */
 export class SatelliteLab extends Lab {
   /**
-   * @param token time-out of the ring's token in ms
+   * @param token timeout of the ring's token in ms
    * @param clientsOutside see ClusterSettings; several satellites can be on one host then
    * @param ring replaces settings of the ring
    */

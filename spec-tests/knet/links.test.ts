@@ -6,7 +6,7 @@ import { PacketType } from '../../core/knet/packet.js';
 import type { LinkChange } from '../../core/knet/status.js';
 import { bringUp, listener } from './listener.js';
 
-/** Corosync's for a token time-out of 1650 ms. */
+/** Corosync's for a token timeout of 1650 ms. */
 const TIMING = { pingIntervalMs: 412, pingTimeoutMs: 825, pongCount: 2, precision: 2048 };
 const TICK_MS = 200;
 const LATENCY_MS = 1;

@@ -48,7 +48,7 @@ export function listener(timing = TIMING, mtu = 0) {
       clock,
       log: silentLogger,
       makeLoopBack: () => loop,
-      // A compressed message of a stranger may say that it is as long as it likes.
+      // A compressed message of an unknown sender may say that it is as long as it likes.
       codec: { compress: () => -1, decompress: (_method, _from, _length, _to, room) => room, advice: () => '' },
     },
     options,

@@ -67,7 +67,7 @@ describe('knet: looks at links that are well', () => {
     [412, 825],
     [1000, 1100],
   ] as const) {
-    it(`lose no link with a heartbeat of ${pingIntervalMs} ms and a time-out of ${pingTimeoutMs}`, () => {
+    it(`lose no link with a heartbeat of ${pingIntervalMs} ms and a timeout of ${pingTimeoutMs}`, () => {
       expect(minute({ ...TIMING, pingIntervalMs, pingTimeoutMs }).changes).to.deep.equal(OTHERS.map(() => [1, true]));
     });
   }

@@ -121,7 +121,7 @@ describe('the system log', () => {
     );
   });
 
-  it('that stands still is waited for a while, and then for no line more, until it goes on', async () => {
+  it('that stalls is waited for a while, and then for no line more, until it goes on', async () => {
     const syslog = await FakeSyslog.start(path);
     syslog.signal('SIGSTOP');
     const sink = new SyslogSink(IDENTITY, path);

@@ -70,7 +70,7 @@ describe('npm run bench', function () {
       const own = rows.filter((row) => row.ring === ring);
       for (const peer of ['chorale/cpg', 'chorale', 'corosync', 'jgroups'] as const) {
         if (own.some(({ notInstalled }) => notInstalled?.includes(peer) === true)) continue;
-        // Its encrypted floods stand still now and then, which the table says.
+        // Its encrypted floods stall now and then, which the table says.
         if (peer === 'jgroups' && ring.endsWith('encrypted')) continue;
         const measured = own.filter(({ systems }) => systems[peer] !== undefined).map(({ work }) => work);
         expect(measured, `${peer}, ${ring}:\n${said.progress}`).to.include('ping 64 B');

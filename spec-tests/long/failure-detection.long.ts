@@ -406,14 +406,17 @@ describe('failure detection on laboratory hosts', function () {
             const cluster = await start(['chorale', count === 1 ? 'chorale' : other, other], leases ? LEASES : {});
             await unnoticed(cluster, 'an idle ring', () => sleep(2000));
             // Among themselves, nodes of 4eb924b exclude a silent host after 0.35 s.
-            const hasty = name === '4eb924b';
-            const outages = [[1, leases ? WITHIN_LEASE_MS : 1500], ...(hasty && count === 2 ? [] : [[3, 1500]])];
+            const hasFastFailover = name === '4eb924b';
+            const outages = [
+              [1, leases ? WITHIN_LEASE_MS : 1500],
+              ...(hasFastFailover && count === 2 ? [] : [[3, 1500]]),
+            ];
             for (const [host, ms] of outages as [number, number][]) {
               const from = await cluster.lab.block([host], ms);
               await sleep(2000);
               await cluster.settled();
               // Such a node also reports a loss of quorum while it is cut off.
-              const losses = cluster.losses(from).filter((loss) => !(hasty && host === 3 && loss.host === 3));
+              const losses = cluster.losses(from).filter((loss) => !(hasFastFailover && host === 3 && loss.host === 3));
               expect(losses, `losses after ${ms} ms without host ${host}`).to.deep.equal([]);
             }
             for (const host of [1, 3]) {

@@ -19,7 +19,7 @@ function history(programs: readonly (readonly Entry[])[], more: Partial<History>
 
 const calm = (from: number, to: number): Calm => ({ from, to, hasRecovered: true, fileKey: 'new', keys: [] });
 
-/** What one program saw in the group: "a1" is message 1 of a, "-b" and "+b" its companion who leaves and joins. */
+/** What one program saw in the group: "a1" is message 1 of a, "-b" and "+b" its survivor who leaves and joins. */
 function saw(stay: string, text: string): Entry[] {
   return text.split(' ').map((word) => {
     const who = word.slice(1);

@@ -92,11 +92,11 @@ for (const [mode, totem] of Object.entries(MODES)) {
         daemon(host).start();
       };
     };
-    const deaf = (from: number, to: number): Fault => ({ kind: 'deafen', nodes: [from, to] });
+    const blocked = (from: number, to: number): Fault => ({ kind: 'deafen', nodes: [from, to] });
     const faults: [string, host: number, strike: () => Promise<() => Promise<unknown>>][] = [
       ['its node is cut off', 1, inNetwork({ kind: 'split', nodes: [1], others: [2, 3] })],
-      ['its node cannot send', 3, inNetwork(deaf(3, 1), deaf(3, 2))],
-      ['its node cannot receive', 1, inNetwork(deaf(2, 1), deaf(3, 1))],
+      ['its node cannot send', 3, inNetwork(blocked(3, 1), blocked(3, 2))],
+      ['its node cannot receive', 1, inNetwork(blocked(2, 1), blocked(3, 1))],
       ['its daemon is stopped', 1, signalled(1, 'SIGSTOP')],
       ['its daemon is killed', 1, signalled(1, 'SIGKILL')],
       ['its daemon shuts down', 3, signalled(3, 'SIGTERM')],

@@ -10,7 +10,7 @@ export const patterned = (bytes: number): Uint8Array =>
 
 const sentBy = ({ transport }: Node): number => transport.counters['sentDatagrams']!;
 
-/** This process stands still, and cards do not: what was sent waits for its receiver, who takes it in one wake-up. */
+/** This process stalls, and cards do not: what was sent waits for its receiver, who takes it in one wake-up. */
 export function letArrive(): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30);
 }

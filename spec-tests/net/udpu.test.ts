@@ -95,16 +95,16 @@ describe('net: transport udpu', () => {
   });
 
   for (const block of [true, false]) {
-    it(`block_unlisted_ips ${block ? 'yes' : 'no'}: a stranger is ${block ? 'dropped and counted' : 'heard'}`, async () => {
+    it(`block_unlisted_ips ${block ? 'yes' : 'no'}: an unknown sender is ${block ? 'dropped and counted' : 'heard'}`, async () => {
       const [a] = await startNodes(['127.0.0.1', '127.0.0.2'], {
         blockUnlistedIps: block,
         port: (targetPort = freshPort()),
       });
-      await sendFrom('127.0.0.9', 0, '127.0.0.1', [Buffer.from('stranger')]);
+      await sendFrom('127.0.0.9', 0, '127.0.0.1', [Buffer.from('foreign')]);
       // The port is not compared.
       await sendFrom('127.0.0.2', 0, '127.0.0.1', [Buffer.from('peer')]);
       await a!.probe.untilFrames(block ? 1 : 2);
-      expect(a!.probe.texts).to.deep.equal(block ? ['peer'] : ['stranger', 'peer']);
+      expect(a!.probe.texts).to.deep.equal(block ? ['peer'] : ['foreign', 'peer']);
       expect(a!.transport.counters['receiveUnlisted']).to.equal(block ? 1 : 0);
       expect(a!.transport.frames.free).to.equal(4096);
     });

@@ -141,13 +141,13 @@ describe('net: transport iba', () => {
     nodes[1]!.transport.close();
     const peers = ADDRESSES.slice(0, 2).map((address, i) => ({ nodeId: i + 1, address }));
     const options = { ...plain(port), transport: 'iba', nodeId: 2, localAddress: ADDRESSES[1]!, peers } as const;
-    const stranger = await startNode({ ...options, cryptor: cryptorOf(2) });
+    const foreign = await startNode({ ...options, cryptor: cryptorOf(2) });
     for (let i = 0; i < 20; i++) {
-      multicastTexts(stranger.transport, ['let me in']);
+      multicastTexts(foreign.transport, ['let me in']);
       multicastTexts(nodes[0]!.transport, ['secret']);
       await pause(5);
     }
-    expect(stranger.probe.frames).to.have.length(0);
+    expect(foreign.probe.frames).to.have.length(0);
     expect(nodes[0]!.probe.frames).to.have.length(0);
   });
 
@@ -285,7 +285,7 @@ describe('net: transport iba', () => {
       await untilAllHear(nodes);
     });
 
-    it('does not stand still while the card looks for a node that is not there', async () => {
+    it('does not stall while the card looks for a node that is not there', async () => {
       card.tell(`absent ${ADDRESSES[1]}`);
       let longest = 0;
       let last = performance.now();

@@ -207,7 +207,7 @@ describe('qdisk: keepers on one disk', () => {
     expect(second!.restarts).to.deep.equal(['node 1 has evicted this node']);
   });
 
-  it('are found dead when they stand still: what cman counts by itself is over two looks after others can have the votes', async () => {
+  it('are found dead when they stall: what cman counts by itself is over two looks after others can have the votes', async () => {
     for (let seed = 1; seed <= 5; seed++) {
       await begin({ nodes: 2, seed, rules: { allowKill: false } });
       await cluster.run(200 * seed);

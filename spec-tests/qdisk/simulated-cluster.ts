@@ -197,7 +197,7 @@ export class DiskNode {
     scheduler.call(scheduler.now + 30_000, () => this.isUp || this.start());
   }
 
-  /** The program stands still, cman goes on. */
+  /** The program stalls, cman goes on. */
   freeze(): void {
     this.clock.pause();
   }

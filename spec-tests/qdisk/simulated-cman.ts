@@ -1,7 +1,7 @@
 import type { ClusterManager } from '../../plugins/cman/qdisk/engine/contracts.js';
 import type { Clock, Timer } from '../../core/base/clock.js';
 
-export interface CmanSurroundings {
+export interface CmanDependencies {
   readonly node: number;
   members(): readonly number[];
   kill(node: number): void;
@@ -19,7 +19,7 @@ export class SimulatedCman implements ClusterManager {
   constructor(
     clock: Clock,
     private readonly pollMs: number,
-    private readonly about: CmanSurroundings,
+    private readonly about: CmanDependencies,
   ) {
     this.lost = clock.timer(() => undefined);
   }

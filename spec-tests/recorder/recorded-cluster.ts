@@ -77,8 +77,8 @@ export async function replayed(
   return { node: replay.node, outcome };
 }
 
-/** A dump without what is the surroundings' and not the node's. */
+/** A dump without the parts that describe the node's bindings. */
 export function stateOf(node: ChoraleNode): Record<string, unknown> {
-  const surroundings = new Set(['transport', 'recorder']);
-  return Object.fromEntries(Object.entries(node.dump()).filter(([part]) => !surroundings.has(part)));
+  const bindings = new Set(['transport', 'recorder']);
+  return Object.fromEntries(Object.entries(node.dump()).filter(([part]) => !bindings.has(part)));
 }

@@ -81,7 +81,7 @@ describe('a recorded node', () => {
     expect(cluster.stops).to.deep.equal([]);
   });
 
-  it('is replayed with a disk that takes nothing, is late, and takes everything again', async () => {
+  it('is replayed with a disk that cannot be written, is late, and takes everything again', async () => {
     const store = cluster.stores.get(3)!;
     cluster.startAll();
     await cluster.formed(1, 2, 3);

@@ -19,7 +19,7 @@ import { EngineConnection } from '../support/engine-connection.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { MASTER, PORT, hostOf } from './world.js';
 
-/** What follows from the token time-out of QUICK_RING. */
+/** What follows from the token timeout of QUICK_RING. */
 export const TIMES: LinkTimes = { tokenMs: 1000, beatMs: 1000, leaseMs: 3000, goneMs: 4500 };
 
 export interface ClusterSatellite {

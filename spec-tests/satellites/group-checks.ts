@@ -125,7 +125,7 @@ export function checkCalmGroup(
   const next = new Map<string, { readonly id: string; readonly by: string }>();
   const state = new Map(programs.map((program) => [program.name, program]));
   for (const { name, heard, changes, lost } of programs) {
-    if (lost !== undefined) violate('T5 nobody begins anew', `${name} was disconnected: ${lost}`);
+    if (lost !== undefined) violate('T5 nobody begins again', `${name} was disconnected: ${lost}`);
     for (let i = 1; i < heard.length; i++) {
       const [a, b] = [heard[i - 1]!.id, heard[i]!.id];
       const known = next.get(a);

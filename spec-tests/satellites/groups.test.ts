@@ -170,7 +170,7 @@ describe('satellites: process groups', () => {
     expect(far.heard).to.deep.equal(['"still here" of 1001.1']);
   });
 
-  it('has nothing to do with the ring that a satellite has for itself, whenever that forms anew', async () => {
+  it('has nothing to do with the ring that a satellite has for itself, whenever that forms again', async () => {
     const alone = new SimulatedCluster({ nodes: [1001], plugins: () => [satelliteCpgPlugin()] });
     alone.start();
     await alone.formed(1001);
@@ -194,7 +194,7 @@ describe('satellites: process groups', () => {
     expect(member.changes).to.deep.equal(['+1.7 (join) +1001.7 (join): 1.7 1001.7']);
   });
 
-  it('has each message said once, also when a parent stood still that has not heard of it', async () => {
+  it('has each message said once, also when a parent stalled that has not heard of it', async () => {
     const around = new SatelliteCluster();
     const { cluster } = around;
     await around.formed();
@@ -360,7 +360,7 @@ describe('satellites: process groups', () => {
     expect(near.changes.at(-1)).to.match(/: 3\.3 1001\.2$/);
   });
 
-  it('has programs begin anew if those who wait for their satellite have heard less of it than others, so that nothing is said twice', async () => {
+  it('has programs begin again if those who wait for their satellite have heard less of it than others, so that nothing is said twice', async () => {
     const around = new SatelliteCluster([1, 2, 3, 4, 5]);
     const { cluster } = around;
     const { streams } = cluster;
@@ -421,7 +421,7 @@ describe('satellites: process groups', () => {
     expect(member.ended).to.equal(undefined);
   });
 
-  it('has them begin anew also if their satellite comes to a parent that had given it up', async () => {
+  it('has them begin again also if their satellite comes to a parent that had given it up', async () => {
     const around = new SatelliteCluster();
     const { cluster } = around;
     const { streams } = cluster;
@@ -448,7 +448,7 @@ describe('satellites: process groups', () => {
     expect(near.changes.at(-1)).to.match(/: 1\.1$/);
   });
 
-  it('has them begin anew also if their satellite is at a parent by then that has heard less', async () => {
+  it('has them begin again also if their satellite is at a parent by then that has heard less', async () => {
     const around = new SatelliteCluster([1, 2, 3, 4, 5]);
     const { cluster } = around;
     const { streams } = cluster;
@@ -686,7 +686,7 @@ describe('satellites: process groups', () => {
     expect(far.ended).to.match(/removed from group news/);
   });
 
-  it('takes programs to the quorate part of the ring, where they begin anew if their history is not known', async () => {
+  it('takes programs to the quorate part of the ring, where they begin again if their history is not known', async () => {
     const around = new SatelliteCluster([1, 2, 3, 4, 5]);
     const { cluster } = around;
     await around.formed();

@@ -19,7 +19,7 @@ const logOf = ({ reports }: TestParent): string =>
   reports.flatMap((report) => (report.kind === 'log' ? [report.text] : [])).join('\n');
 
 /** Somebody who connects and writes this. */
-function stranger(
+function foreign(
   world: World,
   parent: number,
   greeting: Uint8Array,
@@ -91,8 +91,8 @@ describe('the server of satellites', () => {
     const wrongKey = encryptHello(sodiumCipher, sodiumCipher.random(32), own, 1001, hello);
     const noSatellite = encryptHello(sodiumCipher, satelliteKey(sodiumCipher, MASTER, 5), own, 5, hello);
     const greetings = [bytes('GET / HTTP/1.1\r\n\r\n'), wrongKey, noSatellite, new Uint8Array(100_000)];
-    const seen = greetings.map((greeting, i) => stranger(world, 1, greeting, `10.9.9.${i}`));
-    const silent = stranger(world, 1, new Uint8Array(0));
+    const seen = greetings.map((greeting, i) => foreign(world, 1, greeting, `10.9.9.${i}`));
+    const silent = foreign(world, 1, new Uint8Array(0));
     world.run(1000);
     for (const one of seen) expect(one).to.include({ got: 0, ended: 'the other side closed the connection' });
     expect(silent.ended).to.equal('');
@@ -115,7 +115,7 @@ describe('the server of satellites', () => {
     );
     const { satellite } = world.satellite(1001, [1]);
     world.run(500);
-    const seen = stranger(world, 1, greeting);
+    const seen = foreign(world, 1, greeting);
     world.run(2500);
     expect(seen.got).to.be.above(0);
     expect(parent.reports.filter(({ kind }) => kind === 'attach' || kind === 'detach')).to.have.length(1);
@@ -125,7 +125,7 @@ describe('the server of satellites', () => {
   it('lets ten a second greet from one address, 64 at a time, and satellites come all the same', () => {
     const world = new World();
     const parent = world.parent(1);
-    const from = Array.from({ length: 1000 }, (_, i) => stranger(world, 1, new Uint8Array(0), `10.8.0.${i % 20}`));
+    const from = Array.from({ length: 1000 }, (_, i) => foreign(world, 1, new Uint8Array(0), `10.8.0.${i % 20}`));
     world.run(100);
     expect(from.filter(({ ended }) => ended === '')).to.have.length(64);
     const { satellite } = world.satellite(1001, [1]);
@@ -294,7 +294,7 @@ describe('a satellite', () => {
     expect(it.satellite.linkStatus.parent).to.equal(2);
   });
 
-  it('begins anew in a new run when the cluster had given it up, also if it was about to go to another parent', () => {
+  it('begins again in a new run when the cluster had given it up, also if it was about to go to another parent', () => {
     const world = new World();
     const [first, second] = [world.parent(1), world.parent(2)];
     let run = 0;

@@ -90,7 +90,7 @@ describe('cfg client', () => {
     expect(await down.catch((error: Error) => error.message)).to.equal('enough');
   });
 
-  it('reloads every node, and opens the logs of this one anew', async () => {
+  it('reloads every node, and opens the logs of this one again', async () => {
     const reloads: number[] = [];
     let reopened = 0;
     const bench = new ClientBench([1, 2, 3], (id) => ({

@@ -337,13 +337,13 @@ describe('CPG engine: messages', () => {
         event(parts);
       };
     }
-    const stranger = new FakeClient(engine, 3, 3003);
+    const foreign = new FakeClient(engine, 3, 3003);
     ring.loop(engine);
     order.length = 0;
     arrives(engine, RingFn.PROCJOIN, 2, 7, 'g');
     deliver(engine, RingFn.MCAST, message('g', 7, hello), 2);
     expect(order).to.deep.equal([2, 1, 2, 1]);
-    expect(stranger.events).to.deep.equal([]);
+    expect(foreign.events).to.deep.equal([]);
     expect(readEvent(second.events.at(-1)!)).to.deep.equal({
       kind: 'message',
       sender: { nodeId: 2, pid: 7 },
@@ -418,12 +418,12 @@ describe('CPG engine: membership changes', () => {
       client.ask(joinRequest(group, client.pid));
       return client;
     });
-    const stranger = new FakeClient(engine, 20, 20);
+    const foreign = new FakeClient(engine, 20, 20);
     ring.loop(engine);
     for (const [pid, group] of [[8, 'z'], [7, 'z'], [9, 'a']] as const) arrives(engine, RingFn.PROCJOIN, 3, pid, group); // prettier-ignore
     arrives(engine, RingFn.PROCJOIN, 2, 6, 'm');
     const told: string[] = [];
-    for (const client of [...clients, stranger]) {
+    for (const client of [...clients, foreign]) {
       client.events.length = 0;
       client.event = (parts) => {
         const event = readEvent(new Uint8Array(Buffer.concat(parts)))!;

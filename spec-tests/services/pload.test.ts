@@ -85,7 +85,7 @@ describe('The load generator', () => {
     expect(engine.reading).to.deep.include({ messages: 9, disorder: 0, senders: { 2: 6, 3: 3 } });
   });
 
-  it('lets a node that left and came back begin anew', () => {
+  it('lets a node that left and came back begin again', () => {
     const messages = loadOf(3);
     for (const { body } of messages) deliver(engine, 1, body, 2);
     engine.configurationChanged(configuration([1], [2]));
@@ -100,7 +100,7 @@ describe('The load generator', () => {
     expect(engine.reading).to.deep.include({ messages: 3, disorder: 0, senders: {} });
   });
 
-  it('tells the rate from the first delivery on, and anew after measure', () => {
+  it('tells the rate from the first delivery on, and again after measure', () => {
     const KIB_32 = 32 * 1024;
     for (let run = 0; run < 2; run++) {
       engine.measure();

@@ -104,7 +104,7 @@ describe('tuning: members agree on the windows of their ring', () => {
     expect(bench.sent).to.deep.equal([]);
   });
 
-  it('begins anew on each ring: what was said on another one does not count, nor what comes after its end', () => {
+  it('begins again on each ring: what was said on another one does not count, nor what comes after its end', () => {
     const bench = new Bench(LIMITS);
     bench.engine.configurationChanged(regular(RING, [1, 2]));
     bench.said(1, OWN);

@@ -75,7 +75,7 @@ describe('votequorum client', () => {
     const [one, two] = [bench.votequorum(1), bench.votequorum(2)];
     const events = await one.track();
     const { ringId } = (await events.next()).value as VotequorumNodes;
-    // Others have to wait for time-outs where a vote counts that the ring does not know of.
+    // Others have to wait for timeouts where a vote counts that the ring does not know of.
     const asksOutside = (): unknown => bench.cluster.node(1).engines.get(5)!.asksOutside;
     expect(asksOutside()).to.equal(false);
     const device = await bench.until(one.registerQdevice('QDEV'));

@@ -178,7 +178,7 @@ const cases: readonly Case[] = [
   },
   {
     property: '2.1 self-inclusion and agreement',
-    what: 'companions of somebody who comes from nowhere',
+    what: 'survivors of somebody who comes from nowhere',
     begin: () => new Story(),
     bad: (s) => void s.transitional(s.begin(1), '1.4', [1, 2]),
     good: (s) => void s.transitional(s.begin(1), '1.4', [1]),
@@ -233,13 +233,13 @@ const cases: readonly Case[] = [
   },
   {
     property: '2.4 consistent order of configurations',
-    what: 'a companion who is not in the next ring',
+    what: 'a survivor who is not in the next ring',
     bad: (s) => void s.transitional(0, '1.8', [1, 2]).regular(0, '1.8', [1], [1, 2]),
     good: (s) => void s.transitional(0, '1.8', [1]).regular(0, '1.8', [1], [1]),
   },
   {
     property: '2.4 consistent order of configurations',
-    what: 'a companion who came from another ring',
+    what: 'a survivor who came from another ring',
     bad: (s) => {
       s.form('2.8', [2], [2]);
       s.transitional(0, '1.c', [1, 2]).regular(0, '1.c', [1, 2], [1, 2]).form('1.c', [1, 2], [2]);
@@ -350,7 +350,7 @@ const cases: readonly Case[] = [
   },
   {
     property: '6.3 no gaps',
-    what: 'a gap of a companion after a change',
+    what: 'a gap of a survivor after a change',
     bad: (s) => {
       const [first, second] = [s.send(1), s.send(0)];
       s.deliver(first, 2).deliver(second, 2).transitional(0, '1.8', [1, 2]).deliver(second, 0);
@@ -375,7 +375,7 @@ const cases: readonly Case[] = [
   },
   {
     property: '7.1 safe delivery',
-    what: 'a companion who goes on without a safe message of a transitional configuration',
+    what: 'a survivor who goes on without a safe message of a transitional configuration',
     bad: (s) => {
       const m = s.send(0, { safe: true });
       s.transitional(0, '1.8', [1, 2]).deliver(m, 0).form('2.c', [2], [2]);

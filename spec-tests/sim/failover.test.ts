@@ -16,7 +16,7 @@ interface Seen {
   readonly what: string;
 }
 
-/** Three nodes with usual time-outs and clocks that agree, and one thing that happens at AT: what each had of it. */
+/** Three nodes with usual timeouts and clocks that agree, and one thing that happens at AT: what each had of it. */
 async function happens(
   fault: Episode['fault'] | readonly Episode['fault'][],
   lastsMs = 6000,

@@ -31,7 +31,7 @@ describe('sim: faults', () => {
     });
   }
 
-  it('a process that stands still does nothing, and cannot leave politely', async () => {
+  it('a process that stalls does nothing, and cannot leave gracefully', async () => {
     const { history } = await runPlan(
       planOf(
         { at: 5000, until: 9000, fault: { kind: 'pause', node: 0, framesFirst: true } },

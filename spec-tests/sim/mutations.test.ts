@@ -27,8 +27,9 @@ describe('the checker', function () {
   it(`finds ${LONG ? 'every mutation' : 'a sample of the mutations'} of the protocol`, async () => {
     const wanted = mutations.filter((_, i) => i % STEP === 0);
     const verdicts = await searchAll(wanted, { from: 1, most: MOST, known: true });
-    const anew = verdicts.filter(({ runs }) => runs > 1).map(({ mutation, runs }) => `${mutation.id} (${runs} seeds)`);
-    if (anew.length > 0) console.log(`      not by the known seed, npm run mutations -- --record: ${anew.join(', ')}`);
+    const again = verdicts.filter(({ runs }) => runs > 1).map(({ mutation, runs }) => `${mutation.id} (${runs} seeds)`);
+    if (again.length > 0)
+      console.log(`      not by the known seed, npm run mutations -- --record: ${again.join(', ')}`);
     const survivors = verdicts.filter(({ caught }) => caught === undefined).map(({ mutation }) => mutation.id);
     expect(survivors).to.deep.equal([]);
   });

@@ -71,7 +71,7 @@ describe('sim: losing quorum', () => {
   }
 
   for (const framesFirst of [true, false]) {
-    it(`a node stood still: it says so when it runs again, ${framesFirst ? 'also with an old token in its socket' : 'whatever waited for it'}`, async () => {
+    it(`a node stalled: it says so when it runs again, ${framesFirst ? 'also with an old token in its socket' : 'whatever waited for it'}`, async () => {
       const until = CUT_AT + 6000;
       const events = await told({ at: CUT_AT, until, fault: { kind: 'pause', node: 2, framesFirst } });
       const lost = events.find(({ process, quorate, at }) => process === 2 && !quorate && at > CUT_AT)!;
@@ -125,7 +125,7 @@ describe('sim: the property that one side is quorate', () => {
     expect(broken(wait(apart()))).to.have.length(2);
   });
 
-  it('holds while the loss can only be noticed, in one ring, and for who stands still', () => {
+  it('holds while the loss can only be noticed, in one ring, and for who stalls', () => {
     expect(broken(wait(apart().add({ kind: 'quorum', process: 2, quorate: false })))).to.deep.equal([]);
     expect(broken(wait(apart().form('1.c', [1, 2, 3], [1, 2], [3])))).to.deep.equal([]);
     expect(broken(wait(apart().add({ kind: 'still', process: 2 })))).to.deep.equal([]);

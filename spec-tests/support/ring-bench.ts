@@ -264,11 +264,11 @@ export class RingBench {
 
   private entryOf(node: number, entries: Entries): CommitEntry {
     const { order, members } = this.state;
-    const companion = members.includes(node);
+    const survivor = members.includes(node);
     return {
-      ringId: companion ? order.ringId : { representative: node, seq: 5 },
-      aru: companion ? order.aru : 0,
-      highDelivered: companion ? order.highDelivered : 0,
+      ringId: survivor ? order.ringId : { representative: node, seq: 5 },
+      aru: survivor ? order.aru : 0,
+      highDelivered: survivor ? order.highDelivered : 0,
       receivedFlag: 1,
       ...entries[node],
     };

@@ -155,7 +155,7 @@ describe('synchronization', () => {
   });
 
   for (const state of ['build', 'process', 'barrier', 'later phase']) {
-    it(`starts anew when the membership changes (${state})`, () => {
+    it(`starts again when the membership changes (${state})`, () => {
       const { rings, nodes } = syncRings([
         [1, 2, 3],
         [1, 2, 3],
@@ -289,7 +289,7 @@ describe('synchronization: messages that no correct node sends', () => {
     expect(node.engine.dump()).to.deep.include({ state: 'process', services: [1, 2], service: 1, awaited: [1, 2, 3] });
   });
 
-  it("counts a repeated service list, a stranger, and a barrier in this node's name", () => {
+  it("counts a repeated service list, an unknown sender, and a barrier in this node's name", () => {
     const node = alone();
     inject(node, 2, encodeServiceBuild(ring(node), [1], true));
     inject(node, 2, encodeServiceBuild(ring(node), [1], true));

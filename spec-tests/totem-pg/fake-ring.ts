@@ -174,17 +174,17 @@ export class FakePort implements RingPort {
   }
 
   /**
-   * The membership change as this node sees it. `companions` come with it from the old ring; `certain` frames of its order
+   * The membership change as this node sees it. `survivors` come with it from the old ring; `certain` frames of its order
    * are delivered before the transitional event.
    */
-  install(order: FakeOrder, companions: readonly number[], certain: number): void {
+  install(order: FakeOrder, survivors: readonly number[], certain: number): void {
     const old = this.order;
-    const cohort = new Set(companions);
+    const cohort = new Set(survivors);
     const { ringId, members } = order;
     if (old !== undefined) this.deliverNext(certain - this.delivered);
     const left = old === undefined ? [] : old.members.filter((node) => !cohort.has(node));
     const joined = members.filter((node) => !cohort.has(node));
-    this.notify((to) => to.configuration({ kind: 'transitional', ringId, members: companions, left, joined: [] }));
+    this.notify((to) => to.configuration({ kind: 'transitional', ringId, members: survivors, left, joined: [] }));
     if (!this.transitional) {
       this.notify((to) => to.queueChanging(true));
       this.transitional = true;
@@ -222,9 +222,9 @@ export class FakeRings {
       const ports = members.map((node) => this.port(node));
       return ports.map((port) => {
         const cohort = port.order === undefined ? [] : ports.filter((other) => other.order === port.order);
-        const companions = cohort.map((other) => other.nodeId);
+        const survivors = cohort.map((other) => other.nodeId);
         const certain = Math.max(0, ...cohort.map((other) => other.delivered));
-        return () => port.install(order, companions, certain);
+        return () => port.install(order, survivors, certain);
       });
     });
     for (const install of plans.flat()) install();

@@ -168,7 +168,7 @@ describe('packing: frames that no correct node sends', () => {
     expect(lines[0]).to.equal('Dropped a frame of node 2: its length table does not match its size (1 frames so far)');
   });
 
-  it('drops frames of nodes that are no members, so that strangers cost no memory', () => {
+  it('drops frames of nodes that are no members, so that they cost no memory', () => {
     const { port, node } = deafListener();
     for (let sender = 3; sender < 1000; sender++) port.deliver({ ...frame(1, 0, message('x')), sender });
     expect(node.packing.unfinished).to.equal(0);

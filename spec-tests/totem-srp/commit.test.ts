@@ -170,7 +170,7 @@ describe('totem srp: COMMIT', () => {
     expect(bench.lastCommit).to.deep.equal(token);
   });
 
-  it('after the token timeout without the second rotation GATHER starts anew', () => {
+  it('after the token timeout without the second rotation GATHER starts again', () => {
     const bench = committed();
     bench.clock.advance(3650);
     expect(bench.ring.phase).to.equal('gather');

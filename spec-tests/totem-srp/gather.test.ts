@@ -99,7 +99,7 @@ describe('totem srp: entering GATHER', () => {
     expect(bench.ring.statistics.unexpected).to.equal(unexpected + 1);
   });
 
-  it('consensus starts anew: what others said before does not count', () => {
+  it('consensus starts again: what others said before does not count', () => {
     const bench = new RingBench({ nodeId: 1, nodes: [1, 2, 3] }).operational();
     bench.ring.interfaceChanged(true);
     const { seq } = bench.ringId;
@@ -113,7 +113,7 @@ describe('totem srp: entering GATHER', () => {
 });
 
 describe('totem srp: consensus', () => {
-  it('at the consensus timeout the silent are declared failed and GATHER starts anew', () => {
+  it('at the consensus timeout the silent are declared failed and GATHER starts again', () => {
     const bench = gathering();
     bench.receive(frameOf.join(3, [1, 2, 3], [], bench.ringId.seq));
     bench.clock.advance(4379);
@@ -307,10 +307,10 @@ describe('totem srp: JOIN received in GATHER', () => {
   });
 
   it('1: who left cleanly is not logged as failed', () => {
-    const polite = operational();
-    polite.receive(frameOf.leave(3, [1, 2], [], polite.ringId.seq));
-    polite.form([1, 2]);
-    expect(polite.log.filter((line) => line.includes('Failed to receive the leave message'))).to.deep.equal([]);
+    const graceful = operational();
+    graceful.receive(frameOf.leave(3, [1, 2], [], graceful.ringId.seq));
+    graceful.form([1, 2]);
+    expect(graceful.log.filter((line) => line.includes('Failed to receive the leave message'))).to.deep.equal([]);
     const killed = operational();
     killed.form([1, 2]);
     expect(killed.log.some((line) => line.includes('Failed to receive the leave message. failed: 3'))).to.equal(true);
@@ -386,7 +386,7 @@ describe('totem srp: JOIN received in COMMIT and RECOVERY', () => {
       expect(bench.lastJoin).to.deep.include({ procList: [1, 2, 3, 4], failedList: [3], ringSeq: bench.ringId.seq });
     });
 
-    // Corosync's node waits for the token time-out: 20 s on 32 nodes.
+    // Corosync's node waits for the token timeout: 20 s on 32 nodes.
     it(`${phase}: a member that knows of more nodes, or failures, refuses the new ring's commit token: it is not waited for`, () => {
       for (const [procList, failedList] of [
         [[1, 2, 3, 4], []],

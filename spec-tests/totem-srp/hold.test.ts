@@ -100,7 +100,7 @@ describe('totem srp: token hold', () => {
     expect(bench.take()).to.deep.equal([]);
   });
 
-  it('a HOLD CANCEL of this ring makes the representative send the kept token at once, and starts the count anew', () => {
+  it('a HOLD CANCEL of this ring makes the representative send the kept token at once, and starts the count again', () => {
     const bench = held(1);
     const kept = bench.lastToken;
     bench.receive(frameOf.holdCancel(3, bench.ringId));
@@ -124,7 +124,7 @@ describe('totem srp: token hold', () => {
     expect(bench.take().map(({ type }) => type)).to.deep.equal(['mcast', 'token']);
   });
 
-  it('other members only start their count anew', () => {
+  it('other members only start their count again', () => {
     const bench = held(2);
     bench.receive(frameOf.holdCancel(3, bench.ringId));
     expect(bench.take()).to.deep.equal([]);

@@ -181,7 +181,7 @@ describe('totem srp: safe messages', () => {
     expect(bench.takeEvents()).to.deep.equal(['deliver 3 m1']);
   });
 
-  it('an aru that falls back in between starts the count anew', () => {
+  it('an aru that falls back in between starts the count again', () => {
     const bench = operational();
     bench.receive(message(bench, 1, 3, SAFE));
     bench.visit({ seq: 1, aru: 1, aruAddr: 0 });
@@ -229,7 +229,7 @@ describe('totem srp: safe messages', () => {
     ]);
   });
 
-  it('what a companion has delivered was safe: it is delivered in the old configuration here too', () => {
+  it('what a survivor has delivered was safe: it is delivered in the old configuration here too', () => {
     const bench = operational();
     bench.receive(message(bench, 1, 3, SAFE), message(bench, 2, 3, SAFE));
     bench.visit({ seq: 2, aru: 1, aruAddr: 3 });

@@ -33,7 +33,7 @@ function mcasts(bench: RingBench): Mcast[] {
 }
 
 describe('totem srp: originating old messages', () => {
-  it('nothing is originated when every companion has everything', () => {
+  it('nothing is originated when every survivor has everything', () => {
     const { bench } = recovering({ has: upTo(5) });
     bench.firstVisit();
     const frames = bench.take();
@@ -42,7 +42,7 @@ describe('totem srp: originating old messages', () => {
     expect(bench.lastToken).to.include({ seq: 0, retransFlag: 0, backlog: 0 });
   });
 
-  it('when a companion lacks messages, all that are held after the lowest aru are sent inside messages of the new ring', () => {
+  it('when a survivor lacks messages, all that are held after the lowest aru are sent inside messages of the new ring', () => {
     const entries = { 3: { aru: 2, receivedFlag: 0 } };
     const { bench, messages } = recovering({ has: [1, 2, 3, 4, 6], from: (seq) => (seq === 4 ? 1 : 3), entries });
     bench.firstVisit();
@@ -65,7 +65,7 @@ describe('totem srp: originating old messages', () => {
     expect(bench.lastToken).to.include({ seq: 3 });
   });
 
-  it('messages below this node that a companion lacks are sent; nodes of other rings do not count', () => {
+  it('messages below this node that a survivor lacks are sent; nodes of other rings do not count', () => {
     const entries = { 3: { aru: 4, receivedFlag: 0 }, 4: { aru: 1, receivedFlag: 0 } };
     const { bench } = recovering({ has: upTo(5), members: [2, 3, 4], entries });
     bench.firstVisit();
@@ -80,7 +80,7 @@ describe('totem srp: originating old messages', () => {
     expect(mcasts(bench)).to.deep.equal([]);
   });
 
-  it('a former member that was on another ring meanwhile is no companion', () => {
+  it('a former member that was on another ring meanwhile is no survivor', () => {
     const entries = { 3: { ringId: { representative: 3, seq: 33 }, aru: 1, receivedFlag: 0 } };
     const { bench } = recovering({ has: upTo(5), entries });
     bench.install();
@@ -101,7 +101,7 @@ describe('totem srp: originating old messages', () => {
     expect(mcasts(bench)[0]!.payload).to.deep.equal(message);
   });
 
-  it('an aru that no companion can have does no harm', () => {
+  it('an aru that no survivor can have does no harm', () => {
     for (const aru of [2 ** 31, 2 ** 31 + 5, 2 ** 32 - 1, 20_000]) {
       const entries = { 3: { aru, receivedFlag: 0 }, 4: { aru: (aru - 2 ** 31 + 7) >>> 0, receivedFlag: 0 } };
       const { bench } = recovering({ has: upTo(5), entries });
@@ -273,7 +273,7 @@ describe('totem srp: recovery that fails', () => {
     ]);
   });
 
-  it('with a gap left the received flag is 0 again, however far the attempt came: companions may lack the rest', () => {
+  it('with a gap left the received flag is 0 again, however far the attempt came: survivors may lack the rest', () => {
     const entries = { 3: { aru: 2, receivedFlag: 0 } };
     const { bench, messages } = recovering({ has: [1, 2, 4], entries });
     bench.firstVisit();

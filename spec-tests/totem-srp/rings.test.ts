@@ -6,7 +6,7 @@ import { losing, losingMessages, Rings } from './rings.js';
 
 const seed = seedOf('CHORALE_RINGS_SEED');
 
-/** Short time-outs, so that a run shows many changes. */
+/** Short timeouts, so that a run shows many changes. */
 const QUICK = { tokenMs: 300, tokenRetransmitMs: 70, holdMs: 40, consensusMs: 360, mergeMs: 50 };
 
 function messagesOf(rings: Rings, id: number): string[] {
@@ -166,7 +166,7 @@ describe('totem srp: several nodes', () => {
       rings.send(3);
       rings.run(50);
     }
-    // The first is missed after its retransmit time-out, 869 ms.
+    // The first is missed after its retransmit timeout, 869 ms.
     rings.run(1000);
     expect(messagesOf(rings, 2)).to.have.length(100);
     expect(rings.nodes.get(3)!.ring.statistics.tokensReceived).to.be.above(100);

@@ -40,7 +40,7 @@ export class Rings {
     for (const id of ids) this.start(id);
   }
 
-  /** Starts a node; one that was killed starts anew with what it had stored. */
+  /** Starts a node; one that was killed starts again with what it had stored. */
   start(id: number): void {
     const stored = this.stored.get(id) ?? new Map<string, Uint8Array>();
     this.stored.set(id, stored);

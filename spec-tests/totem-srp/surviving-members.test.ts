@@ -24,32 +24,32 @@ class Bench {
     failedList: this.failedList,
     parameters: { tokenMs: TOKEN_MS, consensusMs: CONSENSUS_MS },
     statistics: { lastTokenAt: this.clock.now() || 1 },
-    listener: { ringLeft: (companions: readonly number[]) => this.told.push(companions.join(' ')) },
+    listener: { ringLeft: (survivors: readonly number[]) => this.told.push(survivors.join(' ')) },
   };
-  readonly companions = new SurvivingMembers(this.ring as unknown as RingState);
+  readonly survivors = new SurvivingMembers(this.ring as unknown as RingState);
 
   /** The ring is left so long after the last token. */
   leave(afterMs: number): this {
     this.clock.advance(afterMs);
-    this.companions.ringLeft();
+    this.survivors.ringLeft();
     this.ring.phase = 'gather';
     return this.look();
   }
 
   look(afterMs = 0): this {
     this.clock.advance(afterMs);
-    this.companions.review();
+    this.survivors.review();
     return this;
   }
 
   join(from: number, { ringSeq = RING_SEQ, failed = [] as number[] } = {}): this {
-    this.companions.joinReceived({ sender: from, target: 0, from, ringSeq, procList: [1, 2, 3], failedList: failed });
+    this.survivors.joinReceived({ sender: from, target: 0, from, ringSeq, procList: [1, 2, 3], failedList: failed });
     return this;
   }
 }
 
-describe('srp: companions of a node whose ring is being formed anew', () => {
-  it('are not counted on when they are silent for token and consensus time-out', () => {
+describe('srp: survivors of a node whose ring is being re-formed', () => {
+  it('are not counted on when they are silent for token and consensus timeout', () => {
     const bench = new Bench().leave(TOKEN_MS).look(CONSENSUS_MS - 10);
     expect(bench.told).to.deep.equal(['1 2 3']);
     expect(bench.look(20).told).to.deep.equal(['1 2 3', '1']);
@@ -69,7 +69,7 @@ describe('srp: companions of a node whose ring is being formed anew', () => {
     expect(bench.told).to.deep.equal(['1 2 3', '1']);
   });
 
-  it('are gone at once for a node that stood still, that all have failed, or that fails them', () => {
+  it('are gone at once for a node that stalled, that all have failed, or that fails them', () => {
     expect(new Bench().leave(TOKEN_MS + CONSENSUS_MS + 10).told).to.deep.equal(['1']);
     const lacking = new Bench();
     lacking.failedList.add(1);

@@ -21,7 +21,7 @@ describe('totem srp: timers in OPERATIONAL', () => {
     );
   });
 
-  it('every accepted token starts it anew', () => {
+  it('every accepted token starts it again', () => {
     const bench = operational();
     for (let i = 0; i < 5; i++) {
       bench.clock.advance(3000);
@@ -182,7 +182,7 @@ describe('totem srp: leaving', () => {
 });
 
 describe('totem srp: asked from above', () => {
-  it('reform gathers the same members anew, on an operational ring only', () => {
+  it('reform gathers the same members again, on an operational ring only', () => {
     const bench = operational();
     bench.ring.reform();
     expect(bench.ring.phase).to.equal('gather');

@@ -307,7 +307,7 @@ describe('totem srp: aru', () => {
 });
 
 describe('totem srp: failed to receive', () => {
-  /** The own aru stands still for `visits` tokens after it was signed. */
+  /** The own aru stalls for `visits` tokens after it was signed. */
   const stuck = (visits: number): RingBench => {
     const bench = operational({ parameters: { failRecvConst: 20 } });
     bench.visit({ seq: 5, aru: 5, aruAddr: 0 });
@@ -331,14 +331,14 @@ describe('totem srp: failed to receive', () => {
     expect(bench.take().map(({ type }) => type)).to.deep.equal(['join']);
   });
 
-  it('a single message received in time starts the count anew', () => {
+  it('a single message received in time starts the count again', () => {
     const bench = stuck(21);
     bench.receive(message(bench, 1));
     for (let i = 0; i < 20; i++) bench.visit({ aru: 1, aruAddr: 2, requests: [] });
     expect(bench.ring.phase).to.equal('operational');
   });
 
-  it('another node’s standstill is not this one’s affair', () => {
+  it('another node’s stall is not this one’s affair', () => {
     const bench = operational({ parameters: { failRecvConst: 20 } });
     for (let seq = 1; seq <= 5; seq++) bench.receive(message(bench, seq));
     for (let i = 0; i < 100; i++) bench.visit({ seq: 5, aru: 2, aruAddr: 3 });

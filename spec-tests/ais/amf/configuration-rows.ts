@@ -134,7 +134,7 @@ export function configurationRows(table: ConformanceTable): void {
       expect(complaint(changed(word, wrong))).to.match(/^amf.conf:\d+: .*give /);
     }
   });
-  table.row('AMF-CONF-05', 'time-outs that are not given', () => {
+  table.row('AMF-CONF-05', 'timeouts that are not given', () => {
     const [component] = read().applications[0]!.groups[0]!.units[0]!.components;
     const { instantiateTimeout, cleanupTimeout, setTimeout, terminateCallbackTimeout } = component!;
     expect([instantiateTimeout, cleanupTimeout, setTimeout, terminateCallbackTimeout]).to.deep.equal([

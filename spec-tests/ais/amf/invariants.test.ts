@@ -14,7 +14,7 @@ describe('AMF: whole clusters under faults', function () {
     expect(at.process('C1').words).to.deep.equal(['ACTIVE X1']);
   });
 
-  it('a node that begins anew is waited for until its last process is gone', async () => {
+  it('a node that begins again is waited for until its last process is gone', async () => {
     const at = await AmfCluster.of();
     const last = at.process('C1');
     at.machines.get(1)!.dyingMs = () => 50;

@@ -118,8 +118,8 @@ export function proxyRows(table: ConformanceTable): void {
     async () => {
       const at = await AmfCluster.of(proxied());
       const { amf, callbacks, program } = at.process('P');
-      const stranger = await at.ais.settled(libraries.amf(program, undefined).initialize(callbacks, B_01_01));
-      expect(await at.outcome(() => stranger.componentRegister(D, P))).to.equal('NOT_EXIST');
+      const foreign = await at.ais.settled(libraries.amf(program, undefined).initialize(callbacks, B_01_01));
+      expect(await at.outcome(() => foreign.componentRegister(D, P))).to.equal('NOT_EXIST');
       const some = { ...callbacks, proxiedComponentCleanup: undefined } as never;
       const without = await at.ais.settled(libraries.amf(program, P).initialize(some, B_01_01));
       expect(await at.outcome(() => without.componentRegister(D, P))).to.equal('INIT');

@@ -73,11 +73,11 @@ describe('AMF: another configuration while applications run', () => {
   it('is said by root and by the user of the daemon, and by nobody else', async () => {
     const at = await AmfCluster.of();
     const program = at.ais.cluster.program(1);
-    const stranger = { pid: 1, uid: 1000, gid: 1000 };
+    const foreign = { pid: 1, uid: 1000, gid: 1000 };
     const bindings = {
       clock: program.clock,
       entropy: program.entropy,
-      connect: async (service: string) => at.ais.cluster.node(1).connect(service, stranger),
+      connect: async (service: string) => at.ais.cluster.node(1).connect(service, foreign),
     };
     const amf = await at.ais.settled(new AmfLibrary(bindings, undefined).initialize({}, B_01_01));
     expect(await at.outcome(() => amf.load('{}', 'x'))).to.equal('ACCESS');

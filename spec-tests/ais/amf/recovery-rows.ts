@@ -62,7 +62,7 @@ function errorRows(table: ConformanceTable): void {
       expect((await at.tree()).nodes[0]!.operational).to.equal('DISABLED');
     }
   });
-  table.row(['AMF-ERR-06', 'AMF-ERR-07'], 'a node, or all, begin anew', async () => {
+  table.row(['AMF-ERR-06', 'AMF-ERR-07'], 'a node, or all, begin again', async () => {
     for (const recovery of [NODE_FAILFAST, CLUSTER_RESET]) {
       const at = await AmfCluster.of();
       const before = [at.process('C2'), at.process('C2', 'U2')];

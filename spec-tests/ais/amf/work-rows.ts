@@ -132,7 +132,7 @@ function assignmentRows(table: ConformanceTable): void {
 }
 
 function answerRows(table: ConformanceTable): void {
-  /** Gives the work of S anew, with a component that answers otherwise. */
+  /** Gives the work of S again, with a component that answers otherwise. */
   const given = async (at: AmfCluster, answer: 'ERR_FAILED_OPERATION' | undefined): Promise<ComponentProgram> => {
     await at.administer(LOCK, instance('S'));
     const one = at.process('C1');

@@ -104,7 +104,7 @@ static void lost(void) {
     say("finalize", saLckFinalize(lck));
 }
 
-/* ---- The daemon stands still ---- */
+/* ---- The daemon stalls ---- */
 
 static void stopped(void) {
     SaVersionT version = {'B', 1, 1};

@@ -97,7 +97,7 @@ describe('programs with the C libraries', function () {
     await program.ended();
   });
 
-  it('have their time-outs while the daemon stands still, and go on after it', async () => {
+  it('have their timeouts while the daemon stalls, and go on after it', async () => {
     const program = begin('stopped');
     await program.does(['open', OK], ['clm', OK], ['stop the daemon', 0]);
     daemon.child.kill('SIGSTOP');

@@ -102,7 +102,7 @@ export function lifeRows(table: ConformanceTable): void {
     expect(await all.outcome(() => again.statusGet())).to.equal('OK');
     await all.settled(again.close());
     await all.ais.quiet(700);
-    expect(all.states(1), 'the whole time counts anew').to.have.nested.property('[0].C');
+    expect(all.states(1), 'the whole time counts again').to.have.nested.property('[0].C');
   });
   table.row('CKPT-RET-19', 'one of two openers closes', async () => {
     const all = await CkptCluster.of([1, 2]);

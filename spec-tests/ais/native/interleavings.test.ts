@@ -84,7 +84,7 @@ class Run {
 const READERS_SEEDS = times(400);
 const MESSAGES = Array.from({ length: 12 }, (_, number) => `${number}`.padStart(2, '0'));
 
-/** Threads get messages with short time-outs while another one closes the queue and opens it again; gives what they got. */
+/** Threads get messages with short timeouts while another one closes the queue and opens it again; gives what they got. */
 async function readAll(all: MsgCluster, random: Random): Promise<string[]> {
   const [reader, sender] = [await all.process(), await all.process()];
   const got: string[] = [];

@@ -40,7 +40,7 @@ describe('the C libraries for openais’s programs', () => {
       await at.administer(AdminOperation.LOCK_INSTANTIATION, unit('U1'));
       expect(await at.unit('U1')).to.include({ presence: 'UNINSTANTIATED', operational: 'ENABLED' });
     });
-    it('look at no time-out where something is opened', async () => {
+    it('look at no timeout where something is opened', async () => {
       const ckpt = await CkptCluster.of();
       const checkpoints = await ckpt.process();
       const lck = await LckCluster.of();

@@ -22,7 +22,7 @@
 #include "turns.h"
 #include "wires.h"
 
-enum { IN = 3, OUT = 4, PIPE_BYTES = 1 << 20, ARGUMENTS_MOST = 8, PATIENCE_SECONDS = 20, PLACES = 8192 };
+enum { IN = 3, OUT = 4, PIPE_BYTES = 1 << 20, MAX_ARGUMENTS = 8, PATIENCE_SECONDS = 20, PLACES = 8192 };
 
 /* For what the test has a library keep the address of. */
 extern uint64_t places[PLACES];
@@ -103,8 +103,8 @@ struct block {
 
 static void call(uint32_t number, const uint8_t *at, bool is_library) {
     function *called = (function *)(uintptr_t)TAKE(uint64_t, at);
-    uint64_t arguments[ARGUMENTS_MOST] = {0};
-    uint32_t which[ARGUMENTS_MOST] = {0};
+    uint64_t arguments[MAX_ARGUMENTS] = {0};
+    uint32_t which[MAX_ARGUMENTS] = {0};
     uint32_t count = TAKE(uint32_t, at);
     for (uint32_t i = 0; i < count; i++) {
         which[i] = TAKE(uint32_t, at);

@@ -39,7 +39,7 @@ interface Callback {
 const EPOCH = fromMilliseconds(Date.UTC(2026, 0, 1));
 const NEVER = 2n ** 63n - 1n;
 const HEAD_BYTES = 8;
-const TEXT_MOST = 4096;
+const MAX_TEXT = 4096;
 const HELD_MS = 0.3;
 /** As in puppet.c. */
 const PLACES = 8192;
@@ -116,8 +116,8 @@ export class Puppet {
 
   /** Text of the program, up to its zero. */
   text(address: bigint): string {
-    const found = Buffer.alloc(TEXT_MOST);
-    const read = readSync(this.memory, found, 0, TEXT_MOST, address);
+    const found = Buffer.alloc(MAX_TEXT);
+    const read = readSync(this.memory, found, 0, MAX_TEXT, address);
     return found.toString('utf8', 0, found.subarray(0, read).indexOf(0));
   }
 

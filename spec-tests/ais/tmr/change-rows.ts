@@ -12,7 +12,7 @@ export function changeRows(table: ConformanceTable): void {
   const times = (at: TmrProgram): number[] => at.runs.map((run) => run.at);
   const counts = (at: TmrProgram): number[] => at.runs.map(({ count }) => Number(count));
   /** A timer that was never there, one that was cancelled, one that was called back, one of another handle. */
-  const strangers = async (at: TmrProgram): Promise<bigint[]> => {
+  const unknownIds = async (at: TmrProgram): Promise<bigint[]> => {
     const cancelled = at.start(D(1000));
     at.tmr.timerCancel(cancelled);
     const over = at.start(D(1));
@@ -81,7 +81,7 @@ export function changeRows(table: ConformanceTable): void {
     expect(counts(at)).to.deep.equal([1]);
   });
   row(['TMR-RES-08', 'TMR-RES-11'], 'no timer of this handle, and no handle', async (at) => {
-    for (const id of await strangers(at)) {
+    for (const id of await unknownIds(at)) {
       expect(await at.outcome(() => at.tmr.timerReschedule(id, D(50)))).to.equal('NOT_EXIST');
     }
     expect(await at.outcome(() => at.library.at(WILD).timerReschedule(1n, D(50)))).to.equal('BAD_HANDLE');
@@ -108,7 +108,7 @@ export function changeRows(table: ConformanceTable): void {
     expect(times(at)).to.deep.equal([50]);
   });
   row(['TMR-CAN-02', 'TMR-CAN-03', 'TMR-CAN-07'], 'no timer of this handle, and no handle', async (at) => {
-    for (const id of await strangers(at)) {
+    for (const id of await unknownIds(at)) {
       expect(await at.outcome(() => at.tmr.timerCancel(id))).to.equal('NOT_EXIST');
     }
     expect(await at.outcome(() => at.library.at(WILD).timerCancel(1n))).to.equal('BAD_HANDLE');
@@ -155,7 +155,7 @@ export function changeRows(table: ConformanceTable): void {
     expect(counts(at)).to.deep.equal([2]);
   });
   row(['TMR-SKIP-05', 'TMR-SKIP-06'], 'what cannot be skipped', async (at) => {
-    for (const id of [...(await strangers(at)), at.start(D(50))]) {
+    for (const id of [...(await unknownIds(at)), at.start(D(50))]) {
       expect(await at.outcome(() => at.tmr.periodicTimerSkip(id))).to.equal('NOT_EXIST');
     }
     expect(await at.outcome(() => at.library.at(WILD).periodicTimerSkip(1n))).to.equal('BAD_HANDLE');
@@ -180,7 +180,7 @@ export function changeRows(table: ConformanceTable): void {
     expect(remaining > 0n && remaining <= ms(20)).to.equal(true);
   });
   row(['TMR-GET-04', 'TMR-GET-07'], 'no timer of this handle', async (at) => {
-    for (const id of await strangers(at)) {
+    for (const id of await unknownIds(at)) {
       expect(await at.outcome(() => at.tmr.timerRemainingTimeGet(id))).to.equal('NOT_EXIST');
       expect(await at.outcome(() => at.tmr.timerAttributesGet(id))).to.equal('NOT_EXIST');
     }

@@ -89,7 +89,7 @@ async function run(seed: number, disturbed: boolean): Promise<string[]> {
 }
 
 describe('TMR in simulated clusters', () => {
-  it('TMR-EXP-04: keeps the order of expiry where the machine stands still between two readings of its clock', () => {
+  it('TMR-EXP-04: keeps the order of expiry where the machine stalls between two readings of its clock', () => {
     let [time, pause] = [0, 0];
     const now = (): number => (time += pause);
     const queued: (() => void)[] = [];

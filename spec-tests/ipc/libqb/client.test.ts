@@ -266,7 +266,7 @@ for (const type of ['shm', 'socket'] as const) {
         await closed;
       }
       for (let tries = 0; directories().length > 0 && tries < 1000; tries++) await new Promise((r) => setImmediate(r));
-      // The last connection took the poller with it, which another one makes anew.
+      // The last connection took the poller with it, which another one makes again.
       expect(descriptors()).to.be.lessThan(before + 8);
       expect(directories()).to.deep.equal([]);
     });

@@ -194,11 +194,11 @@ describe("libqb's server and clients that break its protocol", () => {
 
   it('a first message that is no connection request is not answered', async () => {
     for (const greeting of [new Uint8Array(24), Uint8Array.from(writeConnectionRequest(1)).fill(1, 0, 4)]) {
-      const stranger = RawClient.silent(fixture.name());
-      stranger.poller.send(stranger.socket, greeting);
-      await stranger.until('the end', () => stranger.hungUp);
-      expect(stranger.answer).to.equal(undefined);
-      stranger.close();
+      const foreign = RawClient.silent(fixture.name());
+      foreign.poller.send(foreign.socket, greeting);
+      await foreign.until('the end', () => foreign.hungUp);
+      expect(foreign.answer).to.equal(undefined);
+      foreign.close();
     }
   });
 

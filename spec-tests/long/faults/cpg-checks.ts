@@ -131,11 +131,11 @@ function sameView(one: Stay, other: Stay): string[] {
   return [];
 }
 
-function messageBetween({ name, places }: Stay, before: Placed, after: Placed, companion: string): string | undefined {
+function messageBetween({ name, places }: Stay, before: Placed, after: Placed, survivor: string): string | undefined {
   if (after.place === before.place + 1) return undefined;
   const missing = [...places.keys()][before.place + 1]!;
   return (
-    `client ${name} saw message ${missing} between ${before.name} and ${after.name}, client ${companion} did not, though they ` +
+    `client ${name} saw message ${missing} between ${before.name} and ${after.name}, client ${survivor} did not, though they ` +
     'were together all the while'
   );
 }
@@ -144,19 +144,19 @@ interface Placed {
   readonly name: string;
   readonly from: string;
   readonly place: number;
-  /** Counts how often the companion has gone until then. */
+  /** Counts how often the survivor has gone until then. */
   readonly period: number;
   /**
-   * It may have come when the companion was out of reach already, and not told to be: what he and others who left with him sent last
+   * It may have come when the survivor was out of reach already, and not told to be: what he and others who left with him sent last
    * may be missing before it.
    */
   isLast: boolean;
 }
 
-function periods({ name, seen }: Stay, companion: string): Map<string, Placed> {
+function periods({ name, seen }: Stay, survivor: string): Map<string, Placed> {
   // Two satellites on different sides of a partition see each other leave only if one misses a message of the other.
   const mayPart = (leaver: string): boolean =>
-    leaver === companion || (isSatellite(name) && isSatellite(companion) && !isSatellite(leaver));
+    leaver === survivor || (isSatellite(name) && isSatellite(survivor) && !isSatellite(leaver));
   const placed: Placed[] = [];
   let period = 0;
   for (const entry of seen) {

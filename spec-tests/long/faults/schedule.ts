@@ -22,7 +22,7 @@ export type Fault =
   | { readonly kind: 'cut'; readonly nodes: readonly [number, number] }
   /** The second node does not hear the first one. */
   | { readonly kind: 'deafen'; readonly nodes: readonly [number, number] }
-  /** One of the node's two links carries nothing. */
+  /** One of the node's two links drops all traffic. */
   | { readonly kind: 'link down'; readonly node: number; readonly link: number }
   /** A part of the packets to the node is lost. */
   | { readonly kind: 'loss'; readonly node: number; readonly percent: number };

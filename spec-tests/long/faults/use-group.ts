@@ -8,7 +8,7 @@ import type { User } from './writing.js';
 
 const GROUP = 'order';
 const SEND_EVERY_MS = 30;
-/** A program takes the same group anew with each daemon: for the group it is another process then. */
+/** A program takes the same group again with each daemon: for the group it is another process then. */
 const LIVES = 1000;
 let life = 0;
 

@@ -73,12 +73,12 @@ class GroupRun extends SatelliteRun {
     super.watch(nodeId);
     const node = this.cluster.node(nodeId);
     this.witness.watch(node);
-    let companions = 0;
+    let survivors = 0;
     node['packing'].onConfiguration(({ kind, ringId, members }) => {
-      if (kind === 'transitional') companions = members.length;
+      if (kind === 'transitional') survivors = members.length;
       else if (this.programs.length > 0 && 2 * members.length > this.nodeIds.length) {
         const ring = formatRingId(ringId);
-        this.cores.set(ring, Math.max(companions, this.cores.get(ring) ?? 0));
+        this.cores.set(ring, Math.max(survivors, this.cores.get(ring) ?? 0));
       }
     });
     node.onSynchronized(() => {

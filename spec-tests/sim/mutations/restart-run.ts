@@ -87,10 +87,10 @@ class RestartRun extends ClusterRun {
       await cluster.formed(...kept);
       cluster.start(...lost);
       await cluster.formed(...lost);
-      const anew = await this.program(random.pick(lost));
+      const again = await this.program(random.pick(lost));
       // The restarted nodes do not know that the section exists.
-      if (random.chance(0.5)) await this.create(anew, `common ${round}`, 'new');
-      await this.write(anew);
+      if (random.chance(0.5)) await this.create(again, `common ${round}`, 'new');
+      await this.write(again);
       if (random.chance(0.5)) await this.write(await this.program(random.pick(kept)));
       cluster.partition();
       await cluster.formed(...nodeIds);

@@ -32,7 +32,7 @@ export const applicationMutations: readonly Mutation[] = [
     runs: 'applications',
   },
   {
-    id: 'node-begins-anew-before-its-processes-are-gone',
+    id: 'node-begins-again-before-its-processes-are-gone',
     breaks: 'a node that ends everything tells the others when the last process is gone',
     file: 'core/supervision/quorum-gate.ts',
     find: 'this.options.killAll(() => {',

@@ -17,7 +17,7 @@ export const linkMutations: readonly Mutation[] = [
   },
   {
     id: 'link-never-down',
-    breaks: 'a link is down when no answer has come for its time-out',
+    breaks: 'a link is down when no answer has come for its timeout',
     file: 'core/knet/link-health.ts',
     find: 'const isSilent = now - this.lastPongAt > this.limitMs;',
     replace: 'const isSilent = false;\n    this.askedAt = Infinity;',

@@ -99,7 +99,7 @@ export const membershipMutations: readonly Mutation[] = [
     properties: [...CONFIGURATIONS, ...DELIVERED_ALIKE, ...LIVENESS],
   },
   {
-    id: 'transitional-of-strangers',
+    id: 'transitional-of-other-rings',
     breaks: 'a transitional configuration has those who come from the same ring (evs 2.4)',
     file: 'core/totem/srp/recovery.ts',
     find: 'ring.members.includes(node) && sameRing(entry.ringId, order.ringId)',
@@ -124,7 +124,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'consensus-not-reset',
-    breaks: 'consensus begins anew when the lists change',
+    breaks: 'consensus begins again when the lists change',
     file: MEMBERSHIP,
     find: '    ring.consensus.clear();\n    ring.consensus.add(ring.nodeId);\n    ring.phase',
     replace: '    ring.consensus.add(ring.nodeId);\n    ring.phase',

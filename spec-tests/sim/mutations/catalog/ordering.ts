@@ -173,7 +173,7 @@ export const orderingMutations: readonly Mutation[] = [
   {
     id: 'outsiders-let-in',
     breaks:
-      'a node that could not be let in is no reason to form the ring anew while nothing has changed (ARCHITECTURE.md)',
+      'a node that could not be let in is no reason to form the ring again while nothing has changed (ARCHITECTURE.md)',
     file: 'core/totem/srp/excluded-nodes.ts',
     find: 'return ring.clock.now() < exclusion.until;',
     replace: 'return ring.clock.now() < 0;',

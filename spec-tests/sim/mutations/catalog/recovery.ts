@@ -21,15 +21,15 @@ export const recoveryMutations: readonly Mutation[] = [
   },
   {
     id: 'late-what-is-certain',
-    breaks: 'what companions have delivered is delivered before the transitional configuration (evs 6.2)',
+    breaks: 'what survivors have delivered is delivered before the transitional configuration (evs 6.2)',
     file: INSTALL,
     find: '  recovery.adoptPeerDeliveries();\n  deliverInOrder(ring, order);\n',
     replace: '  recovery.adoptPeerDeliveries();\n',
     properties: ['6.'],
   },
   {
-    id: 'companions-not-trusted',
-    breaks: 'a safe message that a companion has delivered belongs to the old configuration (evs 6.2)',
+    id: 'survivors-not-trusted',
+    breaks: 'a safe message that a survivor has delivered belongs to the old configuration (evs 6.2)',
     file: RECOVERY,
     find: 'order.safeThrough = later(order.safeThrough, this.deliveredByPeers);',
     replace: 'order.safeThrough = later(order.safeThrough, order.highDelivered);',
@@ -112,7 +112,7 @@ export const recoveryMutations: readonly Mutation[] = [
     change: onlySafe,
   },
   {
-    id: 'strangers-past-gap',
+    id: 'other-rings-past-gap',
     breaks: 'past a gap nothing is delivered of those who left: its causes may be missing (evs 5)',
     file: DELIVERY,
     find: 'if (gap && !isDue) continue;',

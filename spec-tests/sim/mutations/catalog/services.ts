@@ -145,7 +145,7 @@ export const serviceMutations: readonly Mutation[] = [
   {
     id: 'old-token-taken',
     breaks:
-      'a token that waited out its own time-out is lost: the others have given it up (docs/concepts/guarantees.md, a node that is paused)',
+      'a token that waited out its own timeout is lost: the others have given it up (docs/concepts/guarantees.md, a node that is paused)',
     file: 'core/totem/srp/token-visit.ts',
     find: 'if (this.isTooLate(now)) {',
     replace: 'if (Number.isNaN(now)) {',

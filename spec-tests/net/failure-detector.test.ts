@@ -12,13 +12,13 @@ const OWN = '127.0.0.1';
 const OTHER = '127.0.0.2';
 const THIRD = '127.0.0.3';
 
-describe('net: lifelines to other daemons', () => {
+describe('net: liveness connections to other daemons', () => {
   const open: { close(): unknown }[] = [];
   afterEach(() => {
     for (const one of open.splice(0)) one.close();
   });
 
-  const lifelines = (localAddress: string, port: number, peer: string, told: number[]): LivenessConnections => {
+  const connectionsOf = (localAddress: string, port: number, peer: string, told: number[]): LivenessConnections => {
     const lines = new LivenessConnections(
       { localAddress, port },
       (nodeId) => told.push(nodeId),
@@ -34,8 +34,8 @@ describe('net: lifelines to other daemons', () => {
   it('tell at once that the other process has been killed', async () => {
     const port = freshPort();
     const told: number[] = [];
-    const lines = lifelines(OWN, port, OTHER, told);
-    const [program, ...args] = [process.execPath, ...programFile('spec-tests/net/lifeline-holder.ts')];
+    const lines = connectionsOf(OWN, port, OTHER, told);
+    const [program, ...args] = [process.execPath, ...programFile('spec-tests/net/liveness-peer.ts')];
     const child = spawn(program, [...args, OTHER, `${port}`, OWN], { stdio: 'inherit' });
     try {
       await eventually('the connection', () => lines.has(2));
@@ -56,7 +56,7 @@ describe('net: lifelines to other daemons', () => {
     server.listen(port, OTHER);
     await once(server, 'listening');
     open.push(server);
-    const lines = lifelines(OWN, port, OTHER, told);
+    const lines = connectionsOf(OWN, port, OTHER, told);
     await eventually('a first connection', () => sockets.length === 1);
     sockets[0]!.end();
     await eventually('a second connection', () => sockets.length === 2);
@@ -89,7 +89,7 @@ describe('net: lifelines to other daemons', () => {
       const port = freshPort();
       const told: number[] = [];
       const [second, third] = [await daemon(OTHER, port), await daemon(THIRD, port)];
-      const lines = lifelines(OWN, port, OTHER, told);
+      const lines = connectionsOf(OWN, port, OTHER, told);
       lines.setPeers(
         new Map([
           [2, OTHER],
@@ -113,8 +113,8 @@ describe('net: lifelines to other daemons', () => {
   it('say goodbye when their link is removed, so that the peer reports nothing', async () => {
     const port = freshPort();
     const told: number[] = [];
-    const [second, third] = [lifelines(OTHER, port, OWN, []), lifelines(THIRD, port, OWN, [])];
-    const lines = lifelines(OWN, port, OTHER, told);
+    const [second, third] = [connectionsOf(OTHER, port, OWN, []), connectionsOf(THIRD, port, OWN, [])];
+    const lines = connectionsOf(OWN, port, OTHER, told);
     lines.setPeers(
       new Map([
         [2, OTHER],
@@ -133,7 +133,7 @@ describe('net: lifelines to other daemons', () => {
     const port = freshPort();
     const told: number[] = [];
     const { server, sockets } = await daemon(OTHER, port, 'chorale\n');
-    const lines = lifelines(OWN, port, OTHER, told);
+    const lines = connectionsOf(OWN, port, OTHER, told);
     await eventually('the connection', () => lines.has(2));
     server.close();
     sockets[0]!.end();
@@ -143,10 +143,10 @@ describe('net: lifelines to other daemons', () => {
 
   it('are for the other nodes alone: whoever else connects is sent away, and what is written is not kept', async () => {
     const port = freshPort();
-    lifelines(OWN, port, OTHER, []);
-    const stranger = connect({ host: OWN, port, localAddress: THIRD }).on('error', () => undefined);
-    stranger.resume();
-    await once(stranger, 'close');
+    connectionsOf(OWN, port, OTHER, []);
+    const foreign = connect({ host: OWN, port, localAddress: THIRD }).on('error', () => undefined);
+    foreign.resume();
+    await once(foreign, 'close');
     const peer = connect({ host: OWN, port, localAddress: OTHER });
     open.push({ close: () => peer.destroy() });
     const [greeting] = (await once(peer, 'data')) as [Buffer];

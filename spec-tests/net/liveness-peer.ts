@@ -1,6 +1,6 @@
 import { LivenessConnections } from '../../core/net/failure-detector/liveness-connections.js';
 
-/** A process that others have lifelines to: ADDRESS PORT PEER. It lives until it is killed. */
+/** A process that others have liveness connections to: ADDRESS PORT PEER. It lives until it is killed. */
 const [localAddress, port, peer] = process.argv.slice(2) as [string, string, string];
 const lines = new LivenessConnections(
   { localAddress, port: Number(port) },
