@@ -181,12 +181,16 @@ export class Tree {
 function updated(instance: Instance | undefined, next: Resource): Instance {
   if (instance === undefined || needsRestart(instance.resource, next)) return new Instance(next);
   const counterparts = counterpartsOf(next.children, instance.resource.children);
-  const before = instance.children;
-  instance.children = next.children.map((child, at) => updated(before[counterparts[at]!], child));
+  const { children } = instance;
+  const before = new Set(instance.givenUp === undefined ? [] : instance.all());
+  instance.children = next.children.map((child, at) => updated(children[counterparts[at]!], child));
   instance.needsReconfig ||= changedParameters(instance.resource, next).length > 0;
-  // The change may be the repair of a subtree that was given up.
-  const isChanged = before.length !== next.children.length || instance.children.some((one) => !before.includes(one));
-  if (isChanged || next.subtree !== 'non-critical') instance.givenUp = undefined;
+  if (instance.givenUp !== undefined) {
+    // The change may be the repair of what failed.
+    const after = [...instance.all()];
+    const isChanged = after.length !== before.size || after.some((one) => one.needsReconfig || !before.has(one));
+    if (isChanged || next.subtree !== 'non-critical') instance.givenUp = undefined;
+  }
   instance.resource = next;
   return instance;
 }
