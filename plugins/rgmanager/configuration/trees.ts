@@ -114,7 +114,7 @@ export class Trees {
     const written = element[1]['name']?.trim() ?? '';
     const name = written === 'monitor' ? 'status' : written;
     const values = findings.values(element);
-    const depth = element[1]['depth']?.trim() === '*' ? undefined : (values.count('depth') ?? 0);
+    const depth = element[1]['depth']?.trim() === '*' ? undefined : values.count('depth');
     const [timeoutMs, intervalMs] = [values.timeMs('timeout'), values.timeMs('interval')];
     if (!ACTION_NAMES.includes(name)) {
       findings.warn(element, `it is ignored: the actions are ${ACTION_NAMES.join(', ')}`);
@@ -125,7 +125,10 @@ export class Trees {
         element,
         `checks run at most every ${this.statusPollMs / 1000} s: lower status_poll_interval of <rm>`,
       );
-    const matches = (action: Action): boolean => action.name === name && (depth ?? action.depth) === action.depth;
+    // A deep check without an interval is switched on only by its number.
+    const matches = (action: Action): boolean =>
+      action.name === name &&
+      (depth === undefined ? action.depth === 0 || action.intervalMs > 0 : action.depth === depth);
     const added = actions.some(matches) ? [] : [{ name, depth: depth ?? 0, timeoutMs: 0, intervalMs: 0 }];
     return [...actions, ...added].map((action) =>
       matches(action)

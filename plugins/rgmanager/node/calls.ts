@@ -100,19 +100,28 @@ export class Calls {
     const { timeoutMs } = named.find((action) => action.depth === depth) ?? named[0]!;
     const holders = this.holders.get(resource.id);
     const references = (holders?.size ?? 0) - (holders?.has(instance) === true ? 1 : 0);
+    if (step.action === 'stop' && references > 0 && !instance.isRunning) {
+      // It runs for another service, and most agents ignore the count of references.
+      this.drop(instance);
+      const timer = this.after(0, () => {
+        this.timers.delete(timer);
+        done(SUCCESS);
+      });
+      return () => undefined;
+    }
     let held = pool;
     const leave = (): void => {
       const slots = held;
       held = undefined;
       slots?.leave();
     };
-    // A probe changes nothing, and one that hangs would keep its service from starting anywhere.
     const isEnforced = resource.enforceTimeouts && timeoutMs > 0;
     const limitMs = isEnforced ? timeoutMs : Math.max(timeoutMs, MIN_OVERDUE_MS);
     let hasTimedOut = false;
     const timers = [
       this.after(limitMs, () => {
         leave();
+        // A probe changes nothing, and one that hangs would keep its service from starting anywhere.
         hasTimedOut = isEnforced || step.isProbe === true;
         if (hasTimedOut) return kill();
         const remedy = 'set __enforce_timeouts="1" and a timeout to treat that as a failure';

@@ -117,8 +117,7 @@ export class Tree {
     if (isStopped(this.root) || [...found.values()].every((presence) => presence === 'stopped')) return 'stopped';
     // Until it is adopted or stopped, another service must not take a shared resource away.
     for (const [instance, presence] of found) if (presence === 'running') this.calls.hold(instance);
-    const hasOwn = [...found.keys()].some((instance) => !instance.resource.isShared);
-    return hasOwn && isRunning(this.root) ? 'running' : 'mixed';
+    return isRunning(this.root) ? 'running' : 'mixed';
   }
 
   *migrate(target: string): Work<Migration> {

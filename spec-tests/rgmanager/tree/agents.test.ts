@@ -92,7 +92,7 @@ exit $(cat ${directory}/code)\n`;
   it('runs an OCF agent with monitor, its own defaults and enforced timeouts', async () => {
     writeAgent('ocf/resource.d/shop/web', WEB_METADATA);
     const [service] = await real.services(
-      '<service name="s"><ocf name="w" agent="ocf:shop:web" port="80"/></service>',
+      '<service name="s"><ocf name="w" agent="ocf:shop:web" port="80"><action name="status" depth="*" interval="1m"/></ocf></service>',
       attributes,
     );
     await real.probe(service!);
@@ -101,7 +101,7 @@ exit $(cat ${directory}/code)\n`;
     expect(probe).to.include({ call: 'monitor', CRM_meta_interval: '0', OCF_RESOURCE_INSTANCE: 'w', port: '80' });
     expect(start).to.include({ call: 'start', CRM_meta_timeout: '40000' }).and.not.have.property('root');
     const { actions, enforceTimeouts } = service!.root.children[0]!;
-    expect([enforceTimeouts, ...actions.map(({ intervalMs }) => intervalMs)]).to.deep.equal([true, 0, 0, 120_000, 0]);
+    expect([enforceTimeouts, ...actions.map(({ intervalMs }) => intervalMs)]).to.deep.equal([true, 0, 0, 60_000, 0]);
   });
 
   it("runs a script with its service's name, and reads the status codes of init scripts", async () => {

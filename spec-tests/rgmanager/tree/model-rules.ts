@@ -93,6 +93,7 @@ export const MODEL_RULES: Readonly<Record<string, () => void>> = {
         .root.children[0]!.actions.filter(({ name }) => name === 'status')
         .map(({ depth, intervalMs, timeoutMs }) => `${depth} ${intervalMs / 1000} ${timeoutMs / 1000}`);
     expect(checksOf('<action name="status" depth="10" interval="2m"/>')).to.deep.equal(['0 10 5', '10 120 8']);
+    expect(checksOf('<action name="status" interval="20"/>')).to.deep.equal(['0 20 5', '10 20 8']);
     expect(checksOf('<action name="status" depth="*" timeout="9"/>')).to.deep.equal(['0 10 9', '10 30 9']);
     expect(checksOf('<action name="status" depth="20" interval="1h"/>')).to.deep.equal([
       '0 10 5',

@@ -205,8 +205,9 @@ export const RUNNER_RULES: Readonly<Record<string, () => void>> = {
     const { services } = valid(SHARED);
     bench.running.add('clusterfs:g').add('app:a');
     expect(services.map((service) => bench.probe(service))).to.deep.equal(['running', 'stopped']);
-    bench.stop(services[1]!);
-    expect([...bench.running]).to.deep.equal(['clusterfs:g', 'app:a']);
+    bench.take();
+    expect([bench.stop(services[1]!).ok, bench.take()]).to.deep.equal([true, 'stop b']);
+    expect([bench.stop(services[0]!).ok, bench.take()]).to.deep.equal([true, 'stop a, stop g']);
   },
   'a probe finds a service partial'() {
     const bench = new TreeBench();

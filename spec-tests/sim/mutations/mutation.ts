@@ -34,6 +34,7 @@ export interface Mutation {
     | 'votes'
     | 'fence'
     | 'watchdog'
+    | 'trees'
     | 'clustermap'
     | 'durablemap'
     | 'upgrade'

@@ -13,6 +13,7 @@ import { membershipMutations } from './catalog/membership.js';
 import { orderingMutations } from './catalog/ordering.js';
 import { packingMutations } from './catalog/packing.js';
 import { recoveryMutations } from './catalog/recovery.js';
+import { resourceTreeMutations } from './catalog/resource-trees.js';
 import { satelliteGroupMutations } from './catalog/satellite-groups.js';
 import { satelliteMutations } from './catalog/satellites.js';
 import { serviceMutations } from './catalog/services.js';
@@ -33,6 +34,7 @@ export const mutations: readonly Mutation[] = [
   ...applicationMutations,
   ...cmanMutations,
   ...fenceMutations,
+  ...resourceTreeMutations,
   ...sessionMutations,
   ...clusterMapMutations,
   ...mapMutations,
