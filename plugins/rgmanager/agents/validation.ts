@@ -20,7 +20,7 @@ export function checkParameters({ element, type, values }: Definition, findings:
   const refuse = (name: string, expected: string): void =>
     findings.error(element, `${name} is ${quoted(values[name]!)}: give ${expected}`);
   if (kind === 'systemd' && !isUnit(values['name']!)) refuse('name', 'the name of a unit, such as nginx.service');
-  if (kind !== 'mapped' && kind !== 'none') return;
+  if (kind !== 'mapped' && !(kind === 'none' && element[0] === 'service')) return;
   const read = findings.values(element, values);
   FLAGS.forEach(read.flag);
   for (const name of ['file', 'mountpoint'])

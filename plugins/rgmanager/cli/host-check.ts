@@ -1,14 +1,15 @@
 import { accessSync, constants } from 'node:fs';
 import type { HostCheck } from 'chorale/sdk/cli';
 import { MAPPINGS, mappedPath } from '../agents/mappings.js';
-import { documentOf } from '../configuration/source.js';
+import { documentOf, mayRun } from '../configuration/source.js';
 import { problemText } from '../configuration/types.js';
 import type { Resource } from '../configuration/types.js';
 import { loadHere } from './local-host.js';
 
 /** For `choraled -t`: checks the `<rm>` section against the agents of this machine. */
 const hostCheck: HostCheck = async (keys) => {
-  const configuration = await loadHere(documentOf(keys));
+  const source = documentOf(keys);
+  const configuration = await loadHere(source);
   const errors = new Set(configuration.errors.map(problemText));
   const warnings = new Set(configuration.warnings.map(problemText));
   const check = ({ id, type, agent, parameters, children }: Resource): void => {
@@ -20,7 +21,7 @@ const hostCheck: HostCheck = async (keys) => {
     }
     children.forEach(check);
   };
-  for (const { root } of configuration.services) check(root);
+  for (const service of configuration.services) if (mayRun(source, service)) check(service.root);
   return { errors: [...errors], warnings: [...warnings] };
 };
 

@@ -18,7 +18,7 @@ const RESOURCE_SETTINGS = {
 
 type Services = Pick<RmConfiguration, 'services'>;
 
-/** What an update does to each service that it touches: the removed ones first, then the others in file order. */
+/** The effect of an update on each service that it touches: the removed ones first, then the others in file order. */
 export function changesOf(before: Services, after: Services): ServiceChange[] {
   const old = new Map(before.services.map((service) => [service.name, service]));
   const kept = new Set(after.services.map(({ name }) => name));

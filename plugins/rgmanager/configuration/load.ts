@@ -7,9 +7,10 @@ import { builtInTypes } from './built-in-types.js';
 import { quoted, suggestion } from './findings.js';
 import { SECTIONS, readConfiguration } from './read.js';
 import { ocfType, rgmanagerType, typeKeyOf } from './resource-type.js';
-import type { ResourceType } from './resource-type.js';
+import type { ResourceType, ResourceTypes } from './resource-type.js';
+import { mayRun } from './source.js';
 import type { Source } from './source.js';
-import type { RmConfiguration } from './types.js';
+import type { Agent, Resource, RmConfiguration } from './types.js';
 
 const AGENT_DIRECTORY = '/usr/share/cluster';
 const METADATA_TIMEOUT_MS = 30_000;
@@ -33,14 +34,15 @@ export function loadConfiguration(source: Source, host: Host, done: (configurati
   const directories = new Directories(host.files, rm[0]?.[1] ?? {});
   const types = new Map<string, ResourceType | string>(builtInTypes(directories.ocfRoot));
   const queries = new Map<string, Query>();
-  for (const [key, [name]] of new Map(rm.flatMap(resourcesIn).map((element) => [typeKeyOf(element), element]))) {
+  const elements = rm.flatMap(resourcesIn);
+  for (const [key, [name]] of new Map(elements.map((element) => [typeKeyOf(element), element]))) {
     const query = name === 'ocf' ? directories.ocfAgent(key) : directories.rgmanagerAgent(key);
     if (typeof query === 'object') queries.set(key, query);
     else if (query !== undefined) types.set(key, query);
     else if (!types.has(key)) types.set(key, directories.whyUnknown(key));
   }
   let open = queries.size;
-  if (open === 0) return done(readConfiguration(source, types));
+  if (open === 0) return done(readOnNode(source, types, elements));
   const runner = new AgentRunner(host.processes, host.clock);
   const slots = new Slots(MAX_QUERIES);
   for (const [key, { agent, typeOf }] of queries)
@@ -53,9 +55,34 @@ export function loadConfiguration(source: Source, host: Host, done: (configurati
           types.set(key, `the agent ${agent.path} gives no metadata (${cause}): repair or remove it`);
         }
         slots.leave();
-        if (--open === 0) done(readConfiguration(source, types));
+        if (--open === 0) done(readOnNode(source, types, elements));
       }),
     );
+}
+
+/** A missing agent is no error if only services that this node may not run have it. The nodes of their domain check it. */
+function readOnNode(source: Source, types: ResourceTypes, elements: readonly ClusterElement[]): RmConfiguration {
+  const missing = [...types].filter(([, type]) => typeof type === 'string');
+  if (missing.length === 0) return readConfiguration(source, types);
+  const attributes = new Map(missing.map(([key]) => [key, new Set(['name'])]));
+  for (const element of elements)
+    for (const name of Object.keys(element[1])) attributes.get(typeKeyOf(element))?.add(name);
+  const standIns = [...attributes].map(([key, names]): [string, ResourceType] => {
+    const parameters = [...names].map((name) => ({ name, primary: name === 'name' }));
+    return [key, { agent: { kind: 'none' }, parameters, actions: [] }];
+  });
+  const [needed, elsewhere] = [new Set<Agent>(), new Set<Agent>()];
+  const collect = (into: Set<Agent>, { agent, children }: Resource): void => {
+    into.add(agent);
+    for (const child of children) collect(into, child);
+  };
+  for (const service of readConfiguration(source, new Map([...types, ...standIns])).services) {
+    // Every node must know whether the service can migrate.
+    needed.add(service.root.agent);
+    collect(mayRun(source, service) ? needed : elsewhere, service.root);
+  }
+  const excused = standIns.filter(([, { agent }]) => elsewhere.has(agent) && !needed.has(agent));
+  return readConfiguration(source, new Map([...types, ...excused]));
 }
 
 /** The elements that define resources or their defaults. */

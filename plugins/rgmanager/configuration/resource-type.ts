@@ -24,7 +24,7 @@ export interface ChildRule {
   readonly forbid?: boolean;
 }
 
-/** What an agent's metadata says about its resources. */
+/** The rules that an agent's metadata gives for its resources. */
 export interface ResourceType {
   readonly agent: Agent;
   readonly parameters: readonly Parameter[];

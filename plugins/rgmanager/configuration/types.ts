@@ -70,7 +70,7 @@ export interface Service {
   readonly root: Resource;
 }
 
-/** What carries out a resource's actions. */
+/** The program that carries out a resource's actions. */
 export type Agent =
   /** A `service` without its original agent: every action succeeds. */
   | { readonly kind: 'none' }
@@ -116,15 +116,15 @@ export interface Resource {
   readonly stopOrder: readonly number[];
 }
 
-/** What an update does to one service. Services that it does not touch have no entry. */
+/** The effect of an update on one service. Services that it does not touch have no entry. */
 export interface ServiceChange {
   readonly service: string;
   readonly kind: 'added' | 'removed' | 'changed';
   /** The ids of the resources that stop, in order, if the service runs. */
   readonly stop: readonly string[];
-  /** Those that start afterwards, in order. One that is in both lists restarts. */
+  /** The resources that start afterwards, in order. One that is in both lists restarts. */
   readonly start: readonly string[];
-  /** Those that get new parameters while they keep running. */
+  /** The resources that get new parameters while they keep running. */
   readonly reconfigure: readonly string[];
   /** One line for each cause, such as `fs:data: options changed`. They name attributes, never values. */
   readonly reasons: readonly string[];

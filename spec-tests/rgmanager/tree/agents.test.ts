@@ -46,9 +46,11 @@ exit $(cat ${directory}/code)\n`;
     return calls();
   }
 
-  function check(content: string): ReturnType<typeof hostCheck> {
+  function check(content: string, nodeId = 1): ReturnType<typeof hostCheck> {
     const { root, lines } = sourceOf(content, attributes);
-    const keys = new Map([
+    const keys = new Map<string, string | number>([
+      ['nodelist.local_node_pos', 0],
+      ['nodelist.node.0.nodeid', nodeId],
       [CLUSTER_DOCUMENT_KEY, JSON.stringify(root)],
       [CLUSTER_LINES_KEY, lines!.join(' ')],
     ]);
@@ -165,6 +167,15 @@ exit $(cat ${directory}/code)\n`;
     expect(errors).to.have.length(expected.length);
     expected.forEach((pattern, at) => expect(errors[at]).to.match(pattern));
     expect(warnings).to.deep.equal(['script:x: /nowhere is missing or not executable on this node']);
+  });
+
+  it('needs no agent on a node outside the restricted domain', async () => {
+    const content = `<failoverdomains><failoverdomain name="d" restricted="1"><failoverdomainnode name="n1"/></failoverdomain>
+      </failoverdomains><resources><ocf name="w" agent="ocf:shop:web" port="80"/></resources>
+      <service name="s" domain="d"><ocf ref="w"/><db name="x" file="y"/>${disk('d')}</service>`;
+    expect((await check(content, 1)).errors).to.have.length(2);
+    expect(await check(content, 2)).to.deep.equal({ errors: [], warnings: [] });
+    expect((await check(`${content}<service name="t"><db name="z"/></service>`, 2)).errors).to.have.length(2);
   });
 
   it('reads a file for a preview, with its lines', async () => {

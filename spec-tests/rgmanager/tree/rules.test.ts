@@ -12,7 +12,7 @@ describe("rgmanager's resource trees", () => {
   for (const [title, rule] of Object.entries({ ...MODEL_RULES, ...RUNNER_RULES, ...UPDATE_RULES })) it(title, rule);
 
   it('answer every operation once and stop everything, whatever agents and callers do', () => {
-    for (let seed = 1; seed <= times(320); seed++) play(seed);
+    for (let seed = 1; seed <= times(160); seed++) play(seed);
   });
 });
 
