@@ -31,6 +31,11 @@ export interface ProcessCommand {
   /** The program keeps running, unobserved, after the engine stops. Missing: it is killed then, with its descendants. */
   readonly outlives?: boolean;
   /**
+   * With `outlives`: if the daemon is a systemd service of root, the program gets a scope of its own. systemd otherwise kills it, and
+   * its descendants, when the daemon ends.
+   */
+  readonly ownScope?: boolean;
+  /**
    * With `outlives` and `input`: its standard input stays open, and ends at the moment when the program would otherwise be killed.
    * The program can then clean up after a daemon that has died or lost its lease.
    */

@@ -42,4 +42,5 @@ export const BUNDLED_COMMANDS: readonly (readonly [command: string, plugin: stri
   ['qdisk', 'chorale/cman'],
   ['amf', 'chorale/amf'],
   ['fence', 'chorale/fence'],
+  ['rgmanager', 'chorale/rgmanager'],
 ];

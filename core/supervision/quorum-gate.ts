@@ -9,6 +9,8 @@ export interface QuorumGateOptions {
   readonly quorum: { readonly quorate: boolean };
   /** The fence service, if it is loaded. The gate opens only when that allows work, and closes when this node is fenced. */
   fencing?(): Fencing | undefined;
+  /** Whether the other nodes wait before they take over from a node that has left without an announcement. */
+  delaysTakeover?(): boolean;
   /** Whether the replicated state lists this node as one that may run programs. */
   isServing(): boolean;
   /** Whether the service has completed a synchronization. Before that, the other nodes do not know this one. */
@@ -77,8 +79,9 @@ export class QuorumGate {
     this.options.killAll(() => {
       this.isKilling = false;
       this.announce();
-      // Until the others know, they would fence this node when it leaves.
-      if (this.isAnnouncing && this.options.fencing?.() !== undefined) return;
+      // Until the others know, they would fence this node when it leaves, or wait for it.
+      const { options } = this;
+      if (this.isAnnouncing && (options.fencing?.() !== undefined || options.delaysTakeover?.() === true)) return;
       this.whenGone?.();
       this.whenGone = undefined;
     });

@@ -10,6 +10,7 @@ import { killCgroup } from './cgroups.js';
 import type { ProgramEvent } from './messages.js';
 import { OutputLimit } from './output-limit.js';
 import { signalGroup } from './signals.js';
+import { wordsOf } from './systemd-scope.js';
 
 /** Variables that hold the mark of a program and of its subreaper, by which the next helper finds what this one left. */
 export const PROGRAM_MARK = 'CHORALE_PROCESS';
@@ -159,14 +160,14 @@ function afterNextPoll(callback: () => void): void {
 }
 
 function encode(launch: Launch): Uint8Array {
-  const { program, directory, user = '', openFiles } = launch.command;
+  const { directory, user = '', openFiles } = launch.command;
   return subreaperRequest({
     cgroup: launch.cgroup,
     directory,
     user: typeof user === 'string' ? user : `${user.uid}:${user.gid}`,
     openFiles,
     mode: launch.mark === undefined ? 'outlives' : undefined,
-    words: [program, ...(launch.command.arguments ?? [])],
+    words: wordsOf(launch.command),
     environment: environmentOf(launch),
   });
 }

@@ -3,11 +3,6 @@ import type { ResourceAction } from './agent.js';
 import { stepsOf } from './scripts.js';
 import type { Step } from './steps.js';
 
-/** systemd kills a unit's processes when its daemon dies, so the guard moves to a scope of its own if it may. */
-const LAUNCH = `scope='systemd-run --scope --quiet --collect --no-ask-password --property=DefaultDependencies=no'
-[ -d /run/systemd/system ] && $scope true </dev/null >/dev/null 2>&1 || scope=
-exec $scope sh -s -- "$@"`;
-
 /** The shell reads this from its input, and then waits for more. The trap runs when the input ends. */
 const SCRIPT = `trap 'timeout -s KILL "$@" </dev/null >/dev/null 2>&1 || logger -p daemon.crit -t choraled "failed: $*"' EXIT
 echo ready; exec >/dev/null 2>&1
@@ -27,8 +22,8 @@ export interface StopGuard {
 export function startGuard(processes: Processes, stop: ResourceAction, events: GuardEvents): StopGuard {
   const { program, arguments: words = [], environment = {} } = stepsOf(stop).next().value as Step;
   const command = {
-    program: 'sh',
-    arguments: ['-c', LAUNCH, 'chorale-guard', `${stop.timeoutMs / 1000}`, program, ...words],
+    program: '/bin/sh',
+    arguments: ['-s', '--', `${stop.timeoutMs / 1000}`, program, ...words],
     environment,
     cleanEnvironment: true,
     directory: '/',
@@ -36,6 +31,7 @@ export function startGuard(processes: Processes, stop: ResourceAction, events: G
     input: SCRIPT,
     output: true,
     outlives: true,
+    ownScope: true,
     holdsInput: true,
   };
   let state: 'starting' | 'ready' | 'cancelled' = 'starting';

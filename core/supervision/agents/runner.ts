@@ -13,6 +13,8 @@ import type { Outcome, Step, Steps } from './steps.js';
 const MAX_OUTPUT_LENGTH = 256 * 1024;
 /** An agent that waits for a dead disk does not exit when it is killed. Its timeout is reported this much later. */
 const KILL_WAIT_MS = 2000;
+/** The actions that start no daemon. */
+const LEAVE_NOTHING = ['monitor', 'status', 'stop', 'meta-data', 'validate-all'];
 
 export interface RunningAction {
   /** Kills the agent. Its result is still reported, when it has exited. */
@@ -91,7 +93,7 @@ class Run implements RunningAction {
       cleanEnvironment: true,
       output: true,
       ...(secrets.length > 0 && { secrets }),
-      ...(call.outlives === true && { outlives: true }),
+      ...(call.outlives === true && { outlives: true, ownScope: !LEAVE_NOTHING.includes(call.action) }),
     };
     this.process = this.processes.start({ ...command, ...options }, (event) => {
       if (this.isOver || event.kind === 'started') return;

@@ -97,6 +97,7 @@ export class NodeDuty {
     );
     this.gate = new QuorumGate({
       ...dependencies,
+      delaysTakeover: () => (this.cluster?.configuration.takeoverDelay ?? 0) > 0,
       announce: (on, life) => {
         this.hasAnnounced = true;
         dependencies.serve(on, life);

@@ -120,8 +120,9 @@ describe('AMF components with an agent', () => {
     first.delayMs = () => 1000;
     const { host } = ais.cluster.node(1);
     expect(host.services.find(({ engine }) => engine.name === 'amf')!.engine.stopTimeoutMs).to.be.above(60_000);
-    void host.prepareStop().then(() => ais.cluster.node(1).leave());
-    await run(3000);
+    // The node may leave the ring before it has sent what is queued.
+    void host.prepareStop().then(() => ais.cluster.crash(1));
+    await run(15_000);
     expect(holders()).to.deep.equal([2]);
   });
 
