@@ -38,10 +38,10 @@ export class InstalledAgents implements ResourceAgents {
       enforceTimeout: false,
       outlives: true,
       ...(action === 'status' && isProbe !== true && { intervalMs: ADVISED_INTERVAL_MS }),
-      onLine: (line: string) => this.host.log.log(severity, `[${resource.id}] ${line}`),
+      onLine: (line: string) => this.host.log.log(severity, `[${resource.id}] ${withoutColors(line)}`),
     };
     let running = this.runner.run({ ...command, ...options }, ({ code, text }) => {
-      if (code !== OcfCode.Success) return done({ code: isKilled ? undefined : code, text });
+      if (code !== OcfCode.Success) return done({ code: isKilled ? undefined : code, text: withoutColors(text) });
       if (isKilled || !watchesLink(call)) return done({ code, text });
       running = checkLink(this.host.processes, resource.parameters['address']!, (problem) =>
         done(problem === undefined ? { code, text } : { code: OcfCode.Error, text: problem }),
@@ -107,6 +107,11 @@ function variablesOf({ resource, references, timeoutMs }: AgentCall): Record<str
     OCF_RESKEY_RGMANAGER_meta_refcnt: `${references}`,
     OCF_RESKEY_RGMANAGER_meta_timeout: `${resource.enforceTimeouts ? 0 : Math.ceil(timeoutMs / 1000)}`,
   };
+}
+
+/** rgmanager's agents color their output even without a terminal. */
+function withoutColors(text: string): string {
+  return text.replace(/\p{Cc}\[[\d;]*[mG]/gu, '');
 }
 
 function watchesLink({ resource: { agent, type, parameters }, action, isProbe }: AgentCall): boolean {

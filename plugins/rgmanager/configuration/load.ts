@@ -1,5 +1,5 @@
-import { AgentRunner, OCF_ROOT, parseAgentMetadata, parseResourceAgent } from 'chorale/sdk/agents';
-import type { AgentMetadata, ResourceAgent } from 'chorale/sdk/agents';
+import { AgentRunner, OCF_ROOT, parseResourceAgent } from 'chorale/sdk/agents';
+import type { ResourceAgent } from 'chorale/sdk/agents';
 import { childrenOf } from 'chorale/sdk/engine';
 import type { Clock, ClusterElement, Files, Processes } from 'chorale/sdk/engine';
 import { Slots } from '../node/slots.js';
@@ -25,7 +25,7 @@ export interface Host {
 /** An agent that must be asked for its metadata. */
 interface Query {
   readonly agent: Extract<ResourceAgent, { kind: 'ocf' }>;
-  readonly typeOf: (metadata: AgentMetadata) => ResourceType;
+  readonly typeOf: (metadata: string) => ResourceType;
 }
 
 /** Reads a configuration with the agents of this node. It asks only those that the configuration names. `done` may be called at once. */
@@ -49,7 +49,7 @@ export function loadConfiguration(source: Source, host: Host, done: (configurati
     slots.enter(() =>
       runner.run({ agent, instance: 'meta-data', action: 'meta-data', timeoutMs: METADATA_TIMEOUT_MS }, (result) => {
         try {
-          types.set(key, typeOf(parseAgentMetadata(result.output)));
+          types.set(key, typeOf(result.output));
         } catch (error) {
           const cause = result.code === 0 ? (error as Error).message : result.text;
           types.set(key, `the agent ${agent.path} gives no metadata (${cause}): repair or remove it`);

@@ -1,6 +1,6 @@
 import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
-import type { AgentMetadata } from 'chorale/sdk/agents';
+import { parseAgentMetadata } from 'chorale/sdk/agents';
 import { flagOf, millisecondsOf } from './findings.js';
 import type { Action, Agent } from './types.js';
 
@@ -55,11 +55,14 @@ export function typeKeyOf([name, attributes]: ClusterElement): string {
 }
 
 /** The type of one of rgmanager's own agents. */
-export function rgmanagerType(path: string, { root, parameters }: AgentMetadata): ResourceType {
+export function rgmanagerType(path: string, xml: string): ResourceType {
+  const { root, parameters } = parseAgentMetadata(xml);
+  // The attribute of that name is "rgmanager 2.0", and the agents refuse to run with any version but 1.
+  const [, version = '1.0'] = /<version>\s*(\d+\.\d+)/.exec(xml) ?? [];
   const special = childrenOf([root], 'special').filter(([, { tag }]) => tag === 'rgmanager');
   const attributes = childrenOf(special, 'attributes')[0]?.[1] ?? {};
   return {
-    agent: { kind: 'rgmanager', path, version: /\d+\.\d+/.exec(root[1]['version'] ?? '')?.[0] ?? '1.0' },
+    agent: { kind: 'rgmanager', path, version },
     parameters: parameters.map(
       ({ name, default: usual, attributes: { primary, required, unique, reconfig, inherit } }) => ({
         name,
@@ -92,7 +95,8 @@ export function rgmanagerType(path: string, { root, parameters }: AgentMetadata)
 }
 
 /** The type of an OCF agent. It applies its own defaults, which its metadata often only describes in words. */
-export function ocfType(agent: Agent, { parameters, actions }: AgentMetadata): ResourceType {
+export function ocfType(agent: Agent, xml: string): ResourceType {
+  const { parameters, actions } = parseAgentMetadata(xml);
   const timeoutOf = (wanted: string, depth: number): number =>
     actions.find((action) => action.name === wanted && action.depth === depth)?.timeoutMs || OCF_TIMEOUT_MS;
   const monitors = actions.filter(({ name }) => name === 'monitor');

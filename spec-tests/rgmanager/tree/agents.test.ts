@@ -25,6 +25,7 @@ describe("rgmanager's agents", () => {
     const script = `#!/bin/sh
 [ "$1" = meta-data ] && exec echo '${metadata}'
 { echo "call=$*"; env; echo; } >>${directory}/calls
+printf '\\033[0;34merr\\033[0m no disk\\n'
 exit $(cat ${directory}/code)\n`;
     writeFileSync(file, script, { mode: 0o755 });
     return file;
@@ -74,7 +75,7 @@ exit $(cat ${directory}/code)\n`;
     const [plain, enforced] = await started(app('a', 'port="80"') + app('b', '__enforce_timeouts="1"'));
     expect(plain).to.include({
       ...{ call: 'start', name: 'a', port: '80', mode: 'plain', group: 's' },
-      ...{ OCF_ROOT: `${directory}/own`, OCF_RA_VERSION_MAJOR: '2', OCF_RA_VERSION_MINOR: '0', OCF_CHECK_LEVEL: '0' },
+      ...{ OCF_ROOT: `${directory}/own`, OCF_RA_VERSION_MAJOR: '1', OCF_RA_VERSION_MINOR: '2', OCF_CHECK_LEVEL: '0' },
       ...{
         OCF_RESOURCE_INSTANCE: 'app:a',
         OCF_RESOURCE_TYPE: 'app',
@@ -111,7 +112,7 @@ exit $(cat ${directory}/code)\n`;
     const [service] = await real.services(content, attributes);
     writeFileSync(join(directory, 'code'), '3');
     expect(await real.probe(service!)).to.equal('stopped');
-    expect(await real.act('stop', service!)).to.contain('script:x: init script stop exited with code 3');
+    expect(await real.act('stop', service!)).to.contain('script:x: init script stop exited with code 3: err no disk');
     expect(calls()[0]).to.include({ call: 'status', service_name: 's', OCF_RESOURCE_INSTANCE: 'script:x' });
   });
 

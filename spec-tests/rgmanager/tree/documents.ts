@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { nodeOf, resourceLines } from '../../../core/config/cluster-conf/document.js';
 import { parseClusterXml } from '../../../core/config/cluster-conf/xml.js';
 import { Report } from '../../../core/config/errors.js';
-import { parseAgentMetadata } from '../../../core/sdk/agents.js';
 import { builtInTypes } from '../../../plugins/rgmanager/configuration/built-in-types.js';
 import { readConfiguration } from '../../../plugins/rgmanager/configuration/read.js';
 import { rgmanagerType } from '../../../plugins/rgmanager/configuration/resource-type.js';
@@ -11,6 +10,7 @@ import type { RmConfiguration, Service } from '../../../plugins/rgmanager/config
 
 /** An agent in rgmanager's format that uses every feature of the metadata. */
 export const APP_METADATA = `<resource-agent name="app" version="rgmanager 2.0">
+  <version>1.2</version>
   <parameters>
     <parameter name="name" primary="1"/>
     <parameter name="port" unique="1"/>
@@ -28,7 +28,7 @@ export const APP_METADATA = `<resource-agent name="app" version="rgmanager 2.0">
   <special tag="rgmanager"><child type="ip" start="2" stop="1"/><child type="fs" forbid="1"/></special>
 </resource-agent>`;
 
-const TYPES = builtInTypes().set('app', rgmanagerType('/agents/app.sh', parseAgentMetadata(APP_METADATA)));
+const TYPES = builtInTypes().set('app', rgmanagerType('/agents/app.sh', APP_METADATA));
 
 /** A cluster of n1 to n3. The content of `<rm>` begins in line 1. */
 export function sourceOf(content: string, attributes = ''): Source {
