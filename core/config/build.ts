@@ -10,6 +10,7 @@ import { checkManaged } from './managed.js';
 import { nodeListOf } from './nodes.js';
 import { quorumOf, withProvider } from './quorum.js';
 import { NameResolver } from './resolve.js';
+import { ringsOf } from './rings.js';
 import { satelliteNodeList, satelliteOf, satellitesOf } from './satellites.js';
 import { systemOf } from './system.js';
 import { countForToken, tuningOf } from './tuning.js';
@@ -79,6 +80,8 @@ export async function buildConfig(
   const ports = (links ?? (link ? [link] : [])).map(({ mcastPort }) => mcastPort);
   const satellites =
     satellitesSection && list && satellitesOf(store, satellitesSection, list, tuning.tokenMs, ports, host, report);
+  const usedPorts = satellites ? [...ports, satellites.port] : ports;
+  const rings = list && !satellite ? ringsOf(collected, list, usedPorts, host, report) : undefined;
   const hasFencing = services.some(({ name }) => isFenceService(name));
   if (list !== undefined && !satellite) storeFencing(collected.fencing ?? [], list.nodes, hasFencing, store, report);
   report.throwIfFailed();
@@ -105,6 +108,7 @@ export async function buildConfig(
     services,
     ...(satellites && { satellites }),
     ...(satellite && { satellite }),
+    ...(rings && { rings }),
     entries: entriesOf(store, totem, satellite ? undefined : list, uidgid),
   };
 }

@@ -35,6 +35,8 @@ export interface Collected {
   readonly services: readonly ServiceSection[];
   /** The origins of the sections whose mere presence matters, by name. */
   readonly sections: ReadonlyMap<string, Origin>;
+  /** Where each `ring` section of `rings` starts, by position. */
+  readonly rings?: readonly Origin[];
   /** They are read when the nodes are known. */
   readonly fencing?: readonly Section[];
 }
@@ -97,6 +99,7 @@ class Collector implements Collected {
   readonly services: ServiceSection[] = [];
   readonly sections = new Map<string, Origin>();
   readonly fencing: Section[] = [];
+  readonly rings: Origin[] = [];
   private nodelist: Origin | undefined;
   /** Suppresses warnings for the individual keys of an unknown section. */
   private inUnknown = false;
@@ -125,6 +128,9 @@ class Collector implements Collected {
         return this.serviceSection(section);
       case 'fencing':
         return this.fencingSection(section);
+      case 'rings.ring':
+        return this.generic(section, path, `${path}.${this.rings.push(section.origin) - 1}`);
+      case 'rings':
       case 'satellite':
       case 'satellites':
         this.sections.set(path, section.origin);

@@ -8,6 +8,7 @@ import type { SettingValue } from './directives/fields.js';
 import { findDirective, nearestDirective } from './directives/index.js';
 import { INTERFACE_DIRECTIVES } from './directives/interface.js';
 import { LOG_FORMAT, LOG_TARGETS } from './directives/logging.js';
+import { RINGS_DIRECTIVES } from './directives/rings.js';
 import { SATELLITES_DIRECTIVES } from './directives/satellites.js';
 import { SYSTEM_DIRECTIVES } from './directives/system.js';
 import { TOTEM_DIRECTIVES } from './directives/totem.js';
@@ -20,6 +21,7 @@ import type {
   LinkConfig,
   LogTargets,
   NodeConfig,
+  RingsConfig,
   SatelliteConfig,
   SatellitesConfig,
   TotemConfig,
@@ -58,6 +60,8 @@ export function effectiveSettings(config: ClusterConfig): EffectiveSettings {
     }
     add('quorum', quorumSettings(config));
     if (config.satellites !== undefined) add('satellites', satellitesSettings(config.satellites));
+    if (config.rings !== undefined) add('rings', ringsSettings(config.rings));
+    config.rings?.rings.forEach((ring, position) => add(`rings.ring.${position}`, ring));
   }
   add('logging', { ...fieldSettings(LOG_FORMAT, config.logging), ...targetSettings(config.logging) });
   for (const [name, targets] of config.logging.subsystems)
@@ -136,6 +140,18 @@ function httpSettings(http: HttpConfig | undefined): Record<string, SettingValue
 function satelliteSettings({ nodeId, name, keyFile, parents, prefers }: SatelliteConfig): Record<string, SettingValue> {
   const addresses = parents.map(({ host, port }) => addressWithPort(host, port));
   return { nodeid: nodeId, name, keyfile: keyFile, parents: addresses.join(' '), prefer: prefers ? 'yes' : 'no' };
+}
+
+function ringsSettings(config: RingsConfig): Record<string, SettingValue | undefined> {
+  return {
+    name: config.name,
+    keyfile: config.keyFiles[0],
+    second_keyfile: config.keyFiles[1],
+    wide: config.wide.join(' '),
+    seed: config.seeds.join(' ') || undefined,
+    listen: config.address,
+    ...fieldSettings(RINGS_DIRECTIVES, config),
+  };
 }
 
 function satellitesSettings(config: SatellitesConfig): Record<string, SettingValue | undefined> {

@@ -2,6 +2,7 @@ import type { Severity } from '../base/logger.js';
 import type { FieldsOf } from './directives/fields.js';
 import type { INTERFACE_DIRECTIVES } from './directives/interface.js';
 import type { LOG_FORMAT, LOG_TARGETS } from './directives/logging.js';
+import type { RINGS_DIRECTIVES } from './directives/rings.js';
 import type { SYSTEM_DIRECTIVES } from './directives/system.js';
 import type { TOTEM_DIRECTIVES } from './directives/totem.js';
 import type { VotequorumOptions } from '../services/votequorum/options.js';
@@ -29,6 +30,8 @@ export interface ClusterConfig {
   readonly satellites?: SatellitesConfig;
   /** Present if this node is a satellite; `nodes` then contains only this node. */
   readonly satellite?: SatelliteConfig;
+  /** Present if this ring is one of several. */
+  readonly rings?: RingsConfig;
   /** The initial cmap keys: those of the file and the automatic ones, under Corosync's paths. */
   readonly entries: readonly CmapEntry[];
 }
@@ -193,6 +196,22 @@ export interface SatellitesConfig {
   readonly beatMs: number;
   readonly leaseMs: number;
   readonly goneMs: number;
+}
+
+/** The `rings` section. */
+export interface RingsConfig extends FieldsOf<typeof RINGS_DIRECTIVES> {
+  /** The name of this ring. */
+  readonly name: string;
+  /** Absolute paths: the key for sending, then another that is accepted. */
+  readonly keyFiles: readonly string[];
+  /** Names of wide groups, and prefixes that end in `*`; sorted. */
+  readonly wide: readonly string[];
+  /** The local address on the backbone, possibly the wildcard address. Missing if this node has none and cannot be a gateway. */
+  readonly address?: string;
+  /** Host names and addresses. */
+  readonly seeds: readonly string[];
+  /** All rings of the cluster; empty if the file does not list them. */
+  readonly rings: readonly { readonly name: string; readonly votes: number }[];
 }
 
 /** The `satellite` section. */

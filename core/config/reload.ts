@@ -4,7 +4,7 @@ import { findDirective } from './directives/index.js';
 import { TOTEM_DIRECTIVES } from './directives/totem.js';
 import { ConfigError, formatProblem } from './errors.js';
 import type { ConfigProblem } from './errors.js';
-import type { ClusterConfig, CmapEntry, LinkConfig, NodeConfig } from './model.js';
+import type { ClusterConfig, CmapEntry, LinkConfig, NodeConfig, RingsConfig } from './model.js';
 
 /** One cmap key that a reload changes. `entry` is the new value, and is missing for a removed key. */
 export interface ConfigChange {
@@ -67,6 +67,10 @@ export function reloadConfig(current: ClusterConfig, next: ClusterConfig): Reloa
     const text = `this node ${current.satellites ? 'keeps accepting' : 'does not accept'} satellites until it is restarted`;
     notApplied.push(formatProblem({ origin: { file: next.file, line: 0 }, key: 'satellites', text }));
   }
+  if ((current.rings === undefined) !== (next.rings === undefined)) {
+    const text = `this node ${current.rings ? 'stays connected' : 'does not connect'} to other rings until it is restarted`;
+    notApplied.push(formatProblem({ origin: { file: next.file, line: 0 }, key: 'rings', text }));
+  }
   return {
     config: { ...withFixedParts(current, next), entries: [...after.values()] },
     changes: differences(before, after),
@@ -96,17 +100,22 @@ function withFixedParts(current: ClusterConfig, next: ClusterConfig): ClusterCon
     interface: link,
     ...(links && { links }),
   };
-  const { satellites: nextSatellites, ...others } = next;
+  const { satellites: nextSatellites, rings: nextRings, ...others } = next;
   const { satellites } = current;
   return {
     ...others,
     ...(satellites && {
       satellites: { ...satellites, ...nextSatellites, host: satellites.host, port: satellites.port },
     }),
+    ...(current.rings && { rings: ringsAfter(current.rings, nextRings) }),
     totem: { ...next.totem, ...fixed },
     quorum: { ...next.quorum, provider: current.quorum.provider },
     system: current.system,
   };
+}
+
+function ringsAfter(current: RingsConfig, { keyFiles, seeds, rings, tokenMs }: RingsConfig = current): RingsConfig {
+  return { ...current, keyFiles, seeds, rings, tokenMs };
 }
 
 /** The links of a running node; each keeps its port. */

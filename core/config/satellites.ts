@@ -22,6 +22,7 @@ const RING_ONLY_SECTIONS: Readonly<Record<string, string>> = {
   nodelist: 'a satellite is not a ring member; remove the nodelist, or the satellite section',
   quorum: 'a satellite gets quorum from its parent; remove the section',
   satellites: 'only ring nodes accept satellites; remove the section',
+  rings: 'only ring nodes join other rings; remove the section',
   service: 'plugins run on ring nodes only in this version; remove the section',
 };
 /** The totem keys that a satellite may set. */

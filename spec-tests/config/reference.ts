@@ -25,6 +25,8 @@ const SECTIONS: readonly (readonly [heading: string, path: RegExp])[] = [
   ['nozzle { }', /^nozzle\./],
   ['satellites { }', /^satellites\./],
   ['satellite { }', /^satellite\./],
+  ['rings { }', /^rings\.(?!ring\.)/],
+  ['rings { ring { } }', /^rings\.ring\./],
 ];
 
 /** The reference of every directive, in Markdown. */

@@ -1,6 +1,7 @@
 import { INTERFACE_DIRECTIVES } from './interface.js';
 import { LOGGING_DIRECTIVES } from './logging.js';
 import { FREE_SECTIONS, OTHER_DIRECTIVES } from './other.js';
+import { RINGS_DIRECTIVES } from './rings.js';
 import { SATELLITES_DIRECTIVES, SATELLITE_DIRECTIVES } from './satellites.js';
 import { SYSTEM_DIRECTIVES } from './system.js';
 import { TOTEM_DIRECTIVES } from './totem.js';
@@ -19,6 +20,7 @@ export const DIRECTIVES: readonly Directive[] = [
   ...LOGGING_DIRECTIVES,
   ...SATELLITES_DIRECTIVES,
   ...SATELLITE_DIRECTIVES,
+  ...RINGS_DIRECTIVES,
 ];
 
 const byPath = new Map(DIRECTIVES.map((directive) => [directive.path, directive]));

@@ -78,6 +78,7 @@ export function setEntries(map: Icmap, entries: Iterable<ConfigurationEntry>): v
 const RELOADED_PREFIXES = [
   ...['logging.', 'totem.', 'nodelist.', 'quorum.', 'uidgid.config.', 'nozzle.'],
   'satellites.',
+  'rings.',
   FENCING_DOCUMENT_KEY,
   CLUSTER_LINES_KEY,
 ];
