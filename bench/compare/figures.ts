@@ -11,6 +11,9 @@ export interface Values {
   readonly microsecondsP50?: number;
   readonly microsecondsP99?: number;
   readonly microsecondsMost?: number;
+  /** The median latency of messages to all nodes, and its ratio to that of messages to the sender's group of eight. */
+  readonly wideMicroseconds?: number;
+  readonly wideOverLocal?: number;
   /** The rate of the flood that ran during the pings. */
   readonly floodMessagesPerSecond?: number;
   /**
@@ -69,6 +72,9 @@ const TO_JOIN = figure('secondsToJoin', 's until it has joined', 'less');
 const CALLS = figure('callsPerSecond', 'calls/s', 'more');
 const REQUESTS = figure('requests', 'requests', 'less');
 const RING_MESSAGES = figure('ringMessages', 'ring messages', 'less');
+const LOCAL_P50 = figure('microsecondsP50', 'local, p50 µs', 'less');
+const WIDE_P50 = figure('wideMicroseconds', 'wide, p50 µs', 'less');
+const WIDE_OVER_LOCAL = figure('wideOverLocal', 'wide over local', 'less');
 const COORDINATION = [
   figure('writeMicroseconds', 'one write, p50 µs', 'less'),
   figure('writesPerSecond', 'writes/s, 64 in flight', 'more'),
@@ -94,6 +100,10 @@ export function headlinesOf(work: Work): readonly Figure[] {
     case 'load':
     case 'group flood':
       return [work.size < LARGE ? MESSAGES : MEGABYTES];
+    case 'mixed flood':
+      return [MESSAGES, LOCAL_P50];
+    case 'mixed ping':
+      return [LOCAL_P50, WIDE_P50, WIDE_OVER_LOCAL];
     case 'start':
       return [TO_SERVE, TO_JOIN];
     case 'call':
@@ -146,6 +156,11 @@ const below = (limit?: number): Goal | undefined => (limit === undefined ? undef
 /** Undefined for a figure without a goal. */
 export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better }: Figure): Goal | undefined {
   if (work.kind === 'idle' || work.kind === 'start') return below(MAX_FOOTPRINT[key]);
+  if (work.kind === 'mixed flood' || work.kind === 'mixed ping') {
+    if (key === 'wideMicroseconds') return undefined;
+    if (key === 'wideOverLocal') return below(4);
+    return better === 'more' ? { of: 'ratio', atLeast: 2 } : { of: 'ratio', atMost: 1 };
+  }
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
   if (work.kind === 'call') {
     return key === 'requests' || key === 'ringMessages' ? below(2 * MIN_COSTS[work.call][key]) : undefined;

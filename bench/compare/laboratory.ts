@@ -17,9 +17,10 @@ import { CoordinationWorker } from './coordination-work.js';
 import { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
 import { GroupWorker } from './group-work.js';
-import { COORDINATION_RING, groupWarmUpSeconds, isMembersRing, isServicesRing, nameOf, needsWarmUp } from './plan.js';
+import { COORDINATION_RING, DIVIDED_RING, groupWarmUpSeconds, isMembersRing, isServicesRing, nameOf, needsWarmUp } from './plan.js';
 import type { Job, Step } from './plan.js';
 import type { Measurement } from './results.js';
+import { RingsWorker } from './rings-work.js';
 import { ServiceWorker } from './service-work.js';
 import type { Worker } from './worker.js';
 
@@ -111,6 +112,7 @@ export class Laboratory {
     if (ring === COORDINATION_RING || peer === 'etcd' || peer === 'nats') {
       return new CoordinationWorker(hosts, peer, (this.dataDirectory ??= mkdtempSync('/var/tmp/chorale-compare-')));
     }
+    if (ring === DIVIDED_RING || peer === 'four rings') return RingsWorker.form(hosts, ring, peer === 'four rings');
     if (isServicesRing(ring)) return new ServiceWorker(hosts, ring.transport === 'sealed knet');
     const warmUp = groupWarmUpSeconds(peer);
     if (peer === 'jgroups') {

@@ -6,7 +6,7 @@ import type { System } from '../ring/daemon-process.js';
 
 /**
  * The sections that can be selected by name. The first four use three nodes on udpu, and the others repeat them on other rings.
- * `members` measures clients in one group, `start` fresh daemons, `services` the SA Forum services, and `coordination` durable
+ * `rings` compares one ring with several, `members` measures clients in one group, `start` fresh daemons, `services` the SA Forum services, and `coordination` durable
  * writes, locks and failover.
  */
 export const SECTIONS = [
@@ -20,6 +20,7 @@ export const SECTIONS = [
   'sealed',
   'pinned',
   'large-ring',
+  'rings',
   'members',
   'start',
   'services',
@@ -30,10 +31,11 @@ export type Section = (typeof SECTIONS)[number];
 export const SYSTEMS: readonly System[] = ['chorale', 'corosync'];
 
 /** The system under test: daemons with libcpg clients, if any; Chorale's daemons with `chorale/cpg` clients; or another product. */
-export type Peer = System | 'chorale/cpg' | 'jgroups' | 'etcd' | 'nats';
+export type Peer = System | 'chorale/cpg' | 'jgroups' | 'etcd' | 'nats' | 'four rings';
 export const MEMBER_PEERS: readonly Peer[] = ['chorale/cpg', 'jgroups', 'chorale', 'corosync'];
 export const COORDINATION_PEERS: readonly Peer[] = ['chorale', 'etcd', 'nats'];
-export const PEERS: readonly Peer[] = [...new Set([...MEMBER_PEERS, ...COORDINATION_PEERS])];
+export const RINGS_PEERS: readonly Peer[] = ['chorale', 'four rings'];
+export const PEERS: readonly Peer[] = [...new Set([...MEMBER_PEERS, ...COORDINATION_PEERS, ...RINGS_PEERS])];
 
 /** The ring that a step's daemons form. */
 export interface Ring {
@@ -66,6 +68,8 @@ export type Work =
   | { readonly kind: 'load'; readonly size: number; readonly seconds: number }
   /** Each node has a group member. One or all send at full speed; only messages that all have read count. */
   | { readonly kind: 'group flood'; readonly size: number; readonly senders: Senders; readonly seconds: number }
+  /** Every node floods, or one of each eight pings. A tenth of the messages go to all nodes, and the others to the sender's eight. */
+  | { readonly kind: 'mixed flood' | 'mixed ping'; readonly size: number; readonly seconds: number }
   /** One member sends one message at a time and waits for self-delivery. */
   | { readonly kind: 'group ping'; readonly size: number; readonly count: number };
 
@@ -104,6 +108,7 @@ const ring = (name: string, nodes: number, transport: Transport): Ring => ({ nam
 
 export const MAIN_RING = ring('3 nodes, udpu', 3, 'udpu');
 export const LARGE_RING = ring('32 nodes, udp', 32, 'udp');
+export const DIVIDED_RING = ring('32 nodes, knet, encrypted, a tenth of the messages wide', 32, 'sealed knet');
 export const ENCRYPTED_RING = ring('3 nodes, knet, encrypted', 3, 'sealed knet');
 const PINNED_RING: Ring = { ...ring('2 nodes, one CPU each, knet, encrypted', 2, 'sealed knet'), isPinned: true };
 const OTHER_RINGS: readonly (readonly [Section, Ring])[] = [
@@ -167,6 +172,9 @@ export function planOf(options: PlanOptions): Job[] {
     add('start', on, mainRuns, { kind: 'first pings', size: 64, count: FIRST_PINGS }, { kind: 'start' });
   }
   add('large-ring', LARGE_RING, otherRuns, { kind: 'load', size: 64, seconds: seconds * LARGE_LOAD_LONGER });
+  for (const kind of ['mixed flood', 'mixed ping'] as const) {
+    add('rings', DIVIDED_RING, otherRuns, { kind, size: 1000, seconds: seconds * LARGE_LOAD_LONGER });
+  }
   const groupFloods = (['one', 'all'] as const).flatMap((senders) =>
     MEMBER_FLOOD_SIZES.map((size): Work => ({
       kind: 'group flood',
@@ -186,6 +194,7 @@ export function planOf(options: PlanOptions): Job[] {
 /** The peers that alternate on a ring. */
 export function peersOf(on: Ring): readonly Peer[] {
   if (on === COORDINATION_RING) return COORDINATION_PEERS;
+  if (on === DIVIDED_RING) return RINGS_PEERS;
   if (isServicesRing(on)) return ['chorale'];
   if (!isMembersRing(on)) return SYSTEMS;
   return MEMBER_PEERS.filter((peer) => ringFor(peer, on) === on);
@@ -211,6 +220,8 @@ const ORDER: readonly Work['kind'][] = [
   'loaded ping',
   'group flood',
   'group ping',
+  'mixed flood',
+  'mixed ping',
   'call',
   'coordination',
 ];
@@ -267,6 +278,9 @@ function secondsOfWork(work: Work): number {
     case 'ping':
     case 'group ping':
       return 0.3 + work.count * 0.0003;
+    case 'mixed flood':
+    case 'mixed ping':
+      return work.seconds + 4;
     case 'idle':
       return work.seconds + 1;
     default:

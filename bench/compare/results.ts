@@ -1,7 +1,7 @@
 import { median } from '../ring/result.js';
 import { COORDINATION_GOALS, COSTS, goalOf, goalText, headlinesOf, isAhead, isMet } from './figures.js';
 import type { Figure, Values } from './figures.js';
-import { PEERS, nameOf, ringFor } from './plan.js';
+import { DIVIDED_RING, PEERS, nameOf, ringFor } from './plan.js';
 import type { Job, Peer, Work } from './plan.js';
 
 /** One run of a job by one peer. */
@@ -43,7 +43,7 @@ export interface Row {
   readonly figure: string;
   readonly better: Figure['better'];
   readonly systems: BySystem;
-  /** Chorale's median over Corosync's. */
+  /** Chorale's median over Corosync's, or that of four rings over that of one. */
   readonly ratio?: number;
   readonly goal: string;
   /** Absent without a goal or without a measurement. */
@@ -97,9 +97,10 @@ export function rowsOf(jobs: readonly Job[], measurements: readonly Measurement[
 
 function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): Row {
   const systems = bySystem(measurements, figure.key);
-  const ratio = ratioOf(systems.chorale, systems.corosync);
+  const [ours, theirs] = job.ring === DIVIDED_RING ? (['four rings', 'chorale'] as const) : (['chorale', 'corosync'] as const);
+  const ratio = ratioOf(systems[ours], systems[theirs]);
   const goal = goalOf(job, figure);
-  const met = goal && isMet(goal, systems.chorale?.median, ratio);
+  const met = goal && isMet(goal, systems[ours]?.median, ratio);
   const beside = ratioOf(systems['chorale/cpg'], systems.jgroups);
   const failures: Partial<Record<Peer, number>> = {};
   for (const system of PEERS) {
@@ -119,7 +120,7 @@ function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): 
     ...(ratio === undefined ? {} : { ratio }),
     goal: goalText(goal),
     // A system that lost a message does not meet the goal.
-    ...(met === undefined ? {} : { met: met && failures.chorale === undefined }),
+    ...(met === undefined ? {} : { met: met && failures[ours] === undefined }),
     ...(beside === undefined
       ? {}
       : { besideJGroups: { ratio: beside, met: isAhead(beside, figure) && failures['chorale/cpg'] === undefined } }),

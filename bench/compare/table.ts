@@ -3,6 +3,7 @@ import type { System } from '../ring/daemon-process.js';
 import {
   COORDINATION_PEERS,
   COORDINATION_RING,
+  DIVIDED_RING,
   MEMBER_PEERS,
   MEMBER_RINGS,
   MEMBERS_SHORTER,
@@ -22,6 +23,7 @@ const PEER_NAMES: Readonly<Record<Peer, string>> = {
   jgroups: 'JGroups',
   etcd: 'etcd',
   nats: 'NATS',
+  'four rings': 'four rings',
   chorale: 'libcpg on Chorale',
   corosync: 'libcpg on Corosync',
 };
@@ -95,7 +97,8 @@ function tablesOf(report: Report): Cells[] {
     const rows = report.rows.filter((row) => row.ring === ring);
     const isOneOf = (rings: readonly Ring[]): boolean => rings.some(({ name }) => name === ring);
     const cellsOf = isOneOf(MEMBER_RINGS) ? memberCells : isOneOf(SERVICE_RINGS) ? serviceCells : headlineCells;
-    tables.push({ title: ring, ...(isOneOf([COORDINATION_RING]) ? coordinationCells : cellsOf)(rows) });
+    const special = isOneOf([COORDINATION_RING]) ? coordinationCells : isOneOf([DIVIDED_RING]) ? ringsCells : undefined;
+    tables.push({ title: ring, ...(special ?? cellsOf)(rows) });
   }
   if (report.costs.length === 0) return tables;
   const head = ['ring', 'work', 'CPU µs/delivery', 'peak RSS MB', 'frames retransmitted', 'datagrams dropped'];
@@ -109,6 +112,16 @@ function headlineCells(rows: readonly Row[]): Omit<Cells, 'title'> {
     rows: rows.map((row) => {
       const { work, figure, systems } = row;
       return [work, figure, spreadText(systems.chorale), spreadText(systems.corosync), ...goalCells(row)];
+    }),
+  };
+}
+
+function ringsCells(rows: readonly Row[]): Omit<Cells, 'title'> {
+  return {
+    head: ['work', '', '4 rings of 8', '1 ring of 32', 'ratio', 'goal', 'met'],
+    rows: rows.map((row) => {
+      const { work, figure, systems } = row;
+      return [work, figure, spreadText(systems['four rings']), spreadText(systems.chorale), ...goalCells(row)];
     }),
   };
 }

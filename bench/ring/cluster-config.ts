@@ -7,6 +7,8 @@ export const ENCRYPTION = { sealed: ['  secauth: on', KEY], gcm: ['  crypto_ciph
 /** Settings shared by all nodes of a benchmarked cluster, of either system. */
 export interface ClusterSettings {
   readonly nodes: number;
+  /** The lowest node id; 1 if not given. */
+  readonly firstId?: number;
   readonly transport: Transport;
   /** The address of node `id`, 1 to `nodes`. */
   readonly addressOf: (id: number) => string;
@@ -29,7 +31,7 @@ export function configurationOf(settings: ClusterSettings): string {
     '    ttl: 1',
     '  }',
   ];
-  const members = Array.from({ length: nodes }, (_, i) => i + 1).flatMap((id) => [
+  const members = Array.from({ length: nodes }, (_, i) => i + (settings.firstId ?? 1)).flatMap((id) => [
     '  node {',
     `    ring0_addr: ${addressOf(id)}`,
     `    name: n${id}`,
